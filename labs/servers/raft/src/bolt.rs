@@ -15,11 +15,11 @@ pub use read::{Broken, Reader};
 pub use write::Writer;
 
 /// Bytes of a page that this server writes.
-const PAGE: usize = 4096;
+const PAGE_LEN: usize = 4096;
 /// Bytes before a page's content.
-const HEADER: usize = 16;
+const HEADER_LEN: usize = 16;
 /// Bytes of what a page tells of one key: where key and value are, and what they are.
-const ELEMENT: usize = 16;
+const ELEMENT_LEN: usize = 16;
 
 /// A page of keys with the pages below.
 const BRANCH: u16 = 0x01;
@@ -28,10 +28,10 @@ const LEAF: u16 = 0x02;
 /// One of the first two pages.
 const META: u16 = 0x04;
 /// The page that lists free pages.
-const FREE: u16 = 0x10;
+const FREELIST: u16 = 0x10;
 
 /// Marks a value in a leaf that is itself a bucket.
-const BUCKET: u32 = 0x01;
+const BUCKET_FLAG: u32 = 0x01;
 
 const MAGIC: u32 = 0xED0C_DAED;
 const VERSION: u32 = 2;

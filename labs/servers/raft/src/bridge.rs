@@ -16,13 +16,13 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tonic::Status;
 
 /// Jobs that may wait for the node's thread.
-const QUEUE: usize = 1024;
+const MAX_JOBS: usize = 1024;
 /// Bytes of requests that haven't been answered: as many as the node admits, and as many again that
 /// wait for it. The node's own limit isn't enough, because it forgets a write after a timeout, while
 /// the copies that it forwarded may still be stuck behind its disk, along with that timeout.
-const QUEUE_BYTES: usize = 256 << 20;
+const MAX_PENDING_BYTES: usize = 256 << 20;
 /// Effects that may wait for the disk before more jobs are taken.
-const MAX_QUEUED: usize = 16_384;
+const MAX_QUEUED_EFFECTS: usize = 16_384;
 
 /// What a client's request came to.
 pub type Outcome = Result<(Header, Answer), EtcdError>;
@@ -50,8 +50,8 @@ enum Job {
 #[derive(Clone)]
 pub struct Bridge {
     jobs: mpsc::Sender<Job>,
-    /// What's left of [`QUEUE_BYTES`].
-    room: Arc<Semaphore>,
+    /// What's left of [`MAX_PENDING_BYTES`].
+    byte_budget: Arc<Semaphore>,
 }
 
 /// The other end: to be run beside the node.
@@ -61,9 +61,15 @@ pub struct Jobs {
 
 /// A bridge and its other end.
 pub fn bridge() -> (Bridge, Jobs) {
-    let (sender, jobs) = mpsc::channel(QUEUE);
-    let room = Arc::new(Semaphore::new(QUEUE_BYTES));
-    (Bridge { jobs: sender, room }, Jobs { jobs })
+    let (sender, jobs) = mpsc::channel(MAX_JOBS);
+    let byte_budget = Arc::new(Semaphore::new(MAX_PENDING_BYTES));
+    (
+        Bridge {
+            jobs: sender,
+            byte_budget,
+        },
+        Jobs { jobs },
+    )
 }
 
 impl Bridge {
@@ -74,27 +80,27 @@ impl Bridge {
 
     /// Asks the node without waiting for its answer.
     pub async fn start(&self, request: Request) -> Pending {
-        let (sender, answer) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let bytes = u32::try_from(request.size()).unwrap_or(u32::MAX);
-        if let Ok(room) = Arc::clone(&self.room).try_acquire_many_owned(bytes) {
+        if let Ok(permit) = Arc::clone(&self.byte_budget).try_acquire_many_owned(bytes) {
             // If the node has stopped, this drops `sender`, which tells the caller.
-            let _stopped = self
+            let _ = self
                 .jobs
-                .send(Job::Ask(Box::new(request), sender, room))
+                .send(Job::Ask(Box::new(request), sender, permit))
                 .await;
         } else {
-            let _gone = sender.send(Err(EtcdError::TooManyRequests));
+            let _ = sender.send(Err(EtcdError::TooManyRequests));
         }
-        Pending(answer)
+        Pending(receiver)
     }
 
     /// Watches; the answers end when the watch does, or when the receiver is dropped.
     pub async fn watch(&self, spec: WatchSpec) -> Result<mpsc::Receiver<Ret>, EtcdError> {
         // The others wait in the shell, which limits their bytes.
-        let (sender, answers) = mpsc::channel(1);
+        let (sender, receiver) = mpsc::channel(1);
         let job = Job::Watch(spec, sender);
         self.jobs.send(job).await.map_err(|_| EtcdError::Stopped)?;
-        Ok(answers)
+        Ok(receiver)
     }
 
     /// Serves one client's stream of watches.
@@ -111,36 +117,39 @@ impl Bridge {
 impl Jobs {
     /// Brings the node its jobs, until there is no bridge any more or the node has stopped.
     pub async fn run(mut self, shell: Shell<EtcdNode>) {
-        let mut taken = Vec::new();
-        while self.jobs.recv_many(&mut taken, QUEUE).await > 0 {
-            shell.room(MAX_QUEUED).await;
-            for job in taken.drain(..) {
-                start(&shell, job);
+        let mut batch = Vec::new();
+        while self.jobs.recv_many(&mut batch, MAX_JOBS).await > 0 {
+            shell.room(MAX_QUEUED_EFFECTS).await;
+            for job in batch.drain(..) {
+                start_job(&shell, job);
             }
         }
     }
 }
 
-fn start(shell: &Shell<EtcdNode>, job: Job) {
+fn start_job(shell: &Shell<EtcdNode>, job: Job) {
     match job {
-        Job::Ask(request, sender, room) => match shell.ask(Op::Ask(request)) {
+        Job::Ask(request, sender, permit) => match shell.ask(Op::Ask(request)) {
             Ok(Asked::Answered(ret)) => {
-                let _gone = sender.send(outcome(Ok(Some(ret))));
+                let _ = sender.send(to_outcome(Ok(Some(ret))));
             }
             Ok(Asked::Waits(mut answers)) => {
                 tokio::task::spawn_local(async move {
                     let answer = answers.next().await;
-                    drop(room);
-                    let _gone = sender.send(outcome(answer));
+                    drop(permit);
+                    let _ = sender.send(to_outcome(answer));
                 });
             }
-            Err(why) => {
-                let _gone = sender.send(outcome(Err(why)));
+            Err(err) => {
+                let _ = sender.send(to_outcome(Err(err)));
             }
         },
         Job::Watch(spec, sender) => {
             if let Ok(Asked::Waits(answers)) = shell.ask(Op::Watch(spec)) {
-                tokio::task::spawn_local(pass_on(answers.sized_by(Ret::size_of_events), sender));
+                tokio::task::spawn_local(forward_watch(
+                    answers.sized_by(Ret::size_of_events),
+                    sender,
+                ));
             }
         }
         Job::WatchStream(requests, responses) => {
@@ -150,7 +159,7 @@ fn start(shell: &Shell<EtcdNode>, job: Job) {
     }
 }
 
-async fn pass_on(mut answers: Answers<EtcdNode>, sender: mpsc::Sender<Ret>) {
+async fn forward_watch(mut answers: Answers<EtcdNode>, sender: mpsc::Sender<Ret>) {
     loop {
         tokio::select! {
             biased;
@@ -167,10 +176,10 @@ async fn pass_on(mut answers: Answers<EtcdNode>, sender: mpsc::Sender<Ret>) {
     }
 }
 
-fn outcome(answer: Result<Option<Ret>, ShellError>) -> Outcome {
+fn to_outcome(answer: Result<Option<Ret>, ShellError>) -> Outcome {
     match answer {
         Ok(Some(Ret::Answer(header, answer))) => Ok((header, *answer)),
-        Ok(Some(Ret::Failed(_, why))) => Err(why),
+        Ok(Some(Ret::Failed(_, err))) => Err(err),
         // A request has no other answers; and a node that has stopped gives none.
         _ => Err(EtcdError::Stopped),
     }

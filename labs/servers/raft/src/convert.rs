@@ -10,8 +10,8 @@ use super::request::{AlarmAsk, Header, WatchSpec};
 use tonic::{Code, Status};
 
 impl From<EtcdError> for Status {
-    fn from(why: EtcdError) -> Status {
-        let code = match &why {
+    fn from(err: EtcdError) -> Status {
+        let code = match &err {
             EtcdError::EmptyKey
             | EtcdError::KeyNotFound
             | EtcdError::ValueProvided
@@ -45,7 +45,7 @@ impl From<EtcdError> for Status {
             EtcdError::Internal(_) => Code::Internal,
             EtcdError::Corrupt => Code::DataLoss,
         };
-        Status::new(code, why.to_string())
+        Status::new(code, err.to_string())
     }
 }
 
@@ -73,7 +73,7 @@ impl From<KeyValue> for mvccpb::KeyValue {
     }
 }
 
-fn kvs(kvs: Vec<KeyValue>) -> Vec<mvccpb::KeyValue> {
+fn encode_kvs(kvs: Vec<KeyValue>) -> Vec<mvccpb::KeyValue> {
     kvs.into_iter().map(Into::into).collect()
 }
 
@@ -116,7 +116,7 @@ impl From<Alarm> for pb::AlarmMember {
     }
 }
 
-const ALARM: EtcdError = EtcdError::Unknown(
+const UNKNOWN_ALARM: EtcdError = EtcdError::Unknown(
     "raft-server does not know this alarm or action: it has NOSPACE and CORRUPT, GET, ACTIVATE and DEACTIVATE",
 );
 
@@ -129,18 +129,18 @@ impl TryFrom<pb::AlarmRequest> for AlarmAsk {
             Ok(pb::AlarmType::None) => None,
             Ok(pb::AlarmType::Nospace) => Some(AlarmKind::NoSpace),
             Ok(pb::AlarmType::Corrupt) => Some(AlarmKind::Corrupt),
-            Err(_) => return Err(ALARM),
+            Err(_) => return Err(UNKNOWN_ALARM),
         };
         let alarm = || {
             let member = request.member_id;
             let alarm = kind.map(|kind| Alarm { kind, member });
-            alarm.ok_or(ALARM)
+            alarm.ok_or(UNKNOWN_ALARM)
         };
         match AlarmAction::try_from(request.action) {
             Ok(AlarmAction::Get) => Ok(AlarmAsk::List(kind)),
             Ok(AlarmAction::Activate) => alarm().map(AlarmAsk::Raise),
             Ok(AlarmAction::Deactivate) => alarm().map(AlarmAsk::End),
-            Err(_) => Err(ALARM),
+            Err(_) => Err(UNKNOWN_ALARM),
         }
     }
 }
@@ -231,8 +231,9 @@ impl TryFrom<pb::TxnRequest> for Txn {
     type Error = EtcdError;
 
     fn try_from(request: pb::TxnRequest) -> Result<Self, EtcdError> {
-        let ops = |ops: Vec<pb::RequestOp>| ops.into_iter().map(op).collect::<Result<_, _>>();
-        let compare = request.compare.into_iter().map(compare);
+        let ops =
+            |ops: Vec<pb::RequestOp>| ops.into_iter().map(decode_op).collect::<Result<_, _>>();
+        let compare = request.compare.into_iter().map(decode_compare);
         Ok(Txn {
             compare: compare.collect::<Result<_, _>>()?,
             success: ops(request.success)?,
@@ -241,7 +242,7 @@ impl TryFrom<pb::TxnRequest> for Txn {
     }
 }
 
-fn op(op: pb::RequestOp) -> Result<TxnOp, EtcdError> {
+fn decode_op(op: pb::RequestOp) -> Result<TxnOp, EtcdError> {
     use pb::request_op::Request;
     // etcd answers an empty operation with this, too.
     Ok(match op.request.ok_or(EtcdError::KeyNotFound)? {
@@ -252,7 +253,7 @@ fn op(op: pb::RequestOp) -> Result<TxnOp, EtcdError> {
     })
 }
 
-fn compare(compare: pb::Compare) -> Result<Compare, EtcdError> {
+fn decode_compare(compare: pb::Compare) -> Result<Compare, EtcdError> {
     use pb::compare::{CompareResult, CompareTarget, TargetUnion};
     let unknown =
         |_| EtcdError::Unknown("raft-server does not know this target or result of a comparison");
@@ -291,7 +292,7 @@ fn compare(compare: pb::Compare) -> Result<Compare, EtcdError> {
 pub fn ranged(header: Option<pb::ResponseHeader>, ranged: Ranged) -> pb::RangeResponse {
     pb::RangeResponse {
         header,
-        kvs: kvs(ranged.kvs),
+        kvs: encode_kvs(ranged.kvs),
         more: ranged.more,
         count: ranged.count,
     }
@@ -308,14 +309,14 @@ pub fn deleted(header: Option<pb::ResponseHeader>, deleted: Deleted) -> pb::Dele
     pb::DeleteRangeResponse {
         header,
         deleted: deleted.count,
-        prev_kvs: kvs(deleted.prev_kvs),
+        prev_kvs: encode_kvs(deleted.prev_kvs),
     }
 }
 
 /// The answer to a transaction.
 pub fn txn(header: Option<pb::ResponseHeader>, done: TxnDone) -> pb::TxnResponse {
     use pb::response_op::Response;
-    let at = |revision| {
+    let header_at = |revision| {
         // Inside a transaction only the revision is set, and not even that of a transaction.
         let header = pb::ResponseHeader {
             revision,
@@ -326,12 +327,12 @@ pub fn txn(header: Option<pb::ResponseHeader>, done: TxnDone) -> pb::TxnResponse
     let answers = done.answers.into_iter().zip(done.revisions);
     let responses = answers.map(|(answer, revision)| {
         let response = match answer {
-            TxnAnswer::Range(found) => Response::ResponseRange(ranged(at(revision), found)),
-            TxnAnswer::Put(prev_kv) => Response::ResponsePut(put(at(revision), prev_kv)),
-            TxnAnswer::DeleteRange(gone) => {
-                Response::ResponseDeleteRange(deleted(at(revision), gone))
+            TxnAnswer::Range(found) => Response::ResponseRange(ranged(header_at(revision), found)),
+            TxnAnswer::Put(prev_kv) => Response::ResponsePut(put(header_at(revision), prev_kv)),
+            TxnAnswer::DeleteRange(result) => {
+                Response::ResponseDeleteRange(deleted(header_at(revision), result))
             }
-            TxnAnswer::Txn(inner) => Response::ResponseTxn(txn(at(0), inner)),
+            TxnAnswer::Txn(inner) => Response::ResponseTxn(txn(header_at(0), inner)),
         };
         pb::ResponseOp {
             response: Some(response),
@@ -344,15 +345,15 @@ pub fn txn(header: Option<pb::ResponseHeader>, done: TxnDone) -> pb::TxnResponse
     }
 }
 
-/// A response in pieces of at most `most` bytes each, or of one event, for a client with a bound on
+/// A response in pieces of at most `max_bytes` bytes each, or of one event, for a client with a bound on
 /// messages.
-pub fn fragments(response: pb::WatchResponse, most: usize) -> Vec<pb::WatchResponse> {
+pub fn fragments(response: pb::WatchResponse, max_bytes: usize) -> Vec<pb::WatchResponse> {
     let mut parts: Vec<pb::WatchResponse> = Vec::new();
     let mut size = 0;
     for event in response.events {
         let len = prost::Message::encoded_len(&event) + 16;
-        let full = size + len > most;
-        if full || parts.is_empty() {
+        let is_full = size + len > max_bytes;
+        if is_full || parts.is_empty() {
             parts.push(pb::WatchResponse {
                 header: response.header,
                 watch_id: response.watch_id,

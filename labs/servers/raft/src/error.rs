@@ -116,8 +116,8 @@ impl fmt::Display for EtcdError {
             EtcdError::Timeout => "etcdserver: request timed out",
             EtcdError::NotForLearners => "etcdserver: rpc not supported for learner",
             EtcdError::BadTransferee => "etcdserver: bad leader transferee",
-            EtcdError::Unimplemented(what) | EtcdError::Unknown(what) => what,
-            EtcdError::Internal(what) => what,
+            EtcdError::Unimplemented(message) | EtcdError::Unknown(message) => message,
+            EtcdError::Internal(message) => message,
         })
     }
 }

@@ -70,7 +70,7 @@ struct Arguments {
 }
 
 #[derive(Default)]
-struct Given {
+struct RawOptions {
     id: Option<u32>,
     peers: Option<BTreeMap<u32, String>>,
     data: Option<PathBuf>,
@@ -86,47 +86,47 @@ struct Given {
 }
 
 fn main() -> ExitCode {
-    program("raft-server", USAGE, arguments, serve)
+    program("raft-server", USAGE, parse_options, serve)
 }
 
-fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
-    let mut given = Given::default();
+fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
+    let mut raw = RawOptions::default();
     while let Some(option) = options.next()? {
         match option.as_str() {
-            "--id" => given.id = Some(options.parse("a number")?),
-            "--peers" => given.peers = Some(peers(&options.text()?)?),
-            "--listen" => given.listen = Some(options.text()?),
-            "--name" => given.name = Some(options.text()?),
-            "--advertise" => given.advertise = urls(&options.text()?)?,
-            "--restore" => given.restore = Some(options.value()?.into()),
-            "--election-ms" => given.election = Some(millis(options)?),
-            "--heartbeat-ms" => given.heartbeat = Some(millis(options)?),
-            "--quota-mb" => given.quota = Some(options.parse("a number")?),
-            "--data" => given.data = Some(options.value()?.into()),
-            "--join" => given.join = true,
-            "--lease-reads" => given.lease_reads = true,
+            "--id" => raw.id = Some(options.parse("a number")?),
+            "--peers" => raw.peers = Some(parse_peers(&options.text()?)?),
+            "--listen" => raw.listen = Some(options.text()?),
+            "--name" => raw.name = Some(options.text()?),
+            "--advertise" => raw.advertise = parse_urls(&options.text()?)?,
+            "--restore" => raw.restore = Some(options.value()?.into()),
+            "--election-ms" => raw.election = Some(parse_millis(options)?),
+            "--heartbeat-ms" => raw.heartbeat = Some(parse_millis(options)?),
+            "--quota-mb" => raw.quota = Some(options.parse("a number")?),
+            "--data" => raw.data = Some(options.value()?.into()),
+            "--join" => raw.join = true,
+            "--lease-reads" => raw.lease_reads = true,
             _ => return Err(options.unknown()),
         }
     }
-    given.check()
+    raw.validate()
 }
 
-fn millis(options: &mut Options) -> Result<Duration, BadOptions> {
+fn parse_millis(options: &mut Options) -> Result<Duration, BadOptions> {
     match options.parse("a number of milliseconds")? {
         0 => Err(options.needs("at least 1")),
         millis => Ok(Duration::from_millis(millis)),
     }
 }
 
-fn peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
+fn parse_peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
     let mut peers = BTreeMap::new();
     for part in text.split(',') {
-        let form = || format!("--peers needs 1=HOST:PORT,2=HOST:PORT and so on, not {part:?}");
-        let (id, socket) = part.split_once('=').ok_or_else(form)?;
-        let id = id.parse().ok().filter(|id| *id > 0).ok_or_else(form)?;
-        let (host, port) = socket.rsplit_once(':').ok_or_else(form)?;
+        let malformed = || format!("--peers needs 1=HOST:PORT,2=HOST:PORT and so on, not {part:?}");
+        let (id, socket) = part.split_once('=').ok_or_else(malformed)?;
+        let id = id.parse().ok().filter(|id| *id > 0).ok_or_else(malformed)?;
+        let (host, port) = socket.rsplit_once(':').ok_or_else(malformed)?;
         if host.is_empty() || port.parse::<u16>().is_err() {
-            return Err(form());
+            return Err(malformed());
         }
         if peers.insert(id, socket.to_string()).is_some() {
             return Err(format!("--peers names member {id} twice"));
@@ -135,7 +135,7 @@ fn peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
     Ok(peers)
 }
 
-fn urls(text: &str) -> Result<Vec<String>, String> {
+fn parse_urls(text: &str) -> Result<Vec<String>, String> {
     let urls = text.split(',').map(|url| {
         let rest = url.strip_prefix("http://").or(url.strip_prefix("https://"));
         match rest {
@@ -146,23 +146,24 @@ fn urls(text: &str) -> Result<Vec<String>, String> {
     urls.collect()
 }
 
-impl Given {
-    fn check(self) -> Result<Arguments, BadOptions> {
+impl RawOptions {
+    fn validate(self) -> Result<Arguments, BadOptions> {
         let id = self
             .id
             .ok_or("--id is missing: pass this member's number in --peers")?;
         let peers = self.peers.ok_or("--peers is missing")?;
         if !peers.contains_key(&id) {
-            let why = format!("--id is {id}, but --peers doesn't list that member");
-            return Err(why.into());
+            let err = format!("--id is {id}, but --peers doesn't list that member");
+            return Err(err.into());
         }
         if self.join && peers.len() < 2 {
             return Err("--join needs the existing members in --peers".into());
         }
-        let nowhere = peers.iter().find(|(_, at)| at.ends_with(":0"));
-        if let Some((id, at)) = nowhere.filter(|_| peers.len() > 1) {
-            let why = format!("--peers gives {at} for member {id}: the others need its real port");
-            return Err(why.into());
+        let without_port = peers.iter().find(|(_, address)| address.ends_with(":0"));
+        if let Some((id, address)) = without_port.filter(|_| peers.len() > 1) {
+            let err =
+                format!("--peers gives {address} for member {id}: the others need its real port");
+            return Err(err.into());
         }
         if self.join && self.restore.is_some() {
             return Err("--restore starts a new cluster, and --join joins an existing one: use only one of them".into());
@@ -193,48 +194,49 @@ impl Given {
 }
 
 /// Listens at `HOST:PORT`; answers that with the port that the system chose, if it was left to it.
-async fn bind(at: &str) -> Result<(TcpListener, String), Box<dyn Error>> {
-    let listener = listen(at).await?;
+async fn bind(address: &str) -> Result<(TcpListener, String), Box<dyn Error>> {
+    let listener = listen(address).await?;
     let port = listener.local_addr()?.port();
-    let host = at.rsplit_once(':').map_or(at, |(host, _)| host);
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     Ok((listener, format!("{host}:{port}")))
 }
 
 /// The address for clients if the options name none.
-fn advertised(clients: &str, members: &str) -> String {
-    let everywhere = |at: &str| at.starts_with("0.0.0.0:") || at.starts_with("[::]:");
-    if everywhere(clients) && everywhere(members) {
+fn default_client_url(client_address: &str, peer_address: &str) -> String {
+    let is_wildcard =
+        |address: &str| address.starts_with("0.0.0.0:") || address.starts_with("[::]:");
+    if is_wildcard(client_address) && is_wildcard(peer_address) {
         eprintln!(
-            "raft-server: clients are told to use http://{clients}, which isn't a machine's address: set the right one with --advertise"
+            "raft-server: clients are told to use http://{client_address}, which isn't a machine's address: set the right one with --advertise"
         );
     }
-    let host_of = match everywhere(clients) {
-        true => members,
-        false => clients,
+    let host_source = match is_wildcard(client_address) {
+        true => peer_address,
+        false => client_address,
     };
-    let (host, _) = host_of.rsplit_once(':').unwrap_or_default();
-    let (_, port) = clients.rsplit_once(':').unwrap_or_default();
+    let (host, _) = host_source.rsplit_once(':').unwrap_or_default();
+    let (_, port) = client_address.rsplit_once(':').unwrap_or_default();
     format!("http://{host}:{port}")
 }
 
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     let Arguments {
         mut config,
-        listen: at,
-        restore: from,
+        listen: client_address,
+        restore: backup,
     } = arguments;
-    let (clients, at) = bind(&at).await?;
-    let (members, own) = bind(&config.peers[&config.id]).await?;
+    let (clients, client_address) = bind(&client_address).await?;
+    let (members, peer_address) = bind(&config.peers[&config.id]).await?;
     if config.client_urls.is_empty() {
-        config.client_urls = vec![advertised(&at, &own)];
+        config.client_urls = vec![default_client_url(&client_address, &peer_address)];
     }
-    config.peers.insert(config.id, own);
-    if let (Some(file), Some(data)) = (&from, &config.data) {
+    config.peers.insert(config.id, peer_address);
+    if let (Some(file), Some(data)) = (&backup, &config.data) {
         restore(file, data, &config).await?;
         println!("raft-server: {} is restored", file.display());
     }
     println!(
-        "raft-server: member {} listens for clients on {at}",
+        "raft-server: member {} listens for clients on {client_address}",
         config.id
     );
     Ok(run(clients, members, config, stop).await?)

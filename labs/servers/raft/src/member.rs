@@ -44,14 +44,14 @@ use super::config::EtcdConfig;
 use super::message::{Msg, Timer};
 use super::request::{Header, Op, Ret};
 use super::store::Store;
-use asks::Asks;
+use asks::Queries;
 use dist_raft::{Index, Raft, Term, View};
 use lessor::Lessor;
 use members::ClusterWatch;
 use node::shell::ClusterNumber;
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role, load, save};
 use serde::Serialize;
-use serve::{Asker, Purpose};
+use serve::{Purpose, Requester};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use turn::Turn;
@@ -94,14 +94,14 @@ pub struct EtcdNode {
     term: Term,
     leader: Option<Addr>,
     /// Whether this member leads.
-    mine: bool,
+    is_leader: bool,
     /// What Raft was asked and has not answered.
-    asked: BTreeMap<u64, Purpose>,
+    raft_ops: BTreeMap<u64, Purpose>,
     /// The questions in `asked` that wait for a round of heartbeats.
-    confirming: BTreeSet<Asker>,
-    next_inner: u64,
+    confirming: BTreeSet<Requester>,
+    last_raft_op: u64,
     writes: Writes,
-    asks: Asks,
+    queries: Queries,
     lessor: Lessor,
     watchers: Watchers,
     cluster: ClusterWatch,
@@ -138,11 +138,11 @@ impl Node for EtcdNode {
     type View = EtcdView;
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let last = load::<Self, u64>(&cx.disk(), BOOT_FILE).unwrap_or(0);
+        let last_boot = load::<Self, u64>(&cx.disk(), BOOT_FILE).unwrap_or(0);
         // The clock is for a member whose folder was lost or restored from a copy: with a number that the others know, its new
         // commands would be taken for old ones.
         let clock = u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
-        let boot = clock.max(last + 1);
+        let boot = clock.max(last_boot + 1);
         save(&mut cx.disk(), BOOT_FILE, &boot);
         cx.disk().sync(BOOT_FILE);
         let mut node = EtcdNode {
@@ -153,12 +153,12 @@ impl Node for EtcdNode {
             applied: Index(0),
             term: Term(0),
             leader: None,
-            mine: false,
-            asked: BTreeMap::new(),
+            is_leader: false,
+            raft_ops: BTreeMap::new(),
             confirming: BTreeSet::new(),
-            next_inner: 0,
+            last_raft_op: 0,
             writes: Writes::default(),
-            asks: Asks::default(),
+            queries: Queries::default(),
             lessor: Lessor::default(),
             watchers: Watchers::default(),
             cluster: ClusterWatch::default(),
@@ -166,7 +166,7 @@ impl Node for EtcdNode {
             image_bytes: 0,
             published: false,
         };
-        node.watchers.told = node.store.revision();
+        node.watchers.notified_revision = node.store.revision();
         node.check_voters(cx);
         cx.set_timer(Timer::Tick, TICK);
         let mut turn = Turn::new(&mut node, cx);
@@ -178,19 +178,19 @@ impl Node for EtcdNode {
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         let mut turn = Turn::new(self, cx);
         match msg {
-            Msg::Raft(msg) => turn.raft(|raft, cx| raft.on_message(cx, from, msg)),
-            Msg::Propose(envelope) => turn.gather(envelope),
+            Msg::Raft(msg) => turn.with_raft(|raft, cx| raft.on_message(cx, from, msg)),
+            Msg::Propose(envelope) => turn.accept_forwarded(envelope),
             Msg::Ask {
                 boot,
                 number,
                 query,
             } => {
-                let asker = Asker::Member { from, boot, number };
-                turn.serve(asker, query);
+                let requester = Requester::Member { from, boot, number };
+                turn.serve(requester, query);
             }
             Msg::Told { boot, number, told } => {
                 if boot == turn.node.boot {
-                    turn.told(number, told);
+                    turn.on_leader_reply(number, told);
                 }
             }
         }
@@ -200,17 +200,17 @@ impl Node for EtcdNode {
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
         let mut turn = Turn::new(self, cx);
         match timer {
-            Timer::Raft(timer) => turn.raft(|raft, cx| raft.on_timer(cx, timer)),
+            Timer::Raft(timer) => turn.with_raft(|raft, cx| raft.on_timer(cx, timer)),
             Timer::Flush => {
-                turn.node.writes.armed = false;
-                turn.ask_for_reads();
+                turn.node.writes.flush_scheduled = false;
+                turn.start_read_round();
                 turn.flush();
             }
             Timer::Tick => {
                 turn.cx.set_timer(Timer::Tick, TICK);
-                turn.found();
-                turn.look_after_writes();
-                turn.look_after_asks();
+                turn.propose_cluster_number();
+                turn.tick_writes();
+                turn.tick_queries();
                 turn.expire_leases();
             }
         }
@@ -251,22 +251,22 @@ impl EtcdNode {
     /// If this start names other voters: the shell shows this.
     fn check_voters(&self, cx: &mut Ctx<'_, Self>) {
         let cfg = cx.cfg();
-        let Some(first) = load::<Self, BTreeSet<Addr>>(&cx.disk(), VOTERS_FILE) else {
+        let Some(initial_voters) = load::<Self, BTreeSet<Addr>>(&cx.disk(), VOTERS_FILE) else {
             save(&mut cx.disk(), VOTERS_FILE, &cfg.raft.initial.voters);
             cx.disk().sync(VOTERS_FILE);
             return;
         };
         let ids = cfg.first.iter().map(|member| member.id);
         let peers: BTreeSet<Addr> = ids.filter_map(serve::address).collect();
-        let in_log = self.raft.view(cx.now()).membership_index > Index(0);
+        let log_has_membership = self.raft.view(cx.now()).membership_index > Index(0);
         // A member that joined began with none.
         assert!(
-            in_log || first.is_empty() || peers.is_subset(&first),
+            log_has_membership || initial_voters.is_empty() || peers.is_subset(&initial_voters),
             "--peers names members that this member does not know: start it with its earlier --peers. Members that never joined \
              its cluster could outvote it and delete its keys: stop those, and add each with `etcdctl member add --learner`"
         );
         assert!(
-            in_log || first.is_subset(&peers),
+            log_has_membership || initial_voters.is_subset(&peers),
             "this command line leaves out voters of this member's cluster, but it needs a majority of them: start it with its earlier \
              --peers. If a majority is lost forever, restore a backup with --restore"
         );

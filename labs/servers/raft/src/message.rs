@@ -101,8 +101,8 @@ pub enum Refused {
 }
 
 impl From<Refused> for EtcdError {
-    fn from(why: Refused) -> EtcdError {
-        match why {
+    fn from(reason: Refused) -> EtcdError {
+        match reason {
             Refused::NoMember => EtcdError::MemberNotFound,
             Refused::NoLearner => EtcdError::MemberNotLearner,
             Refused::NotReady => EtcdError::LearnerNotReady,

@@ -28,7 +28,7 @@ use super::pb::etcdserverpb::{
 use super::pb::{v3electionpb::election_server::ElectionServer, v3lockpb::lock_server::LockServer};
 use super::request::{Cluster, Op, Request, Ret};
 use super::services::{MAX_REQUEST, Service, pages::Pages, refused::Refused};
-use door::Door;
+use door::Dispatcher;
 use node::Addr;
 use node::shell::{Asked, Shell, ShellConfig, ShellError};
 use std::collections::{BTreeMap, BTreeSet};
@@ -97,7 +97,7 @@ impl NetConfig {
         postcard::from_bytes(&bytes).ok()
     }
 
-    fn node(&self) -> EtcdConfig {
+    fn node_config(&self) -> EtcdConfig {
         // Raft falls back on these when a change is overwritten, so no restart may replace them.
         let voters = self.stored_voters().unwrap_or_else(|| {
             let ids = self.peers.keys().copied().filter(|_| !self.join);
@@ -113,7 +113,9 @@ impl NetConfig {
             ..Member::default()
         };
         let first: Vec<Member> = self.peers.iter().map(member).collect();
-        let me = first.iter().find(|m| m.id == MemberId::from(self.id));
+        let me = first
+            .iter()
+            .find(|member| member.id == MemberId::from(self.id));
         EtcdConfig {
             raft,
             me: Member {
@@ -142,33 +144,33 @@ pub enum NetError {
 impl fmt::Display for NetError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            NetError::Node(why) => why.fmt(f),
+            NetError::Node(err) => err.fmt(f),
             NetError::Removed => f.write_str(
                 "this member has been removed from the cluster for good; to bring the machine back, run \
                  `etcdctl member add --learner`, start it with the new ID, --join and an empty directory, and run \
                  `etcdctl member promote`",
             ),
-            NetError::Clients(why) => write!(f, "clients can no longer be served: {why}"),
+            NetError::Clients(err) => write!(f, "clients can no longer be served: {err}"),
         }
     }
 }
 impl std::error::Error for NetError {}
 
 impl From<ShellError> for NetError {
-    fn from(why: ShellError) -> Self {
-        NetError::Node(why)
+    fn from(err: ShellError) -> Self {
+        NetError::Node(err)
     }
 }
 
 /// How long a stop waits for clients that are being answered.
-const LAST_WORDS: Duration = Duration::from_secs(2);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a leader that stops waits for another to take over.
-const HAND_OVER: Duration = Duration::from_secs(1);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Requests under way on one connection.
 const MAX_STREAMS: u32 = 4096;
 /// How often a client that says nothing is asked whether it is still there: one whose machine is
 /// gone would keep its connection, and its watches, forever.
-const STILL_THERE: Duration = Duration::from_secs(600);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(600);
 
 /// Serves clients on one listener and the other members on the other, until `shutdown` is ready;
 /// then hands over leadership and finishes what was begun.
@@ -192,10 +194,12 @@ async fn serve(
     let mut shell_config = ShellConfig::new(Addr(config.id));
     shell_config.data = config.data.clone();
     let sockets = config.peers.iter();
-    shell_config.peers = sockets.map(|(id, at)| (Addr(*id), at.clone())).collect();
+    shell_config.peers = sockets
+        .map(|(id, address)| (Addr(*id), address.clone()))
+        .collect();
     let max_frame = shell_config.max_frame;
     let shell: Shell<EtcdNode> =
-        Shell::boot_with_files(shell_config, Arc::new(config.node()), [], FILES)?;
+        Shell::boot_with_files(shell_config, Arc::new(config.node_config()), [], FILES)?;
 
     shell.refuse_strangers("raft-server", config.data.as_deref());
 
@@ -206,78 +210,79 @@ async fn serve(
              cluster, pass a new directory to --data"
         );
     }
-    let torn = view.dropped_bytes;
-    if torn > 0 {
+    let torn_bytes = view.dropped_bytes;
+    if torn_bytes > 0 {
         eprintln!(
-            "raft-server: the log ended in a torn record of {torn} bytes. It was never \
+            "raft-server: the log ended in a torn record of {torn_bytes} bytes. It was never \
              acknowledged, and has been cut off"
         );
     }
 
     let (bridge, jobs) = bridge();
-    let (leader, leads) = watch::channel(0);
+    let (leader, leader_receiver) = watch::channel(0);
     let (close, closing) = watch::channel(false);
     tokio::task::spawn_local(jobs.run(shell.clone()));
     let listening = shell.clone();
     tokio::task::spawn_local(async move { listening.listen(members, max_frame).await });
 
-    let service = Service::new(bridge.clone(), leads, closing);
+    let service = Service::new(bridge.clone(), leader_receiver, closing);
     let mut grpc = tokio::spawn(serve_clients(clients, service, config.max_clients));
-    let ended = tokio::select! {
+    let result = tokio::select! {
         biased;
-        why = shell.stopped() => Err(why.into()),
-        () = follow(&shell, &config.peers, &leader) => Err(NetError::Removed),
-        ended = &mut grpc => Err(NetError::Clients(match ended {
+        err = shell.stopped() => Err(err.into()),
+        () = track_cluster(&shell, &config.peers, &leader) => Err(NetError::Removed),
+        result = &mut grpc => Err(NetError::Clients(match result {
             Ok(()) => "the listener is gone".into(),
-            Err(why) => why.to_string(),
+            Err(err) => err.to_string(),
         })),
         _ = shutdown => Ok(()),
     };
-    if ended.is_ok() {
-        hand_over(&bridge, config.id, &leader).await;
+    if result.is_ok() {
+        transfer_leadership(&bridge, config.id, &leader).await;
     }
     // Streams end now; requests under way are answered.
-    let _nobody = close.send(true);
-    let _late = timeout(LAST_WORDS, &mut grpc).await;
+    let _ = close.send(true);
+    let _ = timeout(DRAIN_TIMEOUT, &mut grpc).await;
     grpc.abort();
     let stopped = shell.shutdown().await;
-    ended.and(stopped.map_err(NetError::from))
+    result.and(stopped.map_err(NetError::from))
 }
 
 async fn serve_clients(listener: TcpListener, service: Service, max_clients: usize) {
-    let size = MAX_REQUEST + (512 << 10);
+    let max_message_bytes = MAX_REQUEST + (512 << 10);
     let closing = service.clone();
     let pages = Pages::new(service.clone());
-    let routes = Routes::new(KvServer::new(service.clone()).max_decoding_message_size(size))
-        .add_service(WatchServer::new(service.clone()))
-        .add_service(LeaseServer::new(service.clone()))
-        .add_service(ClusterServer::new(service.clone()))
-        .add_service(MaintenanceServer::new(service.clone()))
-        .add_service(LockServer::new(service.clone()))
-        .add_service(ElectionServer::new(service))
-        .into_axum_router()
-        .fallback_service(Refused);
-    let served = Server::builder()
+    let routes =
+        Routes::new(KvServer::new(service.clone()).max_decoding_message_size(max_message_bytes))
+            .add_service(WatchServer::new(service.clone()))
+            .add_service(LeaseServer::new(service.clone()))
+            .add_service(ClusterServer::new(service.clone()))
+            .add_service(MaintenanceServer::new(service.clone()))
+            .add_service(LockServer::new(service.clone()))
+            .add_service(ElectionServer::new(service))
+            .into_axum_router()
+            .fallback_service(Refused);
+    let server = Server::builder()
         .accept_http1(true)
         .max_concurrent_streams(MAX_STREAMS)
-        .http2_keepalive_interval(Some(STILL_THERE))
+        .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .tcp_nodelay(true)
-        .add_routes(Door::new(Routes::from(routes), pages).routes())
+        .add_routes(Dispatcher::new(Routes::from(routes), pages).into_routes())
         .serve_with_incoming_shutdown(incoming::connections(listener, max_clients), async move {
             closing.closed().await
         });
     // It ends when it is asked to; its own error would be one of the listener.
-    let _ended = served.await;
+    let _ = server.await;
 }
 
 /// Reaches the members as they come and go: at the addresses that this one was started with, or
 /// else at those that they have told. Ends when this one was removed.
-async fn follow(
+async fn track_cluster(
     shell: &Shell<EtcdNode>,
-    given: &BTreeMap<u32, String>,
+    configured: &BTreeMap<u32, String>,
     leader: &watch::Sender<u64>,
 ) {
-    let mut reached: Vec<Addr> = Vec::new();
+    let mut connected: Vec<Addr> = Vec::new();
     let Ok(Asked::Waits(mut answers)) = shell.ask(Op::Cluster) else {
         return std::future::pending().await;
     };
@@ -286,35 +291,38 @@ async fn follow(
         let Cluster {
             peers,
             removed,
-            leader: leads,
+            leader: leader_id,
         } = cluster;
         if removed {
             return;
         }
-        leader.send_replace(leads);
+        leader.send_replace(leader_id);
         let sockets = peers.iter().filter_map(|member| {
             let id = u32::try_from(member.id).ok()?;
-            let told = member
+            let published = member
                 .peer_urls
                 .first()
                 .and_then(|url| url.strip_prefix("http://"));
-            Some((Addr(id), given.get(&id).map(String::as_str).or(told)?))
+            Some((
+                Addr(id),
+                configured.get(&id).map(String::as_str).or(published)?,
+            ))
         });
         let sockets: BTreeMap<Addr, &str> = sockets.collect();
-        for gone in reached.iter().filter(|addr| !sockets.contains_key(addr)) {
-            shell.reach(*gone, None);
+        for addr in connected.iter().filter(|addr| !sockets.contains_key(addr)) {
+            shell.reach(*addr, None);
         }
         for (addr, socket) in &sockets {
             shell.reach(*addr, Some(socket));
         }
-        reached = sockets.into_keys().collect();
+        connected = sockets.into_keys().collect();
     }
     // The node has stopped, which is reported elsewhere.
     std::future::pending().await
 }
 
 /// A leader that stops hands over, so that the others need not miss it first.
-async fn hand_over(bridge: &Bridge, id: u32, leader: &watch::Sender<u64>) {
+async fn transfer_leadership(bridge: &Bridge, id: u32, leader: &watch::Sender<u64>) {
     let me = MemberId::from(id);
     if *leader.borrow() != me {
         return;
@@ -323,9 +331,11 @@ async fn hand_over(bridge: &Bridge, id: u32, leader: &watch::Sender<u64>) {
     let Ok((_, super::request::Answer::Members { all, .. })) = bridge.ask(list).await else {
         return;
     };
-    let mut others = all.iter().filter(|m| m.id != me && !m.is_learner);
+    let mut others = all
+        .iter()
+        .filter(|member| member.id != me && !member.is_learner);
     if let Some(next) = others.next() {
-        let moved = bridge.ask(Request::MoveLeader(next.id));
-        let _late = timeout(HAND_OVER, moved).await;
+        let transfer = bridge.ask(Request::MoveLeader(next.id));
+        let _ = timeout(TRANSFER_TIMEOUT, transfer).await;
     }
 }

@@ -37,10 +37,10 @@ pub enum RestoreError {
 impl fmt::Display for RestoreError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            RestoreError::Read(path, why) => write!(f, "cannot read {}: {why}", path.display()),
-            RestoreError::Broken(path, why) => write!(
+            RestoreError::Read(path, err) => write!(f, "cannot read {}: {err}", path.display()),
+            RestoreError::Broken(path, err) => write!(
                 f,
-                "{} cannot be restored: {why}; give a file that `etcdctl snapshot save` wrote",
+                "{} cannot be restored: {err}; give a file that `etcdctl snapshot save` wrote",
                 path.display()
             ),
             RestoreError::Taken(path) => write!(
@@ -49,7 +49,7 @@ impl fmt::Display for RestoreError {
                  restore the snapshot, pass a new directory to --data",
                 path.display()
             ),
-            RestoreError::Folder(why) => why.fmt(f),
+            RestoreError::Folder(err) => err.fmt(f),
         }
     }
 }
@@ -61,10 +61,10 @@ pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(),
         return Err(RestoreError::Taken(data.into()));
     }
     let bytes = std::fs::read(file);
-    let bytes = bytes.map_err(|why| RestoreError::Read(file.into(), why.to_string()))?;
+    let bytes = bytes.map_err(|err| RestoreError::Read(file.into(), err.to_string()))?;
     let members: Vec<u32> = config.peers.keys().copied().collect();
-    let store = read(&bytes, &members);
-    let store = store.map_err(|why| RestoreError::Broken(file.into(), why))?;
+    let store = decode_backup(&bytes, &members);
+    let store = store.map_err(|err| RestoreError::Broken(file.into(), err))?;
     drop(bytes);
     let snapshot = Snapshot {
         index: Index(1),
@@ -72,47 +72,47 @@ pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(),
         membership: Membership::of(members.into_iter().map(Addr)),
         image: store.to_image().into(),
     };
-    let mut shell = ShellConfig::new(Addr(config.id));
-    shell.data = Some(data.into());
+    let mut shell_config = ShellConfig::new(Addr(config.id));
+    shell_config.data = Some(data.into());
     let write = async {
-        let written: Shell<FirstFiles> =
-            Shell::boot_with_files(shell, Arc::new(snapshot), [], FILES)?;
-        written.shutdown().await
+        let shell: Shell<InitialFiles> =
+            Shell::boot_with_files(shell_config, Arc::new(snapshot), [], FILES)?;
+        shell.shutdown().await
     };
     let written = LocalSet::new().run_until(write).await;
     written.map_err(RestoreError::Folder)
 }
 
 /// The store in a snapshot, as these members begin with it.
-fn read(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
-    const SUM: usize = 32;
+fn decode_backup(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
+    const CHECKSUM_LEN: usize = 32;
     // Whole pages, followed by the checksum.
-    if bytes.len() % 512 != SUM {
+    if bytes.len() % 512 != CHECKSUM_LEN {
         return Err("it does not end with a checksum".into());
     }
-    let (body, sum) = bytes.split_at(bytes.len() - SUM);
-    if *Sha256::digest(body) != *sum {
+    let (body, checksum) = bytes.split_at(bytes.len() - CHECKSUM_LEN);
+    if *Sha256::digest(body) != *checksum {
         return Err("its checksum is wrong: it is damaged or incomplete".into());
     }
     let mut store = match Store::is_image(body) {
-        true => Store::from_image(body).map_err(|why| why.to_string())?,
-        false => Store::from_backup(body).map_err(|why| why.to_string())?,
+        true => Store::from_image(body).map_err(|err| err.to_string())?,
+        false => Store::from_backup(body).map_err(|err| err.to_string())?,
     };
-    let mut name = Sha256::new_with_prefix(sum);
+    let mut hasher = Sha256::new_with_prefix(checksum);
     for member in members {
-        name.update(member.to_be_bytes());
+        hasher.update(member.to_be_bytes());
     }
-    let number = name.finalize().first_chunk().copied();
-    let last = members.iter().max().copied().unwrap_or(0);
-    store.begin_cluster(number.map_or(0, u64::from_be_bytes), last.into());
+    let number = hasher.finalize().first_chunk().copied();
+    let last_member = members.iter().max().copied().unwrap_or(0);
+    store.begin_cluster(number.map_or(0, u64::from_be_bytes), last_member.into());
     Ok(store)
 }
 
 /// A node that writes a member's first files at its start, and does nothing else.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct FirstFiles;
+struct InitialFiles;
 
-impl Node for FirstFiles {
+impl Node for InitialFiles {
     type Config = Snapshot;
     type Msg = ();
     type Timer = ();
@@ -126,7 +126,7 @@ impl Node for FirstFiles {
         cx.disk().sync(VOTE);
         save(&mut cx.disk(), SNAPSHOT, &Some(snapshot));
         cx.disk().sync(SNAPSHOT);
-        FirstFiles
+        InitialFiles
     }
 
     fn on_message(&mut self, _: &mut Ctx<'_, Self>, _: Addr, (): ()) {}

@@ -36,10 +36,10 @@ use tokio::time::timeout;
 use tonic::{Response, Status};
 
 /// The time without a leader after which a watch ends, if its client needs one: three of etcd's elections.
-const NO_LEADER: Duration = Duration::from_secs(3);
+const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Copies of the store that clients take at one time: each has the size of the store.
-const MAX_COPIES: usize = 4;
+const MAX_SNAPSHOTS: usize = 4;
 
 /// What all services share.
 #[derive(Clone)]
@@ -50,7 +50,7 @@ pub struct Service {
     /// Turns true when the server stops.
     closing: signal::Receiver<bool>,
     /// Room for copies of the store.
-    copies: Arc<Semaphore>,
+    snapshot_permits: Arc<Semaphore>,
     /// Whether this member has known all that was committed, since its start.
     caught_up: Arc<AtomicBool>,
 }
@@ -66,7 +66,7 @@ impl Service {
             bridge,
             leader,
             closing,
-            copies: Arc::new(Semaphore::new(MAX_COPIES)),
+            snapshot_permits: Arc::new(Semaphore::new(MAX_SNAPSHOTS)),
             caught_up: Arc::default(),
         }
     }
@@ -78,7 +78,7 @@ impl Service {
 
     /// Waits until this member has once known all that was committed. Right after its start it knows its last image only, so
     /// old changes would look like new ones.
-    async fn caught_up(&self) -> Result<(), Status> {
+    async fn wait_until_caught_up(&self) -> Result<(), Status> {
         if !self.caught_up.load(Ordering::Relaxed) {
             let read = Range {
                 keys: KeyRange::one("caught up"),
@@ -102,8 +102,8 @@ impl Service {
     async fn leaderless(&self) {
         let mut leader = self.leader.clone();
         while leader.wait_for(|leader| *leader == 0).await.is_ok() {
-            let found = leader.wait_for(|leader| *leader != 0);
-            match timeout(NO_LEADER, found).await {
+            let elected = leader.wait_for(|leader| *leader != 0);
+            match timeout(LEADERLESS_TIMEOUT, elected).await {
                 Ok(Ok(_)) => {}
                 Ok(Err(_)) => break,
                 Err(_) => return,
@@ -138,8 +138,10 @@ type Responses<T> = mpsc::Sender<Result<T, Status>>;
 /// Queues a response, and returns false if the client is gone. A large response waits until the
 /// queue is empty, which limits the bytes that wait for a client that doesn't read.
 async fn respond<T: prost::Message>(queue: &Responses<T>, response: T) -> bool {
-    const LARGE: usize = 64 << 10;
-    if response.encoded_len() > LARGE && queue.reserve_many(queue.max_capacity()).await.is_err() {
+    const LARGE_RESPONSE_BYTES: usize = 64 << 10;
+    if response.encoded_len() > LARGE_RESPONSE_BYTES
+        && queue.reserve_many(queue.max_capacity()).await.is_err()
+    {
         return false;
     }
     queue.send(Ok(response)).await.is_ok()

@@ -12,11 +12,11 @@ impl Command {
     pub fn size(&self) -> usize {
         OVERHEAD
             + match self {
-                Command::Put(put) => of_put(put),
-                Command::DeleteRange(delete) => of_keys(&delete.keys),
-                Command::Txn(txn) => of_txn(txn),
+                Command::Put(put) => put_size(put),
+                Command::DeleteRange(delete) => range_size(&delete.keys),
+                Command::Txn(txn) => txn_size(txn),
                 Command::SetMember(Member { peer_urls, .. })
-                | Command::NameMember { peer_urls, .. } => of_urls(peer_urls),
+                | Command::NameMember { peer_urls, .. } => urls_size(peer_urls),
                 _ => 0,
             }
     }
@@ -37,12 +37,12 @@ impl Request {
     pub fn size(&self) -> usize {
         OVERHEAD
             + match self {
-                Request::Range(range) => of_keys(&range.keys),
-                Request::Put(put) => of_put(put),
-                Request::DeleteRange(delete) => of_keys(&delete.keys),
-                Request::Txn(txn) => of_txn(txn),
+                Request::Range(range) => range_size(&range.keys),
+                Request::Put(put) => put_size(put),
+                Request::DeleteRange(delete) => range_size(&delete.keys),
+                Request::Txn(txn) => txn_size(txn),
                 Request::MemberAdd { peer_urls, .. } | Request::MemberUpdate { peer_urls, .. } => {
-                    of_urls(peer_urls)
+                    urls_size(peer_urls)
                 }
                 _ => 0,
             }
@@ -52,8 +52,8 @@ impl Request {
 impl Event {
     /// About how many bytes it takes.
     pub fn size(&self) -> usize {
-        let of = |kv: &KeyValue| OVERHEAD + kv.key.len() + kv.value.len();
-        of(&self.kv) + self.prev_kv.as_ref().map_or(0, of)
+        let kv_size = |kv: &KeyValue| OVERHEAD + kv.key.len() + kv.value.len();
+        kv_size(&self.kv) + self.prev_kv.as_ref().map_or(0, kv_size)
     }
 }
 
@@ -67,29 +67,29 @@ impl Ret {
     }
 }
 
-fn of_keys(keys: &KeyRange) -> usize {
+fn range_size(keys: &KeyRange) -> usize {
     keys.key.len() + keys.end.len()
 }
 
-fn of_put(put: &Put) -> usize {
+fn put_size(put: &Put) -> usize {
     put.key.len() + put.value.len()
 }
 
-fn of_urls(urls: &[String]) -> usize {
+fn urls_size(urls: &[String]) -> usize {
     urls.iter().map(|url| OVERHEAD + url.len()).sum()
 }
 
-fn of_txn(txn: &Txn) -> usize {
-    let of_compare = |compare: &Compare| match &compare.target {
-        Target::Value(value) => of_keys(&compare.keys) + value.len(),
-        _ => of_keys(&compare.keys),
+fn txn_size(txn: &Txn) -> usize {
+    let compare_size = |compare: &Compare| match &compare.target {
+        Target::Value(value) => range_size(&compare.keys) + value.len(),
+        _ => range_size(&compare.keys),
     };
     let ops = txn.success.iter().chain(&txn.failure).map(|op| match op {
-        TxnOp::Range(range) => of_keys(&range.keys),
-        TxnOp::Put(put) => of_put(put),
-        TxnOp::DeleteRange(delete) => of_keys(&delete.keys),
-        TxnOp::Txn(inner) => of_txn(inner),
+        TxnOp::Range(range) => range_size(&range.keys),
+        TxnOp::Put(put) => put_size(put),
+        TxnOp::DeleteRange(delete) => range_size(&delete.keys),
+        TxnOp::Txn(inner) => txn_size(inner),
     });
-    let parts = txn.compare.iter().map(of_compare).chain(ops);
+    let parts = txn.compare.iter().map(compare_size).chain(ops);
     parts.map(|bytes| OVERHEAD + bytes).sum()
 }

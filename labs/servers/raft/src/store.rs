@@ -93,12 +93,12 @@ impl Store {
         }
     }
 
-    /// Does the commands of an entry that are to be done; `heard` is told each one's answer with
+    /// Does the commands of an entry that are to be done; `on_result` is told each one's answer with
     /// its number and the store's revision after it.
     pub fn apply(
         &mut self,
         envelope: Envelope,
-        mut heard: impl FnMut(u64, Result<Done, EtcdError>, Revision),
+        mut on_result: impl FnMut(u64, Result<Done, EtcdError>, Revision),
     ) {
         if let Some((_, Command::Found(number))) = envelope.commands.first()
             && self.is_restored()
@@ -107,14 +107,14 @@ impl Store {
             self.cluster = *number;
         }
         self.sessions.open(&envelope);
-        let who = Envelope {
+        let sender = Envelope {
             commands: Vec::new(),
             ..envelope
         };
         for (sequence, command) in envelope.commands {
-            if self.sessions.admit(&who, sequence) {
-                let answer = self.run(command);
-                heard(sequence, answer, self.mvcc.revision);
+            if self.sessions.admit(&sender, sequence) {
+                let result = self.run(command);
+                on_result(sequence, result, self.mvcc.revision);
             }
         }
     }
@@ -122,7 +122,7 @@ impl Store {
     /// Does one command. One that fails changes nothing.
     pub fn run(&mut self, command: Command) -> Result<Done, EtcdError> {
         self.check_alarms(&command)?;
-        let done = match command {
+        let result = match command {
             Command::Put(put) => self.put(put).map(Done::Put),
             Command::DeleteRange(delete) => Ok(Done::DeleteRange(self.delete_range(&delete))),
             Command::Txn(txn) => self.txn(&txn).map(Done::Txn),
@@ -153,8 +153,8 @@ impl Store {
             }
             Command::EndAlarm(alarm) => Ok(Done::Alarm(self.alarms.take(&alarm))),
         };
-        self.mvcc.close();
-        done
+        self.mvcc.commit();
+        result
     }
 
     fn compact(&mut self, at: Revision) -> Result<(), EtcdError> {

@@ -1,6 +1,8 @@
 //! [`Reader`]: a file of any origin, so nothing in it is believed.
 
-use super::{BRANCH, BUCKET, ELEMENT, HEADER, LEAF, MAGIC, META_LEN, VERSION, checksum};
+use super::{
+    BRANCH, BUCKET_FLAG, ELEMENT_LEN, HEADER_LEN, LEAF, MAGIC, META_LEN, VERSION, checksum,
+};
 use std::fmt;
 
 /// Why a file was refused.
@@ -14,7 +16,7 @@ impl fmt::Display for Broken {
 }
 impl std::error::Error for Broken {}
 
-const CUT: Broken = Broken("a page of it is missing or damaged");
+const BAD_PAGE: Broken = Broken("a page of it is missing or damaged");
 
 /// A key and its value.
 pub type Pair<'b> = (&'b [u8], &'b [u8]);
@@ -23,7 +25,7 @@ pub type Pair<'b> = (&'b [u8], &'b [u8]);
 pub struct Reader<'b> {
     bytes: &'b [u8],
     /// Bytes of a page.
-    page: usize,
+    page_len: usize,
     /// Where the tree of the buckets begins.
     root: u64,
 }
@@ -39,112 +41,120 @@ impl<'b> Reader<'b> {
     /// Finds the newer one of the two meta pages that is whole.
     pub fn open(bytes: &'b [u8]) -> Result<Self, Broken> {
         // The second one stands at the second page, whose place depends on the size of the first.
-        let places = std::iter::once(0).chain((9..=16).map(|power| 1 << power));
-        let metas = places.filter_map(|at| Meta::read(bytes, at));
+        let offsets = std::iter::once(0).chain((9..=16).map(|power| 1 << power));
+        let metas = offsets.filter_map(|offset| Meta::read(bytes, offset));
         match metas.max_by_key(|meta| meta.transaction) {
-            Some(Meta { page, root, .. }) => Ok(Reader { bytes, page, root }),
+            Some(Meta { page_len, root, .. }) => Ok(Reader {
+                bytes,
+                page_len,
+                root,
+            }),
             None => Err(Broken("it isn't a bbolt database")),
         }
     }
 
     /// The keys and values of a bucket, in order; none if there is no such bucket.
     pub fn bucket(&self, name: &str) -> Result<Vec<Pair<'b>>, Broken> {
-        let buckets = self.rows(self.at(self.root)?)?;
-        let found = buckets
+        let buckets = self.rows(self.page(self.root)?)?;
+        let bucket = buckets
             .iter()
             .find(|row| row.is_bucket && row.key == name.as_bytes());
-        let Some(found) = found else {
+        let Some(bucket) = bucket else {
             return Ok(Vec::new());
         };
         // A small bucket has no page of its own: it follows its head.
-        let first = match number(found.value, 0)? {
-            0 => found.value.get(HEADER..).ok_or(CUT)?,
-            root => self.at(root)?,
+        let root_page = match read_u64(bucket.value, 0)? {
+            0 => bucket.value.get(HEADER_LEN..).ok_or(BAD_PAGE)?,
+            root => self.page(root)?,
         };
-        let rows = self.rows(first)?;
+        let rows = self.rows(root_page)?;
         Ok(rows.iter().map(|row| (row.key, row.value)).collect())
     }
 
-    fn at(&self, id: u64) -> Result<&'b [u8], Broken> {
-        let from = usize::try_from(id)
+    fn page(&self, id: u64) -> Result<&'b [u8], Broken> {
+        let start = usize::try_from(id)
             .ok()
-            .and_then(|id| id.checked_mul(self.page));
-        let page = from.and_then(|from| self.bytes.get(from..)).ok_or(CUT)?;
-        match number(page, 0)? == id {
+            .and_then(|id| id.checked_mul(self.page_len));
+        let page = start
+            .and_then(|start| self.bytes.get(start..))
+            .ok_or(BAD_PAGE)?;
+        match read_u64(page, 0)? == id {
             true => Ok(page),
-            false => Err(CUT),
+            false => Err(BAD_PAGE),
         }
     }
 
     /// The rows of a tree.
-    fn rows(&self, first: &'b [u8]) -> Result<Vec<Row<'b>>, Broken> {
+    fn rows(&self, root_page: &'b [u8]) -> Result<Vec<Row<'b>>, Broken> {
         let mut rows = Vec::new();
-        let mut pages = vec![first];
+        let mut pages = vec![root_page];
         // No tree has more pages than the file, unless it goes in a circle.
-        let mut left = self.bytes.len() / self.page;
+        let mut pages_left = self.bytes.len() / self.page_len;
         while let Some(page) = pages.pop() {
-            left = left.checked_sub(1).ok_or(CUT)?;
-            let kind = u16::from_le_bytes(part(page, 8)?);
-            let count = usize::from(u16::from_le_bytes(part(page, 10)?));
-            let elements = (0..count).map(|n| HEADER + n * ELEMENT);
+            pages_left = pages_left.checked_sub(1).ok_or(BAD_PAGE)?;
+            let kind = u16::from_le_bytes(read_array(page, 8)?);
+            let count = usize::from(u16::from_le_bytes(read_array(page, 10)?));
+            let elements = (0..count).map(|n| HEADER_LEN + n * ELEMENT_LEN);
             match kind {
                 LEAF => {
-                    for at in elements {
-                        rows.push(row(page, at)?);
+                    for offset in elements {
+                        rows.push(leaf_row(page, offset)?);
                     }
                 }
                 BRANCH => {
-                    for at in elements.rev() {
-                        pages.push(self.at(number(page, at + 8)?)?);
+                    for offset in elements.rev() {
+                        pages.push(self.page(read_u64(page, offset + 8)?)?);
                     }
                 }
-                _ => return Err(CUT),
+                _ => return Err(BAD_PAGE),
             }
         }
         Ok(rows)
     }
 }
 
-fn row(page: &[u8], at: usize) -> Result<Row<'_>, Broken> {
-    let word = |n: usize| part(page, at + 4 * n).map(u32::from_le_bytes);
-    let key = at.checked_add(word(1)? as usize).ok_or(CUT)?;
-    let value = key.checked_add(word(2)? as usize).ok_or(CUT)?;
-    let end = value.checked_add(word(3)? as usize).ok_or(CUT)?;
+fn leaf_row(page: &[u8], offset: usize) -> Result<Row<'_>, Broken> {
+    let word = |n: usize| read_array(page, offset + 4 * n).map(u32::from_le_bytes);
+    let key = offset.checked_add(word(1)? as usize).ok_or(BAD_PAGE)?;
+    let value = key.checked_add(word(2)? as usize).ok_or(BAD_PAGE)?;
+    let end = value.checked_add(word(3)? as usize).ok_or(BAD_PAGE)?;
     Ok(Row {
-        key: page.get(key..value).ok_or(CUT)?,
-        value: page.get(value..end).ok_or(CUT)?,
-        is_bucket: word(0)? & BUCKET != 0,
+        key: page.get(key..value).ok_or(BAD_PAGE)?,
+        value: page.get(value..end).ok_or(BAD_PAGE)?,
+        is_bucket: word(0)? & BUCKET_FLAG != 0,
     })
 }
 
-fn part<const N: usize>(bytes: &[u8], at: usize) -> Result<[u8; N], Broken> {
-    let found = bytes.get(at..).and_then(|rest| rest.first_chunk());
-    found.copied().ok_or(CUT)
+fn read_array<const N: usize>(bytes: &[u8], offset: usize) -> Result<[u8; N], Broken> {
+    let found = bytes.get(offset..).and_then(|rest| rest.first_chunk());
+    found.copied().ok_or(BAD_PAGE)
 }
 
-fn number(bytes: &[u8], at: usize) -> Result<u64, Broken> {
-    part(bytes, at).map(u64::from_le_bytes)
+fn read_u64(bytes: &[u8], offset: usize) -> Result<u64, Broken> {
+    read_array(bytes, offset).map(u64::from_le_bytes)
 }
 
 struct Meta {
-    page: usize,
+    page_len: usize,
     root: u64,
     transaction: u64,
 }
 
 impl Meta {
     /// The meta page at this place, if there is one and it is whole.
-    fn read(bytes: &[u8], at: usize) -> Option<Meta> {
-        let content = bytes.get(at.checked_add(HEADER)?..)?;
-        let word = |n: usize| part(content, 4 * n).map(u32::from_le_bytes).ok();
-        let long = |at: usize| number(content, at).ok();
-        let page = word(2)? as usize;
-        let known = word(0)? == MAGIC && word(1)? == VERSION && page.is_power_of_two();
-        let whole = long(META_LEN)? == checksum(&content[..META_LEN]);
-        (known && whole && page >= 512 && (at == 0 || at == page)).then_some(Meta {
-            page,
-            root: long(16)?,
-            transaction: long(48)?,
-        })
+    fn read(bytes: &[u8], offset: usize) -> Option<Meta> {
+        let content = bytes.get(offset.checked_add(HEADER_LEN)?..)?;
+        let word = |n: usize| read_array(content, 4 * n).map(u32::from_le_bytes).ok();
+        let u64_at = |offset: usize| read_u64(content, offset).ok();
+        let page_len = word(2)? as usize;
+        let is_bbolt = word(0)? == MAGIC && word(1)? == VERSION && page_len.is_power_of_two();
+        let is_intact = u64_at(META_LEN)? == checksum(&content[..META_LEN]);
+        (is_bbolt && is_intact && page_len >= 512 && (offset == 0 || offset == page_len)).then_some(
+            Meta {
+                page_len,
+                root: u64_at(16)?,
+                transaction: u64_at(48)?,
+            },
+        )
     }
 }

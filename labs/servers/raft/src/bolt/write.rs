@@ -1,6 +1,9 @@
 //! [`Writer`]: a new file, written from the leaves up.
 
-use super::{BRANCH, BUCKET, ELEMENT, FREE, HEADER, LEAF, MAGIC, META, META_LEN, PAGE, VERSION};
+use super::{
+    BRANCH, BUCKET_FLAG, ELEMENT_LEN, FREELIST, HEADER_LEN, LEAF, MAGIC, META, META_LEN, PAGE_LEN,
+    VERSION,
+};
 
 /// Writes a new file.
 pub struct Writer {
@@ -20,7 +23,7 @@ impl Writer {
     /// A file without buckets.
     pub fn new() -> Self {
         Writer {
-            bytes: vec![0; 3 * PAGE],
+            bytes: vec![0; 3 * PAGE_LEN],
             buckets: Vec::new(),
         }
     }
@@ -34,9 +37,9 @@ impl Writer {
         let items = rows.into_iter().map(|(key, value)| Item {
             key: key.into(),
             value: value.into(),
-            word: 0,
+            flags_or_child: 0,
         });
-        let root = self.tree(items);
+        let root = self.write_tree(items);
         self.buckets.push((name.into(), root));
     }
 
@@ -48,91 +51,96 @@ impl Writer {
             key,
             // The tree's first page, and a counter that etcd does not use.
             value: [root.to_le_bytes(), [0; 8]].concat(),
-            word: BUCKET.into(),
+            flags_or_child: BUCKET_FLAG.into(),
         });
-        let root = self.tree(items);
-        let pages = (self.bytes.len() / PAGE) as u64;
+        let root = self.write_tree(items);
+        let page_count = (self.bytes.len() / PAGE_LEN) as u64;
         for id in 0..2 {
-            let content = meta(root, pages, id);
-            self.place(id, META, 0, &content);
+            let content = meta_content(root, page_count, id);
+            self.write_page(id, META, 0, &content);
         }
-        self.place(2, FREE, 0, &[]);
+        self.write_page(2, FREELIST, 0, &[]);
         self.bytes
     }
 
     /// Writes the pages of a tree; answers the id of the first one.
-    fn tree(&mut self, rows: impl Iterator<Item = Item>) -> u64 {
-        let mut level = self.level(LEAF, rows);
+    fn write_tree(&mut self, rows: impl Iterator<Item = Item>) -> u64 {
+        let mut level = self.write_level(LEAF, rows);
         while level.len() > 1 {
-            level = self.level(BRANCH, level.into_iter());
+            level = self.write_level(BRANCH, level.into_iter());
         }
-        level.pop().map_or(0, |root| root.word)
+        level.pop().map_or(0, |root| root.flags_or_child)
     }
 
     /// Writes the pages of one level, at least one; answers what the level above says of them.
-    fn level(&mut self, kind: u16, items: impl Iterator<Item = Item>) -> Vec<Item> {
-        let mut above = Vec::new();
+    fn write_level(&mut self, kind: u16, items: impl Iterator<Item = Item>) -> Vec<Item> {
+        let mut parents = Vec::new();
         let mut page: Vec<Item> = Vec::new();
-        let mut len = HEADER;
+        let mut len = HEADER_LEN;
         for item in items {
-            if len + item.len() > PAGE && !page.is_empty() {
-                above.push(self.put(kind, &std::mem::take(&mut page)));
-                len = HEADER;
+            if len + item.len() > PAGE_LEN && !page.is_empty() {
+                parents.push(self.append_page(kind, &std::mem::take(&mut page)));
+                len = HEADER_LEN;
             }
             len += item.len();
             page.push(item);
         }
-        if !page.is_empty() || above.is_empty() {
-            above.push(self.put(kind, &page));
+        if !page.is_empty() || parents.is_empty() {
+            parents.push(self.append_page(kind, &page));
         }
-        above
+        parents
     }
 
     /// Writes a page after the others; answers what the level above says of it.
-    fn put(&mut self, kind: u16, items: &[Item]) -> Item {
-        let mut elements = Vec::with_capacity(items.len() * ELEMENT);
+    fn append_page(&mut self, kind: u16, items: &[Item]) -> Item {
+        let mut elements = Vec::with_capacity(items.len() * ELEMENT_LEN);
         let mut data = Vec::new();
-        for (at, item) in items.iter().enumerate() {
+        for (index, item) in items.iter().enumerate() {
             // Counted from the element itself.
-            let position = ((items.len() - at) * ELEMENT + data.len()) as u32;
-            let key = item.key.len() as u32;
+            let key_offset = ((items.len() - index) * ELEMENT_LEN + data.len()) as u32;
+            let key_len = item.key.len() as u32;
             if kind == LEAF {
-                for number in [item.word as u32, position, key, item.value.len() as u32] {
+                for number in [
+                    item.flags_or_child as u32,
+                    key_offset,
+                    key_len,
+                    item.value.len() as u32,
+                ] {
                     elements.extend(number.to_le_bytes());
                 }
             } else {
-                elements.extend(position.to_le_bytes());
-                elements.extend(key.to_le_bytes());
-                elements.extend(item.word.to_le_bytes());
+                elements.extend(key_offset.to_le_bytes());
+                elements.extend(key_len.to_le_bytes());
+                elements.extend(item.flags_or_child.to_le_bytes());
             }
             data.extend_from_slice(&item.key);
             data.extend_from_slice(&item.value);
         }
         elements.append(&mut data);
-        let id = (self.bytes.len() / PAGE) as u64;
-        let end = self.bytes.len() + HEADER + elements.len();
-        self.bytes.resize(end.next_multiple_of(PAGE), 0);
-        self.place(id, kind, items.len() as u16, &elements);
+        let id = (self.bytes.len() / PAGE_LEN) as u64;
+        let end = self.bytes.len() + HEADER_LEN + elements.len();
+        self.bytes.resize(end.next_multiple_of(PAGE_LEN), 0);
+        self.write_page(id, kind, items.len() as u16, &elements);
         Item {
             key: items
                 .first()
                 .map_or_else(Vec::new, |first| first.key.clone()),
             value: Vec::new(),
-            word: id,
+            flags_or_child: id,
         }
     }
 
-    fn place(&mut self, id: u64, kind: u16, count: u16, content: &[u8]) {
-        let from = id as usize * PAGE;
-        let more = (HEADER + content.len()).div_ceil(PAGE) as u32 - 1;
+    fn write_page(&mut self, id: u64, kind: u16, count: u16, content: &[u8]) {
+        let start = id as usize * PAGE_LEN;
+        let overflow = (HEADER_LEN + content.len()).div_ceil(PAGE_LEN) as u32 - 1;
         let header = [
             &id.to_le_bytes()[..],
             &kind.to_le_bytes(),
             &count.to_le_bytes(),
-            &more.to_le_bytes(),
+            &overflow.to_le_bytes(),
         ];
-        let whole = [&header.concat(), content].concat();
-        self.bytes[from..from + whole.len()].copy_from_slice(&whole);
+        let page = [&header.concat(), content].concat();
+        self.bytes[start..start + page.len()].copy_from_slice(&page);
     }
 }
 
@@ -141,22 +149,22 @@ struct Item {
     key: Vec<u8>,
     value: Vec<u8>,
     /// In a leaf: what the value is. In a branch: the page below.
-    word: u64,
+    flags_or_child: u64,
 }
 
 impl Item {
     fn len(&self) -> usize {
-        ELEMENT + self.key.len() + self.value.len()
+        ELEMENT_LEN + self.key.len() + self.value.len()
     }
 }
 
-fn meta(root: u64, pages: u64, transaction: u64) -> Vec<u8> {
+fn meta_content(root: u64, page_count: u64, transaction: u64) -> Vec<u8> {
     let mut meta = Vec::with_capacity(META_LEN + 8);
-    for number in [MAGIC, VERSION, PAGE as u32, 0] {
+    for number in [MAGIC, VERSION, PAGE_LEN as u32, 0] {
         meta.extend(number.to_le_bytes());
     }
     // The buckets' tree and its counter; the list of free pages; how many pages there are.
-    for number in [root, 0, 2, pages, transaction] {
+    for number in [root, 0, 2, page_count, transaction] {
         meta.extend(number.to_le_bytes());
     }
     meta.extend(super::checksum(&meta).to_le_bytes());

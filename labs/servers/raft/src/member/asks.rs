@@ -5,7 +5,7 @@ use super::super::api::MemberId;
 use super::super::error::EtcdError;
 use super::super::message::{Change, Msg, Query, Refused, Told};
 use super::super::request::{Answer, Request};
-use super::serve::Asker;
+use super::serve::Requester;
 use super::turn::Turn;
 use dist_raft::Index;
 use node::{LocalTime, OpId};
@@ -13,78 +13,80 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The time after which a question without an answer is repeated.
-const REPEAT: Duration = Duration::from_millis(500);
+const RESEND_AFTER: Duration = Duration::from_millis(500);
 
 /// A read that waits.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Read {
     pub op: OpId,
-    pub what: What,
+    pub target: ReadTarget,
     pub deadline: LocalTime,
 }
 
 /// What is read.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) enum What {
+pub(super) enum ReadTarget {
     /// What the client asked for.
     Request(Box<Request>),
     /// The members, after a change of them.
     Members(Option<MemberId>),
 }
 
-impl What {
+impl ReadTarget {
     fn size(&self) -> usize {
         match self {
-            What::Request(request) => request.size(),
-            What::Members(_) => 0,
+            ReadTarget::Request(request) => request.size(),
+            ReadTarget::Members(_) => 0,
         }
     }
 }
 
 /// What is done with the leader's answer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-enum Then {
+enum OnReply {
     Reads(Vec<Read>),
     Client(OpId),
     Changed { op: OpId, change: Change },
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Ask {
+struct PendingQuery {
     query: Query,
-    then: Then,
+    on_reply: OnReply,
     deadline: LocalTime,
-    sent: LocalTime,
+    sent_at: LocalTime,
     /// Whether it was sent more than once: then it may have been done already.
-    again: bool,
+    was_resent: bool,
     /// How often it was sent without an answer to that.
-    copies: u32,
+    unanswered_copies: u32,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Asks {
-    next: u64,
-    open: BTreeMap<u64, Ask>,
+pub(super) struct Queries {
+    next_number: u64,
+    pending: BTreeMap<u64, PendingQuery>,
     /// Reads that came after the last round was begun: they need a later one.
-    reads: Vec<Read>,
+    next_reads: Vec<Read>,
     /// The question about the reads' index that is under way.
-    round: Option<u64>,
+    read_round: Option<u64>,
     /// Reads that wait until this member has applied so much.
-    behind: BTreeMap<Index, Vec<Read>>,
+    awaiting_apply: BTreeMap<Index, Vec<Read>>,
     /// How many reads are waiting in any of these places, and their total size.
     read_count: usize,
     read_bytes: usize,
 }
 
-impl Asks {
+impl Queries {
     /// Requests that wait here.
     pub fn len(&self) -> usize {
-        self.questions() + self.read_count
+        self.non_reads() + self.read_count
     }
 
     /// How many of them aren't reads.
-    pub fn questions(&self) -> usize {
-        self.open.len().saturating_sub(self.round.iter().len())
+    pub fn non_reads(&self) -> usize {
+        self.pending
+            .len()
+            .saturating_sub(self.read_round.iter().len())
     }
 
     /// About how many bytes they take.
@@ -94,7 +96,7 @@ impl Asks {
 
     /// Whether reads wait for a round that can begin.
     pub fn wants_round(&self) -> bool {
-        self.round.is_none() && !self.reads.is_empty()
+        self.read_round.is_none() && !self.next_reads.is_empty()
     }
 }
 
@@ -104,63 +106,67 @@ impl Turn<'_, '_> {
     }
 
     /// Reads when this member knows all that was committed before now.
-    pub fn read(&mut self, op: OpId, what: What) {
+    pub fn read(&mut self, op: OpId, target: ReadTarget) {
         let deadline = self.deadline();
-        self.node.asks.read_count += 1;
-        self.node.asks.read_bytes += what.size();
-        let read = Read { op, what, deadline };
-        self.node.asks.reads.push(read);
-        self.arm();
+        self.node.queries.read_count += 1;
+        self.node.queries.read_bytes += target.size();
+        let read = Read {
+            op,
+            target,
+            deadline,
+        };
+        self.node.queries.next_reads.push(read);
+        self.schedule_flush();
     }
 
     /// Begins a round for all reads that wait, if none is under way.
-    pub fn ask_for_reads(&mut self) {
-        if !self.node.asks.wants_round() {
+    pub fn start_read_round(&mut self) {
+        if !self.node.queries.wants_round() {
             return;
         }
-        let reads = std::mem::take(&mut self.node.asks.reads);
-        let number = self.ask(Query::ReadIndex, Then::Reads(reads));
-        if self.node.asks.open.contains_key(&number) {
-            self.node.asks.round = Some(number);
+        let reads = std::mem::take(&mut self.node.queries.next_reads);
+        let number = self.start_query(Query::ReadIndex, OnReply::Reads(reads));
+        if self.node.queries.pending.contains_key(&number) {
+            self.node.queries.read_round = Some(number);
         }
     }
 
     /// Asks for a client what the answer to is the leader's own.
     pub fn ask_leader(&mut self, op: OpId, query: Query) {
-        self.ask(query, Then::Client(op));
+        self.start_query(query, OnReply::Client(op));
     }
 
-    pub fn ask_change(&mut self, op: OpId, change: Change) {
-        self.ask(Query::Change(change), Then::Changed { op, change });
+    pub fn request_change(&mut self, op: OpId, change: Change) {
+        self.start_query(Query::Change(change), OnReply::Changed { op, change });
     }
 
-    fn ask(&mut self, query: Query, then: Then) -> u64 {
-        let number = self.node.asks.next;
-        self.node.asks.next += 1;
-        let ask = Ask {
+    fn start_query(&mut self, query: Query, on_reply: OnReply) -> u64 {
+        let number = self.node.queries.next_number;
+        self.node.queries.next_number += 1;
+        let pending = PendingQuery {
             query,
-            then,
+            on_reply,
             deadline: self.deadline(),
-            sent: self.cx.now(),
-            again: false,
-            copies: 0,
+            sent_at: self.cx.now(),
+            was_resent: false,
+            unanswered_copies: 0,
         };
-        self.node.asks.open.insert(number, ask);
-        self.dispatch(number);
+        self.node.queries.pending.insert(number, pending);
+        self.send_query(number);
         number
     }
 
-    fn dispatch(&mut self, number: u64) {
+    fn send_query(&mut self, number: u64) {
         let now = self.cx.now();
         let boot = self.node.boot;
-        let Some(ask) = self.node.asks.open.get_mut(&number) else {
+        let Some(pending) = self.node.queries.pending.get_mut(&number) else {
             return;
         };
-        ask.sent = now;
-        ask.copies += 1;
-        let query = ask.query.clone();
-        if self.node.mine {
-            self.serve(Asker::Me(number), query);
+        pending.sent_at = now;
+        pending.unanswered_copies += 1;
+        let query = pending.query.clone();
+        if self.node.is_leader {
+            self.serve(Requester::Me(number), query);
         } else if let Some(leader) = self.node.leader {
             let msg = Msg::Ask {
                 boot,
@@ -173,61 +179,69 @@ impl Turn<'_, '_> {
 
     /// Whether a new voter was refused because of others that do not have the whole log, and there is time for them to get it:
     /// one that runs lacks it for a moment only.
-    fn may_catch_up(&self, number: u64, told: &Told) -> bool {
-        let patience = self.cx.cfg().limits.request_timeout / 2;
-        self.node.asks.open.get(&number).is_some_and(|ask| {
-            matches!(ask.query, Query::Change(Change::AddVoter(_)))
-                && *told == Told::Refused(Refused::NotReady)
-                && ask.deadline.since(self.cx.now()) > patience
-        })
+    fn may_catch_up(&self, number: u64, reply: &Told) -> bool {
+        let min_time_left = self.cx.cfg().limits.request_timeout / 2;
+        self.node
+            .queries
+            .pending
+            .get(&number)
+            .is_some_and(|pending| {
+                matches!(pending.query, Query::Change(Change::AddVoter(_)))
+                    && *reply == Told::Refused(Refused::NotReady)
+                    && pending.deadline.since(self.cx.now()) > min_time_left
+            })
     }
 
     /// The leader has answered.
-    pub fn told(&mut self, number: u64, told: Told) {
+    pub fn on_leader_reply(&mut self, number: u64, reply: Told) {
         // It is asked again by the clock, or when another leads.
-        if told == Told::NotNow || self.may_catch_up(number, &told) {
-            if let Some(ask) = self.node.asks.open.get_mut(&number) {
-                ask.copies = ask.copies.saturating_sub(1);
+        if reply == Told::NotNow || self.may_catch_up(number, &reply) {
+            if let Some(pending) = self.node.queries.pending.get_mut(&number) {
+                pending.unanswered_copies = pending.unanswered_copies.saturating_sub(1);
             }
             return;
         }
-        let Some(ask) = self.node.asks.open.remove(&number) else {
+        let Some(pending) = self.node.queries.pending.remove(&number) else {
             return;
         };
-        if self.node.asks.round == Some(number) {
-            self.node.asks.round = None;
-            self.arm();
+        if self.node.queries.read_round == Some(number) {
+            self.node.queries.read_round = None;
+            self.schedule_flush();
         }
-        match (ask.then, told) {
-            (Then::Reads(reads), Told::ReadAt(index)) => self.reads_from(Index(index), reads),
-            (Then::Client(op), Told::KeptAlive(ttl)) => {
-                self.answer(op, Ok(Answer::KeptAlive(ttl)));
+        match (pending.on_reply, reply) {
+            (OnReply::Reads(reads), Told::ReadAt(index)) => self.run_reads_at(Index(index), reads),
+            (OnReply::Client(op), Told::KeptAlive(ttl)) => {
+                self.respond(op, Ok(Answer::KeptAlive(ttl)));
             }
-            (Then::Client(op), Told::TimeToLive(life)) => {
-                self.answer(op, Ok(Answer::TimeToLive(life)));
+            (OnReply::Client(op), Told::TimeToLive(life)) => {
+                self.respond(op, Ok(Answer::TimeToLive(life)));
             }
-            (Then::Client(op), Told::Done) => self.answer(op, Ok(Answer::Moved)),
+            (OnReply::Client(op), Told::Done) => self.respond(op, Ok(Answer::Moved)),
             // Another copy may still be on its way, and find the learner ready.
-            (Then::Changed { op, .. }, Told::Refused(Refused::NotReady)) if ask.copies > 1 => {
-                self.answer(op, Err(EtcdError::Timeout));
+            (OnReply::Changed { op, .. }, Told::Refused(Refused::NotReady))
+                if pending.unanswered_copies > 1 =>
+            {
+                self.respond(op, Err(EtcdError::Timeout));
             }
-            (Then::Changed { op, change }, told) => self.changed(op, change, told, ask.again),
-            (Then::Client(op), Told::Refused(why)) => self.answer(op, Err(why.into())),
+            (OnReply::Changed { op, change }, reply) => {
+                self.on_change_reply(op, change, reply, pending.was_resent)
+            }
+            (OnReply::Client(op), Told::Refused(reason)) => self.respond(op, Err(reason.into())),
             // An answer to another question: the sender is not of this program.
-            (Then::Client(op), _) => self.answer(op, Err(EtcdError::LeaderChanged)),
-            (Then::Reads(reads), _) => self.node.asks.reads.extend(reads),
+            (OnReply::Client(op), _) => self.respond(op, Err(EtcdError::LeaderChanged)),
+            (OnReply::Reads(reads), _) => self.node.queries.next_reads.extend(reads),
         }
     }
 
-    fn reads_from(&mut self, index: Index, reads: Vec<Read>) {
+    fn run_reads_at(&mut self, index: Index, reads: Vec<Read>) {
         if index <= self.node.applied {
             for read in reads {
-                self.do_read(read);
+                self.run_read(read);
             }
         } else {
             self.node
-                .asks
-                .behind
+                .queries
+                .awaiting_apply
                 .entry(index)
                 .or_default()
                 .extend(reads);
@@ -235,91 +249,96 @@ impl Turn<'_, '_> {
     }
 
     /// This member has applied everything up to here.
-    pub fn reads_up_to(&mut self, index: Index) {
-        while let Some(first) = self.node.asks.behind.first_entry() {
+    pub fn run_reads_up_to(&mut self, index: Index) {
+        while let Some(first) = self.node.queries.awaiting_apply.first_entry() {
             if *first.key() > index {
                 return;
             }
             for read in first.remove() {
-                self.do_read(read);
+                self.run_read(read);
             }
         }
     }
 
-    fn do_read(&mut self, read: Read) {
-        self.node.asks.read_count -= 1;
-        self.node.asks.read_bytes -= read.what.size();
-        let answer = match read.what {
-            What::Request(request) => self.local_read(&request),
-            What::Members(about) => Ok(self.members(about)),
+    fn run_read(&mut self, read: Read) {
+        self.node.queries.read_count -= 1;
+        self.node.queries.read_bytes -= read.target.size();
+        let answer = match read.target {
+            ReadTarget::Request(request) => self.local_read(&request),
+            ReadTarget::Members(about) => Ok(self.members(about)),
         };
-        self.answer(read.op, answer);
+        self.respond(read.op, answer);
     }
 
     /// Another leads: what the last one was asked may be lost.
-    pub fn ask_all_again(&mut self) {
-        let open: Vec<u64> = self.node.asks.open.keys().copied().collect();
-        for number in open {
-            self.ask_again(number);
+    pub fn resend_queries(&mut self) {
+        let numbers: Vec<u64> = self.node.queries.pending.keys().copied().collect();
+        for number in numbers {
+            self.resend(number);
         }
     }
 
-    fn ask_again(&mut self, number: u64) {
-        if let Some(ask) = self.node.asks.open.get_mut(&number) {
-            ask.again = true;
-            self.dispatch(number);
+    fn resend(&mut self, number: u64) {
+        if let Some(pending) = self.node.queries.pending.get_mut(&number) {
+            pending.was_resent = true;
+            self.send_query(number);
         }
     }
 
     /// Repeats questions without an answer, and gives up what has waited too long.
-    pub fn look_after_asks(&mut self) {
+    pub fn tick_queries(&mut self) {
         let now = self.cx.now();
-        let mut late = Vec::new();
-        let asks = &mut self.node.asks;
-        let mut keep = |reads: &mut Vec<Read>| {
+        let mut timed_out = Vec::new();
+        let queries = &mut self.node.queries;
+        let mut expire_reads = |reads: &mut Vec<Read>| {
             reads.retain(|read| {
                 let is_late = read.deadline <= now;
                 if is_late {
-                    late.push(read.op);
-                    asks.read_count -= 1;
-                    asks.read_bytes -= read.what.size();
+                    timed_out.push(read.op);
+                    queries.read_count -= 1;
+                    queries.read_bytes -= read.target.size();
                 }
                 !is_late
             });
         };
-        keep(&mut asks.reads);
-        asks.behind.values_mut().for_each(&mut keep);
-        asks.behind.retain(|_, reads| !reads.is_empty());
-        let mut again = Vec::new();
-        let mut gone = Vec::new();
-        for (number, ask) in &mut asks.open {
-            match &mut ask.then {
-                Then::Reads(reads) => keep(reads),
-                Then::Client(_) | Then::Changed { .. } => {}
+        expire_reads(&mut queries.next_reads);
+        queries
+            .awaiting_apply
+            .values_mut()
+            .for_each(&mut expire_reads);
+        queries.awaiting_apply.retain(|_, reads| !reads.is_empty());
+        let mut to_resend = Vec::new();
+        let mut finished = Vec::new();
+        for (number, pending) in &mut queries.pending {
+            match &mut pending.on_reply {
+                OnReply::Reads(reads) => expire_reads(reads),
+                OnReply::Client(_) | OnReply::Changed { .. } => {}
             }
-            let is_done = matches!(&ask.then, Then::Reads(reads) if reads.is_empty());
-            let is_late = ask.deadline <= now && !matches!(ask.then, Then::Reads(_));
+            let is_done = matches!(&pending.on_reply, OnReply::Reads(reads) if reads.is_empty());
+            let is_late = pending.deadline <= now && !matches!(pending.on_reply, OnReply::Reads(_));
             if is_done || is_late {
-                gone.push(*number);
-            } else if now.since(ask.sent) >= REPEAT {
-                again.push(*number);
+                finished.push(*number);
+            } else if now.since(pending.sent_at) >= RESEND_AFTER {
+                to_resend.push(*number);
             }
         }
-        for number in gone {
-            let ask = asks.open.remove(&number);
-            if let Some(Then::Client(op) | Then::Changed { op, .. }) = ask.map(|ask| ask.then) {
-                late.push(op);
+        for number in finished {
+            let pending = queries.pending.remove(&number);
+            if let Some(OnReply::Client(op) | OnReply::Changed { op, .. }) =
+                pending.map(|pending| pending.on_reply)
+            {
+                timed_out.push(op);
             }
-            if asks.round == Some(number) {
-                asks.round = None;
+            if queries.read_round == Some(number) {
+                queries.read_round = None;
             }
         }
-        for op in late {
-            self.answer(op, Err(EtcdError::Timeout));
+        for op in timed_out {
+            self.respond(op, Err(EtcdError::Timeout));
         }
-        for number in again {
-            self.ask_again(number);
+        for number in to_resend {
+            self.resend(number);
         }
-        self.arm();
+        self.schedule_flush();
     }
 }

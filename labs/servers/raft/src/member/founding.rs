@@ -26,7 +26,7 @@ impl ClusterMember for EtcdNode {
 
     fn conflict(&self, other: u64) -> Option<u64> {
         match self.number {
-            ClusterNumber::Committed(own) => (own != other).then_some(own),
+            ClusterNumber::Committed(ours) => (ours != other).then_some(ours),
             _ => (!self.store.fits_backup(other)).then(|| self.store.cluster()),
         }
     }
@@ -39,7 +39,7 @@ impl Turn<'_, '_> {
     }
 
     /// Updates what this member knows about the number.
-    pub fn review_number(&mut self) {
+    pub fn update_cluster_number(&mut self) {
         if self.node.store.is_founded() {
             self.node.number = ClusterNumber::Committed(self.node.store.cluster());
         } else if !self.is_founded() {
@@ -49,11 +49,11 @@ impl Turn<'_, '_> {
 
     /// A leader proposes a number if its log doesn't have one. Raft rejects the proposal during a
     /// leadership transfer, which may then fail, so the leader tries again on every tick.
-    pub fn found(&mut self) {
-        self.review_number();
-        if self.node.mine && self.node.number == ClusterNumber::Unknown {
-            let drawn = u64::from(self.cx.choose(u32::MAX)) + 1;
-            self.propose_alone(Command::Found(self.node.store.backup() | drawn));
+    pub fn propose_cluster_number(&mut self) {
+        self.update_cluster_number();
+        if self.node.is_leader && self.node.number == ClusterNumber::Unknown {
+            let lower_half = u64::from(self.cx.choose(u32::MAX)) + 1;
+            self.propose_alone(Command::Found(self.node.store.backup() | lower_half));
         }
     }
 
@@ -83,14 +83,14 @@ fn number_in(log: &[Entry]) -> ClusterNumber {
         };
         let envelopes = decode(bytes.bytes()).into_iter().flatten();
         let mut numbers = envelopes
-            .flat_map(|e| e.commands)
+            .flat_map(|envelope| envelope.commands)
             .map(|(_, command)| match command {
                 Command::Found(number) => Some(number),
                 _ => None,
             });
         match proposed {
             None => proposed = numbers.flatten().next(),
-            Some(number) if numbers.any(|it| it.is_none()) => {
+            Some(number) if numbers.any(|number| number.is_none()) => {
                 return ClusterNumber::Committed(number);
             }
             Some(_) => {}

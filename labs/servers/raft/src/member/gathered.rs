@@ -1,4 +1,4 @@
-//! [`Gathered`]: the commands that other members have forwarded to the leader.
+//! [`ForwardedQueue`]: the commands that other members have forwarded to the leader.
 //!
 //! A follower repeats a command until it's applied. If the leader logged every copy, a slow disk
 //! would cause more copies, and the copies would make the disk slower still.
@@ -10,16 +10,16 @@ use std::collections::{BTreeSet, VecDeque};
 
 /// What a leader has taken from its followers in its current term.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Gathered {
+pub(super) struct ForwardedQueue {
     /// The envelopes that wait for the next entry, each with the time when its sender gives up.
     queue: VecDeque<(Envelope, LocalTime)>,
     /// Their total size.
     bytes: usize,
     /// The commands that are in the queue, or in the log but not applied yet.
-    taken: BTreeSet<(MemberId, u64, u64)>,
+    accepted: BTreeSet<(MemberId, u64, u64)>,
 }
 
-impl Gathered {
+impl ForwardedQueue {
     pub fn is_empty(&self) -> bool {
         self.queue.is_empty()
     }
@@ -32,7 +32,7 @@ impl Gathered {
     pub fn push(&mut self, mut envelope: Envelope, deadline: LocalTime) {
         let (origin, boot) = (envelope.origin, envelope.boot);
         let commands = &mut envelope.commands;
-        commands.retain(|(number, _)| self.taken.insert((origin, boot, *number)));
+        commands.retain(|(sequence, _)| self.accepted.insert((origin, boot, *sequence)));
         if !commands.is_empty() {
             self.bytes += envelope.size();
             self.queue.push_back((envelope, deadline));
@@ -53,9 +53,9 @@ impl Gathered {
 
     /// These commands were applied, or didn't make it into the log.
     pub fn forget(&mut self, envelope: &Envelope) {
-        for (number, _) in &envelope.commands {
-            self.taken
-                .remove(&(envelope.origin, envelope.boot, *number));
+        for (sequence, _) in &envelope.commands {
+            self.accepted
+                .remove(&(envelope.origin, envelope.boot, *sequence));
         }
     }
 }

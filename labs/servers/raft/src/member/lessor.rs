@@ -5,7 +5,7 @@ use super::super::api::LeaseId;
 use super::super::command::Command;
 use super::super::request::LeaseLife;
 use super::turn::Turn;
-use super::writes::Waits;
+use super::writes::Waiter;
 use node::LocalTime;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use std::time::Duration;
 struct Deadline {
     at: LocalTime,
     /// When its end was proposed; from then on it cannot be kept alive.
-    ending: Option<LocalTime>,
+    revoke_proposed_at: Option<LocalTime>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -39,34 +39,43 @@ fn seconds(ttl: i64) -> Duration {
 
 impl Turn<'_, '_> {
     /// This member leads from now on, or does not any more, or has another store.
-    pub fn start_leases(&mut self) {
+    pub fn reset_lease_deadlines(&mut self) {
         let lessor = &mut self.node.lessor;
         lessor.touched.clear();
         lessor.deadlines.clear();
         // An end that is not in the log yet would reach the next leader, which may have told the
         // lease's holder meanwhile that it lives.
-        self.node.writes.drop_ends_of_leases();
-        if !self.node.mine {
+        self.node.writes.cancel_lease_expiries();
+        if !self.node.is_leader {
             return;
         }
         // Its holder could not renew it while there was no leader.
-        let from = self.cx.now() + self.cx.cfg().raft.election_timeout.end;
+        let start = self.cx.now() + self.cx.cfg().raft.election_timeout.end;
         for (id, ttl) in self.node.store.leases() {
-            let at = from + seconds(ttl);
-            lessor.deadlines.insert(id, Deadline { at, ending: None });
+            let at = start + seconds(ttl);
+            lessor.deadlines.insert(
+                id,
+                Deadline {
+                    at,
+                    revoke_proposed_at: None,
+                },
+            );
         }
     }
 
     /// An entry that may have made or ended leases is applied.
-    pub fn leases_applied(&mut self) {
+    pub fn update_lease_deadlines(&mut self) {
         let now = self.cx.now();
         for id in std::mem::take(&mut self.node.lessor.touched) {
             let deadlines = &mut self.node.lessor.deadlines;
             match self.node.store.lease_ttl(id) {
-                Some(ttl) if self.node.mine => {
+                Some(ttl) if self.node.is_leader => {
                     let at = now + seconds(ttl);
-                    let new = Deadline { at, ending: None };
-                    deadlines.entry(id).or_insert(new);
+                    let deadline = Deadline {
+                        at,
+                        revoke_proposed_at: None,
+                    };
+                    deadlines.entry(id).or_insert(deadline);
                 }
                 Some(_) => {}
                 None => {
@@ -83,7 +92,7 @@ impl Turn<'_, '_> {
             return 0;
         };
         match self.node.lessor.deadlines.get_mut(&id) {
-            Some(deadline) if deadline.ending.is_none() && deadline.at > now => {
+            Some(deadline) if deadline.revoke_proposed_at.is_none() && deadline.at > now => {
                 deadline.at = now + seconds(ttl);
                 ttl
             }
@@ -106,17 +115,19 @@ impl Turn<'_, '_> {
     pub fn expire_leases(&mut self) {
         let now = self.cx.now();
         // Until then, the first command is still on its way.
-        let repeat = self.cx.cfg().limits.request_timeout;
-        let mut over = Vec::new();
+        let retry_after = self.cx.cfg().limits.request_timeout;
+        let mut expired = Vec::new();
         for (id, deadline) in &mut self.node.lessor.deadlines {
-            let asked_lately = deadline.ending.is_some_and(|at| now.since(at) < repeat);
-            if deadline.at <= now && !asked_lately {
-                deadline.ending = Some(now);
-                over.push(*id);
+            let is_being_revoked = deadline
+                .revoke_proposed_at
+                .is_some_and(|at| now.since(at) < retry_after);
+            if deadline.at <= now && !is_being_revoked {
+                deadline.revoke_proposed_at = Some(now);
+                expired.push(*id);
             }
         }
-        for id in over {
-            self.write(Waits::Nobody, Command::LeaseRevoke(id));
+        for id in expired {
+            self.write(Waiter::Nobody, Command::LeaseRevoke(id));
         }
     }
 }

@@ -9,15 +9,15 @@ use super::super::command::Command;
 use super::super::error::EtcdError;
 use super::super::message::{Change, Refused, Told};
 use super::super::request::{Answer, Cluster, Ret};
-use super::asks::What;
+use super::asks::ReadTarget;
 use super::serve::address;
 use super::turn::Turn;
-use super::writes::Waits;
+use super::writes::Waiter;
 use node::{Addr, OpId};
 use std::collections::BTreeSet;
 
 /// Two voters need each other, so the first could not even commit that there is a second one.
-const ALONE: EtcdError = EtcdError::Unimplemented(
+const SECOND_VOTER_ERROR: EtcdError = EtcdError::Unimplemented(
     "raft-server does not add a voter to a single member, because the member would have to wait for it: run `etcdctl member \
      add --learner`, start the new member with --join, then run `etcdctl member promote`",
 );
@@ -27,7 +27,7 @@ pub(super) struct ClusterWatch {
     pub watchers: BTreeSet<OpId>,
     /// Whether there may be something new to tell.
     pub dirty: bool,
-    told: Option<Cluster>,
+    last_sent: Option<Cluster>,
 }
 
 fn id_of(addr: Addr) -> MemberId {
@@ -43,14 +43,14 @@ impl Turn<'_, '_> {
         }
         self.node.published = true;
         let me = self.cx.cfg().me.clone();
-        self.write(Waits::Nobody, Command::SetMember(me));
+        self.write(Waiter::Nobody, Command::SetMember(me));
     }
 
     fn member(&self, addr: Addr) -> Member {
         let id = id_of(addr);
-        let first = &self.cx.cfg().first;
+        let initial = &self.cx.cfg().first;
         let known = self.node.store.member(id);
-        let known = known.or_else(|| first.iter().find(|member| member.id == id));
+        let known = known.or_else(|| initial.iter().find(|member| member.id == id));
         let mut member = known.cloned().unwrap_or_default();
         member.id = id;
         member.is_learner = self.node.raft.membership().learners.contains(&addr);
@@ -75,113 +75,116 @@ impl Turn<'_, '_> {
         self.node.raft.membership().learners.contains(&self.cx.me())
     }
 
-    pub fn answer_members(&mut self, op: OpId, about: Option<MemberId>) {
-        self.read(op, What::Members(about));
+    pub fn respond_with_members(&mut self, op: OpId, about: Option<MemberId>) {
+        self.read(op, ReadTarget::Members(about));
     }
 
     pub fn add_member(&mut self, op: OpId, peer_urls: Vec<String>, learner: bool) {
-        if peer_urls.is_empty() || !peer_urls.iter().all(|url| is_url(url)) {
-            return self.answer(op, Err(EtcdError::BadMemberUrls));
+        if peer_urls.is_empty() || !peer_urls.iter().all(|url| is_peer_url(url)) {
+            return self.respond(op, Err(EtcdError::BadMemberUrls));
         }
-        let taken = |member: &Member| member.peer_urls.iter().any(|url| peer_urls.contains(url));
-        if self.all_members().iter().any(taken) {
-            return self.answer(op, Err(EtcdError::PeerUrlExists));
+        let shares_url =
+            |member: &Member| member.peer_urls.iter().any(|url| peer_urls.contains(url));
+        if self.all_members().iter().any(shares_url) {
+            return self.respond(op, Err(EtcdError::PeerUrlExists));
         }
-        let servers = self.node.raft.membership();
-        if learner && !servers.learners.is_empty() {
-            return self.answer(op, Err(EtcdError::TooManyLearners));
+        let membership = self.node.raft.membership();
+        if learner && !membership.learners.is_empty() {
+            return self.respond(op, Err(EtcdError::TooManyLearners));
         }
-        if !learner && servers.voters.len() == 1 {
-            return self.answer(op, Err(ALONE));
+        if !learner && membership.voters.len() == 1 {
+            return self.respond(op, Err(SECOND_VOTER_ERROR));
         }
-        let ids = servers.servers().chain(servers.removed.iter().copied());
+        let ids = membership
+            .servers()
+            .chain(membership.removed.iter().copied());
         let above = ids.map(id_of).max().unwrap_or(0);
         let command = Command::NameMember { above, peer_urls };
-        self.write(Waits::NewMember { op, learner }, command);
+        self.write(Waiter::NewMember { op, learner }, command);
     }
 
     /// A new member has its id; now Raft may count it.
-    pub fn add_named(&mut self, op: OpId, id: MemberId, learner: bool) {
+    pub fn add_to_raft(&mut self, op: OpId, id: MemberId, learner: bool) {
         let change = match learner {
             true => Change::AddLearner(id),
             false => Change::AddVoter(id),
         };
-        self.ask_change(op, change);
+        self.request_change(op, change);
     }
 
     pub fn update_member(&mut self, op: OpId, id: MemberId, peer_urls: Vec<String>) {
-        if peer_urls.is_empty() || !peer_urls.iter().all(|url| is_url(url)) {
-            return self.answer(op, Err(EtcdError::BadMemberUrls));
+        if peer_urls.is_empty() || !peer_urls.iter().all(|url| is_peer_url(url)) {
+            return self.respond(op, Err(EtcdError::BadMemberUrls));
         }
         let Some(addr) = address(id).filter(|addr| self.node.raft.membership().has(*addr)) else {
-            return self.answer(op, Err(EtcdError::MemberNotFound));
+            return self.respond(op, Err(EtcdError::MemberNotFound));
         };
         let mut member = self.member(addr);
         member.peer_urls = peer_urls;
         let about = Some(id);
-        self.write(Waits::Members { op, about }, Command::SetMember(member));
+        self.write(Waiter::Members { op, about }, Command::SetMember(member));
     }
 
     /// The leader has answered to a change.
-    pub fn changed(&mut self, op: OpId, change: Change, told: Told, again: bool) {
-        let told = match (change, told) {
+    pub fn on_change_reply(&mut self, op: OpId, change: Change, reply: Told, was_resent: bool) {
+        let reply = match (change, reply) {
             // It was asked before, so it may have been done before.
-            (Change::Remove(_), Told::Refused(Refused::NoMember)) if again => Told::Done,
-            (Change::Promote(_), Told::Refused(Refused::NoLearner)) if again => Told::Done,
+            (Change::Remove(_), Told::Refused(Refused::NoMember)) if was_resent => Told::Done,
+            (Change::Promote(_), Told::Refused(Refused::NoLearner)) if was_resent => Told::Done,
             // The other voters are not ready for it.
             (Change::AddVoter(_), Told::Refused(Refused::NotReady)) => Told::NotNow,
-            (_, told) => told,
+            (_, reply) => reply,
         };
-        match (change, told) {
+        match (change, reply) {
             (Change::AddLearner(id) | Change::AddVoter(id), Told::Done) => {
-                self.answer_members(op, Some(id));
+                self.respond_with_members(op, Some(id));
             }
-            (Change::Promote(id), Told::Done) => self.answer_members(op, Some(id)),
+            (Change::Promote(id), Told::Done) => self.respond_with_members(op, Some(id)),
             (Change::Remove(id), Told::Done) => {
-                self.write(Waits::Nobody, Command::ForgetMember(id));
-                self.answer_members(op, None);
+                self.write(Waiter::Nobody, Command::ForgetMember(id));
+                self.respond_with_members(op, None);
             }
-            (change, told) => {
+            (change, reply) => {
                 if let Change::AddLearner(id) | Change::AddVoter(id) = change {
-                    self.write(Waits::Nobody, Command::ForgetMember(id));
+                    self.write(Waiter::Nobody, Command::ForgetMember(id));
                 }
-                let why = match told {
-                    Told::Refused(why) => why.into(),
+                let err = match reply {
+                    Told::Refused(reason) => reason.into(),
                     _ => EtcdError::Unhealthy,
                 };
-                self.answer(op, Err(why));
+                self.respond(op, Err(err));
             }
         }
     }
 
     pub fn watch_cluster(&mut self, id: OpId) {
         self.node.cluster.watchers.insert(id);
-        let cluster = self.cluster_now();
+        let cluster = self.current_cluster();
         self.cx.ret_more(id, Ret::Cluster(cluster));
     }
 
     /// Tells the process around this node whom to reach, if that has changed.
-    pub fn tell_cluster(&mut self) {
+    pub fn notify_cluster_watchers(&mut self) {
         if !std::mem::take(&mut self.node.cluster.dirty) {
             return;
         }
-        let cluster = self.cluster_now();
-        if self.node.cluster.told.as_ref() == Some(&cluster) {
+        let cluster = self.current_cluster();
+        if self.node.cluster.last_sent.as_ref() == Some(&cluster) {
             return;
         }
         for id in self.node.cluster.watchers.clone() {
             self.cx.ret_more(id, Ret::Cluster(cluster.clone()));
         }
-        self.node.cluster.told = Some(cluster);
+        self.node.cluster.last_sent = Some(cluster);
     }
 
-    fn cluster_now(&self) -> Cluster {
-        let servers = self.node.raft.membership();
+    fn current_cluster(&self) -> Cluster {
+        let membership = self.node.raft.membership();
         let known = self.node.store.members().map(|member| member.id);
-        let first = self.cx.cfg().first.iter().map(|member| member.id);
-        let mut ids: BTreeSet<Addr> = known.chain(first).filter_map(address).collect();
-        ids.extend(servers.servers());
-        ids.retain(|id| !servers.removed.contains(id) && *id != self.cx.me());
+        let initial = self.cx.cfg().first.iter().map(|member| member.id);
+        let mut ids: BTreeSet<Addr> = known.chain(initial).filter_map(address).collect();
+        ids.extend(membership.servers());
+        ids.retain(|id| !membership.removed.contains(id) && *id != self.cx.me());
         Cluster {
             peers: ids.into_iter().map(|id| self.member(id)).collect(),
             removed: self.was_removed(),
@@ -199,7 +202,7 @@ impl Turn<'_, '_> {
 }
 
 /// Whether it is `http://HOST:PORT`: the only form in which members reach each other here.
-fn is_url(url: &str) -> bool {
+fn is_peer_url(url: &str) -> bool {
     let rest = url.strip_prefix("http://").unwrap_or_default();
     let (host, port) = rest.rsplit_once(':').unwrap_or_default();
     !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok_and(|port| port > 0)

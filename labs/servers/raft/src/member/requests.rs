@@ -6,17 +6,17 @@ use super::super::error::EtcdError;
 use super::super::message::{Change, Query};
 use super::super::request::{AlarmAsk, Answer, Request, Status};
 use super::super::store::{Done, check_key, check_put, check_txn};
-use super::asks::What;
+use super::asks::ReadTarget;
 use super::serve::address;
 use super::turn::Turn;
-use super::writes::Waits;
+use super::writes::Waiter;
 use node::OpId;
 
 impl Turn<'_, '_> {
     /// Takes a request: answers it, or puts it on its way.
     pub fn request(&mut self, op: OpId, request: Request) {
-        if let Err(why) = self.admit(&request) {
-            return self.answer(op, Err(why));
+        if let Err(err) = self.admit(&request) {
+            return self.respond(op, Err(err));
         }
         match request {
             Request::Put(put) => self.client_write(op, Command::Put(put)),
@@ -24,7 +24,7 @@ impl Turn<'_, '_> {
             Request::Compact(at) => self.client_write(op, Command::Compact(at)),
             Request::LeaseRevoke(id) => self.client_write(op, Command::LeaseRevoke(id)),
             Request::LeaseGrant { id, ttl } => {
-                let id = if id == 0 { self.draw_lease() } else { id };
+                let id = if id == 0 { self.random_lease_id() } else { id };
                 self.client_write(op, Command::LeaseGrant { id, ttl });
             }
             Request::Txn(txn) if !txn.is_read_only() => {
@@ -36,28 +36,28 @@ impl Turn<'_, '_> {
             Request::Alarm(AlarmAsk::End(alarm)) => self.client_write(op, Command::EndAlarm(alarm)),
             Request::Defragment => {
                 self.write_image();
-                self.answer(op, Ok(Answer::Defragmented));
+                self.respond(op, Ok(Answer::Defragmented));
             }
             Request::LeaseKeepAlive(id) => self.ask_leader(op, Query::KeepAlive(id)),
             Request::LeaseTimeToLive(id) => self.ask_leader(op, Query::TimeToLive(id)),
             Request::MoveLeader(id) => self.ask_leader(op, Query::MoveLeader(id)),
             Request::MemberAdd { peer_urls, learner } => self.add_member(op, peer_urls, learner),
             Request::MemberUpdate { id, peer_urls } => self.update_member(op, id, peer_urls),
-            Request::MemberPromote(id) => self.ask_change(op, Change::Promote(id)),
-            Request::MemberRemove(id) => self.ask_change(op, Change::Remove(id)),
+            Request::MemberPromote(id) => self.request_change(op, Change::Promote(id)),
+            Request::MemberRemove(id) => self.request_change(op, Change::Remove(id)),
             request => {
                 if is_local(&request) {
                     let answer = self.local_read(&request);
-                    self.answer(op, answer);
+                    self.respond(op, answer);
                 } else {
-                    self.read(op, What::Request(Box::new(request)));
+                    self.read(op, ReadTarget::Request(Box::new(request)));
                 }
             }
         }
     }
 
     fn client_write(&mut self, op: OpId, command: Command) {
-        self.write(Waits::Client(op), command);
+        self.write(Waiter::Client(op), command);
     }
 
     /// Refuses what must not go further.
@@ -67,63 +67,63 @@ impl Turn<'_, '_> {
             Request::Put(put) => check_put(put)?,
             Request::DeleteRange(delete) => check_key(&delete.keys.key)?,
             Request::Txn(txn) => check_txn(txn)?,
-            Request::MoveLeader(_) if !self.node.mine => return Err(EtcdError::NotLeader),
+            Request::MoveLeader(_) if !self.node.is_leader => return Err(EtcdError::NotLeader),
             Request::MemberPromote(id) | Request::MemberRemove(id) => self.check_member(*id)?,
             _ => {}
         }
         let limits = &self.cx.cfg().limits;
-        let grows = match request {
+        let may_grow = match request {
             Request::Put(_) | Request::LeaseGrant { .. } => true,
             // Others may make room: a client that deletes under a condition needs a transaction.
             Request::Txn(txn) => txn.may_put(),
             _ => false,
         };
-        if grows && self.node.store.size() > limits.quota {
-            self.raise_full();
+        if may_grow && self.node.store.size() > limits.quota {
+            self.raise_no_space_alarm();
             return Err(EtcdError::NoSpace);
         }
         if self.is_learner() && !is_local(request) {
             return Err(EtcdError::NotForLearners);
         }
-        let (writes, asks) = (&self.node.writes, &self.node.asks);
-        let full = match request {
+        let (writes, queries) = (&self.node.writes, &self.node.queries);
+        let is_full = match request {
             // A slow disk fills the queue with writes, and that must not make leases expire.
-            Request::LeaseKeepAlive(_) => asks.questions() >= limits.max_pending,
+            Request::LeaseKeepAlive(_) => queries.non_reads() >= limits.max_pending,
             _ => {
-                writes.len() + asks.len() >= limits.max_pending
-                    || writes.bytes() + asks.bytes() >= limits.max_bytes
+                writes.len() + queries.len() >= limits.max_pending
+                    || writes.bytes() + queries.bytes() >= limits.max_bytes
             }
         };
-        if full && !is_local(request) {
+        if is_full && !is_local(request) {
             return Err(EtcdError::TooManyRequests);
         }
         Ok(())
     }
 
     /// Has all members refuse what grows, until an operator has made room and ended the alarm.
-    fn raise_full(&mut self) {
+    fn raise_no_space_alarm(&mut self) {
         let alarm = Alarm {
             kind: AlarmKind::NoSpace,
             member: MemberId::from(self.cx.me().0),
         };
-        let known = self.node.store.has_alarm(alarm);
+        let is_raised = self.node.store.has_alarm(alarm);
         let command = Command::RaiseAlarm(alarm);
-        if !known && !self.node.writes.any(|other| *other == command) {
-            self.write(Waits::Nobody, command);
+        if !is_raised && !self.node.writes.any(|other| *other == command) {
+            self.write(Waiter::Nobody, command);
         }
     }
 
     fn check_member(&self, id: MemberId) -> Result<(), EtcdError> {
-        let servers = self.node.raft.membership();
+        let membership = self.node.raft.membership();
         match address(id) {
             // One that is not known here yet is the leader's to judge.
-            Some(addr) if !servers.removed.contains(&addr) => Ok(()),
+            Some(addr) if !membership.removed.contains(&addr) => Ok(()),
             _ => Err(EtcdError::MemberNotFound),
         }
     }
 
     /// A name that no other lease has, as good as certain.
-    fn draw_lease(&mut self) -> LeaseId {
+    fn random_lease_id(&mut self) -> LeaseId {
         let high = i64::from(self.cx.choose(1 << 30));
         let low = i64::from(self.cx.choose(u32::MAX));
         (high << 32 | low).max(1)

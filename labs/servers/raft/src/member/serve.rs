@@ -8,7 +8,7 @@ use node::{Addr, Node};
 
 /// Who asks the leader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(super) enum Asker {
+pub(super) enum Requester {
     /// This member itself; the number of its question.
     Me(u64),
     /// Another member.
@@ -18,7 +18,7 @@ pub(super) enum Asker {
 /// What Raft's answer is for.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Purpose {
-    Query(Asker, Query),
+    Query(Requester, Query),
 }
 
 /// A member's address in Raft; `None` for an id that no member can have.
@@ -27,9 +27,9 @@ pub(super) fn address(id: MemberId) -> Option<Addr> {
 }
 
 impl Turn<'_, '_> {
-    pub fn serve(&mut self, asker: Asker, query: Query) {
-        if !self.node.mine {
-            return self.tell(asker, Told::NotNow);
+    pub fn serve(&mut self, requester: Requester, query: Query) {
+        if !self.node.is_leader {
+            return self.reply(requester, Told::NotNow);
         }
         if let Query::KeepAlive(id) = query {
             // The lease must not expire while the round waits for a slow disk. Extending it is
@@ -39,28 +39,28 @@ impl Turn<'_, '_> {
         let op = match &query {
             // Only the one that still leads knows when a lease ends.
             Query::ReadIndex | Query::KeepAlive(_) | Query::TimeToLive(_) => {
-                if !self.node.confirming.insert(asker) {
+                if !self.node.confirming.insert(requester) {
                     return; // The response to the first copy will do.
                 }
                 raft::Op::Read
             }
-            Query::Change(change) => match self.change(*change) {
+            Query::Change(change) => match self.to_raft_change(*change) {
                 Ok(change) => raft::Op::Change(change),
-                Err(why) => return self.tell(asker, Told::Refused(why)),
+                Err(reason) => return self.reply(requester, Told::Refused(reason)),
             },
             Query::MoveLeader(id) => match address(*id) {
                 Some(to) => raft::Op::Transfer(to),
-                None => return self.tell(asker, Told::Refused(Refused::BadTransferee)),
+                None => return self.reply(requester, Told::Refused(Refused::BadTransferee)),
             },
         };
-        self.ask_raft(op, Purpose::Query(asker, query));
+        self.ask_raft(op, Purpose::Query(requester, query));
     }
 
-    fn change(&self, change: Change) -> Result<raft::Change, Refused> {
-        let known = |id| address(id).ok_or(Refused::NoMember);
+    fn to_raft_change(&self, change: Change) -> Result<raft::Change, Refused> {
+        let to_addr = |id| address(id).ok_or(Refused::NoMember);
         Ok(match change {
             Change::AddLearner(id) => {
-                let id = known(id)?;
+                let id = to_addr(id)?;
                 let learners = &self.node.raft.membership().learners;
                 if !learners.is_empty() && !learners.contains(&id) {
                     return Err(Refused::TooManyLearners);
@@ -68,34 +68,35 @@ impl Turn<'_, '_> {
                 raft::Change::AddLearner(id)
             }
             Change::AddVoter(id) => {
-                let id = known(id)?;
-                if !self.can_wait_for(id) {
+                let id = to_addr(id)?;
+                if !self.has_quorum_without(id) {
                     return Err(Refused::NotReady);
                 }
                 raft::Change::AddVoter(id)
             }
-            Change::Promote(id) => raft::Change::Promote(known(id)?),
-            Change::Remove(id) => raft::Change::Remove(known(id)?),
+            Change::Promote(id) => raft::Change::Promote(to_addr(id)?),
+            Change::Remove(id) => raft::Change::Remove(to_addr(id)?),
         })
     }
 
     /// Whether the voters that have all committed entries are still a majority when this one, which does not run yet, counts
     /// as well. If not, nothing could be committed before it runs.
-    fn can_wait_for(&self, new: Addr) -> bool {
+    fn has_quorum_without(&self, new_voter: Addr) -> bool {
         let view = self.node.raft.view(self.cx.now());
         let voters = &view.membership.voters;
         let progress = view.match_index.iter();
-        let running = progress.filter(|(id, at)| voters.contains(id) && *at >= view.commit_index);
-        voters.contains(&new) || running.count() > voters.len().div_ceil(2)
+        let caught_up =
+            progress.filter(|(id, matched)| voters.contains(id) && *matched >= view.commit_index);
+        voters.contains(&new_voter) || caught_up.count() > voters.len().div_ceil(2)
     }
 
     /// Raft has answered.
-    pub fn answered(&mut self, purpose: Purpose, ret: raft::Ret) {
-        let Purpose::Query(asker, query) = purpose;
-        self.node.confirming.remove(&asker);
-        let told = match (&query, ret) {
+    pub fn on_raft_reply(&mut self, purpose: Purpose, ret: raft::Ret) {
+        let Purpose::Query(requester, query) = purpose;
+        self.node.confirming.remove(&requester);
+        let reply = match (&query, ret) {
             // A member that has just stepped down has forgotten when the leases expire.
-            (Query::KeepAlive(_) | Query::TimeToLive(_), _) if !self.node.mine => Told::NotNow,
+            (Query::KeepAlive(_) | Query::TimeToLive(_), _) if !self.node.is_leader => Told::NotNow,
             (Query::KeepAlive(id), raft::Ret::ReadAt { .. }) => Told::KeptAlive(self.renew(*id)),
             (Query::TimeToLive(id), raft::Ret::ReadAt { .. }) => {
                 Told::TimeToLive(self.time_to_live(*id))
@@ -105,24 +106,31 @@ impl Turn<'_, '_> {
             // The target can still lose its election. The asker repeats its question to the next
             // leader, which confirms the move if it is the target.
             (_, raft::Ret::Transferred) => Told::NotNow,
-            (query, raft::Ret::Refused(why)) => refused(query, why),
+            (query, raft::Ret::Refused(reason)) => refusal_reply(query, reason),
             _ => Told::NotNow,
         };
-        self.tell(asker, told);
+        self.reply(requester, reply);
     }
 
-    fn tell(&mut self, asker: Asker, told: Told) {
-        match asker {
-            Asker::Me(number) => self.told(number, told),
-            Asker::Member { from, boot, number } => {
-                self.cx.send(from, Msg::Told { boot, number, told });
+    fn reply(&mut self, requester: Requester, reply: Told) {
+        match requester {
+            Requester::Me(number) => self.on_leader_reply(number, reply),
+            Requester::Member { from, boot, number } => {
+                self.cx.send(
+                    from,
+                    Msg::Told {
+                        boot,
+                        number,
+                        told: reply,
+                    },
+                );
             }
         }
     }
 }
 
-fn refused(query: &Query, why: Refusal) -> Told {
-    let refused = match (query, why) {
+fn refusal_reply(query: &Query, reason: Refusal) -> Told {
+    let refused = match (query, reason) {
         (_, Refusal::ChangePending | Refusal::NoCommitInTerm) => return Told::NotNow,
         // Ids are used once: one that is there already was added by this very question.
         (Query::Change(Change::AddLearner(_) | Change::AddVoter(_)), Refusal::AlreadyThere)

@@ -11,7 +11,7 @@ use node::{Addr, Ctx, Node, OpId};
 use std::collections::VecDeque;
 
 /// The inner operation that Raft keeps answering.
-const WATCH: u64 = u64::MAX;
+const WATCH_OP: u64 = u64::MAX;
 
 /// One step of a member.
 pub(super) struct Turn<'t, 'c> {
@@ -31,50 +31,50 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 
     /// Runs a handler of Raft. Its answers are delivered later in this turn.
-    pub fn raft(&mut self, run: impl FnOnce(&mut Raft, &mut Ctx<'_, Raft>)) {
+    pub fn with_raft(&mut self, run: impl FnOnce(&mut Raft, &mut Ctx<'_, Raft>)) {
         let raft = &mut self.node.raft;
         let answers = self.cx.scope(&RAFT, |cx| run(raft, cx));
         self.inbox.extend(answers);
     }
 
     pub fn watch_raft(&mut self) {
-        self.raft(|raft, cx| raft.on_op(cx, OpId::inner(WATCH), raft::Op::Watch));
+        self.with_raft(|raft, cx| raft.on_op(cx, OpId::inner(WATCH_OP), raft::Op::Watch));
     }
 
     /// Asks Raft for what it answers when it can.
     pub fn ask_raft(&mut self, op: raft::Op, purpose: Purpose) {
-        let id = self.next_inner();
-        self.node.asked.insert(id, purpose);
-        self.raft(|raft, cx| raft.on_op(cx, OpId::inner(id), op));
+        let id = self.next_raft_op();
+        self.node.raft_ops.insert(id, purpose);
+        self.with_raft(|raft, cx| raft.on_op(cx, OpId::inner(id), op));
     }
 
     /// Asks Raft for what it answers at once.
     pub fn ask_raft_now(&mut self, op: raft::Op) -> Option<raft::Ret> {
-        let id = OpId::inner(self.next_inner());
-        self.raft(|raft, cx| raft.on_op(cx, id, op));
-        let at = self.inbox.iter().position(|answer| answer.id == id)?;
-        self.inbox.remove(at).map(|answer| answer.ret)
+        let id = OpId::inner(self.next_raft_op());
+        self.with_raft(|raft, cx| raft.on_op(cx, id, op));
+        let position = self.inbox.iter().position(|answer| answer.id == id)?;
+        self.inbox.remove(position).map(|answer| answer.ret)
     }
 
-    fn next_inner(&mut self) -> u64 {
-        self.node.next_inner += 1;
-        self.node.next_inner
+    fn next_raft_op(&mut self) -> u64 {
+        self.node.last_raft_op += 1;
+        self.node.last_raft_op
     }
 
     /// Hears all that Raft told; every handler ends with it.
     pub fn finish(mut self) {
         while let Some(answer) = self.inbox.pop_front() {
-            if answer.id == OpId::inner(WATCH) {
-                self.hear(answer.ret);
+            if answer.id == OpId::inner(WATCH_OP) {
+                self.on_raft_event(answer.ret);
             } else if self.is_before_its_entries(&answer.ret) {
                 self.inbox.push_back(answer);
-            } else if let Some(purpose) = self.node.asked.remove(&answer.id.number()) {
-                self.answered(purpose, answer.ret);
+            } else if let Some(purpose) = self.node.raft_ops.remove(&answer.id.number()) {
+                self.on_raft_reply(purpose, answer.ret);
             }
         }
-        self.review_number();
-        self.tell_watchers();
-        self.tell_cluster();
+        self.update_cluster_number();
+        self.notify_watchers();
+        self.notify_cluster_watchers();
     }
 
     /// Whether this confirms a read at an index whose entries are still in the inbox. Raft reports committed entries last, and one
@@ -82,29 +82,29 @@ impl<'t, 'c> Turn<'t, 'c> {
     fn is_before_its_entries(&self, ret: &raft::Ret) -> bool {
         let mut later = self.inbox.iter();
         matches!(ret, raft::Ret::ReadAt { index } if *index > self.node.applied)
-            && later.any(|answer| answer.id == OpId::inner(WATCH))
+            && later.any(|answer| answer.id == OpId::inner(WATCH_OP))
     }
 
-    fn hear(&mut self, told: raft::Ret) {
-        match told {
-            raft::Ret::Committed { index, command, .. } => self.committed(index, command),
-            raft::Ret::Install { index, image, .. } => self.install(index, image.bytes()),
-            raft::Ret::Role { leader, term, mine } => self.role(leader, term, mine),
+    fn on_raft_event(&mut self, event: raft::Ret) {
+        match event {
+            raft::Ret::Committed { index, command, .. } => self.on_committed(index, command),
+            raft::Ret::Install { index, image, .. } => self.install_snapshot(index, image.bytes()),
+            raft::Ret::Role { leader, term, mine } => self.on_role_change(leader, term, mine),
             _ => {}
         }
     }
 
-    fn committed(&mut self, index: Index, command: Option<Bytes>) {
+    fn on_committed(&mut self, index: Index, command: Option<Bytes>) {
         self.node.applied = index;
         match command {
             Some(command) => self.apply(index, command.bytes()),
             // An entry of Raft's own: the members may be others now.
             None => self.node.cluster.dirty = true,
         }
-        self.node.writes.under_way.remove(&index);
-        self.reads_up_to(index);
-        self.arm();
-        self.compact_log();
+        self.node.writes.uncommitted.remove(&index);
+        self.run_reads_up_to(index);
+        self.schedule_flush();
+        self.compact_log_if_due();
     }
 
     fn apply(&mut self, index: Index, entry: &[u8]) {
@@ -114,28 +114,28 @@ impl<'t, 'c> Turn<'t, 'c> {
             panic!("entry {index} of the log wasn't written by this server: is --data another program's directory?")
         });
         for envelope in envelopes {
-            let own =
+            let is_ours =
                 envelope.origin == u64::from(self.cx.me().0) && envelope.boot == self.node.boot;
             for (_, command) in &envelope.commands {
-                self.before(command);
+                self.before_apply(command);
             }
-            self.node.writes.gathered.forget(&envelope);
-            let mut done = Vec::new();
+            self.node.writes.forwarded.forget(&envelope);
+            let mut results = Vec::new();
             let node = &mut *self.node;
-            node.store.apply(envelope, |sequence, answer, revision| {
-                if own {
-                    done.push((sequence, answer, revision));
+            node.store.apply(envelope, |sequence, result, revision| {
+                if is_ours {
+                    results.push((sequence, result, revision));
                 }
             });
-            for (sequence, answer, revision) in done {
-                self.written(sequence, answer, revision);
+            for (sequence, result, revision) in results {
+                self.on_write_applied(sequence, result, revision);
             }
         }
-        self.leases_applied();
+        self.update_lease_deadlines();
     }
 
     /// What else a command concerns, beside the store.
-    fn before(&mut self, command: &Command) {
+    fn before_apply(&mut self, command: &Command) {
         match command {
             Command::LeaseGrant { id, .. } => self.node.lessor.touched.push(*id),
             Command::LeaseRevoke(id) => self.node.lessor.revoked(*id),
@@ -144,49 +144,49 @@ impl<'t, 'c> Turn<'t, 'c> {
             }
             Command::Found(number) => self.check_origin(*number),
             // Its watchers hear of a change before it can be forgotten.
-            Command::Compact(_) => self.tell_watchers(),
+            Command::Compact(_) => self.notify_watchers(),
             _ => {}
         }
     }
 
-    fn install(&mut self, index: Index, image: &[u8]) {
+    fn install_snapshot(&mut self, index: Index, image: &[u8]) {
         match Store::from_image(image) {
             Ok(store) => self.node.store = store,
             // The shell stops the node and shows this.
-            Err(why) => panic!("{why}"),
+            Err(err) => panic!("{err}"),
         }
         self.node.applied = index;
         self.node.image_bytes = image.len() as u64;
         self.node.log_bytes = 0;
         self.node.cluster.dirty = true;
-        self.installed_under_writes();
-        self.reads_up_to(index);
-        self.start_leases();
+        self.fail_writes_in_snapshot();
+        self.run_reads_up_to(index);
+        self.reset_lease_deadlines();
     }
 
-    fn role(&mut self, leader: Option<Addr>, term: Term, mine: bool) {
+    fn on_role_change(&mut self, leader: Option<Addr>, term: Term, is_leader: bool) {
         let node = &mut *self.node;
-        let before = (node.leader, node.mine);
-        (node.leader, node.term, node.mine) = (leader, term, mine);
+        let previous = (node.leader, node.is_leader);
+        (node.leader, node.term, node.is_leader) = (leader, term, is_leader);
         node.cluster.dirty = true;
-        if before == (leader, mine) && !mine {
+        if previous == (leader, is_leader) && !is_leader {
             return;
         }
-        self.start_leases();
-        self.send_all_again();
-        self.ask_all_again();
-        self.found();
+        self.reset_lease_deadlines();
+        self.resend_writes();
+        self.resend_queries();
+        self.propose_cluster_number();
         self.publish();
     }
 
     /// Writes the store as an image when the log after the last one is long enough to pay for it.
     ///
     /// A member sends nothing while it writes one, so the members must not all do it at the same entry: some do it earlier.
-    fn compact_log(&mut self) {
+    fn compact_log_if_due(&mut self) {
         let limits = &self.cx.cfg().limits;
-        let most = limits.log_bytes.max(2 * self.node.image_bytes);
-        let earlier = most / 6 * u64::from(self.cx.me().0 % 4);
-        if self.node.log_bytes >= most - earlier {
+        let threshold = limits.log_bytes.max(2 * self.node.image_bytes);
+        let stagger = threshold / 6 * u64::from(self.cx.me().0 % 4);
+        if self.node.log_bytes >= threshold - stagger {
             self.write_image();
         }
     }
@@ -200,15 +200,15 @@ impl<'t, 'c> Turn<'t, 'c> {
             index: self.node.applied,
             image: image.into(),
         };
-        let _compacted = self.ask_raft_now(op);
+        let _ = self.ask_raft_now(op);
     }
 
     /// Answers a client.
-    pub fn answer(&mut self, id: OpId, answer: Result<Answer, EtcdError>) {
+    pub fn respond(&mut self, id: OpId, result: Result<Answer, EtcdError>) {
         let header = self.node.header(self.cx.me());
-        let ret = match answer {
+        let ret = match result {
             Ok(answer) => Ret::Answer(header, Box::new(answer)),
-            Err(why) => Ret::Failed(header, why),
+            Err(err) => Ret::Failed(header, err),
         };
         self.cx.ret(id, ret);
     }

@@ -7,26 +7,26 @@ use node::OpId;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// About how many bytes of changes a lagging watch receives at once.
-const BYTES_AT_ONCE: usize = 1 << 20;
+const MAX_CATCH_UP_BYTES: usize = 1 << 20;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Watchers {
     open: BTreeMap<OpId, WatchSpec>,
     /// Of those, the ones of a single key, by that key: most watches are such, and a change then
     /// costs no look at all the others.
-    of_one: BTreeMap<Vec<u8>, BTreeSet<OpId>>,
-    of_many: BTreeSet<OpId>,
+    by_key: BTreeMap<Vec<u8>, BTreeSet<OpId>>,
+    ranges: BTreeSet<OpId>,
     /// All open watches have been told everything up to here.
-    pub told: Revision,
+    pub notified_revision: Revision,
 }
 
 impl Watchers {
     fn add(&mut self, id: OpId, spec: WatchSpec) {
         if spec.keys.is_one() {
-            let of_key = self.of_one.entry(spec.keys.key.clone()).or_default();
-            of_key.insert(id);
+            let ids = self.by_key.entry(spec.keys.key.clone()).or_default();
+            ids.insert(id);
         } else {
-            self.of_many.insert(id);
+            self.ranges.insert(id);
         }
         self.open.insert(id, spec);
     }
@@ -36,21 +36,20 @@ impl Watchers {
         let Some(spec) = self.open.remove(&id) else {
             return;
         };
-        self.of_many.remove(&id);
-        if let Some(of_key) = self.of_one.get_mut(&spec.keys.key) {
-            of_key.remove(&id);
-            if of_key.is_empty() {
-                self.of_one.remove(&spec.keys.key);
+        self.ranges.remove(&id);
+        if let Some(ids) = self.by_key.get_mut(&spec.keys.key) {
+            ids.remove(&id);
+            if ids.is_empty() {
+                self.by_key.remove(&spec.keys.key);
             }
         }
     }
 
     /// The watches that a change is for.
-    fn of(&self, event: &Event) -> impl Iterator<Item = (OpId, &WatchSpec)> {
+    fn matching(&self, event: &Event) -> impl Iterator<Item = (OpId, &WatchSpec)> {
         let key = &*event.kv.key;
-        let of_key = self.of_one.get(key).into_iter().flatten();
-        of_key
-            .chain(&self.of_many)
+        let ids = self.by_key.get(key).into_iter().flatten();
+        ids.chain(&self.ranges)
             .filter_map(|id| Some((*id, self.open.get(id)?)))
             .filter(move |(_, spec)| spec.keys.contains(key) && event.kv.mod_revision >= spec.from)
     }
@@ -71,14 +70,14 @@ impl Turn<'_, '_> {
         if spec.from <= store.revision() {
             let limit = self.cx.cfg().limits.events_at_once;
             let (mut events, next) = store.events(&spec.keys, spec.from, limit, spec.prev_kv);
-            let next = shorten(&mut events).unwrap_or(next);
-            let behind = next <= store.revision();
+            let next = truncate_events(&mut events).unwrap_or(next);
+            let is_behind = next <= store.revision();
             let ret = Ret::Events {
                 header,
-                resume: behind.then_some(next),
+                resume: is_behind.then_some(next),
                 events,
             };
-            if behind {
+            if is_behind {
                 return self.cx.ret(id, ret);
             }
             self.cx.ret_more(id, ret);
@@ -87,10 +86,10 @@ impl Turn<'_, '_> {
     }
 
     /// Tells open watches what is new in the store.
-    pub fn tell_watchers(&mut self) {
-        let now = self.node.store.revision();
-        let from = std::mem::replace(&mut self.node.watchers.told, now) + 1;
-        if from > now || self.node.watchers.open.is_empty() {
+    pub fn notify_watchers(&mut self) {
+        let revision = self.node.store.revision();
+        let from = std::mem::replace(&mut self.node.watchers.notified_revision, revision) + 1;
+        if from > revision || self.node.watchers.open.is_empty() {
             return;
         }
         if from < self.node.store.compacted() {
@@ -101,15 +100,15 @@ impl Turn<'_, '_> {
         let watchers = &self.node.watchers;
         let prev_kv = watchers.open.values().any(|spec| spec.prev_kv);
         let (events, _) = store.events(&KeyRange::all(), from, usize::MAX, prev_kv);
-        let mut told: BTreeMap<OpId, Vec<Event>> = BTreeMap::new();
+        let mut events_by_watch: BTreeMap<OpId, Vec<Event>> = BTreeMap::new();
         for event in &events {
-            for (id, spec) in watchers.of(event) {
+            for (id, spec) in watchers.matching(event) {
                 let mut event = event.clone();
                 event.prev_kv = event.prev_kv.filter(|_| spec.prev_kv);
-                told.entry(id).or_default().push(event);
+                events_by_watch.entry(id).or_default().push(event);
             }
         }
-        for (id, events) in told {
+        for (id, events) in events_by_watch {
             let ret = Ret::Events {
                 header,
                 events,
@@ -127,19 +126,19 @@ impl Turn<'_, '_> {
             self.cx.ret(id, Ret::Compacted(header, compacted));
         }
         self.node.watchers = Watchers {
-            told: self.node.watchers.told,
+            notified_revision: self.node.watchers.notified_revision,
             ..Watchers::default()
         };
     }
 }
 
-/// Cuts `events` after the revision in which they reach [`BYTES_AT_ONCE`]. Returns the first
+/// Cuts `events` after the revision in which they reach [`MAX_CATCH_UP_BYTES`]. Returns the first
 /// revision that was cut off, if there is one.
-fn shorten(events: &mut Vec<Event>) -> Option<Revision> {
+fn truncate_events(events: &mut Vec<Event>) -> Option<Revision> {
     let mut bytes = 0;
     let reaches_limit = |event: &&Event| {
         bytes += event.size();
-        bytes >= BYTES_AT_ONCE
+        bytes >= MAX_CATCH_UP_BYTES
     };
     let last = events.iter().find(reaches_limit)?.kv.mod_revision;
     let kept = events.partition_point(|event| event.kv.mod_revision <= last);

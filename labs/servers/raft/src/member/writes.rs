@@ -10,7 +10,7 @@ use super::super::error::EtcdError;
 use super::super::message::{Msg, Timer};
 use super::super::request::{Answer, Ret};
 use super::super::store::Done;
-use super::gathered::Gathered;
+use super::gathered::ForwardedQueue;
 use super::turn::Turn;
 use dist_raft::{self as raft, Index};
 use node::{LocalTime, OpId};
@@ -18,13 +18,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The time after which a command that was sent to the leader is sent again. It doubles each time.
-const REPEAT: Duration = Duration::from_secs(1);
+const FIRST_RESEND_AFTER: Duration = Duration::from_secs(1);
 /// Commands in one message or entry.
 const MAX_COMMANDS: usize = 4096;
 
 /// Who waits for a command.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) enum Waits {
+pub(super) enum Waiter {
     /// A client, for the answer.
     Client(OpId),
     /// A client, for a member that gets its id by this command.
@@ -37,28 +37,28 @@ pub(super) enum Waits {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Write {
-    waits: Waits,
+    waiter: Waiter,
     command: Command,
     deadline: LocalTime,
-    sent: LocalTime,
+    sent_at: LocalTime,
     /// How long after `sent` it's sent again.
-    patience: Duration,
+    resend_after: Duration,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Writes {
-    next: u64,
+    next_sequence: u64,
     pending: BTreeMap<u64, Write>,
     /// Those of them that are to be sent.
     unsent: BTreeSet<u64>,
     /// About how many bytes they take.
     bytes: usize,
     /// Of a leader: what others ask for.
-    pub gathered: Gathered,
+    pub forwarded: ForwardedQueue,
     /// Of a leader: its entries that are not committed.
-    pub under_way: BTreeSet<Index>,
+    pub uncommitted: BTreeSet<Index>,
     /// Whether [`Timer::Flush`] is set.
-    pub armed: bool,
+    pub flush_scheduled: bool,
 }
 
 impl Writes {
@@ -72,35 +72,40 @@ impl Writes {
     }
 
     /// Whether such a command is on its way.
-    pub fn any(&self, is: impl Fn(&Command) -> bool) -> bool {
-        self.pending.values().any(|write| is(&write.command))
+    pub fn any(&self, predicate: impl Fn(&Command) -> bool) -> bool {
+        self.pending.values().any(|write| predicate(&write.command))
     }
 
-    fn take(&mut self, number: u64) -> Option<Write> {
-        self.unsent.remove(&number);
-        let write = self.pending.remove(&number)?;
+    fn take(&mut self, sequence: u64) -> Option<Write> {
+        self.unsent.remove(&sequence);
+        let write = self.pending.remove(&sequence)?;
         self.bytes -= write.command.size();
         Some(write)
     }
 
     /// Forgets the ends of leases that this member has asked for as the leader.
-    pub fn drop_ends_of_leases(&mut self) {
-        let ends = self.pending.iter().filter(|(_, write)| {
-            let is_end = matches!(write.command, Command::LeaseRevoke(_));
-            is_end && write.waits == Waits::Nobody
+    pub fn cancel_lease_expiries(&mut self) {
+        let expiries = self.pending.iter().filter(|(_, write)| {
+            let is_revoke = matches!(write.command, Command::LeaseRevoke(_));
+            is_revoke && write.waiter == Waiter::Nobody
         });
-        let ends: Vec<u64> = ends.map(|(number, _)| *number).collect();
-        for number in ends {
-            self.take(number);
+        let expiries: Vec<u64> = expiries.map(|(sequence, _)| *sequence).collect();
+        for sequence in expiries {
+            self.take(sequence);
         }
     }
 
     /// Adds to an entry what others ask for, as much as goes together: an entry must fit into a
     /// frame between members.
-    fn add_gathered(&mut self, envelopes: &mut Vec<Envelope>, most: usize, now: LocalTime) {
+    fn fill_with_forwarded(
+        &mut self,
+        envelopes: &mut Vec<Envelope>,
+        max_bytes: usize,
+        now: LocalTime,
+    ) {
         let mut bytes: usize = envelopes.iter().map(Envelope::size).sum();
-        while bytes < most {
-            let Some(envelope) = self.gathered.pop(now) else {
+        while bytes < max_bytes {
+            let Some(envelope) = self.forwarded.pop(now) else {
                 return;
             };
             bytes += envelope.size();
@@ -111,52 +116,52 @@ impl Writes {
 
 impl Turn<'_, '_> {
     /// Puts a command on its way.
-    pub fn write(&mut self, waits: Waits, command: Command) {
+    pub fn write(&mut self, waiter: Waiter, command: Command) {
         let now = self.cx.now();
         let writes = &mut self.node.writes;
-        let number = writes.next;
-        writes.next += 1;
+        let sequence = writes.next_sequence;
+        writes.next_sequence += 1;
         let write = Write {
-            waits,
+            waiter,
             command,
             deadline: now + self.cx.cfg().limits.request_timeout,
-            sent: now,
-            patience: REPEAT,
+            sent_at: now,
+            resend_after: FIRST_RESEND_AFTER,
         };
         writes.bytes += write.command.size();
-        writes.pending.insert(number, write);
-        writes.unsent.insert(number);
-        self.arm();
+        writes.pending.insert(sequence, write);
+        writes.unsent.insert(sequence);
+        self.schedule_flush();
     }
 
     /// Has [`Turn::flush`] run when the other inputs of this moment have been taken, if there is
     /// something to send.
-    pub fn arm(&mut self) {
+    pub fn schedule_flush(&mut self) {
         let writes = &mut self.node.writes;
-        let some = !writes.unsent.is_empty() || !writes.gathered.is_empty();
-        if !writes.armed && (some || self.node.asks.wants_round()) {
-            writes.armed = true;
+        let has_commands = !writes.unsent.is_empty() || !writes.forwarded.is_empty();
+        if !writes.flush_scheduled && (has_commands || self.node.queries.wants_round()) {
+            writes.flush_scheduled = true;
             self.cx.set_timer(Timer::Flush, Duration::ZERO);
         }
     }
 
     /// Another member asks this leader to put commands into the log. If the queue is full, they're
     /// dropped, and their sender repeats them.
-    pub fn gather(&mut self, mut envelope: Envelope) {
+    pub fn accept_forwarded(&mut self, mut envelope: Envelope) {
         let deadline = self.deadline();
         let node = &mut *self.node;
-        if node.mine && node.writes.gathered.bytes() < self.cx.cfg().limits.max_bytes {
+        if node.is_leader && node.writes.forwarded.bytes() < self.cx.cfg().limits.max_bytes {
             let (origin, boot) = (envelope.origin, envelope.boot);
             let commands = &mut envelope.commands;
-            commands.retain(|(number, _)| !node.store.is_done(origin, boot, *number));
-            node.writes.gathered.push(envelope, deadline);
-            self.arm();
+            commands.retain(|(sequence, _)| !node.store.is_done(origin, boot, *sequence));
+            node.writes.forwarded.push(envelope, deadline);
+            self.schedule_flush();
         }
     }
 
     /// Sends what is to be sent.
     pub fn flush(&mut self) {
-        if self.node.mine {
+        if self.node.is_leader {
             self.propose();
         } else if let Some(leader) = self.node.leader {
             while let Some(envelope) = self.next_envelope() {
@@ -166,33 +171,36 @@ impl Turn<'_, '_> {
     }
 
     fn propose(&mut self) {
-        let room = self.cx.cfg().limits.max_entries;
-        while self.is_founded() && self.node.writes.under_way.len() < room {
+        let max_entries = self.cx.cfg().limits.max_entries;
+        while self.is_founded() && self.node.writes.uncommitted.len() < max_entries {
             let mut envelopes: Vec<Envelope> = self.next_envelope().into_iter().collect();
-            let own = envelopes.len();
-            let most = self.cx.cfg().limits.max_batch;
+            let own_count = envelopes.len();
+            let max_bytes = self.cx.cfg().limits.max_batch;
             self.node
                 .writes
-                .add_gathered(&mut envelopes, most, self.cx.now());
+                .fill_with_forwarded(&mut envelopes, max_bytes, self.cx.now());
             if envelopes.is_empty() {
                 return;
             }
             let entry = encode(&envelopes).into();
             match self.ask_raft_now(raft::Op::Propose(entry)) {
                 Some(raft::Ret::Accepted { index, .. }) => {
-                    self.node.writes.under_way.insert(index);
+                    self.node.writes.uncommitted.insert(index);
                 }
                 _ => {
                     // Handing over, or just deposed: what is ours waits for the next tick or leader,
                     // what is others' is repeated by them.
-                    for theirs in &envelopes[own..] {
-                        self.node.writes.gathered.forget(theirs);
+                    for theirs in &envelopes[own_count..] {
+                        self.node.writes.forwarded.forget(theirs);
                     }
-                    let ours = envelopes.into_iter().take(own).flat_map(|e| e.commands);
+                    let ours = envelopes
+                        .into_iter()
+                        .take(own_count)
+                        .flat_map(|envelope| envelope.commands);
                     self.node
                         .writes
                         .unsent
-                        .extend(ours.map(|(number, _)| number));
+                        .extend(ours.map(|(sequence, _)| sequence));
                     return;
                 }
             }
@@ -201,11 +209,11 @@ impl Turn<'_, '_> {
 
     /// Appends an entry with only this command to the leader's log, ahead of all that wait.
     pub fn propose_alone(&mut self, command: Command) {
-        let number = self.node.writes.next;
-        let envelope = self.envelope(vec![(number, command)]);
-        self.node.writes.next += 1;
+        let sequence = self.node.writes.next_sequence;
+        let envelope = self.envelope(vec![(sequence, command)]);
+        self.node.writes.next_sequence += 1;
         // If Raft rejects it, the command isn't in the log, which is where the caller looks.
-        let _accepted = self.ask_raft_now(raft::Op::Propose(encode(&[envelope]).into()));
+        let _ = self.ask_raft_now(raft::Op::Propose(encode(&[envelope]).into()));
     }
 
     /// The next of this member's own commands, as many as go together.
@@ -215,15 +223,15 @@ impl Turn<'_, '_> {
         let mut commands = Vec::new();
         let mut bytes = 0;
         while bytes < self.cx.cfg().limits.max_batch && commands.len() < MAX_COMMANDS {
-            let Some(number) = writes.unsent.pop_first() else {
+            let Some(sequence) = writes.unsent.pop_first() else {
                 break;
             };
-            let Some(write) = writes.pending.get_mut(&number) else {
+            let Some(write) = writes.pending.get_mut(&sequence) else {
                 continue;
             };
-            write.sent = now;
+            write.sent_at = now;
             bytes += write.command.size();
-            commands.push((number, write.command.clone()));
+            commands.push((sequence, write.command.clone()));
         }
         (!commands.is_empty()).then(|| self.envelope(commands))
     }
@@ -234,19 +242,24 @@ impl Turn<'_, '_> {
         Envelope {
             origin: MemberId::from(self.cx.me().0),
             boot: self.node.boot,
-            floor: oldest.map_or(writes.next, |(number, _)| *number),
+            floor: oldest.map_or(writes.next_sequence, |(sequence, _)| *sequence),
             commands,
         }
     }
 
     /// One of this member's commands has been applied.
-    pub fn written(&mut self, number: u64, answer: Result<Done, EtcdError>, revision: Revision) {
-        let Some(write) = self.node.writes.take(number) else {
+    pub fn on_write_applied(
+        &mut self,
+        sequence: u64,
+        answer: Result<Done, EtcdError>,
+        revision: Revision,
+    ) {
+        let Some(write) = self.node.writes.take(sequence) else {
             return;
         };
-        match (write.waits, answer) {
-            (Waits::Nobody, _) => {}
-            (Waits::Client(op), answer) => {
+        match (write.waiter, answer) {
+            (Waiter::Nobody, _) => {}
+            (Waiter::Client(op), answer) => {
                 let answer = answer.map(|done| match (done, write.command) {
                     (Done::Granted(ttl), Command::LeaseGrant { id, .. }) => {
                         Answer::Granted { id, ttl }
@@ -258,70 +271,79 @@ impl Turn<'_, '_> {
                 header.revision = revision;
                 let ret = match answer {
                     Ok(answer) => Ret::Answer(header, Box::new(answer)),
-                    Err(why) => Ret::Failed(header, why),
+                    Err(err) => Ret::Failed(header, err),
                 };
                 self.cx.ret(op, ret);
             }
-            (Waits::NewMember { op, learner }, Ok(Done::Named(id))) => {
-                self.add_named(op, id, learner);
+            (Waiter::NewMember { op, learner }, Ok(Done::Named(id))) => {
+                self.add_to_raft(op, id, learner);
             }
-            (Waits::Members { op, about }, Ok(_)) => self.answer_members(op, about),
-            (Waits::NewMember { op, .. }, Ok(_)) => self.answer(op, Err(EtcdError::Timeout)),
-            (Waits::NewMember { op, .. } | Waits::Members { op, .. }, Err(why)) => {
-                self.answer(op, Err(why));
+            (Waiter::Members { op, about }, Ok(_)) => self.respond_with_members(op, about),
+            (Waiter::NewMember { op, .. }, Ok(_)) => self.respond(op, Err(EtcdError::Timeout)),
+            (Waiter::NewMember { op, .. } | Waiter::Members { op, .. }, Err(err)) => {
+                self.respond(op, Err(err));
             }
         }
     }
 
     /// A snapshot may hold commands that this member waits for: done, but their answers are unknown.
-    pub fn installed_under_writes(&mut self) {
+    pub fn fail_writes_in_snapshot(&mut self) {
         let me = MemberId::from(self.cx.me().0);
         let node = &mut *self.node;
-        let done = |number: &u64| node.store.is_done(me, node.boot, *number);
-        let done: Vec<u64> = node.writes.pending.keys().copied().filter(done).collect();
-        for number in done {
-            self.give_up(number);
+        let is_done = |sequence: &u64| node.store.is_done(me, node.boot, *sequence);
+        let done: Vec<u64> = node
+            .writes
+            .pending
+            .keys()
+            .copied()
+            .filter(is_done)
+            .collect();
+        for sequence in done {
+            self.give_up(sequence);
         }
     }
 
     /// Another leader, or another term: what was sent may be lost.
-    pub fn send_all_again(&mut self) {
+    pub fn resend_writes(&mut self) {
         let writes = &mut self.node.writes;
-        writes.under_way.clear();
-        writes.gathered = Gathered::default();
+        writes.uncommitted.clear();
+        writes.forwarded = ForwardedQueue::default();
         writes.unsent.extend(writes.pending.keys());
-        self.arm();
+        self.schedule_flush();
     }
 
     /// Repeats what was not seen in the log for a while, and gives up what no client waits for any longer.
-    pub fn look_after_writes(&mut self) {
+    pub fn tick_writes(&mut self) {
         let now = self.cx.now();
-        let mine = self.node.mine;
+        let is_leader = self.node.is_leader;
         let writes = &mut self.node.writes;
-        let late = |write: &&Write| write.deadline <= now;
-        let late = writes.pending.iter().filter(|(_, write)| late(write));
-        let late: Vec<u64> = late.map(|(number, _)| *number).collect();
-        for (number, write) in &mut writes.pending {
+        let timed_out = |write: &&Write| write.deadline <= now;
+        let timed_out = writes.pending.iter().filter(|(_, write)| timed_out(write));
+        let timed_out: Vec<u64> = timed_out.map(|(sequence, _)| *sequence).collect();
+        for (sequence, write) in &mut writes.pending {
             // What a leader has proposed stands in its log: it is committed, or the leader falls.
-            if !mine && now.since(write.sent) >= write.patience && writes.unsent.insert(*number) {
-                write.patience *= 2;
+            if !is_leader
+                && now.since(write.sent_at) >= write.resend_after
+                && writes.unsent.insert(*sequence)
+            {
+                write.resend_after *= 2;
             }
         }
-        for number in late {
-            self.give_up(number);
+        for sequence in timed_out {
+            self.give_up(sequence);
         }
-        self.arm();
+        self.schedule_flush();
     }
 
-    fn give_up(&mut self, number: u64) {
-        let Some(write) = self.node.writes.take(number) else {
+    fn give_up(&mut self, sequence: u64) {
+        let Some(write) = self.node.writes.take(sequence) else {
             return;
         };
-        match write.waits {
-            Waits::Client(op) | Waits::NewMember { op, .. } | Waits::Members { op, .. } => {
-                self.answer(op, Err(EtcdError::Timeout));
+        match write.waiter {
+            Waiter::Client(op) | Waiter::NewMember { op, .. } | Waiter::Members { op, .. } => {
+                self.respond(op, Err(EtcdError::Timeout));
             }
-            Waits::Nobody => {
+            Waiter::Nobody => {
                 if matches!(write.command, Command::SetMember(_)) {
                     self.node.published = false;
                     self.publish();

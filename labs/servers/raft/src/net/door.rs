@@ -1,4 +1,4 @@
-//! [`Door`]: one port for gRPC and for people's browsers and tools.
+//! [`Dispatcher`]: one port for gRPC and for people's browsers and tools.
 
 use super::super::services::pages::Pages;
 use std::convert::Infallible;
@@ -14,56 +14,56 @@ use tonic::service::Routes;
 /// A web page can have a reader's browser send any bytes to this port, but not in HTTP/2 under gRPC's content type.
 /// So whatever comes otherwise reaches no service that could change a key.
 #[derive(Clone)]
-pub(super) struct Door {
+pub(super) struct Dispatcher {
     grpc: Routes,
     pages: Pages,
 }
 
-impl Door {
+impl Dispatcher {
     pub fn new(grpc: Routes, pages: Pages) -> Self {
-        Door { grpc, pages }
+        Dispatcher { grpc, pages }
     }
 
     /// The door as the server takes it.
-    pub fn routes(self) -> Routes {
+    pub fn into_routes(self) -> Routes {
         let router = Routes::default().into_axum_router();
         Routes::from(router.fallback_service(self))
     }
 }
 
-impl<B> Service<Request<B>> for Door
+impl<B> Service<Request<B>> for Dispatcher
 where
     Routes: Service<Request<B>, Response = Response<Body>, Error = Infallible>,
     <Routes as Service<Request<B>>>::Future: Unpin,
 {
     type Response = Response<Body>;
     type Error = Infallible;
-    type Future = Entered<<Routes as Service<Request<B>>>::Future>;
+    type Future = ResponseFuture<<Routes as Service<Request<B>>>::Future>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         self.grpc.poll_ready(cx)
     }
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
-        let content = request.headers().get(CONTENT_TYPE);
-        let grpc =
-            content.is_some_and(|content| content.as_bytes().starts_with(b"application/grpc"));
-        if grpc && request.version() == Version::HTTP_2 {
-            return Entered::Grpc(self.grpc.call(request));
+        let content_type = request.headers().get(CONTENT_TYPE);
+        let is_grpc = content_type
+            .is_some_and(|content_type| content_type.as_bytes().starts_with(b"application/grpc"));
+        if is_grpc && request.version() == Version::HTTP_2 {
+            return ResponseFuture::Grpc(self.grpc.call(request));
         }
         let (head, _) = request.into_parts();
         let pages = self.pages.clone();
-        Entered::Page(Box::pin(async move { Ok(pages.answer(&head).await) }))
+        ResponseFuture::Page(Box::pin(async move { Ok(pages.answer(&head).await) }))
     }
 }
 
 /// The answer of either side, to come.
-pub(super) enum Entered<F> {
+pub(super) enum ResponseFuture<F> {
     Grpc(F),
     Page(BoxFuture<Response<Body>, Infallible>),
 }
 
-impl<F> Future for Entered<F>
+impl<F> Future for ResponseFuture<F>
 where
     F: Future<Output = Result<Response<Body>, Infallible>> + Unpin,
 {
@@ -71,8 +71,8 @@ where
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
         match self.get_mut() {
-            Entered::Grpc(answer) => Pin::new(answer).poll(cx),
-            Entered::Page(answer) => answer.as_mut().poll(cx),
+            ResponseFuture::Grpc(future) => Pin::new(future).poll(cx),
+            ResponseFuture::Page(future) => future.as_mut().poll(cx),
         }
     }
 }

@@ -14,20 +14,20 @@ use tonic::transport::server::{Connected, TcpConnectInfo};
 /// A connection that counts until it is dropped.
 pub(super) struct Connection {
     stream: TcpStream,
-    _counts: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
-/// The connections of a listener; while `most` are open, the next ones wait in the listener.
+/// The connections of a listener; while `max_connections` are open, the next ones wait in the listener.
 pub(super) fn connections(
     listener: TcpListener,
-    most: usize,
+    max_connections: usize,
 ) -> ReceiverStream<io::Result<Connection>> {
     let (sender, connections) = mpsc::channel(1);
-    let room = Arc::new(Semaphore::new(most));
+    let permits = Arc::new(Semaphore::new(max_connections));
     tokio::spawn(async move {
         let mut spare_files = SpareFiles::default();
         loop {
-            let Ok(counts) = Arc::clone(&room).acquire_owned().await else {
+            let Ok(permit) = Arc::clone(&permits).acquire_owned().await else {
                 return;
             };
             let (stream, _) = tokio::select! {
@@ -40,7 +40,7 @@ pub(super) fn connections(
             }
             let connection = Connection {
                 stream,
-                _counts: counts,
+                _permit: permit,
             };
             if sender.send(Ok(connection)).await.is_err() {
                 return;

@@ -143,7 +143,7 @@ macro_rules! client {
                     &mut self,
                     request: impl rpc::$kind::Argument<super::$request>,
                 ) -> Result<Response<rpc::$kind::Reply<super::$response>>, Status> {
-                    let not_ready = |why| Status::unknown(format!("Service was not ready: {why}"));
+                    let not_ready = |err| Status::unknown(format!("Service was not ready: {err}"));
                     self.0.ready().await.map_err(not_ready)?;
                     let path = PathAndQuery::from_static(concat!("/", $name, "/", $rpc));
                     let codec = tonic_prost::ProstCodec::default();

@@ -5,10 +5,10 @@ use super::super::request::{Answer, Header, Request};
 use super::{Service, check_size, unexpected};
 use tonic::{Response, Status};
 
-type Found = (pb::ResponseHeader, Option<pb::Member>, Vec<pb::Member>);
+type MemberReply = (pb::ResponseHeader, Option<pb::Member>, Vec<pb::Member>);
 
 impl Service {
-    async fn members(&self, request: Request) -> Result<Found, Status> {
+    async fn member_request(&self, request: Request) -> Result<MemberReply, Status> {
         match self.ask(request).await? {
             (header, Answer::Members { about, all }) => {
                 let all = all.into_iter().map(Into::into).collect();
@@ -19,7 +19,7 @@ impl Service {
                 };
                 Ok((header.into(), about.map(Into::into), all))
             }
-            _ => unexpected::<()>().map(|_| Found::default()),
+            _ => unexpected::<()>().map(|_| MemberReply::default()),
         }
     }
 }
@@ -36,7 +36,7 @@ impl Cluster for Service {
             peer_urls: request.peer_ur_ls,
             learner: request.is_learner,
         };
-        let (header, member, members) = self.members(request).await?;
+        let (header, member, members) = self.member_request(request).await?;
         Ok(Response::new(pb::MemberAddResponse {
             header: Some(header),
             member,
@@ -49,7 +49,7 @@ impl Cluster for Service {
         request: tonic::Request<pb::MemberRemoveRequest>,
     ) -> Result<Response<pb::MemberRemoveResponse>, Status> {
         let request = Request::MemberRemove(request.into_inner().id);
-        let (header, _, members) = self.members(request).await?;
+        let (header, _, members) = self.member_request(request).await?;
         let header = Some(header);
         Ok(Response::new(pb::MemberRemoveResponse { header, members }))
     }
@@ -64,7 +64,7 @@ impl Cluster for Service {
             id: request.id,
             peer_urls: request.peer_ur_ls,
         };
-        let (header, _, members) = self.members(request).await?;
+        let (header, _, members) = self.member_request(request).await?;
         let header = Some(header);
         Ok(Response::new(pb::MemberUpdateResponse { header, members }))
     }
@@ -75,7 +75,7 @@ impl Cluster for Service {
     ) -> Result<Response<pb::MemberListResponse>, Status> {
         let serializable = !request.into_inner().linearizable;
         let request = Request::MemberList { serializable };
-        let (header, _, members) = self.members(request).await?;
+        let (header, _, members) = self.member_request(request).await?;
         let header = Some(header);
         Ok(Response::new(pb::MemberListResponse { header, members }))
     }
@@ -85,7 +85,7 @@ impl Cluster for Service {
         request: tonic::Request<pb::MemberPromoteRequest>,
     ) -> Result<Response<pb::MemberPromoteResponse>, Status> {
         let request = Request::MemberPromote(request.into_inner().id);
-        let (header, _, members) = self.members(request).await?;
+        let (header, _, members) = self.member_request(request).await?;
         let header = Some(header);
         Ok(Response::new(pb::MemberPromoteResponse { header, members }))
     }

@@ -5,16 +5,16 @@ use super::super::api::{
 };
 use super::super::pb::v3electionpb::{self as pb, election_server::Election};
 use super::super::request::{Header, Ret, WatchSpec};
-use super::queue::{created, prefix};
+use super::queue::{created_at, prefix};
 use super::{Answers, Responses, Service, check_size, respond};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Response, Status};
 
 /// Answers that may wait for an observer; while they do, changes are not looked at.
-const QUEUE: usize = 16;
+const MAX_QUEUED_RESPONSES: usize = 16;
 
-fn no_key<T>() -> Result<T, Status> {
+fn missing_leader_key<T>() -> Result<T, Status> {
     Err(Status::invalid_argument(
         "\"leader\" field must be provided",
     ))
@@ -32,18 +32,18 @@ impl Election for Service {
     ) -> Result<Response<pb::CampaignResponse>, Status> {
         check_size(request.get_ref())?;
         let pb::CampaignRequest { name, lease, value } = request.into_inner();
-        let (place, found) = self.take_place(&name, lease, value.clone()).await?;
-        if found.is_some_and(|found| *found.value != *value) {
-            let (key, lease) = (place.key.clone(), place.lease);
-            self.proclaim_value(key, place.revision, lease, value)
+        let (ticket, existing) = self.join_queue(&name, lease, value.clone()).await?;
+        if existing.is_some_and(|existing| *existing.value != *value) {
+            let (key, lease) = (ticket.key.clone(), ticket.lease);
+            self.proclaim_value(key, ticket.revision, lease, value)
                 .await?;
         }
-        let header = self.wait_turn(&name, &place).await?;
+        let header = self.wait_until_first(&name, &ticket).await?;
         let leader = pb::LeaderKey {
             name,
-            key: place.key,
-            rev: place.revision,
-            lease: place.lease,
+            key: ticket.key,
+            rev: ticket.revision,
+            lease: ticket.lease,
         };
         Ok(Response::new(pb::CampaignResponse {
             header: Some(header.into()),
@@ -58,7 +58,7 @@ impl Election for Service {
         check_size(request.get_ref())?;
         let pb::ProclaimRequest { leader, value } = request.into_inner();
         let Some(leader) = leader else {
-            return no_key();
+            return missing_leader_key();
         };
         let header = self
             .proclaim_value(leader.key, leader.rev, leader.lease, value)
@@ -71,7 +71,7 @@ impl Election for Service {
         &self,
         request: tonic::Request<pb::LeaderRequest>,
     ) -> Result<Response<pb::LeaderResponse>, Status> {
-        let (header, kv) = self.elected(&request.into_inner().name, 0).await?;
+        let (header, kv) = self.leader_at(&request.into_inner().name, 0).await?;
         let kv = kv.ok_or_else(|| Status::unknown("election: no leader"))?;
         Ok(Response::new(pb::LeaderResponse {
             header: Some(header.into()),
@@ -83,21 +83,21 @@ impl Election for Service {
         &self,
         request: tonic::Request<pb::LeaderRequest>,
     ) -> Result<Response<Answers<pb::LeaderResponse>>, Status> {
-        let (sender, answers) = mpsc::channel(QUEUE);
+        let (sender, responses) = mpsc::channel(MAX_QUEUED_RESPONSES);
         let service = self.clone();
         let name = request.into_inner().name;
         tokio::spawn(async move {
             tokio::select! {
-                ended = service.observe_all(&name, &sender) => {
-                    if let Err(why) = ended {
-                        let _gone = sender.send(Err(why)).await;
+                result = service.run_observer(&name, &sender) => {
+                    if let Err(err) = result {
+                        let _ = sender.send(Err(err)).await;
                     }
                 }
                 () = service.closed() => {}
                 () = sender.closed() => {}
             }
         });
-        Ok(Response::new(Box::pin(ReceiverStream::new(answers))))
+        Ok(Response::new(Box::pin(ReceiverStream::new(responses))))
     }
 
     async fn resign(
@@ -106,14 +106,14 @@ impl Election for Service {
     ) -> Result<Response<pb::ResignResponse>, Status> {
         check_size(request.get_ref())?;
         let Some(leader) = request.into_inner().leader else {
-            return no_key();
+            return missing_leader_key();
         };
         let delete = DeleteRange {
             keys: KeyRange::one(leader.key.clone()),
             prev_kv: false,
         };
         let txn = Txn {
-            compare: vec![created(&leader.key, leader.rev)],
+            compare: vec![created_at(&leader.key, leader.rev)],
             success: vec![TxnOp::DeleteRange(delete)],
             failure: Vec::new(),
         };
@@ -131,7 +131,7 @@ impl Service {
         lease: i64,
         value: Vec<u8>,
     ) -> Result<Header, Status> {
-        let compare = vec![created(&key, revision)];
+        let compare = vec![created_at(&key, revision)];
         let put = Put {
             key,
             value,
@@ -150,7 +150,7 @@ impl Service {
     }
 
     /// Who is first in line at this revision, or now if it's 0.
-    async fn elected(
+    async fn leader_at(
         &self,
         name: &[u8],
         revision: Revision,
@@ -163,40 +163,45 @@ impl Service {
             sort_target: SortTarget::Create,
             ..Range::default()
         };
-        self.first(range).await
+        self.first_key(range).await
     }
 
     /// Sends the current leader, and then every new leader and every proclamation.
-    async fn observe_all(
+    async fn run_observer(
         &self,
         name: &[u8],
         queue: &Responses<pb::LeaderResponse>,
     ) -> Result<(), Status> {
-        let mut observer = Observer { queue, last: None };
+        let mut observer = Observer {
+            queue,
+            last_sent: None,
+        };
         // The observer has seen everything up to this revision. With 0, it starts over from now.
         let mut seen = 0;
         loop {
-            let (mut header, leader) = match self.elected(name, seen).await {
-                Err(compacted) if compacted.code() == Code::OutOfRange => {
+            let (mut header, leader) = match self.leader_at(name, seen).await {
+                Err(status) if status.code() == Code::OutOfRange => {
                     seen = 0;
                     continue;
                 }
-                found => found?,
+                result => result?,
             };
             if seen > 0 {
                 header.revision = seen;
             }
             let key = leader.as_ref().map(|kv| kv.key.clone());
             if let Some(kv) = leader {
-                observer.tell(header, kv).await;
+                observer.send_if_new(header, kv).await;
             }
-            seen = self.pass_on(name, key, header, &mut observer).await?;
+            seen = self
+                .forward_proclamations(name, key, header, &mut observer)
+                .await?;
         }
     }
 
     /// Passes on what the leader with this key proclaims after `header`. Returns the revision at
     /// which to look for the leader again.
-    async fn pass_on(
+    async fn forward_proclamations(
         &self,
         name: &[u8],
         leader: Option<Bytes>,
@@ -219,7 +224,7 @@ impl Service {
                 header.revision = event.kv.mod_revision;
                 match &leader {
                     Some(key) if *key != event.kv.key => {}
-                    Some(_) if !event.deleted => observer.tell(header, event.kv).await,
+                    Some(_) if !event.deleted => observer.send_if_new(header, event.kv).await,
                     _ => return Ok(header.revision),
                 }
             }
@@ -232,14 +237,14 @@ impl Service {
 struct Observer<'q> {
     queue: &'q Responses<pb::LeaderResponse>,
     /// The key and the revision of the last value that it was sent.
-    last: Option<(Bytes, Revision)>,
+    last_sent: Option<(Bytes, Revision)>,
 }
 
 impl Observer<'_> {
-    async fn tell(&mut self, header: Header, kv: KeyValue) {
-        let value = Some((kv.key.clone(), kv.mod_revision));
-        if self.last != value {
-            self.last = value;
+    async fn send_if_new(&mut self, header: Header, kv: KeyValue) {
+        let version = Some((kv.key.clone(), kv.mod_revision));
+        if self.last_sent != version {
+            self.last_sent = version;
             let response = pb::LeaderResponse {
                 header: Some(header.into()),
                 kv: Some(kv.into()),

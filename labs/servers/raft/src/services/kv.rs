@@ -16,8 +16,8 @@ impl Kv for Service {
         self.require_leader(&request)?;
         let range = request.into_inner().try_into()?;
         match self.ask(Request::Range(range)).await? {
-            (header, Answer::Range(found)) => {
-                Ok(Response::new(convert::ranged(Some(header.into()), found)))
+            (header, Answer::Range(ranged)) => {
+                Ok(Response::new(convert::ranged(Some(header.into()), ranged)))
             }
             _ => unexpected(),
         }
@@ -46,9 +46,9 @@ impl Kv for Service {
         check_size(request.get_ref())?;
         let delete = request.into_inner().into();
         match self.ask(Request::DeleteRange(delete)).await? {
-            (header, Answer::Done(Done::DeleteRange(gone))) => {
-                Ok(Response::new(convert::deleted(Some(header.into()), gone)))
-            }
+            (header, Answer::Done(Done::DeleteRange(deleted))) => Ok(Response::new(
+                convert::deleted(Some(header.into()), deleted),
+            )),
             _ => unexpected(),
         }
     }

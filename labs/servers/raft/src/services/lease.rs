@@ -11,9 +11,9 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
 /// Answers that may wait for a client that does not take them; then it is not read from.
-const QUEUE: usize = 16;
+const MAX_QUEUED_RESPONSES: usize = 16;
 /// Renewals on one stream that may wait for the cluster at the same time.
-const RENEWALS: usize = 1024;
+const MAX_PENDING_RENEWALS: usize = 1024;
 
 #[tonic::async_trait]
 impl Lease for Service {
@@ -50,9 +50,9 @@ impl Lease for Service {
         request: tonic::Request<Streaming<pb::LeaseKeepAliveRequest>>,
     ) -> Result<Response<Answers<pb::LeaseKeepAliveResponse>>, Status> {
         self.require_leader(&request)?;
-        let (sender, answers) = mpsc::channel(QUEUE);
+        let (sender, responses) = mpsc::channel(MAX_QUEUED_RESPONSES);
         tokio::spawn(keep_alive(self.clone(), request.into_inner(), sender));
-        Ok(Response::new(Box::pin(ReceiverStream::new(answers))))
+        Ok(Response::new(Box::pin(ReceiverStream::new(responses))))
     }
 
     async fn lease_time_to_live(
@@ -62,7 +62,7 @@ impl Lease for Service {
         self.require_leader(&request)?;
         let pb::LeaseTimeToLiveRequest { id, keys } = request.into_inner();
         let (header, answer) = self.ask(Request::LeaseTimeToLive(id)).await?;
-        let Answer::TimeToLive(life) = answer else {
+        let Answer::TimeToLive(lease) = answer else {
             return unexpected();
         };
         let mut response = pb::LeaseTimeToLiveResponse {
@@ -71,10 +71,10 @@ impl Lease for Service {
             ttl: -1,
             ..pb::LeaseTimeToLiveResponse::default()
         };
-        if let Some(life) = life {
-            response.ttl = life.left;
-            response.granted_ttl = life.granted;
-            response.keys = if keys { life.keys } else { Vec::new() };
+        if let Some(lease) = lease {
+            response.ttl = lease.left;
+            response.granted_ttl = lease.granted;
+            response.keys = if keys { lease.keys } else { Vec::new() };
         }
         Ok(Response::new(response))
     }
@@ -100,9 +100,9 @@ impl Lease for Service {
 async fn keep_alive(
     service: Service,
     requests: Streaming<pb::LeaseKeepAliveRequest>,
-    answers: Responses<pb::LeaseKeepAliveResponse>,
+    responses: Responses<pb::LeaseKeepAliveResponse>,
 ) {
-    let (started, pending) = mpsc::channel(RENEWALS);
+    let (started, pending) = mpsc::channel(MAX_PENDING_RENEWALS);
     let start = async {
         start_renewals(&service, requests, started).await;
         std::future::pending().await
@@ -110,10 +110,10 @@ async fn keep_alive(
     tokio::select! {
         biased;
         () = service.closed() => {
-            let _gone = answers.send(Err(EtcdError::Stopped.into())).await;
+            let _ = responses.send(Err(EtcdError::Stopped.into())).await;
         }
         () = start => {}
-        () = finish_renewals(pending, &answers) => {}
+        () = finish_renewals(pending, &responses) => {}
     }
 }
 
@@ -133,11 +133,11 @@ async fn start_renewals(
 /// Responds in the order of the requests, until they end or one fails.
 async fn finish_renewals(
     mut started: mpsc::Receiver<(LeaseId, Pending)>,
-    answers: &Responses<pb::LeaseKeepAliveResponse>,
+    responses: &Responses<pb::LeaseKeepAliveResponse>,
 ) {
     while let Some((id, pending)) = started.recv().await {
-        let answer = pending.outcome().await.map_err(Status::from);
-        let answer = answer.map(|(header, answer)| pb::LeaseKeepAliveResponse {
+        let response = pending.outcome().await.map_err(Status::from);
+        let response = response.map(|(header, answer)| pb::LeaseKeepAliveResponse {
             header: Some(header.into()),
             id,
             ttl: match answer {
@@ -145,8 +145,8 @@ async fn finish_renewals(
                 _ => 0,
             },
         });
-        let failed = answer.is_err();
-        if answers.send(answer).await.is_err() || failed {
+        let failed = response.is_err();
+        if responses.send(response).await.is_err() || failed {
             return;
         }
     }

@@ -12,11 +12,11 @@ impl Lock for Service {
     ) -> Result<Response<pb::LockResponse>, Status> {
         check_size(request.get_ref())?;
         let pb::LockRequest { name, lease } = request.into_inner();
-        let (place, _) = self.take_place(&name, lease, Vec::new()).await?;
-        let header = self.wait_turn(&name, &place).await?;
+        let (ticket, _) = self.join_queue(&name, lease, Vec::new()).await?;
+        let header = self.wait_until_first(&name, &ticket).await?;
         Ok(Response::new(pb::LockResponse {
             header: Some(header.into()),
-            key: place.key,
+            key: ticket.key,
         }))
     }
 

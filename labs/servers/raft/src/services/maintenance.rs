@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tonic::{Response, Status};
 
 /// Bytes of a copy in one message.
-const CHUNK: usize = 64 << 10;
+const CHUNK_BYTES: usize = 64 << 10;
 
 #[tonic::async_trait]
 impl Maintenance for Service {
@@ -19,8 +19,8 @@ impl Maintenance for Service {
         &self,
         request: tonic::Request<pb::AlarmRequest>,
     ) -> Result<Response<pb::AlarmResponse>, Status> {
-        let ask = request.into_inner().try_into()?;
-        match self.ask(Request::Alarm(ask)).await? {
+        let action = request.into_inner().try_into()?;
+        match self.ask(Request::Alarm(action)).await? {
             (_, Answer::Alarms(alarms)) => Ok(Response::new(pb::AlarmResponse {
                 header: None,
                 alarms: alarms.into_iter().map(Into::into).collect(),
@@ -94,32 +94,32 @@ impl Maintenance for Service {
         &self,
         _request: tonic::Request<pb::SnapshotRequest>,
     ) -> Result<Response<Answers<pb::SnapshotResponse>>, Status> {
-        let room = Arc::clone(&self.copies).try_acquire_owned();
-        let room = room.map_err(|_| EtcdError::TooManyRequests)?;
-        let (header, Answer::Snapshot(copy)) = self.ask(Request::Snapshot).await? else {
+        let permit = Arc::clone(&self.snapshot_permits).try_acquire_owned();
+        let permit = permit.map_err(|_| EtcdError::TooManyRequests)?;
+        let (header, Answer::Snapshot(backup)) = self.ask(Request::Snapshot).await? else {
             return unexpected();
         };
-        let checksum = Sha256::digest(&copy).to_vec();
+        let checksum = Sha256::digest(&backup).to_vec();
         let header: pb::ResponseHeader = header.into();
-        let pieces = copy.len().div_ceil(CHUNK);
-        let piece = move |n: usize| {
+        let chunk_count = backup.len().div_ceil(CHUNK_BYTES);
+        let chunk = move |index: usize| {
             // It is taken until the last piece is, or the client goes away.
-            let _taken = &room;
-            let from = n * CHUNK;
-            let to = copy.len().min(from + CHUNK);
-            let (blob, left) = match n < pieces {
-                true => (copy[from..to].to_vec(), copy.len() - to),
+            let _permit = &permit;
+            let start = index * CHUNK_BYTES;
+            let end = backup.len().min(start + CHUNK_BYTES);
+            let (blob, remaining) = match index < chunk_count {
+                true => (backup[start..end].to_vec(), backup.len() - end),
                 false => (checksum.clone(), 0),
             };
             Ok(pb::SnapshotResponse {
                 header: Some(header),
-                remaining_bytes: left as u64,
+                remaining_bytes: remaining as u64,
                 blob,
                 version: VERSION.into(),
             })
         };
-        let pieces = tokio_stream::iter((0..=pieces).map(piece));
-        Ok(Response::new(Box::pin(pieces)))
+        let stream = tokio_stream::iter((0..=chunk_count).map(chunk));
+        Ok(Response::new(Box::pin(stream)))
     }
 
     async fn move_leader(

@@ -13,15 +13,15 @@ use tonic::codegen::http::{Method, Response, StatusCode, Version, header, reques
 use tonic::service::AxumBody;
 
 /// How long a healthy cluster takes for a read at most.
-const HEALTHY: Duration = Duration::from_secs(1);
+const HEALTH_READ_TIMEOUT: Duration = Duration::from_secs(1);
 const TEXT: &str = "text/plain; charset=utf-8";
 
 /// The pages, and how often the member was asked for its health.
 #[derive(Clone)]
 pub struct Pages {
     service: Service,
-    healthy: Arc<AtomicU64>,
-    unhealthy: Arc<AtomicU64>,
+    health_successes: Arc<AtomicU64>,
+    health_failures: Arc<AtomicU64>,
 }
 
 impl Pages {
@@ -29,28 +29,29 @@ impl Pages {
     pub fn new(service: Service) -> Self {
         Pages {
             service,
-            healthy: Arc::default(),
-            unhealthy: Arc::default(),
+            health_successes: Arc::default(),
+            health_failures: Arc::default(),
         }
     }
 
     /// Answers a request that is not gRPC.
     pub async fn answer(&self, head: &Parts) -> Response<Body> {
-        let no_host = head.version == Version::HTTP_11 && !head.headers.contains_key(header::HOST);
-        if no_host {
+        let is_missing_host =
+            head.version == Version::HTTP_11 && !head.headers.contains_key(header::HOST);
+        if is_missing_host {
             let text = "400 Bad Request: missing required Host header";
-            let mut answer = page(StatusCode::BAD_REQUEST, TEXT, text.into());
+            let mut response = page(StatusCode::BAD_REQUEST, TEXT, text.into());
             let close = header::HeaderValue::from_static("close");
-            answer.headers_mut().insert(header::CONNECTION, close);
-            return answer;
+            response.headers_mut().insert(header::CONNECTION, close);
+            return response;
         }
         let path = head.uri.path();
         if head.method != Method::GET && matches!(path, "/health" | "/version") {
             let text = "Method Not Allowed\n";
-            let mut answer = page(StatusCode::METHOD_NOT_ALLOWED, TEXT, text.into());
+            let mut response = page(StatusCode::METHOD_NOT_ALLOWED, TEXT, text.into());
             let get = header::HeaderValue::from_static("GET");
-            answer.headers_mut().insert(header::ALLOW, get);
-            return answer;
+            response.headers_mut().insert(header::ALLOW, get);
+            return response;
         }
         match path {
             "/health" => self.health().await,
@@ -60,16 +61,16 @@ impl Pages {
                 page(StatusCode::OK, "application/json", text)
             }
             "/metrics" => self.metrics().await,
-            _ => page(StatusCode::NOT_FOUND, TEXT, not_here(path)),
+            _ => page(StatusCode::NOT_FOUND, TEXT, not_found_text(path)),
         }
     }
 
     async fn health(&self) -> Response<Body> {
         if self.is_healthy().await {
-            self.healthy.fetch_add(1, Ordering::Relaxed);
+            self.health_successes.fetch_add(1, Ordering::Relaxed);
             return page(StatusCode::OK, TEXT, "{\"health\":\"true\"}".into());
         }
-        self.unhealthy.fetch_add(1, Ordering::Relaxed);
+        self.health_failures.fetch_add(1, Ordering::Relaxed);
         let text = "{\"health\":\"false\"}\n".into();
         page(StatusCode::SERVICE_UNAVAILABLE, TEXT, text)
     }
@@ -85,7 +86,7 @@ impl Pages {
             serializable: status.is_learner,
             ..Range::default()
         };
-        let read = timeout(HEALTHY, self.service.ask(Request::Range(read)));
+        let read = timeout(HEALTH_READ_TIMEOUT, self.service.ask(Request::Range(read)));
         status.alarms.is_empty() && status.leader != 0 && matches!(read.await, Ok(Ok(_)))
     }
 
@@ -102,15 +103,19 @@ impl Pages {
             return page(StatusCode::SERVICE_UNAVAILABLE, TEXT, text);
         };
         let count = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
-        let healths = (count(&self.healthy), count(&self.unhealthy));
-        let kind = "text/plain; version=0.0.4; charset=utf-8";
-        page(StatusCode::OK, kind, metrics(header, &status, healths))
+        let healths = (count(&self.health_successes), count(&self.health_failures));
+        let content_type = "text/plain; version=0.0.4; charset=utf-8";
+        page(
+            StatusCode::OK,
+            content_type,
+            render_metrics(header, &status, healths),
+        )
     }
 }
 
 /// What Prometheus reads of this moment, under etcd's names: name, meaning, value.
 fn gauges(header: Header, status: &Status) -> [(&'static str, &'static str, u64); 11] {
-    let leads = status.leader == header.member;
+    let is_leader = status.leader == header.member;
     let (revision, compacted) = (header.revision as u64, status.compacted as u64);
     [
         (
@@ -121,7 +126,7 @@ fn gauges(header: Header, status: &Status) -> [(&'static str, &'static str, u64)
         (
             "server_is_leader",
             "1 if this member leads",
-            u64::from(leads),
+            u64::from(is_leader),
         ),
         (
             "server_is_learner",
@@ -172,7 +177,7 @@ fn gauges(header: Header, status: &Status) -> [(&'static str, &'static str, u64)
 }
 
 /// All that Prometheus reads.
-fn metrics(header: Header, status: &Status, healths: (u64, u64)) -> String {
+fn render_metrics(header: Header, status: &Status, healths: (u64, u64)) -> String {
     let counters = [
         (
             "server_health_success",
@@ -211,12 +216,12 @@ fn metrics(header: Header, status: &Status, healths: (u64, u64)) -> String {
     text
 }
 
-fn not_here(path: &str) -> String {
+fn not_found_text(path: &str) -> String {
     let mut text = String::from("404 page not found\n");
     // etcd has pages there.
     if ["/v3", "/debug/", "/config/"]
         .iter()
-        .any(|known| path.starts_with(known))
+        .any(|prefix| path.starts_with(prefix))
     {
         text += &format!(
             "raft-server does not serve {path}: over HTTP it has /health, /version and /metrics, and keys over gRPC only\n"
@@ -225,10 +230,12 @@ fn not_here(path: &str) -> String {
     text
 }
 
-fn page(status: StatusCode, kind: &'static str, text: String) -> Response<Body> {
-    let mut answer = Response::new(Body::new(AxumBody::from(text)));
-    *answer.status_mut() = status;
-    let kind = header::HeaderValue::from_static(kind);
-    answer.headers_mut().insert(header::CONTENT_TYPE, kind);
-    answer
+fn page(status: StatusCode, content_type: &'static str, text: String) -> Response<Body> {
+    let mut response = Response::new(Body::new(AxumBody::from(text)));
+    *response.status_mut() = status;
+    let content_type = header::HeaderValue::from_static(content_type);
+    response
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, content_type);
+    response
 }

@@ -12,17 +12,17 @@ use super::Service;
 use tonic::Status;
 
 /// The lease of one who brought none, in seconds.
-const OWN_TTL: i64 = 60;
+const DEFAULT_TTL_SECS: i64 = 60;
 
 /// A place in a queue.
 #[derive(Clone, Debug)]
-pub(super) struct Place {
+pub(super) struct Ticket {
     pub key: Vec<u8>,
     /// The revision that made the key.
     pub revision: Revision,
     pub lease: LeaseId,
     /// Whether its client stood there before: then it may be first already, and hold what it asks for.
-    pub stood: bool,
+    pub already_queued: bool,
 }
 
 /// The keys of a queue.
@@ -31,17 +31,17 @@ pub(super) fn prefix(name: &[u8]) -> Vec<u8> {
 }
 
 /// Takes a waiter's key away if it is dropped before its turn came: its client went away.
-struct Leaving {
+struct LeaveOnDrop {
     service: Service,
     key: Option<Vec<u8>>,
 }
 
-impl Drop for Leaving {
+impl Drop for LeaveOnDrop {
     fn drop(&mut self) {
         if let Some(key) = self.key.take() {
             let service = self.service.clone();
             tokio::spawn(async move {
-                let _gone = service.delete(key).await;
+                let _ = service.delete(key).await;
             });
         }
     }
@@ -49,14 +49,14 @@ impl Drop for Leaving {
 
 impl Service {
     /// Stands in the queue, or finds that this lease stands there already.
-    pub(super) async fn take_place(
+    pub(super) async fn join_queue(
         &self,
         name: &[u8],
         lease: LeaseId,
         value: Vec<u8>,
-    ) -> Result<(Place, Option<KeyValue>), Status> {
+    ) -> Result<(Ticket, Option<KeyValue>), Status> {
         let lease = match lease {
-            0 => self.own_lease().await?,
+            0 => self.grant_default_lease().await?,
             lease => lease,
         };
         let key = [name, b"/", format!("{lease:x}").as_bytes()].concat();
@@ -71,31 +71,31 @@ impl Service {
             ..Range::default()
         };
         let txn = Txn {
-            compare: vec![created(&key, 0)],
+            compare: vec![created_at(&key, 0)],
             success: vec![TxnOp::Put(put)],
             failure: vec![TxnOp::Range(get)],
         };
         let (header, mut done) = self.transact(txn).await?;
-        let found = match done.answers.pop() {
-            Some(TxnAnswer::Range(mut found)) => found.kvs.pop(),
+        let existing = match done.answers.pop() {
+            Some(TxnAnswer::Range(mut ranged)) => ranged.kvs.pop(),
             _ => None,
         };
-        let revision = found
+        let revision = existing
             .as_ref()
             .map_or(header.revision, |kv| kv.create_revision);
-        let place = Place {
+        let ticket = Ticket {
             key,
             revision,
             lease,
-            stood: found.is_some(),
+            already_queued: existing.is_some(),
         };
-        Ok((place, found))
+        Ok((ticket, existing))
     }
 
-    async fn own_lease(&self) -> Result<LeaseId, Status> {
+    async fn grant_default_lease(&self) -> Result<LeaseId, Status> {
         let grant = Request::LeaseGrant {
             id: 0,
-            ttl: OWN_TTL,
+            ttl: DEFAULT_TTL_SECS,
         };
         match self.ask(grant).await? {
             (_, Answer::Granted { id, .. }) => Ok(id),
@@ -105,56 +105,60 @@ impl Service {
 
     /// Waits until this place is the first one. If it is dropped before, the place is given up, unless its client may hold it
     /// by an earlier call.
-    pub(super) async fn wait_turn(&self, name: &[u8], place: &Place) -> Result<Header, Status> {
-        let mut leaving = Leaving {
+    pub(super) async fn wait_until_first(
+        &self,
+        name: &[u8],
+        ticket: &Ticket,
+    ) -> Result<Header, Status> {
+        let mut guard = LeaveOnDrop {
             service: self.clone(),
             key: None,
         };
         loop {
-            leaving.key = (!place.stood).then(|| place.key.clone());
+            guard.key = (!ticket.already_queued).then(|| ticket.key.clone());
             let range = Range {
                 keys: KeyRange::prefix(prefix(name)),
                 limit: 1,
                 sort_order: SortOrder::Descend,
                 sort_target: SortTarget::Create,
-                max_create_revision: place.revision - 1,
+                max_create_revision: ticket.revision - 1,
                 ..Range::default()
             };
-            let (header, before) = self.first(range).await?;
-            let Some(before) = before else {
-                break self.check_place(place, header, &mut leaving).await;
+            let (header, predecessor) = self.first_key(range).await?;
+            let Some(predecessor) = predecessor else {
+                break self.check_still_queued(ticket, header, &mut guard).await;
             };
             // Another is first, so nobody holds this place.
-            leaving.key = Some(place.key.clone());
-            let key = before.key.to_vec();
+            guard.key = Some(ticket.key.clone());
+            let key = predecessor.key.to_vec();
             tokio::select! {
-                gone = self.deleted(key, header.revision) => gone?,
+                result = self.wait_for_deletion(key, header.revision) => result?,
                 () = self.closed() => return Err(EtcdError::Stopped.into()),
             }
         }
     }
 
     /// The lease may have run out while its holder waited.
-    async fn check_place(
+    async fn check_still_queued(
         &self,
-        place: &Place,
+        ticket: &Ticket,
         header: Header,
-        leaving: &mut Leaving,
+        guard: &mut LeaveOnDrop,
     ) -> Result<Header, Status> {
         let range = Range {
-            keys: KeyRange::one(place.key.clone()),
+            keys: KeyRange::one(ticket.key.clone()),
             ..Range::default()
         };
-        let (_, mine) = self.first(range).await?;
-        leaving.key = None;
-        match mine {
+        let (_, our_key) = self.first_key(range).await?;
+        guard.key = None;
+        match our_key {
             Some(_) => Ok(header),
             None => Err(Status::unknown("mutex: session is expired")),
         }
     }
 
     /// Ready when the key, which there was at `revision`, has been deleted.
-    async fn deleted(&self, key: Vec<u8>, revision: Revision) -> Result<(), Status> {
+    async fn wait_for_deletion(&self, key: Vec<u8>, revision: Revision) -> Result<(), Status> {
         let mut from = revision + 1;
         loop {
             let spec = WatchSpec {
@@ -165,7 +169,9 @@ impl Service {
             let mut changes = self.bridge.watch(spec).await?;
             loop {
                 match changes.recv().await {
-                    Some(Ret::Events { events, .. }) if events.iter().any(|e| e.deleted) => {
+                    Some(Ret::Events { events, .. })
+                        if events.iter().any(|event| event.deleted) =>
+                    {
                         return Ok(());
                     }
                     Some(Ret::Events { header, resume, .. }) => {
@@ -174,7 +180,7 @@ impl Service {
                     Some(Ret::Watching(_)) => {}
                     // It is looked up again.
                     Some(Ret::Compacted(..)) => return Ok(()),
-                    Some(Ret::Failed(_, why)) => return Err(why.into()),
+                    Some(Ret::Failed(_, err)) => return Err(err.into()),
                     _ => break,
                 }
             }
@@ -184,9 +190,12 @@ impl Service {
         }
     }
 
-    pub(super) async fn first(&self, range: Range) -> Result<(Header, Option<KeyValue>), Status> {
+    pub(super) async fn first_key(
+        &self,
+        range: Range,
+    ) -> Result<(Header, Option<KeyValue>), Status> {
         match self.ask(Request::Range(range)).await? {
-            (header, Answer::Range(found)) => Ok((header, found.kvs.into_iter().next())),
+            (header, Answer::Range(ranged)) => Ok((header, ranged.kvs.into_iter().next())),
             _ => Err(Status::internal("a read was answered with something else")),
         }
     }
@@ -213,7 +222,7 @@ impl Service {
 }
 
 /// The condition that a key was made by this revision; 0: that there is no such key.
-pub(super) fn created(key: &[u8], revision: Revision) -> Compare {
+pub(super) fn created_at(key: &[u8], revision: Revision) -> Compare {
     Compare {
         keys: KeyRange::one(key),
         comparison: Comparison::Equal,

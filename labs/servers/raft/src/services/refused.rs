@@ -12,16 +12,16 @@ pub struct Refused;
 
 impl Refused {
     /// What is said of a method.
-    fn sentence(path: &str) -> String {
+    fn message(path: &str) -> String {
         let method = path.trim_start_matches('/');
         let (service, name) = method.rsplit_once('/').unwrap_or((method, ""));
-        let why = match (service.rsplit('.').next().unwrap_or_default(), name) {
+        let reason = match (service.rsplit('.').next().unwrap_or_default(), name) {
             ("Auth", _) => "it has no users and no passwords",
             (_, "Downgrade") => "it has one version only",
             (_, "Hash") => "ask for HashKV",
             _ => "it serves a part of etcd's v3 API",
         };
-        format!("raft-server does not do {method}: {why}")
+        format!("raft-server does not do {method}: {reason}")
     }
 }
 
@@ -35,7 +35,7 @@ impl<B> Service<http::Request<B>> for Refused {
     }
 
     fn call(&mut self, request: http::Request<B>) -> Self::Future {
-        let text = Self::sentence(request.uri().path());
-        std::future::ready(Ok(Status::unimplemented(text).into_http()))
+        let message = Self::message(request.uri().path());
+        std::future::ready(Ok(Status::unimplemented(message).into_http()))
     }
 }

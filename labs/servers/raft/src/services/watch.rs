@@ -24,11 +24,11 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
 /// Responses that may wait for a client.
-const QUEUE: usize = 16;
+const MAX_QUEUED_RESPONSES: usize = 16;
 /// Watches on one stream.
 const MAX_WATCHES: usize = 10_000;
 /// How often a watch that asked for it receives the revision while nothing else happens.
-const PROGRESS: Duration = Duration::from_secs(60);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 /// The id that stands for no watch, or for all of them.
 const NO_WATCH: i64 = -1;
 
@@ -39,27 +39,27 @@ impl Watch for Service {
         request: tonic::Request<Streaming<pb::WatchRequest>>,
     ) -> Result<Response<Stream<pb::WatchResponse>>, Status> {
         self.require_leader(&request)?;
-        self.caught_up().await?;
+        self.wait_until_caught_up().await?;
         let needs_leader = request.metadata().contains_key("hasleader");
-        let (sender, responses) = mpsc::channel(QUEUE);
-        let ending = sender.clone();
+        let (sender, responses) = mpsc::channel(MAX_QUEUED_RESPONSES);
+        let error_sender = sender.clone();
         self.bridge
             .watch_stream(request.into_inner(), sender)
             .await?;
         let service = self.clone();
         tokio::spawn(async move {
-            let why = tokio::select! {
-                () = ending.closed() => return,
+            let err = tokio::select! {
+                () = error_sender.closed() => return,
                 () = service.closed() => EtcdError::Stopped,
                 () = service.leaderless(), if needs_leader => EtcdError::NoLeader,
             };
-            let _gone = ending.send(Err(why.into())).await;
+            let _ = error_sender.send(Err(err.into())).await;
         });
         Ok(Response::new(Box::pin(ReceiverStream::new(responses))))
     }
 }
 
-struct OneWatch {
+struct OpenWatch {
     answers: Answers<EtcdNode>,
     spec: WatchSpec,
     /// The revision from which the client asked to watch.
@@ -67,22 +67,22 @@ struct OneWatch {
     no_put: bool,
     no_delete: bool,
     fragment: bool,
-    progress: bool,
+    wants_progress: bool,
     /// Whether the client has been told that it stands.
     created: bool,
 }
 
 type Sender = Responses<pb::WatchResponse>;
 
-struct Watches {
+struct WatchStream {
     shell: Shell<EtcdNode>,
-    open: BTreeMap<i64, OneWatch>,
+    open: BTreeMap<i64, OpenWatch>,
     next_id: i64,
     responses: Sender,
 }
 
 /// The stream is over.
-struct Over;
+struct StreamClosed;
 
 /// Serves one stream to its end.
 pub async fn serve(
@@ -90,39 +90,39 @@ pub async fn serve(
     mut requests: Streaming<pb::WatchRequest>,
     responses: Sender,
 ) {
-    let ended = responses.clone();
-    let mut watches = Watches {
+    let client = responses.clone();
+    let mut stream = WatchStream {
         shell,
         open: BTreeMap::new(),
         next_id: 0,
         responses,
     };
-    let mut progress = tokio::time::interval(PROGRESS);
+    let mut progress = tokio::time::interval(PROGRESS_INTERVAL);
     progress.tick().await;
-    let mut asking = true;
+    let mut requests_open = true;
     loop {
-        let going_on = tokio::select! {
+        let result = tokio::select! {
             biased;
-            () = ended.closed() => return,
-            request = requests.message(), if asking => match request {
-                Ok(Some(request)) => watches.request(request).await,
+            () = client.closed() => return,
+            request = requests.message(), if requests_open => match request {
+                Ok(Some(request)) => stream.handle_request(request).await,
                 // It has no more to ask, and listens on.
                 Ok(None) => {
-                    asking = false;
+                    requests_open = false;
                     Ok(())
                 }
                 Err(_) => return,
             },
-            (id, answer) = watches.next() => watches.answer(id, answer).await,
-            _ = progress.tick() => watches.progress(false).await,
+            (id, answer) = stream.next() => stream.handle_answer(id, answer).await,
+            _ = progress.tick() => stream.send_progress(false).await,
         };
-        if going_on.is_err() {
+        if result.is_err() {
             return;
         }
     }
 }
 
-impl Watches {
+impl WatchStream {
     /// The next answer to any of the watches.
     async fn next(&mut self) -> (i64, Result<Option<Ret>, ShellError>) {
         poll_fn(|cx| {
@@ -137,49 +137,51 @@ impl Watches {
         .await
     }
 
-    async fn request(&mut self, request: pb::WatchRequest) -> Result<(), Over> {
+    async fn handle_request(&mut self, request: pb::WatchRequest) -> Result<(), StreamClosed> {
         use pb::watch_request::RequestUnion;
         match request.request_union {
             Some(RequestUnion::CreateRequest(create)) => self.create(create).await,
             Some(RequestUnion::CancelRequest(cancel)) => self.cancel(cancel.watch_id).await,
-            Some(RequestUnion::ProgressRequest(_)) => self.progress(true).await,
+            Some(RequestUnion::ProgressRequest(_)) => self.send_progress(true).await,
             None => Ok(()),
         }
     }
 
-    async fn create(&mut self, create: pb::WatchCreateRequest) -> Result<(), Over> {
-        let filters =
+    async fn create(&mut self, create: pb::WatchCreateRequest) -> Result<(), StreamClosed> {
+        let has_filter =
             |kind: pb::watch_create_request::FilterType| create.filters.contains(&i32::from(kind));
         let spec = WatchSpec::from(&create);
         if spec.keys.is_empty() {
-            return self.refuse("mvcc: watcher range is empty").await;
+            return self.reject_creation("mvcc: watcher range is empty").await;
         }
         if create.watch_id != 0 && self.open.contains_key(&create.watch_id) {
-            let why = "mvcc: duplicate watch ID provided on the WatchStream";
-            return self.refuse(why).await;
+            let err = "mvcc: duplicate watch ID provided on the WatchStream";
+            return self.reject_creation(err).await;
         }
         if self.open.len() >= MAX_WATCHES {
-            return self.refuse(&EtcdError::TooManyRequests.to_string()).await;
+            return self
+                .reject_creation(&EtcdError::TooManyRequests.to_string())
+                .await;
         }
         let id = match create.watch_id {
-            0 => self.free_id(),
+            0 => self.unused_id(),
             id => id,
         };
-        let watch = OneWatch {
-            answers: self.open(spec.clone()).await?,
+        let watch = OpenWatch {
+            answers: self.subscribe(spec.clone()).await?,
             start: spec.from,
             spec,
-            no_put: filters(pb::watch_create_request::FilterType::Noput),
-            no_delete: filters(pb::watch_create_request::FilterType::Nodelete),
+            no_put: has_filter(pb::watch_create_request::FilterType::Noput),
+            no_delete: has_filter(pb::watch_create_request::FilterType::Nodelete),
             fragment: create.fragment,
-            progress: create.progress_notify,
+            wants_progress: create.progress_notify,
             created: false,
         };
         self.open.insert(id, watch);
         Ok(())
     }
 
-    fn free_id(&mut self) -> i64 {
+    fn unused_id(&mut self) -> i64 {
         while self.open.contains_key(&self.next_id) {
             self.next_id += 1;
         }
@@ -187,14 +189,14 @@ impl Watches {
         self.next_id - 1
     }
 
-    async fn open(&self, spec: WatchSpec) -> Result<Answers<EtcdNode>, Over> {
+    async fn subscribe(&self, spec: WatchSpec) -> Result<Answers<EtcdNode>, StreamClosed> {
         match self.shell.ask(Op::Watch(spec)) {
             Ok(Asked::Waits(answers)) => Ok(answers.sized_by(Ret::size_of_events)),
             _ => self.fail(EtcdError::Stopped).await,
         }
     }
 
-    async fn cancel(&mut self, id: i64) -> Result<(), Over> {
+    async fn cancel(&mut self, id: i64) -> Result<(), StreamClosed> {
         if self.open.remove(&id).is_none() {
             return Ok(());
         }
@@ -208,33 +210,33 @@ impl Watches {
         .await
     }
 
-    async fn refuse(&mut self, why: &str) -> Result<(), Over> {
+    async fn reject_creation(&mut self, reason: &str) -> Result<(), StreamClosed> {
         let header = self.header().await?;
         self.send(pb::WatchResponse {
             header: Some(header.into()),
             watch_id: NO_WATCH,
             created: true,
             canceled: true,
-            cancel_reason: why.into(),
+            cancel_reason: reason.into(),
             ..pb::WatchResponse::default()
         })
         .await
     }
 
-    async fn answer(
+    async fn handle_answer(
         &mut self,
         id: i64,
         answer: Result<Option<Ret>, ShellError>,
-    ) -> Result<(), Over> {
+    ) -> Result<(), StreamClosed> {
         match answer {
-            Ok(Some(Ret::Watching(header))) => self.created(id, header).await,
+            Ok(Some(Ret::Watching(header))) => self.confirm_creation(id, header).await,
             Ok(Some(Ret::Events {
                 header,
                 events,
                 resume,
             })) => {
                 let next = resume.unwrap_or(header.revision + 1);
-                self.events(id, header, events, next).await?;
+                self.send_events(id, header, events, next).await?;
                 match resume {
                     Some(_) => self.reopen(id).await,
                     None => Ok(()),
@@ -257,7 +259,7 @@ impl Watches {
         }
     }
 
-    async fn created(&mut self, id: i64, header: Header) -> Result<(), Over> {
+    async fn confirm_creation(&mut self, id: i64, header: Header) -> Result<(), StreamClosed> {
         let Some(watch) = self.open.get_mut(&id) else {
             return Ok(());
         };
@@ -277,13 +279,13 @@ impl Watches {
         .await
     }
 
-    async fn events(
+    async fn send_events(
         &mut self,
         id: i64,
         header: Header,
         events: Vec<Event>,
         next: Revision,
-    ) -> Result<(), Over> {
+    ) -> Result<(), StreamClosed> {
         let Some(watch) = self.open.get_mut(&id) else {
             return Ok(());
         };
@@ -313,11 +315,11 @@ impl Watches {
         Ok(())
     }
 
-    async fn reopen(&mut self, id: i64) -> Result<(), Over> {
+    async fn reopen(&mut self, id: i64) -> Result<(), StreamClosed> {
         let Some(spec) = self.open.get(&id).map(|watch| watch.spec.clone()) else {
             return Ok(());
         };
-        let answers = self.open(spec).await?;
+        let answers = self.subscribe(spec).await?;
         if let Some(watch) = self.open.get_mut(&id) {
             watch.answers = answers;
         }
@@ -326,8 +328,8 @@ impl Watches {
 
     /// Tells the revision up to which everything has been told: for all watches at once if the
     /// client asked, else for those that wanted it from time to time.
-    async fn progress(&mut self, asked: bool) -> Result<(), Over> {
-        if !asked && !self.open.values().any(|watch| watch.progress) {
+    async fn send_progress(&mut self, is_requested: bool) -> Result<(), StreamClosed> {
+        if !is_requested && !self.open.values().any(|watch| watch.wants_progress) {
             return Ok(());
         }
         // The node answers in order: what it told before this header is in the queues by now.
@@ -339,33 +341,33 @@ impl Watches {
                 () = std::future::ready(()) => None,
             };
             let Some((id, answer)) = next else { break };
-            let behind = match &answer {
+            let is_behind = match &answer {
                 Ok(Some(Ret::Events {
-                    header: told,
+                    header: event_header,
                     resume,
                     ..
                 })) => {
-                    header.revision = header.revision.max(told.revision);
+                    header.revision = header.revision.max(event_header.revision);
                     resume.is_some()
                 }
-                Err(why) => *why == ShellError::TooSlow,
+                Err(err) => *err == ShellError::TooSlow,
                 _ => false,
             };
-            self.answer(id, answer).await?;
-            if behind {
+            self.handle_answer(id, answer).await?;
+            if is_behind {
                 // It has been opened again. What it missed is in its queue when this is answered.
                 self.header().await?;
             }
         }
         // A client that reconnects resumes from the last revision that it heard, so it must not
         // hear one from before its watch starts.
-        let has_started = |watch: &OneWatch| watch.start <= header.revision;
-        let ids: Vec<i64> = match asked {
+        let has_started = |watch: &OpenWatch| watch.start <= header.revision;
+        let ids: Vec<i64> = match is_requested {
             true if self.open.values().all(has_started) => vec![NO_WATCH],
             true => Vec::new(),
             false => {
                 let open = self.open.iter();
-                let wanted = open.filter(|(_, watch)| watch.progress && has_started(watch));
+                let wanted = open.filter(|(_, watch)| watch.wants_progress && has_started(watch));
                 wanted.map(|(id, _)| *id).collect()
             }
         };
@@ -380,7 +382,7 @@ impl Watches {
         Ok(())
     }
 
-    async fn header(&self) -> Result<Header, Over> {
+    async fn header(&self) -> Result<Header, StreamClosed> {
         let status = Op::Ask(Box::new(Request::Status));
         match self.shell.call(status).await {
             Ok(Ret::Answer(header, _)) => Ok(header),
@@ -388,13 +390,13 @@ impl Watches {
         }
     }
 
-    async fn send(&self, response: pb::WatchResponse) -> Result<(), Over> {
+    async fn send(&self, response: pb::WatchResponse) -> Result<(), StreamClosed> {
         let is_queued = respond(&self.responses, response).await;
-        is_queued.then_some(()).ok_or(Over)
+        is_queued.then_some(()).ok_or(StreamClosed)
     }
 
-    async fn fail<T>(&self, why: EtcdError) -> Result<T, Over> {
-        let _gone = self.responses.send(Err(why.into())).await;
-        Err(Over)
+    async fn fail<T>(&self, err: EtcdError) -> Result<T, StreamClosed> {
+        let _ = self.responses.send(Err(err.into())).await;
+        Err(StreamClosed)
     }
 }

@@ -18,23 +18,23 @@ impl Store {
         self.alarms.contains(&alarm)
     }
 
-    fn is_wrong(&self, kind: AlarmKind) -> bool {
+    fn is_raised(&self, kind: AlarmKind) -> bool {
         self.alarms(Some(kind)).next().is_some()
     }
 
     /// Refuses a client's command that an alarm forbids. Reads go on.
     pub(super) fn check_alarms(&self, command: &Command) -> Result<(), EtcdError> {
-        let grows = match command {
+        let may_grow = match command {
             Command::Put(_) | Command::LeaseGrant { .. } => true,
             Command::Txn(txn) => txn.may_put(),
             Command::DeleteRange(_) | Command::Compact(_) | Command::LeaseRevoke(_) => false,
             // The members' own.
             _ => return Ok(()),
         };
-        if self.is_wrong(AlarmKind::Corrupt) {
+        if self.is_raised(AlarmKind::Corrupt) {
             return Err(EtcdError::Corrupt);
         }
-        match grows && self.is_wrong(AlarmKind::NoSpace) {
+        match may_grow && self.is_raised(AlarmKind::NoSpace) {
             true => Err(EtcdError::NoSpace),
             false => Ok(()),
         }

@@ -25,25 +25,25 @@ impl fmt::Display for BrokenBackup {
 impl std::error::Error for BrokenBackup {}
 
 impl From<Broken> for BrokenBackup {
-    fn from(why: Broken) -> Self {
-        BrokenBackup(why.to_string())
+    fn from(err: Broken) -> Self {
+        BrokenBackup(err.to_string())
     }
 }
 
-fn broken<T>(why: impl Into<String>) -> Result<T, BrokenBackup> {
-    Err(BrokenBackup(why.into()))
+fn broken<T>(err: impl Into<String>) -> Result<T, BrokenBackup> {
+    Err(BrokenBackup(err.into()))
 }
 
 /// Ends the place of a deletion.
-const DELETED: u8 = b't';
+const TOMBSTONE: u8 = b't';
 /// The bucket's name for the revision below which reads are refused.
-const COMPACTED: &str = "finishedCompactRev";
+const FINISHED_COMPACTION: &str = "finishedCompactRev";
 /// The same of a compaction that was not through with all keys.
-const COMPACTING: &str = "scheduledCompactRev";
+const SCHEDULED_COMPACTION: &str = "scheduledCompactRev";
 
 /// Stands in the number of each cluster that began with a snapshot, and of no other.
-const RESTORED: u64 = 1 << 63;
-const UPPER_HALF: u64 = u64::MAX << 32;
+const RESTORED_BIT: u64 = 1 << 63;
+const BACKUP_MASK: u64 = u64::MAX << 32;
 
 /// A row of the bucket `lease`.
 #[derive(Clone, PartialEq, Message)]
@@ -74,9 +74,9 @@ impl Store {
         leases.sort();
         let mut meta = vec![("consistent_index", 0u64.to_be_bytes().to_vec())];
         if self.mvcc.compacted > 0 {
-            meta.push((COMPACTED, place(self.mvcc.compacted, 0)));
+            meta.push((FINISHED_COMPACTION, encode_revision(self.mvcc.compacted, 0)));
         }
-        let none = || std::iter::empty::<(Vec<u8>, Vec<u8>)>();
+        let no_rows = || std::iter::empty::<(Vec<u8>, Vec<u8>)>();
         let mut file = Writer::new();
         file.bucket("alarm", alarms.into_iter().map(|alarm| (alarm, [])));
         for name in [
@@ -86,13 +86,18 @@ impl Store {
             "members",
             "members_removed",
         ] {
-            file.bucket(name, none());
+            file.bucket(name, no_rows());
         }
         file.bucket(
             "cluster",
             [("clusterVersion", super::super::config::VERSION)],
         );
-        file.bucket("key", versions.into_iter().map(|(key, v)| row(key, v)));
+        file.bucket(
+            "key",
+            versions
+                .into_iter()
+                .map(|(key, version)| encode_version(key, version)),
+        );
         file.bucket("lease", leases);
         file.bucket("meta", meta);
         file.finish()
@@ -108,39 +113,39 @@ impl Store {
             };
             store.leases.restore(id, ttl.clamp(MIN_TTL, MAX_TTL));
         }
-        let (mut compacted, mut compacting) = (0, 0);
+        let (mut compacted, mut scheduled) = (0, 0);
         for (name, value) in file.bucket("meta")? {
-            if name == COMPACTED.as_bytes() {
-                compacted = revision(value)?.0;
-            } else if name == COMPACTING.as_bytes() {
-                compacting = revision(value)?.0;
+            if name == FINISHED_COMPACTION.as_bytes() {
+                compacted = decode_revision(value)?.0;
+            } else if name == SCHEDULED_COMPACTION.as_bytes() {
+                scheduled = decode_revision(value)?.0;
             }
         }
         store.mvcc.compacted = compacted;
         store.mvcc.revision = compacted.max(1);
         let mut keys: BTreeMap<Vec<u8>, Vec<Version>> = BTreeMap::new();
-        let mut last = (0, 0);
-        for (place, row) in file.bucket("key")? {
-            let (key, version) = read(place, row)?;
-            let next = (version.revision, version.sub);
-            if next <= last {
+        let mut previous = (0, 0);
+        for (row_key, row) in file.bucket("key")? {
+            let (key, version) = decode_version(row_key, row)?;
+            let position = (version.revision, version.sub);
+            if position <= previous {
                 return broken("its revisions are not in order");
             }
-            last = next;
+            previous = position;
             store.mvcc.revision = store.mvcc.revision.max(version.revision);
             keys.entry(key).or_default().push(version);
         }
         for (key, versions) in keys {
-            store.put_back(&key, versions);
+            store.restore_key(&key, versions);
         }
-        if compacting > compacted && compacting <= store.mvcc.revision {
-            store.mvcc.compact(compacting);
+        if scheduled > compacted && scheduled <= store.mvcc.revision {
+            store.mvcc.compact(scheduled);
         }
         Ok(store)
     }
 
     /// Puts back a key's versions, oldest first.
-    fn put_back(&mut self, key: &[u8], mut versions: Vec<Version>) {
+    fn restore_key(&mut self, key: &[u8], mut versions: Vec<Version>) {
         if let Some(last) = versions.last_mut().filter(|last| last.value.is_some()) {
             // One that was being revoked has perhaps gone before its keys.
             if !self.leases.contains(last.lease) {
@@ -159,7 +164,7 @@ impl Store {
         *self = Store {
             mvcc: old.mvcc,
             leases: old.leases,
-            cluster: number | RESTORED,
+            cluster: number | RESTORED_BIT,
             last_member,
             ..Store::new()
         };
@@ -167,13 +172,13 @@ impl Store {
 
     /// Whether the cluster began with a snapshot.
     pub fn is_restored(&self) -> bool {
-        self.cluster & RESTORED != 0
+        self.cluster & RESTORED_BIT != 0
     }
 
     /// The upper half of the cluster's number, which comes from the backup that it started from.
     /// It's 0 without a backup.
     pub fn backup(&self) -> u64 {
-        self.cluster & UPPER_HALF
+        self.cluster & BACKUP_MASK
     }
 
     /// Returns false if this store started from a backup, and the cluster with this number didn't
@@ -185,36 +190,36 @@ impl Store {
     /// Whether this store and the cluster with this number started from the same backup, or both
     /// from none.
     pub fn has_backup_of(&self, cluster: u64) -> bool {
-        self.backup() == cluster & UPPER_HALF
+        self.backup() == cluster & BACKUP_MASK
     }
 }
 
-fn place(revision: Revision, sub: u32) -> Vec<u8> {
+fn encode_revision(revision: Revision, sub: u32) -> Vec<u8> {
     let sub = u64::from(sub).to_be_bytes();
     [&revision.to_be_bytes()[..], b"_", &sub].concat()
 }
 
-/// The revision and the place in it that [`place`] wrote.
-fn revision(place: &[u8]) -> Result<(Revision, u32), BrokenBackup> {
-    let number = |from: usize| {
-        let bytes = place.get(from..).and_then(|rest| rest.first_chunk());
+/// The revision and the place in it that [`encoded`] wrote.
+fn decode_revision(encoded: &[u8]) -> Result<(Revision, u32), BrokenBackup> {
+    let i64_at = |offset: usize| {
+        let bytes = encoded.get(offset..).and_then(|rest| rest.first_chunk());
         bytes.map(|bytes| i64::from_be_bytes(*bytes))
     };
-    let sub = number(9).and_then(|sub| u32::try_from(sub).ok());
-    match (number(0), sub) {
+    let sub = i64_at(9).and_then(|sub| u32::try_from(sub).ok());
+    match (i64_at(0), sub) {
         (Some(revision @ 1..), Some(sub)) => Ok((revision, sub)),
         _ => broken("a revision in it is invalid"),
     }
 }
 
-fn row(key: &Bytes, version: &Version) -> (Vec<u8>, Vec<u8>) {
-    let mut at = place(version.revision, version.sub);
+fn encode_version(key: &Bytes, version: &Version) -> (Vec<u8>, Vec<u8>) {
+    let mut row_key = encode_revision(version.revision, version.sub);
     let mut row = mvccpb::KeyValue {
         key: key.to_vec(),
         ..mvccpb::KeyValue::default()
     };
     match &version.value {
-        None => at.push(DELETED),
+        None => row_key.push(TOMBSTONE),
         Some(value) => {
             row.create_revision = version.create;
             row.mod_revision = version.revision;
@@ -223,18 +228,18 @@ fn row(key: &Bytes, version: &Version) -> (Vec<u8>, Vec<u8>) {
             row.lease = version.lease;
         }
     }
-    (at, row.encode_to_vec())
+    (row_key, row.encode_to_vec())
 }
 
-fn read(place: &[u8], row: &[u8]) -> Result<(Vec<u8>, Version), BrokenBackup> {
-    let (revision, sub) = revision(place)?;
+fn decode_version(row_key: &[u8], row: &[u8]) -> Result<(Vec<u8>, Version), BrokenBackup> {
+    let (revision, sub) = decode_revision(row_key)?;
     let Ok(row) = mvccpb::KeyValue::decode(row) else {
         return broken("a key in it does not decode");
     };
     if row.key.is_empty() {
         return broken("a key in it is empty");
     }
-    let deleted = place.len() > 17 && place[17] == DELETED;
+    let deleted = row_key.len() > 17 && row_key[17] == TOMBSTONE;
     let version = Version {
         revision,
         sub,

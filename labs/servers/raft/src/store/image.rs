@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
 
-const NAME: &[u8; 8] = b"raftkv1\n";
-const HEADER: usize = NAME.len() + 8 + 4;
+const MAGIC: &[u8; 8] = b"raftkv1\n";
+const HEADER_LEN: usize = MAGIC.len() + 8 + 4;
 /// An earlier server's copy is filled up with zeros to a multiple of this.
-const PAGE: usize = 512;
+const PADDING_UNIT: usize = 512;
 
 /// Why an image was refused.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -61,15 +61,15 @@ struct VersionRow<'b> {
 impl Store {
     /// The whole store as bytes.
     pub fn to_image(&self) -> Vec<u8> {
-        let mut last: Option<&[u8]> = None;
+        let mut previous_key: Option<&[u8]> = None;
         let mut versions = Vec::new();
         for (key, version) in self.mvcc.versions() {
-            let mut next = row(key, version);
-            if last == Some(key) {
-                next.key = None;
+            let mut row = version_row(key, version);
+            if previous_key == Some(key) {
+                row.key = None;
             }
-            last = Some(key);
-            versions.push(next);
+            previous_key = Some(key);
+            versions.push(row);
         }
         let sessions = self.sessions.members.iter().map(|(id, session)| {
             let above = session.above.iter().copied().collect();
@@ -81,41 +81,45 @@ impl Store {
             cluster: self.cluster,
             last_member: self.last_member,
             members: self.members.values().cloned().collect(),
-            leases: self.leases.iter().map(|(id, l)| (id, l.ttl)).collect(),
+            leases: self
+                .leases
+                .iter()
+                .map(|(id, lease)| (id, lease.ttl))
+                .collect(),
             sessions: sessions.collect(),
             versions,
         };
         // Fails only for types that postcard cannot hold; these are none.
-        let mut image = postcard::to_extend(&body, vec![0; HEADER])
+        let mut image = postcard::to_extend(&body, vec![0; HEADER_LEN])
             .expect("the store's body has a postcard encoding");
         if !self.alarms.is_empty() {
             image =
                 postcard::to_extend(&self.alarms, image).expect("alarms have a postcard encoding");
         }
-        let len = (image.len() - HEADER) as u64;
-        let crc = crc32fast::hash(&image[HEADER..]);
-        image[..8].copy_from_slice(NAME);
+        let len = (image.len() - HEADER_LEN) as u64;
+        let crc = crc32fast::hash(&image[HEADER_LEN..]);
+        image[..8].copy_from_slice(MAGIC);
         image[8..16].copy_from_slice(&len.to_le_bytes());
-        image[16..HEADER].copy_from_slice(&crc.to_le_bytes());
+        image[16..HEADER_LEN].copy_from_slice(&crc.to_le_bytes());
         image
     }
 
     /// The store that [`Store::to_image`] wrote; zeros after it are ignored.
     pub fn from_image(image: &[u8]) -> Result<Store, BrokenImage> {
-        let broken = |why| Err(BrokenImage(why));
-        let Some((header, rest)) = image.split_at_checked(HEADER) else {
+        let broken = |reason| Err(BrokenImage(reason));
+        let Some((header, rest)) = image.split_at_checked(HEADER_LEN) else {
             return broken("it is too short");
         };
-        if &header[..8] != NAME {
+        if &header[..8] != MAGIC {
             return broken("it has a different format");
         }
         let len = u64::from_le_bytes(header[8..16].try_into().unwrap_or_default());
         let crc = u32::from_le_bytes(header[16..].try_into().unwrap_or_default());
-        let cut = usize::try_from(len).ok();
-        let Some((body, padding)) = cut.and_then(|len| rest.split_at_checked(len)) else {
+        let body_len = usize::try_from(len).ok();
+        let Some((body, padding)) = body_len.and_then(|len| rest.split_at_checked(len)) else {
             return broken("its end is missing");
         };
-        if padding.len() >= PAGE || padding.iter().any(|byte| *byte != 0) {
+        if padding.len() >= PADDING_UNIT || padding.iter().any(|byte| *byte != 0) {
             return broken("it has trailing data");
         }
         if crc32fast::hash(body) != crc {
@@ -131,18 +135,18 @@ impl Store {
         let Ok((alarms, [])) = alarms else {
             return broken("its alarms do not decode");
         };
-        let mut store = restore(body)?;
+        let mut store = build_store(body)?;
         store.alarms = alarms;
         Ok(store)
     }
 
     /// Whether these bytes begin as an image does.
     pub fn is_image(bytes: &[u8]) -> bool {
-        bytes.starts_with(NAME)
+        bytes.starts_with(MAGIC)
     }
 }
 
-fn row<'v>(key: &'v [u8], version: &'v Version) -> VersionRow<'v> {
+fn version_row<'v>(key: &'v [u8], version: &'v Version) -> VersionRow<'v> {
     VersionRow {
         key: Some(key),
         revision: version.revision,
@@ -154,11 +158,15 @@ fn row<'v>(key: &'v [u8], version: &'v Version) -> VersionRow<'v> {
     }
 }
 
-fn restore(body: Body<'_>) -> Result<Store, BrokenImage> {
+fn build_store(body: Body<'_>) -> Result<Store, BrokenImage> {
     let mut store = Store::new();
     store.cluster = body.cluster;
     store.last_member = body.last_member;
-    store.members = body.members.into_iter().map(|m| (m.id, m)).collect();
+    store.members = body
+        .members
+        .into_iter()
+        .map(|member| (member.id, member))
+        .collect();
     for (id, ttl) in body.leases {
         store.leases.restore(id, ttl);
     }
@@ -169,7 +177,7 @@ fn restore(body: Body<'_>) -> Result<Store, BrokenImage> {
     }
     store.mvcc.revision = body.revision;
     store.mvcc.compacted = body.compacted;
-    store.mvcc = versions(store.mvcc, &body.versions)?;
+    store.mvcc = insert_versions(store.mvcc, &body.versions)?;
     let mut attached = Vec::new();
     for found in store.mvcc.range(&super::KeyRange::all(), body.revision) {
         if found.version.lease != 0 {
@@ -185,19 +193,19 @@ fn restore(body: Body<'_>) -> Result<Store, BrokenImage> {
     Ok(store)
 }
 
-fn versions(mut mvcc: Mvcc, rows: &[VersionRow<'_>]) -> Result<Mvcc, BrokenImage> {
+fn insert_versions(mut mvcc: Mvcc, rows: &[VersionRow<'_>]) -> Result<Mvcc, BrokenImage> {
     let mut key: &[u8] = &[];
-    let mut age = (0, 0);
-    let mut places = BTreeSet::new();
+    let mut previous = (0, 0);
+    let mut positions = BTreeSet::new();
     for row in rows {
-        let next = (row.revision, row.sub);
+        let position = (row.revision, row.sub);
         match row.key {
             Some(new) if new > key => key = new,
-            None if !key.is_empty() && next > age => {}
+            None if !key.is_empty() && position > previous => {}
             _ => return Err(BrokenImage("its keys are not in order")),
         }
-        age = next;
-        if row.revision > mvcc.revision || !places.insert(next) {
+        previous = position;
+        if row.revision > mvcc.revision || !positions.insert(position) {
             return Err(BrokenImage("its revisions contradict each other"));
         }
         let version = Version {

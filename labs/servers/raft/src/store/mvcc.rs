@@ -53,7 +53,7 @@ pub(super) struct Mvcc {
     /// Which keys a revision changed; see [`Version::sub`]. From `compacted` on.
     changes: BTreeMap<(Revision, u32), Bytes>,
     /// How many changes the revision after `revision` has so far.
-    open: u32,
+    pending_changes: u32,
     size: u64,
 }
 
@@ -64,7 +64,7 @@ impl Mvcc {
             compacted: 0,
             keys: BTreeMap::new(),
             changes: BTreeMap::new(),
-            open: 0,
+            pending_changes: 0,
             size: 0,
         }
     }
@@ -80,14 +80,14 @@ impl Mvcc {
     }
 
     /// The revision that reads inside the step see: with its own changes.
-    pub fn reading(&self) -> Revision {
-        self.revision + Revision::from(self.open > 0)
+    pub fn read_revision(&self) -> Revision {
+        self.revision + Revision::from(self.pending_changes > 0)
     }
 
     /// Ends the step: its changes, if there are any, become one revision.
-    pub fn close(&mut self) {
-        self.revision = self.reading();
-        self.open = 0;
+    pub fn commit(&mut self) {
+        self.revision = self.read_revision();
+        self.pending_changes = 0;
     }
 
     /// The key now.
@@ -100,8 +100,8 @@ impl Mvcc {
     /// The keys of a range as of `at`, in order.
     pub fn range(&self, keys: &KeyRange, at: Revision) -> impl Iterator<Item = Found<'_>> {
         self.histories(keys).filter_map(move |(key, versions)| {
-            let until = versions.partition_point(|version| version.revision <= at);
-            let version = versions[..until].last()?;
+            let end = versions.partition_point(|version| version.revision <= at);
+            let version = versions[..end].last()?;
             version.value.is_some().then_some(Found { key, version })
         })
     }
@@ -115,28 +115,28 @@ impl Mvcc {
             Bound::Excluded(keys.end.as_slice())
         };
         // An end that is not after the start is an empty range; BTreeMap would panic.
-        let empty = matches!(to, Bound::Excluded(end) if end <= keys.key.as_slice());
+        let is_empty = matches!(to, Bound::Excluded(end) if end <= keys.key.as_slice());
         let from = Bound::Included(keys.key.as_slice());
-        let found = (!empty).then(|| self.keys.range::<[u8], _>((from, to)));
+        let found = (!is_empty).then(|| self.keys.range::<[u8], _>((from, to)));
         found.into_iter().flatten()
     }
 
     /// Sets a key in the revision that is being made; answers the lease that it had.
     pub fn put(&mut self, key: &[u8], value: Bytes, lease: LeaseId) -> LeaseId {
         let last = self.keys.get(key).and_then(|versions| versions.last());
-        let before = last.filter(|last| last.value.is_some());
+        let previous = last.filter(|last| last.value.is_some());
         let revision = self.revision + 1;
         let version = Version {
             revision,
-            sub: self.open,
-            create: before.map_or(revision, |before| before.create),
-            version: before.map_or(0, |before| before.version) + 1,
+            sub: self.pending_changes,
+            create: previous.map_or(revision, |previous| previous.create),
+            version: previous.map_or(0, |previous| previous.version) + 1,
             lease,
             value: Some(value),
         };
-        let had = before.map_or(0, |before| before.lease);
+        let old_lease = previous.map_or(0, |previous| previous.lease);
         self.add(key, version);
-        had
+        old_lease
     }
 
     /// Deletes a key in the revision that is being made; answers its lease, or `None` if there is
@@ -144,21 +144,21 @@ impl Mvcc {
     pub fn delete(&mut self, key: &[u8]) -> Option<LeaseId> {
         let last = self.keys.get(key)?.last()?;
         last.value.as_ref()?;
-        let had = last.lease;
+        let old_lease = last.lease;
         let version = Version {
             revision: self.revision + 1,
-            sub: self.open,
+            sub: self.pending_changes,
             create: 0,
             version: 0,
             lease: 0,
             value: None,
         };
         self.add(key, version);
-        Some(had)
+        Some(old_lease)
     }
 
     fn add(&mut self, key: &[u8], version: Version) {
-        self.open += 1;
+        self.pending_changes += 1;
         self.insert(key, version);
     }
 
@@ -170,8 +170,8 @@ impl Mvcc {
             None => Bytes::from(key),
         };
         if version.revision >= self.compacted {
-            let at = (version.revision, version.sub);
-            self.changes.insert(at, Arc::clone(&key));
+            let position = (version.revision, version.sub);
+            self.changes.insert(position, Arc::clone(&key));
         }
         self.keys.entry(key).or_default().push(version);
     }
@@ -186,31 +186,32 @@ impl Mvcc {
         for key in touched {
             self.compact_key(&key, at);
         }
-        for (place, key) in changes.split_off(&(at, 0)) {
-            if self.version(&key, place).is_some() {
-                kept.insert(place, key);
+        for (position, key) in changes.split_off(&(at, 0)) {
+            if self.version(&key, position).is_some() {
+                kept.insert(position, key);
             }
         }
         self.changes = kept;
     }
 
-    fn version(&self, key: &[u8], place: (Revision, u32)) -> Option<&Version> {
+    fn version(&self, key: &[u8], position: (Revision, u32)) -> Option<&Version> {
         let versions = self.keys.get(key)?;
-        let at = versions.binary_search_by_key(&place, |v| (v.revision, v.sub));
-        at.ok().map(|at| &versions[at])
+        let index =
+            versions.binary_search_by_key(&position, |version| (version.revision, version.sub));
+        index.ok().map(|index| &versions[index])
     }
 
     fn compact_key(&mut self, key: &Bytes, at: Revision) {
         let Some(versions) = self.keys.get_mut(key) else {
             return;
         };
-        let until = versions.partition_point(|version| version.revision <= at);
-        let Some(last) = until.checked_sub(1) else {
+        let end = versions.partition_point(|version| version.revision <= at);
+        let Some(last) = end.checked_sub(1) else {
             return;
         };
-        let stays = versions[last].value.is_some() || versions[last].revision == at;
-        for gone in versions.drain(..if stays { last } else { until }) {
-            self.size -= gone.size(key);
+        let keep_last = versions[last].value.is_some() || versions[last].revision == at;
+        for version in versions.drain(..if keep_last { last } else { end }) {
+            self.size -= version.size(key);
         }
         if versions.is_empty() {
             self.keys.remove(key);
@@ -227,39 +228,39 @@ impl Mvcc {
         prev_kv: bool,
     ) -> (Vec<Event>, Revision) {
         let mut events = Vec::new();
-        let mut seen = 0;
-        let mut last = 0;
-        for (place, key) in self.changes.range((from, 0)..) {
+        let mut revision_count = 0;
+        let mut last_revision = 0;
+        for (position, key) in self.changes.range((from, 0)..) {
             if !keys.contains(key) {
                 continue;
             }
-            if place.0 != last {
-                if seen == limit {
-                    return (events, place.0);
+            if position.0 != last_revision {
+                if revision_count == limit {
+                    return (events, position.0);
                 }
-                seen += 1;
-                last = place.0;
+                revision_count += 1;
+                last_revision = position.0;
             }
-            events.extend(self.event(key, *place, prev_kv));
+            events.extend(self.event(key, *position, prev_kv));
         }
         (events, self.revision + 1)
     }
 
-    fn event(&self, key: &Bytes, place: (Revision, u32), prev_kv: bool) -> Option<Event> {
-        let version = self.version(key, place)?;
+    fn event(&self, key: &Bytes, position: (Revision, u32), prev_kv: bool) -> Option<Event> {
+        let version = self.version(key, position)?;
         // What was there before is readable only above the compaction.
-        let asked = prev_kv && place.0 > self.compacted;
-        let versions = self.keys.get(key).filter(|_| asked);
-        let before = versions.and_then(|versions| {
-            let until = versions.partition_point(|version| version.revision < place.0);
-            versions[..until].last()
+        let wants_previous = prev_kv && position.0 > self.compacted;
+        let versions = self.keys.get(key).filter(|_| wants_previous);
+        let previous = versions.and_then(|versions| {
+            let end = versions.partition_point(|version| version.revision < position.0);
+            versions[..end].last()
         });
         Some(Event {
             deleted: version.value.is_none(),
             kv: version.key_value(key),
-            prev_kv: before
-                .filter(|before| before.value.is_some())
-                .map(|before| before.key_value(key)),
+            prev_kv: previous
+                .filter(|previous| previous.value.is_some())
+                .map(|previous| previous.key_value(key)),
         })
     }
 
@@ -271,10 +272,13 @@ impl Mvcc {
 
     /// A checksum of everything that can be read at `at`, and of how it came about.
     pub fn hash(&self, at: Revision) -> u32 {
-        let mut hash = crc32fast::Hasher::new();
-        for (key, version) in self.versions().filter(|(_, v)| v.revision <= at) {
-            hash.update(&(key.len() as u64).to_le_bytes());
-            hash.update(key);
+        let mut hasher = crc32fast::Hasher::new();
+        for (key, version) in self
+            .versions()
+            .filter(|(_, version)| version.revision <= at)
+        {
+            hasher.update(&(key.len() as u64).to_le_bytes());
+            hasher.update(key);
             for number in [
                 version.revision,
                 i64::from(version.sub),
@@ -286,11 +290,11 @@ impl Mvcc {
                     .as_ref()
                     .map_or(-1, |value| value.len() as i64),
             ] {
-                hash.update(&number.to_le_bytes());
+                hasher.update(&number.to_le_bytes());
             }
-            hash.update(version.value.as_deref().unwrap_or_default());
+            hasher.update(version.value.as_deref().unwrap_or_default());
         }
-        hash.finalize()
+        hasher.finalize()
     }
 }
 

@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 impl Mvcc {
     /// Whether a read at `revision` can be answered.
     pub fn check_revision(&self, revision: Revision) -> Result<(), EtcdError> {
-        if revision > self.reading() {
+        if revision > self.read_revision() {
             Err(EtcdError::FutureRevision)
         } else if revision > 0 && revision < self.compacted {
             Err(EtcdError::Compacted)
@@ -22,41 +22,47 @@ impl Mvcc {
         self.check_revision(range.revision)?;
         let at = match range.revision {
             at if at > 0 => at,
-            _ => self.reading(),
+            _ => self.read_revision(),
         };
-        let mut answer = Ranged::default();
+        let mut result = Ranged::default();
         if range.count_only {
-            answer.count = self.range(&range.keys, at).count() as i64;
-            return Ok(answer);
+            result.count = self.range(&range.keys, at).count() as i64;
+            return Ok(result);
         }
         let limit = usize::try_from(range.limit).unwrap_or(0);
         let order = order(range);
-        let mut found = Vec::new();
-        for next in self.range(&range.keys, at) {
-            answer.count += 1;
-            if !passes(range, next) {
+        let mut matches = Vec::new();
+        for entry in self.range(&range.keys, at) {
+            result.count += 1;
+            if !is_within_revision_bounds(range, entry) {
                 continue;
             }
             // One more than asked for tells that there is more; the rest is only counted.
-            if order.is_some() || limit == 0 || found.len() <= limit {
-                found.push(next);
+            if order.is_some() || limit == 0 || matches.len() <= limit {
+                matches.push(entry);
             }
         }
         if let Some(descend) = order {
-            let by = |a: &Found<'_>, b: &Found<'_>| compare(range.sort_target, *a, *b);
-            found.sort_by(|a, b| if descend { by(b, a) } else { by(a, b) });
+            let ascending = |a: &Found<'_>, b: &Found<'_>| compare(range.sort_target, *a, *b);
+            matches.sort_by(|a, b| {
+                if descend {
+                    ascending(b, a)
+                } else {
+                    ascending(a, b)
+                }
+            });
         }
-        if limit > 0 && found.len() > limit {
-            answer.more = true;
-            found.truncate(limit);
+        if limit > 0 && matches.len() > limit {
+            result.more = true;
+            matches.truncate(limit);
         }
-        answer.kvs = found.into_iter().map(Found::key_value).collect();
+        result.kvs = matches.into_iter().map(Found::key_value).collect();
         if range.keys_only {
-            for kv in &mut answer.kvs {
+            for kv in &mut result.kvs {
                 kv.value = KeyValue::default().value;
             }
         }
-        Ok(answer)
+        Ok(result)
     }
 }
 
@@ -69,14 +75,14 @@ fn order(range: &Range) -> Option<bool> {
     }
 }
 
-fn passes(range: &Range, found: Found<'_>) -> bool {
-    let above = |min: Revision, revision: Revision| min == 0 || revision >= min;
-    let below = |max: Revision, revision: Revision| max == 0 || revision <= max;
-    let (create, changed) = (found.version.create, found.version.revision);
-    above(range.min_mod_revision, changed)
-        && below(range.max_mod_revision, changed)
-        && above(range.min_create_revision, create)
-        && below(range.max_create_revision, create)
+fn is_within_revision_bounds(range: &Range, found: Found<'_>) -> bool {
+    let at_least = |min: Revision, revision: Revision| min == 0 || revision >= min;
+    let at_most = |max: Revision, revision: Revision| max == 0 || revision <= max;
+    let (created, modified) = (found.version.create, found.version.revision);
+    at_least(range.min_mod_revision, modified)
+        && at_most(range.max_mod_revision, modified)
+        && at_least(range.min_create_revision, created)
+        && at_most(range.max_create_revision, created)
 }
 
 fn compare(target: SortTarget, a: Found<'_>, b: Found<'_>) -> Ordering {

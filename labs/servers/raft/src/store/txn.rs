@@ -10,11 +10,11 @@ use std::cmp::Ordering;
 
 impl Store {
     pub(super) fn put(&mut self, put: Put) -> Result<Option<KeyValue>, EtcdError> {
-        self.check_put(&put)?;
-        Ok(self.do_put(put))
+        self.check_put_applies(&put)?;
+        Ok(self.apply_put(put))
     }
 
-    fn check_put(&self, put: &Put) -> Result<(), EtcdError> {
+    fn check_put_applies(&self, put: &Put) -> Result<(), EtcdError> {
         if put.lease != 0 && !self.leases.contains(put.lease) {
             return Err(EtcdError::LeaseNotFound);
         }
@@ -26,31 +26,31 @@ impl Store {
 
     /// What [`Store::check_put`] let through. Inside a transaction an earlier operation may have
     /// deleted the key after the check; then there is nothing to keep.
-    fn do_put(&mut self, put: Put) -> Option<KeyValue> {
-        let needs_before = put.prev_kv || put.ignore_value || put.ignore_lease;
-        let before = needs_before.then(|| self.mvcc.get(&put.key)).flatten();
+    fn apply_put(&mut self, put: Put) -> Option<KeyValue> {
+        let needs_previous = put.prev_kv || put.ignore_value || put.ignore_lease;
+        let previous = needs_previous.then(|| self.mvcc.get(&put.key)).flatten();
         let mut value = put.value.into();
         let mut lease = put.lease;
-        if let Some(before) = &before {
+        if let Some(previous) = &previous {
             if put.ignore_value {
-                value = before.value.clone();
+                value = previous.value.clone();
             }
             if put.ignore_lease {
-                lease = before.lease;
+                lease = previous.lease;
             }
         }
-        let had = self.mvcc.put(&put.key, value, lease);
-        if had != lease {
-            self.leases.detach(had, &put.key);
+        let old_lease = self.mvcc.put(&put.key, value, lease);
+        if old_lease != lease {
+            self.leases.detach(old_lease, &put.key);
             self.leases.attach(lease, &put.key);
         }
-        before.filter(|_| put.prev_kv)
+        previous.filter(|_| put.prev_kv)
     }
 
     pub(super) fn delete_range(&mut self, delete: &DeleteRange) -> Deleted {
-        let now = self.mvcc.reading();
+        let revision = self.mvcc.read_revision();
         let mut deleted = Deleted::default();
-        let found: Vec<_> = self.mvcc.range(&delete.keys, now).collect();
+        let found: Vec<_> = self.mvcc.range(&delete.keys, revision).collect();
         let keys: Vec<_> = found.iter().map(|found| found.key.clone()).collect();
         if delete.prev_kv {
             deleted.prev_kvs = found.into_iter().map(|found| found.key_value()).collect();
@@ -94,7 +94,7 @@ impl Store {
     }
 
     fn plan<'t>(&self, txn: &'t Txn) -> Plan<'t> {
-        let succeeded = txn.compare.iter().all(|compare| self.holds(compare));
+        let succeeded = txn.compare.iter().all(|compare| self.evaluate(compare));
         let ops = if succeeded {
             &txn.success
         } else {
@@ -113,7 +113,7 @@ impl Store {
     fn check_ops(&self, plan: &Plan<'_>) -> Result<(), EtcdError> {
         plan.steps.iter().try_for_each(|step| match step {
             Step::Op(TxnOp::Range(range)) => self.mvcc.check_revision(range.revision),
-            Step::Op(TxnOp::Put(put)) => self.check_put(put),
+            Step::Op(TxnOp::Put(put)) => self.check_put_applies(put),
             Step::Op(_) => Ok(()),
             Step::Txn(inner) => self.check_ops(inner),
         })
@@ -130,7 +130,7 @@ impl Store {
                 Step::Op(TxnOp::Range(range)) => {
                     TxnAnswer::Range(self.mvcc.query(range).unwrap_or_default())
                 }
-                Step::Op(TxnOp::Put(put)) => TxnAnswer::Put(self.do_put(put.clone())),
+                Step::Op(TxnOp::Put(put)) => TxnAnswer::Put(self.apply_put(put.clone())),
                 Step::Op(TxnOp::DeleteRange(delete)) => {
                     TxnAnswer::DeleteRange(self.delete_range(delete))
                 }
@@ -138,24 +138,24 @@ impl Store {
                 Step::Txn(inner) => TxnAnswer::Txn(self.execute(inner)),
             };
             done.answers.push(answer);
-            done.revisions.push(self.mvcc.reading());
+            done.revisions.push(self.mvcc.read_revision());
         }
         done
     }
 
     /// Of a range the condition must hold for each key. A key that does not exist has zeros, but
     /// no value: an empty value would be one.
-    fn holds(&self, compare: &Compare) -> bool {
-        let now = self.mvcc.reading();
-        let mut any = false;
-        for found in self.mvcc.range(&compare.keys, now) {
-            any = true;
-            if !holds_for(compare, &found.key_value()) {
+    fn evaluate(&self, compare: &Compare) -> bool {
+        let revision = self.mvcc.read_revision();
+        let mut found_any = false;
+        for found in self.mvcc.range(&compare.keys, revision) {
+            found_any = true;
+            if !evaluate_for_key(compare, &found.key_value()) {
                 return false;
             }
         }
-        let absent = !matches!(compare.target, Target::Value(_));
-        any || absent && holds_for(compare, &KeyValue::default())
+        let applies_to_missing_key = !matches!(compare.target, Target::Value(_));
+        found_any || applies_to_missing_key && evaluate_for_key(compare, &KeyValue::default())
     }
 }
 
@@ -170,7 +170,7 @@ enum Step<'t> {
     Txn(Plan<'t>),
 }
 
-fn holds_for(compare: &Compare, kv: &KeyValue) -> bool {
+fn evaluate_for_key(compare: &Compare, kv: &KeyValue) -> bool {
     let order = match &compare.target {
         Target::Version(version) => kv.version.cmp(version),
         Target::Create(revision) => kv.create_revision.cmp(revision),
@@ -189,17 +189,17 @@ fn holds_for(compare: &Compare, kv: &KeyValue) -> bool {
 /// The operations of a transaction, with those inside it along one way down: etcd's bound.
 pub const MAX_TXN_OPS: usize = 128;
 /// All of them together, whichever way: each put is compared with each deletion, while all wait.
-const MAX_ALL_OPS: usize = 4096;
+const MAX_TOTAL_OPS: usize = 4096;
 
 /// Refuses what no store should see: a request without a key, a key that a transaction changes
 /// twice, too many operations.
 pub fn check_txn(txn: &Txn) -> Result<(), EtcdError> {
-    if count_ops(txn) > MAX_ALL_OPS {
+    if count_ops(txn) > MAX_TOTAL_OPS {
         return Err(EtcdError::TooManyOps);
     }
     check_parts(txn, MAX_TXN_OPS)?;
-    Changes::of(&txn.success)?;
-    Changes::of(&txn.failure)?;
+    WriteSet::from_ops(&txn.success)?;
+    WriteSet::from_ops(&txn.failure)?;
     Ok(())
 }
 
@@ -212,10 +212,10 @@ fn count_ops(txn: &Txn) -> usize {
     .sum()
 }
 
-fn check_parts(txn: &Txn, room: usize) -> Result<(), EtcdError> {
+fn check_parts(txn: &Txn, budget: usize) -> Result<(), EtcdError> {
     let parts = [txn.compare.len(), txn.success.len(), txn.failure.len()];
-    let most = parts.into_iter().max().unwrap_or(0);
-    let room = room.checked_sub(most).ok_or(EtcdError::TooManyOps)?;
+    let longest = parts.into_iter().max().unwrap_or(0);
+    let budget = budget.checked_sub(longest).ok_or(EtcdError::TooManyOps)?;
     if txn
         .compare
         .iter()
@@ -228,7 +228,7 @@ fn check_parts(txn: &Txn, room: usize) -> Result<(), EtcdError> {
         TxnOp::Range(range) => check_key(&range.keys.key),
         TxnOp::Put(put) => check_put(put),
         TxnOp::DeleteRange(delete) => check_key(&delete.keys.key),
-        TxnOp::Txn(inner) => check_parts(inner, room),
+        TxnOp::Txn(inner) => check_parts(inner, budget),
     })
 }
 
@@ -254,38 +254,38 @@ pub fn check_put(put: &Put) -> Result<(), EtcdError> {
 
 /// What a list of operations changes, whichever branches are taken.
 #[derive(Default)]
-struct Changes<'t> {
+struct WriteSet<'t> {
     puts: std::collections::BTreeSet<&'t [u8]>,
     deletes: Vec<&'t KeyRange>,
 }
 
-impl<'t> Changes<'t> {
-    fn of(ops: &'t [TxnOp]) -> Result<Self, EtcdError> {
-        let mut all = Changes::default();
+impl<'t> WriteSet<'t> {
+    fn from_ops(ops: &'t [TxnOp]) -> Result<Self, EtcdError> {
+        let mut writes = WriteSet::default();
         for op in ops {
             if let TxnOp::DeleteRange(delete) = op {
-                all.deletes.push(&delete.keys);
+                writes.deletes.push(&delete.keys);
             }
         }
         for op in ops {
             if let TxnOp::Txn(inner) = op {
-                let mut either = Changes::of(&inner.success)?;
-                let other = Changes::of(&inner.failure)?;
+                let mut success = WriteSet::from_ops(&inner.success)?;
+                let failure = WriteSet::from_ops(&inner.failure)?;
                 // The two exclude each other, so they may change the same key.
-                either.puts.extend(other.puts);
-                for key in either.puts {
-                    all.add_put(key)?;
+                success.puts.extend(failure.puts);
+                for key in success.puts {
+                    writes.add_put(key)?;
                 }
-                all.deletes.extend(either.deletes);
-                all.deletes.extend(other.deletes);
+                writes.deletes.extend(success.deletes);
+                writes.deletes.extend(failure.deletes);
             }
         }
         for op in ops {
             if let TxnOp::Put(put) = op {
-                all.add_put(&put.key)?;
+                writes.add_put(&put.key)?;
             }
         }
-        Ok(all)
+        Ok(writes)
     }
 
     fn add_put(&mut self, key: &'t [u8]) -> Result<(), EtcdError> {
