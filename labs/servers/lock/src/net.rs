@@ -64,6 +64,7 @@ impl Default for NetConfig {
 const MAX_READ_BYTES: usize = 64 << 10;
 /// How long a stop waits for replies that are being written.
 const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// What all connections share.
 struct Shared {
     shell: Shell<RespServer>,
@@ -100,6 +101,7 @@ async fn serve(
     let accept = |stream, is_full| server.clone().accept(stream, is_full);
     let failed = server.shared.shell.stopped();
     let mut connections = serve_clients(listener, max_clients, accept, failed, shutdown).await?;
+
     let result = server.stop().await;
     connections.shutdown().await;
     result
@@ -119,6 +121,7 @@ impl Server {
         shell_config.data = config.data.clone();
         let mut resp = config.resp.clone();
         resp.durable = config.data.is_some();
+
         let shared = Rc::new(Shared {
             shell: Shell::boot_with_files(shell_config, Arc::new(resp), [], FILES)?,
             backlog: Backlog::default(),

@@ -201,11 +201,11 @@ impl Node for RespServer {
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        let found = self.waiting.iter().find(|(_, waiting)| waiting.op == id);
-        let Some(number) = found.map(|(number, _)| *number) else {
+        let Some((&number, _)) = self.waiting.iter().find(|(_, waiting)| waiting.op == id) else {
             return;
         };
         self.waiting.remove(&number);
+
         let mut turn = Turn::new(self, cx);
         turn.with_lock_server(|lock, cx| lock.on_cancel(cx, OpId::inner(number)));
         turn.finish();
@@ -228,6 +228,7 @@ impl Turn<'_, '_> {
                 may_wait: true,
             };
             let response = transactions::run_or_queue(self, &mut client, command);
+
             if let Response::Waiting(number, name, owner) = response {
                 if !replies.bytes.is_empty() {
                     self.queue_replies(op, replies, false);
@@ -241,6 +242,7 @@ impl Turn<'_, '_> {
                 self.server.waiting.insert(number, waiting);
                 return;
             }
+
             response.encode(batch.session.protocol, &mut replies.bytes);
             batch.from += 1;
             if replies.close {
@@ -251,6 +253,7 @@ impl Turn<'_, '_> {
                 return self.queue_replies(op, replies, true);
             }
         }
+
         replies.session = batch.session;
         self.queue_replies(op, replies, true);
     }
@@ -261,6 +264,7 @@ impl Turn<'_, '_> {
         let Some(WaitingBatch { op, mut batch, .. }) = self.server.waiting.remove(&number) else {
             return;
         };
+
         let mut replies = Replies::default();
         locks::acquire_response(reply).encode(batch.session.protocol, &mut replies.bytes);
         batch.from += 1;

@@ -67,7 +67,8 @@ impl Script<'_> {
         let result = new_interpreter(&out_of_steps).and_then(|lua| self.run_in(&lua, &call));
         if out_of_steps.get() {
             return Frame::error(format!(
-                "ERR the script was ended after {MAX_STEPS} instructions; what it changed stays changed"
+                "ERR the script was ended after {MAX_STEPS} instructions; what it changed stays \
+                 changed"
             ));
         }
         result.unwrap_or_else(|err| runtime_error(&err))
@@ -79,7 +80,9 @@ impl Script<'_> {
                 items.iter().map(|item| lua.create_string(item)).collect();
             lua.create_sequence_from(strings?)
         };
-        let (keys, args) = (to_table(&self.keys)?, to_table(&self.args)?);
+        let keys = to_table(&self.keys)?;
+        let args = to_table(&self.args)?;
+
         // `redis.setresp`: the form in which the script sees replies.
         let script_protocol = Cell::new(Protocol::Resp2);
         let rng_state = Cell::new(random::seed(self.seed as i32));
@@ -87,8 +90,10 @@ impl Script<'_> {
             Ok(pipeline) => call(&pipeline),
             Err(err) => err,
         };
+
         lua.scope(|scope| {
             let host = host::functions(lua)?;
+
             let redis_call = |lua: &Lua, args| match run_command(&args) {
                 Frame::Error(text) => Err(mlua::Error::external(host::Raised(text))),
                 frame => convert::to_lua(lua, frame, script_protocol.get()),
@@ -97,6 +102,7 @@ impl Script<'_> {
             let redis_pcall =
                 |lua: &Lua, args| convert::to_lua(lua, run_command(&args), script_protocol.get());
             host.set("pcall", scope.create_function(redis_pcall)?)?;
+
             let setresp = |_: &Lua, args: mlua::Variadic<f64>| {
                 script_protocol.set(match args[..] {
                     [2.0] => Protocol::Resp2,
@@ -107,6 +113,7 @@ impl Script<'_> {
                 Ok(())
             };
             host.set("setresp", scope.create_function(setresp)?)?;
+
             let random = |lua: &Lua, args: mlua::Variadic<f64>| {
                 random::draw(&rng_state, &args)
                     .map_err(|message| host::error_at_caller(lua, message))
@@ -117,6 +124,7 @@ impl Script<'_> {
                 Ok(())
             };
             host.set("randomseed", scope.create_function(randomseed)?)?;
+
             let (globals, run): (Table, Function) = prelude(lua)?.call((host, keys, args))?;
             let script = match compile(lua, self.source, globals) {
                 Ok(script) => script,
@@ -138,6 +146,7 @@ impl Script<'_> {
             Value::Error(err) => return Ok(runtime_error(err)),
             err => return Ok(Frame::error(format!("ERR {}", err.to_string()?))),
         };
+
         let mut text = err.get::<mlua::LuaString>("err")?.as_bytes().to_vec();
         text.extend(format!(" script: {}", self.sha).bytes());
         match err.get("line")? {
@@ -163,6 +172,7 @@ fn prelude(lua: &Lua) -> mlua::Result<Function> {
             .set_mode(ChunkMode::Binary)
             .into_function();
     }
+
     let text = include_str!("script/prelude.lua");
     let prelude = lua.load(text).set_name("=prelude").into_function()?;
     COMPILED.get_or_init(|| prelude.dump(true));
@@ -175,6 +185,7 @@ fn new_interpreter(out_of_steps: &Rc<Cell<bool>>) -> mlua::Result<Lua> {
         LuaOptions::default(),
     )?;
     lua.set_memory_limit(MAX_MEMORY)?;
+
     let steps = Cell::new(0);
     let out_of_steps = Rc::clone(out_of_steps);
     let every = |n| HookTriggers::new().every_nth_instruction(n);
@@ -198,12 +209,11 @@ fn compile(lua: &Lua, source: &[u8], globals: Table) -> Result<Function, Frame> 
             "ERR this server takes no script with a `#!` line: its flags would have no effect",
         ));
     }
+
     // Only text: precompiled code is not checked by Lua 5.1 and can break the interpreter.
-    let chunk = lua
-        .load(source)
+    lua.load(source)
         .set_name(CHUNK_NAME)
-        .set_environment(globals);
-    chunk
+        .set_environment(globals)
         .set_mode(ChunkMode::Text)
         .into_function()
         .map_err(|err| {

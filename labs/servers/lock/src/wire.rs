@@ -112,6 +112,7 @@ impl fmt::Display for WireError {
         }
     }
 }
+
 impl std::error::Error for WireError {}
 
 /// The first value in `bytes`, and how many bytes it took; `None` if it is not complete.
@@ -163,13 +164,14 @@ impl Decoder {
     }
 
     /// One item and the bytes it took; an item without a value has opened an array.
-    fn next_item(&mut self, input: &[u8]) -> Result<Option<(Option<Frame>, usize)>, WireError> {
+    fn next_item(&mut self, input: &[u8]) -> Result<Item, WireError> {
         let Some((line, used)) = self.next_line(input)? else {
             return Ok(None);
         };
         let Some((&kind, text)) = line.split_first() else {
             return Err(unexpected("a type", b'\r'));
         };
+
         let frame = match kind {
             b'+' => Frame::Simple(text.to_vec()),
             b'-' => Frame::Error(text.to_vec()),
@@ -190,23 +192,22 @@ impl Decoder {
 
     /// Begins an array; an empty one, or none, is complete at once.
     fn open_aggregate(&mut self, kind: u8, text: &[u8]) -> Result<Option<Frame>, WireError> {
-        let bad = WireError::BadLength("multibulk");
         let remaining = match integer(text) {
             Some(-1) if kind == b'*' => return Ok(Some(Frame::Null)),
             Some(n @ 0..) if n as usize <= MAX_ELEMENTS => n as usize,
-            _ => return Err(bad),
+            _ => return Err(WireError::BadLength("multibulk")),
         };
         let remaining = if kind == b'%' {
             remaining * 2
         } else {
             remaining
         };
-        let items = Vec::new();
         let open = Aggregate {
             kind,
             remaining,
-            items,
+            items: Vec::new(),
         };
+
         if remaining == 0 {
             return Ok(Some(open.into_frame()));
         }
@@ -277,6 +278,7 @@ fn decode_bulk(
     if &body[len..] != b"\r\n" {
         return Err(WireError::NoLineEnd);
     }
+
     let bytes = body[..len].to_vec();
     let frame = match kind {
         b'!' => Frame::Error(bytes),
@@ -301,6 +303,7 @@ pub fn integer(text: &[u8]) -> Option<i64> {
         [b'1'..=b'9', ..] if digits.len() <= 19 => {}
         _ => return None,
     }
+
     let mut value: i64 = 0;
     for digit in digits {
         if !digit.is_ascii_digit() {
@@ -322,14 +325,17 @@ impl Frame {
     pub fn ok() -> Frame {
         Frame::Simple(b"OK".to_vec())
     }
+
     /// A status.
     pub fn simple(text: &str) -> Frame {
         Frame::Simple(text.into())
     }
+
     /// An error; its first word is its kind.
     pub fn error(text: impl Into<String>) -> Frame {
         Frame::Error(text.into().into_bytes())
     }
+
     /// Any bytes.
     pub fn bulk(bytes: impl AsRef<[u8]>) -> Frame {
         Frame::Bulk(bytes.as_ref().to_vec())

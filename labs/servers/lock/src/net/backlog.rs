@@ -28,6 +28,7 @@ impl Backlog {
         if !is_full() {
             return;
         }
+
         let _first = self.queue.lock().await;
         if is_full() {
             shell.room(1).await;

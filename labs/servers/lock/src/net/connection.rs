@@ -84,6 +84,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 break close;
             }
         };
+
         if let Close::WithError(text) = close {
             let mut bytes = Vec::new();
             Frame::error(format!("ERR {text}")).encode(Default::default(), &mut bytes);
@@ -99,6 +100,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         if self.pipeline.is_empty() {
             poll_fn(|cx| self.poll_read(cx)).await?;
         }
+
         if !self.pipeline.is_empty() {
             let batch = Batch {
                 client: self.client,
@@ -112,6 +114,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             self.run_batch(batch).await?;
             self.in_flight_size = 0;
         }
+
         if let Some(err) = &self.protocol_error
             && self.pipeline.is_empty()
         {
@@ -160,6 +163,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         if self.protocol_error.is_some() {
             return; // nobody knows where a next command begins
         }
+
         let direct = self.partial.is_empty();
         if !direct {
             self.partial.extend_from_slice(bytes);
@@ -172,6 +176,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             }
             Err(err) => self.protocol_error = Some(err),
         }
+
         if self.partial.is_empty() {
             self.partial = Vec::new();
         }
@@ -187,6 +192,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 Ok(Asked::Waits(answers)) => self.await_replies(answers, may_wait).await?,
                 Err(err) => return Err(stopped(&err)),
             };
+
             self.write(&replies.bytes).await?;
             if replies.close {
                 return Err(Close::Silently);
@@ -208,6 +214,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         let mut last: Option<Replies> = None;
         let mut input_open = true;
         self.update_reservation(0)?;
+
         loop {
             let next = {
                 let mut next = std::pin::pin!(answers.next());
@@ -229,6 +236,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 })
                 .await?
             };
+
             match next {
                 Ok(Some(mut replies)) => {
                     self.write(&std::mem::take(&mut replies.bytes)).await?;
@@ -245,6 +253,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         if bytes.is_empty() {
             return Ok(());
         }
+
         let first_attempt = poll_fn(|cx| {
             let written = Pin::new(&mut self.stream).poll_write(cx, bytes);
             Poll::Ready(written)
@@ -303,6 +312,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         if needed == self.reserved {
             return Ok(());
         }
+
         let total = self.shared.buffered.get() - self.reserved + needed;
         self.shared.buffered.set(total);
         self.reserved = needed;

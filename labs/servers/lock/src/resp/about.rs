@@ -12,11 +12,10 @@ pub(super) fn commands(cmd: Command<'_>) -> Response {
         return Response::Frame(Frame::Array(COMMANDS.iter().map(describe).collect()));
     }
     let named = cmd.from(2).map(|name| {
-        let found = COMMANDS.iter().find(|spec| {
-            let known = spec.name.as_bytes();
-            known.eq_ignore_ascii_case(name)
-        });
-        found.map_or(Frame::Null, describe)
+        COMMANDS
+            .iter()
+            .find(|spec| spec.name.as_bytes().eq_ignore_ascii_case(name))
+            .map_or(Frame::Null, describe)
     });
     Response::Frame(Frame::Array(named.collect()))
 }
@@ -56,14 +55,16 @@ pub(super) fn config(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
         ("maxmemory-policy", "noeviction".to_string()),
         ("save", String::new()),
     ];
+
     let pairs = settings.iter().filter_map(|(name, value)| {
         let pattern = cmd
             .from(2)
             .find(|pattern| glob_matches(pattern, name.as_bytes()))?;
         // A name comes back as it was written.
-        let name = match pattern.len() == name.len() && !pattern.contains(&b'?') {
-            true => pattern,
-            false => name.as_bytes(),
+        let name = if pattern.len() == name.len() && !pattern.contains(&b'?') {
+            pattern
+        } else {
+            name.as_bytes()
         };
         Some((Frame::bulk(name), Frame::bulk(value)))
     });
@@ -97,7 +98,8 @@ fn glob_matches(pattern: &[u8], name: &[u8]) -> bool {
 pub(super) fn time(turn: &Turn<'_, '_>) -> Response {
     let micros = turn.cx.wall().as_unix_micros();
     let bulk = |n: i64| Frame::bulk(n.to_string());
-    let (seconds, subsec_micros) = (micros.div_euclid(1_000_000), micros.rem_euclid(1_000_000));
+    let seconds = micros.div_euclid(1_000_000);
+    let subsec_micros = micros.rem_euclid(1_000_000);
     Response::Frame(Frame::Array(vec![bulk(seconds), bulk(subsec_micros)]))
 }
 
@@ -106,13 +108,14 @@ pub(super) fn info(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let server = &turn.server;
     let uptime = turn.cx.now().as_micros() / 1_000_000;
     let append_only = u8::from(turn.cx.cfg().durable);
-    let (names, waiting) = (server.lock.table.len(), server.waiting.len());
+    let names = server.lock.table.len();
+    let waiting = server.waiting.len();
     let sections = [
         (
             "Server",
             format!(
-                "redis_version:{REDIS_VERSION}\r\nserver_name:lock-server\r\nredis_mode:standalone\r\n\
-                 uptime_in_seconds:{uptime}\r\n"
+                "redis_version:{REDIS_VERSION}\r\nserver_name:lock-server\r\n\
+                 redis_mode:standalone\r\nuptime_in_seconds:{uptime}\r\n"
             ),
         ),
         (
@@ -125,16 +128,18 @@ pub(super) fn info(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
         ),
         ("Locks", format!("names:{names}\r\nwaiting:{waiting}\r\n")),
     ];
-    let wanted = |name: &str| {
-        let all = ["all", "default", "everything", name];
-        let is = |word: &[u8]| {
-            all.iter()
-                .any(|one| one.as_bytes().eq_ignore_ascii_case(word))
+
+    let is_requested = |section: &str| {
+        let selects_section = |arg: &[u8]| {
+            ["all", "default", "everything", section]
+                .iter()
+                .any(|name| name.as_bytes().eq_ignore_ascii_case(arg))
         };
-        cmd.len() == 1 || cmd.from(1).any(is)
+        cmd.len() == 1 || cmd.from(1).any(selects_section)
     };
-    let texts = sections.iter().filter(|(name, _)| wanted(name));
-    let texts: Vec<String> = texts
+    let texts: Vec<String> = sections
+        .iter()
+        .filter(|(name, _)| is_requested(name))
         .map(|(name, text)| format!("# {name}\r\n{text}"))
         .collect();
     Response::Frame(Frame::Verbatim(

@@ -6,6 +6,9 @@ use super::turn::Turn;
 use super::{about, connection, locks, scripts, strings, transactions};
 use crate::wire::{Command, Frame};
 
+/// How much of a client's input an error message repeats.
+const MAX_QUOTED_BYTES: usize = 128;
+
 type Handler = fn(&mut Turn<'_, '_>, &mut Client<'_>, Command<'_>) -> Response;
 
 /// One command, or one of a command's subcommands.
@@ -53,9 +56,9 @@ const SCRIPTS: &str = "noscript stale movablekeys";
 /// All commands, sorted by name.
 pub(crate) static COMMANDS: &[Spec] = table! {
     "auth"         -2 CONNECTION            No    |_, _, c| connection::auth(c);
-    "client"       -2 ""                    No    (CLIENT) |_, _, c| LookupError::Subcommand.response(c);
+    "client"       -2 ""                    No    (CLIENT) |_, _, c| unknown_subcommand(c);
     "command"      -1 "loading stale"       No    (COMMAND) |_, _, c| about::commands(c);
-    "config"       -2 ""                    No    (CONFIG) |_, _, c| LookupError::Subcommand.response(c);
+    "config"       -2 ""                    No    (CONFIG) |_, _, c| unknown_subcommand(c);
     "dbsize"        1 "readonly fast"       No    |t, _, _| strings::dbsize(t);
     "del"          -2 "write"               All   |t, _, c| strings::del(t, c);
     "discard"       1 CONNECTION            No    |_, s, _| transactions::discard(s);
@@ -84,7 +87,7 @@ pub(crate) static COMMANDS: &[Spec] = table! {
     "pttl"          2 "readonly fast"       First |t, _, c| strings::ttl(t, c, 1);
     "quit"         -1 CONNECTION            No    |_, s, _| connection::quit(s);
     "reset"         1 CONNECTION            No    |_, s, _| connection::reset(s);
-    "script"       -2 ""                    No    (SCRIPT) |_, _, c| LookupError::Subcommand.response(c);
+    "script"       -2 ""                    No    (SCRIPT) |_, _, c| unknown_subcommand(c);
     "select"        2 "loading stale fast"  No    |_, _, c| connection::select(c);
     "set"          -3 "write denyoom"       First |t, _, c| strings::set(t, c);
     "setex"         4 "write denyoom"       First |t, _, c| strings::setex(t, c, 1000);
@@ -137,21 +140,27 @@ pub(crate) enum LookupError {
 /// The command that this is, if it has as many words as it needs.
 pub(crate) fn find(cmd: Command<'_>) -> Result<&'static Spec, LookupError> {
     let mut spec = find_by_name(COMMANDS, "", cmd.arg(0)).ok_or(LookupError::Command)?;
-    if let (false, Some(word)) = (spec.subcommands.is_empty(), cmd.get(1)) {
+    if !spec.subcommands.is_empty()
+        && let Some(word) = cmd.get(1)
+    {
         spec = find_by_name(spec.subcommands, spec.name, word).ok_or(LookupError::Subcommand)?;
     }
-    let (arg_count, arity) = (cmd.len(), spec.arity.unsigned_abs() as usize);
-    match arg_count == arity || (spec.arity < 0 && arg_count > arity) {
-        true => Ok(spec),
-        false => Err(LookupError::Arguments(spec)),
+
+    let arg_count = cmd.len();
+    let arity = spec.arity.unsigned_abs() as usize;
+    if arg_count == arity || (spec.arity < 0 && arg_count > arity) {
+        Ok(spec)
+    } else {
+        Err(LookupError::Arguments(spec))
     }
 }
 
 /// Finds `word` in a table, in letters of any case. `parent` stands in front of the names of subcommands.
 fn find_by_name(table: &'static [Spec], parent: &str, word: &[u8]) -> Option<&'static Spec> {
-    let prefix_len = match parent.len() {
-        0 => 0,
-        length => length + 1,
+    let prefix_len = if parent.is_empty() {
+        0
+    } else {
+        parent.len() + 1
     };
     let compare = |spec: &Spec| {
         let name = spec.name.as_bytes()[prefix_len..].iter().copied();
@@ -166,17 +175,7 @@ impl LookupError {
     pub fn response(self, cmd: Command<'_>) -> Response {
         match self {
             LookupError::Command => unknown_command(cmd),
-            LookupError::Subcommand => {
-                let parent = cmd.arg(0).to_ascii_uppercase();
-                let parts = [
-                    &b"ERR unknown subcommand '"[..],
-                    truncate(cmd.arg(1), 128),
-                    b"'. Try ",
-                    &parent,
-                    b" HELP.",
-                ];
-                Response::Frame(Frame::Error(parts.concat()))
-            }
+            LookupError::Subcommand => unknown_subcommand(cmd),
             LookupError::Arguments(spec) => Response::error(format!(
                 "ERR wrong number of arguments for '{}' command",
                 spec.name
@@ -188,18 +187,31 @@ impl LookupError {
 fn unknown_command(cmd: Command<'_>) -> Response {
     let mut args = Vec::new();
     for arg in cmd.from(1) {
-        if args.len() >= 128 {
+        if args.len() >= MAX_QUOTED_BYTES {
             break;
         }
-        let arg = truncate(arg, 128 - args.len());
+        let arg = truncate(arg, MAX_QUOTED_BYTES - args.len());
         args.extend([&b"'"[..], arg, b"' "].concat());
     }
-    let name = truncate(cmd.arg(0), 128);
+
+    let name = truncate(cmd.arg(0), MAX_QUOTED_BYTES);
     let parts = [
         &b"ERR unknown command '"[..],
         name,
         b"', with args beginning with: ",
         &args,
+    ];
+    Response::Frame(Frame::Error(parts.concat()))
+}
+
+fn unknown_subcommand(cmd: Command<'_>) -> Response {
+    let parent = cmd.arg(0).to_ascii_uppercase();
+    let parts = [
+        &b"ERR unknown subcommand '"[..],
+        truncate(cmd.arg(1), MAX_QUOTED_BYTES),
+        b"'. Try ",
+        &parent,
+        b" HELP.",
     ];
     Response::Frame(Frame::Error(parts.concat()))
 }
@@ -210,15 +222,15 @@ fn truncate(bytes: &[u8], max_len: usize) -> &[u8] {
 
 /// A client's bytes inside an error: short, and readable.
 pub(crate) fn quote(bytes: &[u8]) -> String {
-    truncate(bytes, 128).escape_ascii().to_string()
+    truncate(bytes, MAX_QUOTED_BYTES).escape_ascii().to_string()
 }
 
 /// The names of the subcommands that are served.
 fn help(parent: &str, subcommands: &[Spec]) -> Response {
     let names = subcommands
         .iter()
-        .map(|spec| &spec.name[parent.len() + 1..]);
-    let names = names.map(|name| Frame::simple(&name.to_ascii_uppercase()));
+        .map(|spec| &spec.name[parent.len() + 1..])
+        .map(|name| Frame::simple(&name.to_ascii_uppercase()));
     let heading = Frame::simple(&format!(
         "{parent} <subcommand> [<arg> ...]. Subcommands are:"
     ));

@@ -41,13 +41,12 @@ pub(super) fn hello(client: &mut Client<'_>, cmd: Command<'_>) -> Response {
             return Response::error("ERR Protocol version is not an integer or out of range");
         }
     };
+
     let mut name = None;
     let mut index = 2;
     while let Some(option) = cmd.get(index) {
-        match (
-            option.to_ascii_uppercase().as_slice(),
-            cmd.len() - index - 1,
-        ) {
+        let args_left = cmd.len() - index - 1;
+        match (option.to_ascii_uppercase().as_slice(), args_left) {
             (b"AUTH", 2..) if cmd.arg(index + 1) != USER => return wrong_password(),
             (b"AUTH", 2..) => index += 3,
             (b"SETNAME", 1..) if !is_valid_name(cmd.arg(index + 1)) => return invalid_name(),
@@ -61,10 +60,12 @@ pub(super) fn hello(client: &mut Client<'_>, cmd: Command<'_>) -> Response {
             }
         }
     }
+
     client.session.protocol = protocol;
     if let Some(name) = name {
         client.session.name = name.to_vec();
     }
+
     let version = match protocol {
         Protocol::Resp2 => 2,
         Protocol::Resp3 => 3,

@@ -68,7 +68,9 @@ impl Journal {
             cx.disk().truncate(JOURNAL_FILE, log.good_len);
             cx.disk().sync(JOURNAL_FILE);
         }
-        let (now, wall) = (cx.now(), cx.wall().as_unix_micros());
+
+        let now = cx.now();
+        let wall = cx.wall().as_unix_micros();
         for entry in log.records.into_iter().flatten() {
             match entry {
                 Entry::Gone(name) => {
@@ -97,6 +99,7 @@ impl Journal {
                 }
             }
         }
+
         Journal {
             enabled: true,
             len: log.good_len,
@@ -119,6 +122,7 @@ impl Journal {
     ) -> u64 {
         let entries: Vec<Entry> = names.map(|name| current_entry(cx, lock, name)).collect();
         append_record(&mut cx.disk(), JOURNAL_FILE, &entries);
+
         let old_len = self.len;
         self.len = cx.disk().len(JOURNAL_FILE).unwrap_or(0);
         let mut written = self.len - old_len;
@@ -141,6 +145,7 @@ impl Journal {
                 .collect();
             compacted.extend(record(&entries));
         }
+
         cx.disk().replace(JOURNAL_FILE, &compacted);
         self.len = compacted.len() as u64;
         self.compact_at = MIN_COMPACTION_BYTES.max(2 * self.len);
@@ -152,6 +157,7 @@ fn current_entry(cx: &Ctx<'_, RespServer>, lock: &LockServer, name: &Name) -> En
     let Some(lease) = lock.table.get(now, name) else {
         return Entry::Gone(name.clone());
     };
+
     let life = lease.until.map(|until| {
         let left_micros = u64::try_from((until - now).as_micros()).unwrap_or(u64::MAX);
         let left = i64::try_from(left_micros).unwrap_or(i64::MAX);

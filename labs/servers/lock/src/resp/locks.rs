@@ -6,6 +6,7 @@
 //! | `LOCK.RENEW name token PX ms` | 1, or 0: the lease is lost |
 //! | `LOCK.RELEASE name token` | 1, or 0: there was nothing of yours to release |
 
+use super::WaitingBatch;
 use super::commands::{not_an_integer, syntax_error};
 use super::reply::Response;
 use super::session::Client;
@@ -23,7 +24,8 @@ const MAX_MILLIS: i64 = i64::MAX / 2000;
 /// `LOCK.ACQUIRE name owner PX ms [WAIT ms]`: first come, first served. A repeated call by the
 /// owner that waits already keeps its place; the earlier call is answered nil.
 pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command<'_>) -> Response {
-    let (mut ttl, mut wait) = (None, None);
+    let mut ttl = None;
+    let mut wait = None;
     for index in (3..cmd.len()).step_by(2) {
         let slot = match cmd.arg(index).to_ascii_uppercase().as_slice() {
             b"PX" if ttl.is_none() => &mut ttl,
@@ -42,10 +44,13 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
     let (Some(ttl), Some(wait)) = (lease_duration(ttl), duration(wait.unwrap_or(0))) else {
         return Response::error("ERR invalid time in 'lock.acquire' command");
     };
-    let (name, owner) = (Name::new(cmd.arg(1)), Owner::new(cmd.arg(2)));
+
+    let name = Name::new(cmd.arg(1));
+    let owner = Owner::new(cmd.arg(2));
     if let Some(err) = reject_if_full(turn, &name, cmd.arg(2)) {
         return err;
     }
+
     // Nobody who waits no time at all stands in a queue, not even in an empty one.
     let wait = Some(wait).filter(|wait| !wait.is_zero());
     if !client.may_wait && wait.is_some() {
@@ -53,12 +58,14 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
             "ERR LOCK.ACQUIRE with WAIT is not allowed from script or transaction",
         );
     }
-    let mut waiting = turn.server.waiting.values();
-    if wait.is_some() && waiting.any(|batch| batch.name == name && batch.owner == owner) {
+
+    let is_same_waiter = |batch: &WaitingBatch| batch.name == name && batch.owner == owner;
+    if wait.is_some() && turn.server.waiting.values().any(is_same_waiter) {
         // The earlier call's turn may be due, with the timer still to fire. This call would then
         // take its place and its answer in one step, and the earlier call would wait forever.
         turn.with_lock_server(|lock, cx| lock.on_timer(cx, Timer::Queue(name.clone())));
     }
+
     let request = Request::Acquire {
         name: name.clone(),
         owner: owner.clone(),
@@ -70,9 +77,7 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
         Err(number) => {
             let mut waiting = turn.server.waiting.iter();
             // The newest call had the place. Older ones may still be listed until this step ends.
-            let same = waiting.rfind(|(_, batch)| batch.name == name && batch.owner == owner);
-            if let Some((earlier, _)) = same {
-                let earlier = *earlier;
+            if let Some((&earlier, _)) = waiting.rfind(|(_, batch)| is_same_waiter(batch)) {
                 turn.wake(earlier, Reply::Refused);
             }
             Response::Waiting(number, name, owner)
@@ -102,6 +107,7 @@ pub(crate) fn renew(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let Some(ttl) = lease_duration(millis) else {
         return Response::error("ERR invalid time in 'lock.renew' command");
     };
+
     let name = Name::new(cmd.arg(1));
     let proof = Proof::Token(token);
     let reply = turn.request(Request::Renew { name, proof, ttl });

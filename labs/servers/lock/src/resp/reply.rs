@@ -55,15 +55,19 @@ impl Response {
     pub fn integer(n: i64) -> Response {
         Response::Frame(Frame::Integer(n))
     }
+
     pub fn bool(flag: bool) -> Response {
         Response::integer(i64::from(flag))
     }
+
     pub fn null() -> Response {
         Response::Frame(Frame::Null)
     }
+
     pub fn error(text: impl Into<String>) -> Response {
         Response::Frame(Frame::error(text))
     }
+
     pub fn value(value: Option<Owner>) -> Response {
         value.map_or_else(Response::null, Response::Value)
     }

@@ -40,6 +40,7 @@ impl TableUsage {
         if !fits(self) && recount_is_due {
             *self = TableUsage::count(table, now);
         }
+
         let fits = fits(self);
         if fits {
             self.added += bytes;

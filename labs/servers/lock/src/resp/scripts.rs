@@ -39,10 +39,12 @@ impl Scripts {
             cached.pinned |= pinned;
             return (sha, true);
         }
+
         if !self.has_room(source) {
             self.by_sha.retain(|_, cached| cached.pinned);
             self.bytes = self.by_sha.values().map(|cached| cached.source.len()).sum();
         }
+
         let fits = self.has_room(source);
         if fits {
             self.bytes += source.len();
@@ -90,7 +92,9 @@ fn run_script(
     if key_count > cmd.len() - 3 {
         return Response::error("ERR Number of keys can't be greater than number of args");
     }
-    let (keys, args) = (cmd.from(3).take(key_count), cmd.from(3 + key_count));
+
+    let keys = cmd.from(3).take(key_count);
+    let args = cmd.from(3 + key_count);
     let script = script::Script {
         source,
         sha,
@@ -118,6 +122,7 @@ fn call(turn: &mut Turn<'_, '_>, pipeline: &Pipeline) -> Frame {
         }
         Err(_) => return Frame::error("ERR Unknown Redis command called from script"),
     };
+
     let mut client = Client {
         id: 0,
         session: &mut Session::default(),

@@ -27,9 +27,12 @@ pub(super) struct Transaction {
 impl Session {
     /// The bytes that it takes.
     pub fn size(&self) -> usize {
-        let queued = self.transaction.as_ref();
-        let watched = self.watches.iter().map(Watch::size);
-        self.name.len() + queued.map_or(0, |t| t.commands.size()) + watched.sum::<usize>()
+        let queued = self
+            .transaction
+            .as_ref()
+            .map_or(0, |transaction| transaction.commands.size());
+        let watched: usize = self.watches.iter().map(Watch::size).sum();
+        self.name.len() + queued + watched
     }
 }
 

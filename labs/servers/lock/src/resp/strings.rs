@@ -9,6 +9,9 @@ use dist_lock::{Name, Owner};
 use dist_lock::{Reply, Request, TimeLeft, When};
 use std::time::Duration;
 
+/// The longest TTL, which keeps times in microseconds within 64 bits.
+const MAX_MILLIS: i64 = i64::MAX / 2000;
+
 fn lookup(turn: &mut Turn<'_, '_>, name: &Name) -> Option<Owner> {
     match turn.request(Request::Get { name: name.clone() }) {
         Reply::Value(value) => value,
@@ -47,7 +50,8 @@ pub(crate) fn reject_if_full(
     name: &Name,
     value: &[u8],
 ) -> Option<Response> {
-    let (cfg, now) = (turn.cx.cfg(), turn.cx.now());
+    let cfg = turn.cx.cfg();
+    let now = turn.cx.now();
     let bytes = name.as_bytes().len() + value.len() + LEASE_BYTES;
     let table = &mut turn.server.lock.table;
     let has_free_slot = table.len() < cfg.max_names;
@@ -58,6 +62,7 @@ pub(crate) fn reject_if_full(
     if has_free_slot && fits {
         return None;
     }
+
     match lookup(turn, name) {
         Some(old) if fits || value.len() <= old.as_bytes().len() => None,
         _ => Some(Response::error(
@@ -88,12 +93,14 @@ pub(crate) fn set(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     if let Some(err) = reject_if_full(turn, &name, cmd.arg(2)) {
         return err;
     }
+
     let mut ttl = options.ttl;
     if options.keep_ttl
         && let TimeLeft::Left(left) = time_left(turn, &name)
     {
         ttl = Some(left);
     }
+
     if !options.get {
         return match put(turn, name, cmd.arg(2), ttl, options.when) {
             Reply::Granted { .. } => Response::Ok,
@@ -133,6 +140,7 @@ fn parse_set_options(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Result<SetOptions
         }
         index += 1;
     }
+
     if let Some((unit, text)) = expiry {
         options.ttl = Some(parse_ttl(turn, &unit, text)?);
     }
@@ -150,6 +158,7 @@ fn parse_ttl(turn: &Turn<'_, '_>, unit: &[u8], text: &[u8]) -> Result<Duration, 
     let millis = millis
         .filter(|millis| *millis > 0 && *millis <= MAX_MILLIS)
         .ok_or_else(invalid)?;
+
     if unit.ends_with(b"AT") {
         // A date that has passed leaves the value dead at once.
         let left = millis - turn.cx.wall().as_unix_micros() / 1000;
@@ -157,9 +166,6 @@ fn parse_ttl(turn: &Turn<'_, '_>, unit: &[u8], text: &[u8]) -> Result<Duration, 
     }
     Ok(Duration::from_millis(millis as u64))
 }
-
-/// The longest life: beyond it microseconds would not fit 64 bits.
-const MAX_MILLIS: i64 = i64::MAX / 2000;
 
 pub(crate) fn setnx(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let name = Name::new(cmd.arg(1));
@@ -182,6 +188,7 @@ pub(crate) fn setex(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64)
         let command = quote(cmd.arg(0)).to_ascii_lowercase();
         return Response::error(format!("ERR invalid expire time in '{command}' command"));
     };
+
     let name = Name::new(cmd.arg(1));
     if let Some(err) = reject_if_full(turn, &name, cmd.arg(3)) {
         return err;
@@ -220,9 +227,11 @@ pub(crate) fn getrange(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     };
     let value = lookup(turn, &Name::new(cmd.arg(1)));
     let bytes = value.as_ref().map(Owner::as_bytes).unwrap_or_default();
+
     let len = bytes.len() as i64;
     let resolve = |n: i64| if n < 0 { (len + n.max(-len)).max(0) } else { n };
-    let (start, end) = (resolve(start), resolve(end).min(len - 1));
+    let start = resolve(start);
+    let end = resolve(end).min(len - 1);
     if start > end {
         return Response::Frame(Frame::bulk(b""));
     }
@@ -249,11 +258,7 @@ pub(crate) fn exists(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
 pub(crate) fn expire(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64) -> Response {
     let options: Vec<Vec<u8>> = cmd.from(3).map(<[u8]>::to_ascii_uppercase).collect();
     let has = |name: &[u8]| options.iter().any(|option| option == name);
-    let is_known = |option: &Vec<u8>| {
-        [b"NX", b"XX", b"GT", b"LT"]
-            .iter()
-            .any(|name| *name == &option[..])
-    };
+    let is_known = |option: &[u8]| matches!(option, b"NX" | b"XX" | b"GT" | b"LT");
     if let Some(index) = options.iter().position(|option| !is_known(option)) {
         let option = quote(cmd.arg(3 + index));
         return Response::error(format!("ERR Unsupported option {option}"));
@@ -266,6 +271,7 @@ pub(crate) fn expire(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64
     if has(b"GT") && has(b"LT") {
         return Response::error("ERR GT and LT options at the same time are not compatible");
     }
+
     let Some(n) = integer(cmd.arg(2)) else {
         return not_an_integer();
     };
@@ -276,6 +282,7 @@ pub(crate) fn expire(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64
         let command = quote(cmd.arg(0)).to_ascii_lowercase();
         return Response::error(format!("ERR invalid expire time in '{command}' command"));
     };
+
     let name = Name::new(cmd.arg(1));
     let ttl = Duration::from_millis(millis.max(0) as u64);
     let allowed = match time_left(turn, &name) {
@@ -288,6 +295,7 @@ pub(crate) fn expire(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64
     if !allowed {
         return Response::bool(false);
     }
+
     let request = if millis <= 0 {
         Request::Delete { name }
     } else {

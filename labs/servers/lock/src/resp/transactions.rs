@@ -32,9 +32,11 @@ pub(super) fn run_or_queue(
     {
         reset_transaction(client);
         return Response::error(
-            "EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command",
+            "EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' \
+             command",
         );
     }
+
     match (&mut client.session.transaction, lookup) {
         (_, Err(LookupError::Command)) if is_http(cmd) => {
             *client.close = true;
@@ -116,6 +118,7 @@ pub(super) fn exec(turn: &mut Turn<'_, '_>, client: &mut Client<'_>) -> Response
     if !watches.iter().all(|watch| turn.is_unchanged(watch)) {
         return Response::NullArray;
     }
+
     let queued = &transaction.commands;
     let mut replies = format!("*{}\r\n", queued.len()).into_bytes();
     let commands = (0..queued.len()).filter_map(|index| queued.get(index));

@@ -59,12 +59,18 @@ impl<'t, 'c> Turn<'t, 'c> {
 
     /// Asks the lock server. `Err`: the request waits, under this number.
     pub fn try_request(&mut self, request: Request) -> Result<Reply, u64> {
-        let (mut watched, mut before) = (None, None);
+        let mut watched = None;
+        let mut before = None;
         if is_write(&request) {
             let name = request.name();
-            before = (self.server.journal.is_enabled()).then(|| (name.clone(), self.lease(name)));
+            before = self
+                .server
+                .journal
+                .is_enabled()
+                .then(|| (name.clone(), self.lease(name)));
             watched = (!self.server.changes.is_empty()).then(|| name.clone());
         }
+
         let number = self.server.next_request;
         self.server.next_request += 1;
         let lock = &mut self.server.lock;
@@ -73,11 +79,13 @@ impl<'t, 'c> Turn<'t, 'c> {
         if let Some((name, before)) = before {
             self.touch(name, before);
         }
+
         let mut result = Err(number);
         for answer in answers {
-            match answer.id.number() {
-                answered if answered == number => result = Ok(answer.ret),
-                other => self.on_deferred_reply(other, answer.ret),
+            if answer.id.number() == number {
+                result = Ok(answer.ret);
+            } else {
+                self.on_deferred_reply(answer.id.number(), answer.ret);
             }
         }
         if let (Some(name), Ok(Reply::Granted { .. } | Reply::Done)) = (&watched, &result) {
@@ -126,10 +134,12 @@ impl<'t, 'c> Turn<'t, 'c> {
         while let Some((number, reply)) = self.woken.pop_front() {
             self.resume(number, reply);
         }
+
         if !self.touched.is_empty() {
             let RespServer { journal, lock, .. } = self.server;
             self.server.produced += journal.write(self.cx, lock, self.touched.keys());
         }
+
         for (op, replies, is_last) in self.replies {
             self.server.produced += replies.bytes.len() as u64;
             if is_last {

@@ -45,6 +45,7 @@ fn int_arg(name: &str, lua: &Lua, args: &MultiValue, position: usize) -> Result<
             "bad argument #{position} to '{name}' (number expected, got {got})"
         ));
     };
+
     // Behind this sum the integer stands in the lower half, whatever sign it had.
     Ok((number + 6_755_399_441_055_744.0).to_bits() as i32)
 }
@@ -58,7 +59,8 @@ fn unary(name: &str, lua: &Lua, args: &MultiValue, op: fn(i32) -> i32) -> CallRe
 }
 
 fn shift(name: &str, lua: &Lua, args: &MultiValue, op: fn(i32, u32) -> i32) -> CallResult {
-    let (n, by) = (int_arg(name, lua, args, 1)?, int_arg(name, lua, args, 2)?);
+    let n = int_arg(name, lua, args, 1)?;
+    let by = int_arg(name, lua, args, 2)?;
     to_value(op(n, by as u32))
 }
 
@@ -77,11 +79,14 @@ fn tohex(lua: &Lua, args: MultiValue) -> CallResult {
         1 => 8,
         _ => int_arg("tohex", lua, &args, 2)?,
     };
+
     let length = digits.unsigned_abs().min(8) as usize;
-    let text = match digits < 0 {
-        true => format!("{n:08X}"),
-        false => format!("{n:08x}"),
+    let text = if digits < 0 {
+        format!("{n:08X}")
+    } else {
+        format!("{n:08x}")
     };
-    let text = lua.create_string(&text[8 - length..]);
-    text.map(Value::String).map_err(|err| err.to_string())
+    lua.create_string(&text[8 - length..])
+        .map(Value::String)
+        .map_err(|err| err.to_string())
 }

@@ -45,6 +45,7 @@ pub(super) fn to_lua(lua: &Lua, frame: Frame, script_protocol: Protocol) -> mlua
     };
     let string = |text: &[u8]| lua.create_string(text).map(Value::String);
     let is_resp3 = script_protocol == Protocol::Resp3;
+
     match frame {
         Frame::Simple(text) => table("ok", string(&text)?),
         Frame::Error(text) => table("err", string(&text)?),
@@ -111,6 +112,7 @@ impl ReplyBuilder {
             self.bytes_left.set(0);
             return Frame::Null;
         }
+
         match value {
             Value::Boolean(flag) if self.has_booleans => Frame::Boolean(*flag),
             Value::Boolean(true) => Frame::Integer(1),
@@ -131,6 +133,7 @@ impl ReplyBuilder {
             }
             _ => None,
         };
+
         if let Some(error) = text("err") {
             return Frame::Error(error);
         }
@@ -143,8 +146,7 @@ impl ReplyBuilder {
             _ => {}
         }
         if let Value::Table(map) = field("map") {
-            let pairs = self.pairs(&map, depth);
-            return Frame::Map(pairs);
+            return Frame::Map(self.pairs(&map, depth));
         }
         if let Value::Table(set) = field("set") {
             let members = self.pairs(&set, depth).into_iter();
@@ -160,6 +162,7 @@ impl ReplyBuilder {
         {
             return Frame::Verbatim(format!("{kind:3.3}:{text}").into_bytes());
         }
+
         let mut items = Vec::new();
         for index in 1.. {
             match table.raw_get(index) {
@@ -172,10 +175,11 @@ impl ReplyBuilder {
     }
 
     fn pairs(&self, table: &Table, depth: usize) -> Vec<(Frame, Frame)> {
-        let pairs = table.pairs::<Value, Value>().filter_map(Result::ok);
-        let pairs = pairs.take_while(|_| self.bytes_left.get() > 0);
         let frame = |value: &Value| self.frame(value, depth + 1);
-        pairs
+        table
+            .pairs::<Value, Value>()
+            .filter_map(Result::ok)
+            .take_while(|_| self.bytes_left.get() > 0)
             .map(|(key, value)| (frame(&key), frame(&value)))
             .collect()
     }

@@ -19,6 +19,7 @@ impl fmt::Display for Raised {
         f.write_str(&String::from_utf8_lossy(&self.0))
     }
 }
+
 impl std::error::Error for Raised {}
 
 /// Raises an error of Redis's own functions.
@@ -35,6 +36,7 @@ pub(super) fn functions(lua: &Lua) -> mlua::Result<Table> {
     host.set("sha1hex", lua.create_function(sha1hex)?)?;
     host.set("log", lua.create_function(log)?)?;
     host.set("cause", lua.create_function(cause)?)?;
+
     let line = |lua: &Lua, ()| {
         Ok((0..)
             .map_while(|level| script_line(lua, level))
@@ -43,10 +45,12 @@ pub(super) fn functions(lua: &Lua) -> mlua::Result<Table> {
     };
     host.set("line", lua.create_function(line)?)?;
     host.set("library", lua.create_function(library)?)?;
+
     let compile = |lua: &Lua, (source, name, globals): (LuaString, LuaString, Table)| {
         let source = source.as_bytes();
-        let chunk = lua.load(&source[..]).set_mode(ChunkMode::Text);
-        let chunk = chunk
+        let chunk = lua
+            .load(&source[..])
+            .set_mode(ChunkMode::Text)
             .set_name(name.to_string_lossy())
             .set_environment(globals);
         Ok(match chunk.into_function() {
@@ -79,6 +83,7 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
     if !(0.0..=3.0).contains(&level) {
         return raise("Invalid log level.");
     }
+
     let words = args.iter().skip(1).filter_map(|word| {
         let word = lua.coerce_string(word.clone()).ok()??;
         Some(word.to_string_lossy().escape_debug().to_string())
@@ -107,6 +112,7 @@ fn cause(lua: &Lua, err: Value) -> mlua::Result<Value> {
     while let Error::CallbackError { cause, .. } = error {
         error = cause;
     }
+
     if let Some(Raised(text)) = error.downcast_ref() {
         let table = lua.create_table()?;
         table.set("err", lua.create_string(text)?)?;
@@ -153,6 +159,7 @@ fn library(lua: &Lua, name: String) -> mlua::Result<Table> {
     for (name, function) in functions {
         library.set(*name, wrap_function(lua, *function)?)?;
     }
+
     if name == "cjson" {
         library.set("null", Value::NULL)?;
         library.set("_NAME", "cjson")?;

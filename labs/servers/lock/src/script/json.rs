@@ -24,8 +24,9 @@ fn only_arg(name: &str, args: &MultiValue) -> CallResult {
 pub(super) fn encode(lua: &Lua, args: MultiValue) -> CallResult {
     let mut out = Vec::new();
     write_value(&only_arg("encode", &args)?, 0, &mut out)?;
-    let text = lua.create_string(out);
-    text.map(Value::String).map_err(|err| err.to_string())
+    lua.create_string(out)
+        .map(Value::String)
+        .map_err(|err| err.to_string())
 }
 
 fn write_value(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
@@ -33,6 +34,7 @@ fn write_value(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
     if out.len() > MAX_MEMORY {
         return Err("not enough memory".into());
     }
+
     match value {
         Value::Nil => out.extend(b"null"),
         value if value.is_null() => out.extend(b"null"),
@@ -50,9 +52,10 @@ fn write_value(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
 }
 
 fn format_number(n: f64) -> Result<String, String> {
-    match n.is_finite() {
-        true => Ok(format_g(n, 14)),
-        false => Err("Cannot serialise number: must not be NaN or Inf".into()),
+    if n.is_finite() {
+        Ok(format_g(n, 14))
+    } else {
+        Err("Cannot serialise number: must not be NaN or Inf".into())
     }
 }
 
@@ -77,6 +80,7 @@ fn write_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
     if depth > MAX_DEPTH {
         return Err(format!("Cannot serialise, excessive nesting ({depth})"));
     }
+
     if let Some(length) = array_length(table)? {
         out.push(b'[');
         for index in 1..=length {
@@ -89,6 +93,7 @@ fn write_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
         out.push(b']');
         return Ok(());
     }
+
     out.push(b'{');
     for (index, pair) in table.pairs::<Value, Value>().enumerate() {
         let (key, value) = pair.map_err(|err| err.to_string())?;
@@ -115,7 +120,8 @@ fn write_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
 
 /// The highest index of a table that has no other keys; an empty one is an object.
 fn array_length(table: &Table) -> Result<Option<i64>, String> {
-    let (mut max_index, mut count) = (0.0_f64, 0.0);
+    let mut max_index = 0.0_f64;
+    let mut count = 0.0;
     for pair in table.pairs::<Value, Value>() {
         let (key, _) = pair.map_err(|err| err.to_string())?;
         let index = match key {
@@ -123,13 +129,13 @@ fn array_length(table: &Table) -> Result<Option<i64>, String> {
             Value::Number(n) => Some(n),
             _ => None,
         };
-        let index = index.filter(|n| *n >= 1.0 && n.fract() == 0.0);
-        let Some(index) = index else {
+        let Some(index) = index.filter(|n| *n >= 1.0 && n.fract() == 0.0) else {
             return Ok(None);
         };
         max_index = max_index.max(index);
         count += 1.0;
     }
+
     if max_index > 2.0 * count && max_index > MAX_SPARSE_INDEX {
         return Err("Cannot serialise table: excessively sparse array".into());
     }
@@ -139,18 +145,19 @@ fn array_length(table: &Table) -> Result<Option<i64>, String> {
 /// `cjson.decode(text)`
 pub(super) fn decode(lua: &Lua, args: MultiValue) -> CallResult {
     let value = only_arg("decode", &args)?;
-    let text = lua.coerce_string(value.clone()).ok().flatten();
-    let Some(text) = text else {
+    let Some(text) = lua.coerce_string(value.clone()).ok().flatten() else {
         let got = value.type_name();
         return Err(format!(
             "bad argument #1 to 'decode' (string expected, got {got})"
         ));
     };
+
     let text = text.as_bytes();
     let mut json = serde_json::Deserializer::from_slice(&text);
-    let value = ToLua(lua).deserialize(&mut json);
-    let value = value.and_then(|value| json.end().map(|()| value));
-    value.map_err(|err| err.to_string())
+    ToLua(lua)
+        .deserialize(&mut json)
+        .and_then(|value| json.end().map(|()| value))
+        .map_err(|err| err.to_string())
 }
 
 /// Builds Lua values straight from the text, so that they count against the script's memory. A
@@ -172,24 +179,32 @@ impl<'de> Visitor<'de> for ToLua<'_> {
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("JSON")
     }
+
     fn visit_unit<E>(self) -> Result<Value, E> {
         Ok(Value::NULL)
     }
+
     fn visit_bool<E>(self, flag: bool) -> Result<Value, E> {
         Ok(Value::Boolean(flag))
     }
+
     fn visit_i64<E>(self, n: i64) -> Result<Value, E> {
         Ok(Value::Number(n as f64))
     }
+
     fn visit_u64<E>(self, n: u64) -> Result<Value, E> {
         Ok(Value::Number(n as f64))
     }
+
     fn visit_f64<E>(self, n: f64) -> Result<Value, E> {
         Ok(Value::Number(n))
     }
+
     fn visit_str<E: Error>(self, text: &str) -> Result<Value, E> {
-        let text = self.0.create_string(text);
-        text.map(Value::String).map_err(E::custom)
+        self.0
+            .create_string(text)
+            .map(Value::String)
+            .map_err(E::custom)
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {

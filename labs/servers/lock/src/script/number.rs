@@ -2,18 +2,19 @@
 
 /// `n` with so many significant digits, in the shorter of both forms: `0.1`, `1e+20`.
 pub(super) fn format_g(n: f64, digits: usize) -> String {
-    if !n.is_finite() {
-        return match (n.is_nan(), n > 0.0) {
-            (true, _) => "nan".into(),
-            (_, true) => "inf".into(),
-            _ => "-inf".into(),
-        };
+    if n.is_nan() {
+        return "nan".into();
     }
+    if n.is_infinite() {
+        return if n > 0.0 { "inf" } else { "-inf" }.into();
+    }
+
     let scientific = format!("{n:.*e}", digits - 1);
     let Some((mantissa, exponent)) = scientific.split_once('e') else {
         return scientific;
     };
     let exponent: i32 = exponent.parse().unwrap_or(0);
+
     if (-4..digits as i32).contains(&exponent) {
         let places = (digits as i32 - 1 - exponent).max(0) as usize;
         return trim_trailing_zeros(&format!("{n:.places$}")).to_string();
@@ -24,9 +25,10 @@ pub(super) fn format_g(n: f64, digits: usize) -> String {
 }
 
 fn trim_trailing_zeros(text: &str) -> &str {
-    match text.contains('.') {
-        true => text.trim_end_matches('0').trim_end_matches('.'),
-        false => text,
+    if text.contains('.') {
+        text.trim_end_matches('0').trim_end_matches('.')
+    } else {
+        text
     }
 }
 

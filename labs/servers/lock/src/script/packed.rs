@@ -72,7 +72,8 @@ impl Format {
                 b'c' => self.parse_size(1)?,
                 b's' => 0,
                 other => {
-                    let (name, option) = (self.name, char::from(other));
+                    let name = self.name;
+                    let option = char::from(other);
                     return Err(format!(
                         "bad argument #1 to '{name}' (invalid format option '{option}')"
                     ));
@@ -124,22 +125,23 @@ fn string_arg(
     args: &MultiValue,
     arg_number: usize,
 ) -> Result<Vec<u8>, String> {
-    let arg = args.get(arg_number - 1);
-    let text = arg.and_then(|value| lua.coerce_string(value.clone()).ok().flatten());
-    let text = text.map(|text| text.as_bytes().to_vec());
-    text.ok_or_else(|| type_error(name, "string", args, arg_number))
+    args.get(arg_number - 1)
+        .and_then(|value| lua.coerce_string(value.clone()).ok().flatten())
+        .map(|text| text.as_bytes().to_vec())
+        .ok_or_else(|| type_error(name, "string", args, arg_number))
 }
 
 fn number_arg(name: &str, lua: &Lua, args: &MultiValue, arg_number: usize) -> Result<f64, String> {
-    let arg = args.get(arg_number - 1);
-    let number = arg.and_then(|value| lua.coerce_number(value.clone()).ok().flatten());
-    number.ok_or_else(|| type_error(name, "number", args, arg_number))
+    args.get(arg_number - 1)
+        .and_then(|value| lua.coerce_number(value.clone()).ok().flatten())
+        .ok_or_else(|| type_error(name, "number", args, arg_number))
 }
 
 /// `struct.pack(format, value, …)`
 pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
     let mut format = Format::from_args("pack", lua, &args)?;
-    let (mut out, mut arg_number) = (Vec::new(), 2);
+    let mut out = Vec::new();
+    let mut arg_number = 2;
     while let Some((letter, size)) = format.next_field()? {
         if out.len() > MAX_MEMORY {
             return Err("not enough memory".into());
@@ -149,6 +151,7 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
             out.push(0);
             continue;
         }
+
         arg_number += 1;
         if let b'c' | b's' = letter {
             let text = string_arg("pack", lua, &args, arg_number - 1)?;
@@ -164,6 +167,7 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
             }
             continue;
         }
+
         let n = number_arg("pack", lua, &args, arg_number - 1)?;
         let mut bytes = match letter {
             b'f' => (n as f32).to_le_bytes().to_vec(),
@@ -177,8 +181,10 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
         }
         out.extend(bytes);
     }
-    let text = lua.create_string(out);
-    text.map(Value::String).map_err(|err| err.to_string())
+
+    lua.create_string(out)
+        .map(Value::String)
+        .map_err(|err| err.to_string())
 }
 
 /// `struct.unpack(format, data [, position])`: the values, and the position behind them.
@@ -193,6 +199,7 @@ pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> 
             _ => return Err("bad argument #3 to 'unpack' (offset must be 1 or greater)".into()),
         },
     };
+
     let text = |bytes: &[u8]| lua.create_string(bytes).map(Value::String);
     let mut values = Vec::new();
     while let Some((letter, mut size)) = format.next_field()? {
@@ -202,6 +209,7 @@ pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> 
         if offset > data.len() {
             return Err(TOO_SHORT.into());
         }
+
         offset += format.padding(offset, letter, size);
         if (letter, size) == (b'c', 0) {
             let length = values.pop().and_then(|value: Value| value.as_f64());
@@ -212,6 +220,7 @@ pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> 
             let end = rest.iter().position(|byte| *byte == 0);
             size = end.ok_or("unfinished string in data")? + 1;
         }
+
         let bytes = rest.get(..size).ok_or(TOO_SHORT)?;
         offset += size;
         values.push(match letter {
@@ -221,6 +230,7 @@ pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> 
             _ => Value::Number(decode_number(letter, bytes, format.big_endian)),
         });
     }
+
     values.push(Value::Number((offset + 1) as f64));
     Ok(values.into_iter().collect())
 }
@@ -231,10 +241,12 @@ fn decode_number(letter: u8, bytes: &[u8], big_endian: bool) -> f64 {
     if big_endian {
         bytes.reverse();
     }
+
     let negative = letter.is_ascii_lowercase() && bytes.last().is_some_and(|last| *last >= 128);
     let mut extended = [if negative { 255 } else { 0 }; 8];
     let length = bytes.len().min(8);
     extended[..length].copy_from_slice(&bytes[..length]);
+
     match letter {
         b'f' => f32::from_le_bytes([extended[0], extended[1], extended[2], extended[3]]).into(),
         b'd' => f64::from_le_bytes(extended),

@@ -28,10 +28,12 @@ impl<'p> Command<'p> {
     pub fn len(&self) -> usize {
         self.arg_ends.len()
     }
+
     /// Never: a command has a name.
     pub fn is_empty(&self) -> bool {
         self.arg_ends.is_empty()
     }
+
     /// Argument `index`; `None` behind the last one.
     pub fn get(&self, index: usize) -> Option<&'p [u8]> {
         let end = *self.arg_ends.get(index)? as usize;
@@ -41,14 +43,17 @@ impl<'p> Command<'p> {
         };
         self.bytes.get(start..end)
     }
+
     /// Argument `index`; empty behind the last one.
     pub fn arg(&self, index: usize) -> &'p [u8] {
         self.get(index).unwrap_or_default()
     }
+
     /// The bytes that its arguments take.
     pub fn size(&self) -> usize {
         self.from(0).map(<[u8]>::len).sum()
     }
+
     /// The arguments from `first` on.
     pub fn from(&self, first: usize) -> impl Iterator<Item = &'p [u8]> + use<'p> {
         let this = *self;
@@ -66,6 +71,7 @@ impl Pipeline {
         pipeline.end_command();
         pipeline
     }
+
     /// Puts one more command behind the others.
     pub fn add(&mut self, command: Command<'_>) {
         for arg in command.from(0) {
@@ -73,14 +79,17 @@ impl Pipeline {
         }
         self.end_command();
     }
+
     /// The number of complete commands.
     pub fn len(&self) -> usize {
         self.command_ends.len()
     }
+
     /// Whether there is no complete command.
     pub fn is_empty(&self) -> bool {
         self.command_ends.is_empty()
     }
+
     /// Command `index`, if it is there.
     pub fn get(&self, index: usize) -> Option<Command<'_>> {
         let last = *self.command_ends.get(index)? as usize;
@@ -124,8 +133,8 @@ impl Pipeline {
         if args < taken.arg_ends.len() {
             let start = taken.arg_start(args);
             self.bytes.extend_from_slice(&taken.bytes[start..]);
-            let arg_ends = taken.arg_ends[args..].iter();
-            self.arg_ends.extend(arg_ends.map(|end| end - start as u32));
+            self.arg_ends
+                .extend(taken.arg_ends[args..].iter().map(|end| end - start as u32));
             taken.bytes.truncate(start);
             taken.arg_ends.truncate(args);
         }
@@ -170,6 +179,7 @@ impl CommandReader {
         if kind != b'*' {
             return self.read_inline(input, pipeline);
         }
+
         let Some((count, used)) = read_length(&input[1..], "multibulk")? else {
             return Ok(None);
         };
@@ -201,6 +211,7 @@ impl CommandReader {
         if self.size + len > MAX_COMMAND {
             return Err(WireError::LongCommand);
         }
+
         let Some(body) = input.get(1 + used..1 + used + len + 2) else {
             return Ok(None);
         };
@@ -208,6 +219,7 @@ impl CommandReader {
         if end != b"\r\n" {
             return Err(WireError::NoLineEnd);
         }
+
         pipeline.push(arg);
         self.size += len;
         self.args_left -= 1;
@@ -237,6 +249,7 @@ impl CommandReader {
         if end > MAX_LINE {
             return Err(WireError::LongLine);
         }
+
         let words = split_words(&input[..end]).ok_or(WireError::Quotes)?;
         if words.len() > MAX_ELEMENTS {
             return Err(WireError::BadLength("multibulk"));
@@ -257,6 +270,7 @@ fn read_length(input: &[u8], what: &'static str) -> Result<Option<(i64, usize)>,
     if let [digit @ b'0'..=b'9', b'\r', b'\n', ..] = input {
         return Ok(Some((i64::from(digit - b'0'), 3)));
     }
+
     let window = &input[..input.len().min(MAX_LENGTH_LINE)];
     let Some(end) = window.iter().position(|byte| *byte == b'\n') else {
         return if window.len() == MAX_LENGTH_LINE {
@@ -265,8 +279,10 @@ fn read_length(input: &[u8], what: &'static str) -> Result<Option<(i64, usize)>,
             Ok(None)
         };
     };
-    let text = window[..end].strip_suffix(b"\r");
-    let number = text.and_then(integer).ok_or(WireError::BadLength(what))?;
+    let number = window[..end]
+        .strip_suffix(b"\r")
+        .and_then(integer)
+        .ok_or(WireError::BadLength(what))?;
     Ok(Some((number, end + 1)))
 }
 
@@ -286,8 +302,10 @@ fn split_words(line: &[u8]) -> Option<Vec<Vec<u8>>> {
                 (word, tail)
             }
             _ => {
-                let stop = |byte: &u8| byte.is_ascii_whitespace();
-                let end = rest.iter().position(stop).unwrap_or(rest.len());
+                let end = rest
+                    .iter()
+                    .position(u8::is_ascii_whitespace)
+                    .unwrap_or(rest.len());
                 (rest[..end].to_vec(), &rest[end..])
             }
         };

@@ -19,11 +19,11 @@ impl Frame {
             Frame::Push(items) => put_items(if resp3 { b'>' } else { b'*' }, items, protocol, out),
             Frame::Map(pairs) => {
                 let len = pairs.len() as i64;
-                put_number(
-                    if resp3 { b'%' } else { b'*' },
-                    if resp3 { len } else { 2 * len },
-                    out,
-                );
+                if resp3 {
+                    put_number(b'%', len, out);
+                } else {
+                    put_number(b'*', 2 * len, out);
+                }
                 for (key, value) in pairs {
                     key.encode(protocol, out);
                     value.encode(protocol, out);
@@ -68,6 +68,7 @@ fn put_number(kind: u8, n: i64, out: &mut Vec<u8>) {
             break;
         }
     }
+
     out.push(kind);
     if n < 0 {
         out.push(b'-');
