@@ -50,11 +50,14 @@ struct Arguments {
 }
 
 fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
-    let (mut listen, mut service) = ("127.0.0.1:8080".to_string(), "web".to_string());
-    let (mut watch, mut wait) = (false, None);
+    let mut listen = "127.0.0.1:8080".to_string();
+    let mut service = "web".to_string();
+    let mut watch = false;
+    let mut wait = None;
     let mut config = ProxyConfig::new("127.0.0.1:8500", &service);
     config.registry.token = std::env::var("CONSUL_HTTP_TOKEN").ok();
     config.registry.log = |line| eprintln!("balance: {line}");
+
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--registry" => {
@@ -67,8 +70,8 @@ fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
             }
             "--token-file" => {
                 let file = options.text()?;
-                let token = std::fs::read_to_string(&file);
-                let token = token.map_err(|err| format!("--token-file {file}: {err}"))?;
+                let token = std::fs::read_to_string(&file)
+                    .map_err(|err| format!("--token-file {file}: {err}"))?;
                 config.registry.token = Some(token.trim().into());
             }
             "--service" => service = options.text()?,
@@ -86,6 +89,7 @@ fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
             _ => return Err(options.unknown()),
         }
     }
+
     config.registry.token = config.registry.token.filter(|token| !token.is_empty());
     let watcher = &mut config.balancer.watcher;
     watcher.service = service.as_str().into();
@@ -94,6 +98,7 @@ fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
         // A short time limit also needs short pauses after failures.
         watcher.backoff_max = watcher.backoff_max.min(wait);
     }
+
     Ok(Arguments {
         listen,
         service,
@@ -119,6 +124,7 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
         watch,
         config,
     } = arguments;
+
     if watch {
         let watching = watch::run(config.registry, config.balancer.watcher, |list| {
             println!("{list}");
@@ -128,7 +134,9 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
             () = stop => return Ok(()),
         }
     }
-    let (listener, registry) = (listen(&address).await?, &config.registry.address);
+
+    let listener = listen(&address).await?;
+    let registry = &config.registry.address;
     let address = listener.local_addr()?;
     println!("balance: listening on {address} for {service} of {registry}");
     Ok(run(listener, config, stop).await?)

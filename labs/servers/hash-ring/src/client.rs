@@ -48,6 +48,7 @@ impl fmt::Display for ClientError {
         f.write_str(&self.0)
     }
 }
+
 impl std::error::Error for ClientError {}
 
 fn error(context: &str, err: impl fmt::Display) -> ClientError {
@@ -100,6 +101,7 @@ impl Client {
         let request = request
             .body(Full::new(body.into()))
             .map_err(|err| error("no such request", err))?;
+
         let mut sender = match self.connection.take() {
             Some(sender) if !sender.is_closed() => sender,
             _ => self.connect().await?,
@@ -108,18 +110,22 @@ impl Client {
             .ready()
             .await
             .map_err(|err| error("the connection ended", err))?;
+
         let response = match sender.try_send_request(request).await {
             Ok(response) => response,
             // The server had closed the kept connection, so it has not received the request.
             Err(mut err) => match err.take_message() {
                 Some(request) => {
                     sender = self.connect().await?;
-                    let sent = sender.send_request(request).await;
-                    sent.map_err(|err| error("no answer", err))?
+                    sender
+                        .send_request(request)
+                        .await
+                        .map_err(|err| error("no answer", err))?
                 }
                 None => return Err(error("no answer", err.into_error())),
             },
         };
+
         let response = read_response(response).await?;
         self.connection = Some(sender);
         Ok(response)
@@ -127,9 +133,11 @@ impl Client {
 
     async fn connect(&self) -> Result<SendRequest<Full<Bytes>>, ClientError> {
         let address = &self.address;
-        let stream = TcpStream::connect(address).await;
-        let stream = stream.map_err(|err| error(&format!("cannot reach {address}"), err))?;
+        let stream = TcpStream::connect(address)
+            .await
+            .map_err(|err| error(&format!("cannot reach {address}"), err))?;
         let _ = stream.set_nodelay(true);
+
         let (sender, connection) = handshake(TokioIo::new(stream))
             .await
             .map_err(|err| error("no connection", err))?;
@@ -141,11 +149,16 @@ impl Client {
 
 async fn read_response(response: Response<Incoming>) -> Result<Told, ClientError> {
     let status = response.status().as_u16();
-    let index = response.headers().get("x-consul-index");
-    let index = index.and_then(|index| index.to_str().ok()?.parse().ok());
+    let index = response
+        .headers()
+        .get("x-consul-index")
+        .and_then(|index| index.to_str().ok()?.parse().ok());
+
     let (head, body) = response.into_parts();
-    let body = Limited::new(body, MAX_RESPONSE_BYTES).collect().await;
-    let body = body.map_err(|err| error("the answer has not arrived completely", err))?;
+    let body = Limited::new(body, MAX_RESPONSE_BYTES)
+        .collect()
+        .await
+        .map_err(|err| error("the answer has not arrived completely", err))?;
     Ok(Told {
         status,
         index,

@@ -30,7 +30,8 @@ fn main() -> ExitCode {
 }
 
 fn parse_options(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
-    let (mut address, mut config) = ("127.0.0.1:8500".to_string(), NetConfig::default());
+    let mut address = "127.0.0.1:8500".to_string();
+    let mut config = NetConfig::default();
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => address = options.text()?,

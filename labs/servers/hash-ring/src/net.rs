@@ -80,6 +80,7 @@ const MAX_HEAD_BYTES: usize = 64 << 10;
 const MAX_HEADERS: usize = 64;
 /// Time for the last answers when the server stops.
 const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// Serves the clients of `listener` until `shutdown` is ready. Then it answers the queries that
 /// wait with status 503, and returns. An error if the node had to stop.
 pub async fn run(
@@ -112,26 +113,28 @@ async fn serve(
         incoming: Semaphore::new(config.max_incoming),
         stopping,
     });
+
     let accept = |stream, is_full| {
-        let (handler, head_timeout) = (Rc::clone(&handler), config.head_timeout);
+        let handler = Rc::clone(&handler);
+        let head_timeout = config.head_timeout;
         let write_timeout = config.write_timeout;
         async move {
-            match is_full {
-                true => reject_connection(stream).await,
-                false => {
-                    serve_connection(
-                        WriteTimeout::new(stream, write_timeout),
-                        head_timeout,
-                        handler,
-                    )
-                    .await
-                }
+            if is_full {
+                reject_connection(stream).await
+            } else {
+                serve_connection(
+                    WriteTimeout::new(stream, write_timeout),
+                    head_timeout,
+                    handler,
+                )
+                .await
             }
         }
     };
     let failed = shell.stopped();
     let mut connections =
         serve_clients(listener, config.max_clients, accept, failed, shutdown).await?;
+
     let _ = stop.send(true);
     let all_closed = async { while connections.join_next().await.is_some() {} };
     // Connections that are still open after this time are closed.
@@ -158,6 +161,7 @@ async fn serve_connection(
         .max_header_size(MAX_HEAD_BYTES)
         .max_headers(MAX_HEADERS)
         .serve_connection(TokioIo::new(stream), service);
+
     let mut connection = pin!(connection);
     tokio::select! {
         biased;
@@ -170,6 +174,7 @@ async fn serve_connection(
 }
 
 async fn reject_connection(mut stream: TcpStream) {
-    let response = b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 21\r\nConnection: close\r\n\r\ntoo many connections\n";
+    let response = b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 21\r\n\
+                     Connection: close\r\n\r\ntoo many connections\n";
     let _ = timeout(FINAL_WRITE_TIMEOUT, stream.write_all(response)).await;
 }

@@ -35,6 +35,7 @@ impl<S> WriteTimeout<S> {
             self.deadline = None;
             return poll;
         }
+
         let timeout = self.timeout;
         let deadline = self
             .deadline

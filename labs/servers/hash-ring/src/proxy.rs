@@ -74,6 +74,7 @@ pub const REGISTRY: Addr = Addr(1);
 const MAX_HEAD_BYTES: usize = 64 << 10;
 /// Header fields.
 const MAX_HEADERS: usize = 100;
+
 /// The key of a request on the ring.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum KeyBy {
@@ -197,6 +198,7 @@ async fn serve(
         config,
     });
     tokio::task::spawn_local(exchange::run_probes(Rc::clone(&proxy)));
+
     let (stop, stopping) = watch::channel(false);
     let mut connections = JoinSet::new();
     tokio::select! {
@@ -205,6 +207,7 @@ async fn serve(
         _ = shutdown => {}
         () = accept(&listener, &proxy, &stopping, &mut connections) => {}
     }
+
     drop(listener);
     let _ = stop.send(true);
     let all_closed = async { while connections.join_next().await.is_some() {} };
@@ -228,7 +231,9 @@ async fn accept(
             (stream, peer) = node::shell::accept(listener), if connections.len() < max_clients => {
                 let proxy = Rc::clone(proxy);
                 match proxy.config.mode {
-                    Mode::Http => connections.spawn_local(serve_http(proxy, stream, peer, stopping.clone())),
+                    Mode::Http => {
+                        connections.spawn_local(serve_http(proxy, stream, peer, stopping.clone()))
+                    }
                     Mode::Tcp => connections.spawn_local(tcp::tunnel(proxy, stream, peer)),
                 };
             }
@@ -257,6 +262,7 @@ async fn serve_http(
         .max_headers(MAX_HEADERS)
         .serve_connection(TokioIo::new(stream), service)
         .with_upgrades();
+
     let mut connection = pin!(connection);
     tokio::select! {
         biased;

@@ -19,15 +19,15 @@ pub async fn run(
         let Asked::Waits(mut lists) = shell.ask(())? else {
             return Ok(());
         };
+
         while let Some(list) = lists.next().await? {
             let to_entry = |known: hash_ring::Known| {
                 let instance = known.instance;
                 let address = format!("{}:{}", instance.host, instance.port);
                 (instance.id.to_string(), json!(address))
             };
-            on_change(&Value::Object(
-                list.into_iter().map(to_entry).collect::<Map<_, _>>(),
-            ));
+            let addresses: Map<_, _> = list.into_iter().map(to_entry).collect();
+            on_change(&Value::Object(addresses));
         }
         Ok(())
     };

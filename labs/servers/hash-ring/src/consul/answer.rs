@@ -58,16 +58,24 @@ pub struct Instance {
 impl Instance {
     /// The worst status of its checks.
     pub fn status(&self) -> Status {
-        let all = self.checks.iter().map(|check| check.status);
-        all.max().unwrap_or(Status::Passing)
+        self.checks
+            .iter()
+            .map(|check| check.status)
+            .max()
+            .unwrap_or(Status::Passing)
     }
 
     /// The same as a word. An instance in maintenance has the status `maintenance`.
     pub fn aggregated(&self) -> String {
-        let mut kinds = self.checks.iter().map(|check| check.spec.kind);
-        match kinds.any(|kind| kind == CheckKind::Maintenance) {
-            true => "maintenance".into(),
-            false => self.status().to_string(),
+        if self
+            .checks
+            .iter()
+            .map(|check| check.spec.kind)
+            .any(|kind| kind == CheckKind::Maintenance)
+        {
+            "maintenance".into()
+        } else {
+            self.status().to_string()
         }
     }
 }

@@ -46,20 +46,28 @@ pub fn member(check: &str) -> Member {
 impl Turn<'_, '_> {
     /// The checks that count for an instance: its own, and those of the node.
     pub fn checks_of<'n>(&'n self, id: &'n str) -> impl Iterator<Item = &'n Check> {
-        let own = self.node.instances.get(id);
-        let own = own.into_iter().flat_map(|state| &state.checks);
-        let all = self.node.node_checks.iter().chain(own);
-        all.filter_map(|id| self.node.checks.get(id))
+        let own = self
+            .node
+            .instances
+            .get(id)
+            .into_iter()
+            .flat_map(|state| &state.checks);
+        self.node
+            .node_checks
+            .iter()
+            .chain(own)
+            .filter_map(|id| self.node.checks.get(id))
     }
 
     /// The list that contains the checks of an instance, or those of the node.
     fn check_ids_mut(&mut self, instance_id: Option<&str>) -> Option<&mut BTreeSet<String>> {
         match instance_id {
             None => Some(&mut self.node.node_checks),
-            Some(id) => {
-                let state = self.node.instances.get_mut(id);
-                state.map(|state| &mut state.checks)
-            }
+            Some(id) => self
+                .node
+                .instances
+                .get_mut(id)
+                .map(|state| &mut state.checks),
         }
     }
 
@@ -68,12 +76,12 @@ impl Turn<'_, '_> {
         let checked = check
             .instance_id
             .as_ref()
-            .and_then(|id| self.node.instances.get(id));
-        let checked = checked.map(|state| Checked {
-            id: state.service.id.clone(),
-            name: state.service.name.clone(),
-            tags: state.service.tags.clone(),
-        });
+            .and_then(|id| self.node.instances.get(id))
+            .map(|state| Checked {
+                id: state.service.id.clone(),
+                name: state.service.name.clone(),
+                tags: state.service.tags.clone(),
+            });
         let entry = self.node.catalog.entry(&check.member);
         CheckState {
             spec: check.spec.clone(),
@@ -103,9 +111,11 @@ impl Turn<'_, '_> {
             Request::ChecksInState(status, _) => (true, *status),
             _ => (false, None),
         };
-        let all = self.node.checks.values();
-        let wanted =
-            all.filter(|check| is_this_node && status.is_none_or(|status| check.status == status));
+        let wanted = self
+            .node
+            .checks
+            .values()
+            .filter(|check| is_this_node && status.is_none_or(|status| check.status == status));
         Answer::Checks {
             own: is_this_node && status.is_none_or(|status| status == Status::Passing),
             list: wanted.map(|check| self.check_state(check)).collect(),
@@ -121,6 +131,7 @@ impl Turn<'_, '_> {
         {
             list.remove(&spec.id);
         }
+
         let status = old.as_ref().map_or(spec.status, |old| old.status);
         let member = member(&spec.id);
         self.call_catalog(hash_ring::Request::Register {
@@ -137,9 +148,12 @@ impl Turn<'_, '_> {
             by: By::Program,
         });
         if old.is_some() {
-            let (id, report) = (member.clone(), to_report(status));
-            self.call_catalog(hash_ring::Request::Update { id, report });
+            self.call_catalog(hash_ring::Request::Update {
+                id: member.clone(),
+                report: to_report(status),
+            });
         }
+
         // The check may have belonged to another instance before, or to the node.
         let previous_owner = old.as_ref().map(|old| old.instance_id.clone());
         let unchanged = old.as_ref().filter(|old| old.spec == *spec);
@@ -155,22 +169,25 @@ impl Turn<'_, '_> {
             output: old.map(|old| old.output).unwrap_or_default(),
             reported_output: String::new(),
         };
+
         if let Some(list) = self.check_ids_mut(instance_id) {
             list.insert(spec.id.clone());
         }
         self.node.checks.insert(spec.id.clone(), check);
-        if let Some(previous_owner) =
-            previous_owner.filter(|previous_owner| previous_owner.as_deref() != instance_id)
+        if let Some(owner) = previous_owner
+            && owner.as_deref() != instance_id
         {
-            self.checks_changed(previous_owner.as_deref());
+            self.checks_changed(owner.as_deref());
         }
     }
 
     /// Removes a check. The instance that it has checked is not updated yet.
     pub fn remove_check(&mut self, id: &str) -> Option<Check> {
         let check = self.node.checks.remove(id)?;
-        let (id, by) = (check.member.clone(), By::Program);
-        self.call_catalog(hash_ring::Request::Deregister { id, by });
+        self.call_catalog(hash_ring::Request::Deregister {
+            id: check.member.clone(),
+            by: By::Program,
+        });
         if let Some(list) = self.check_ids_mut(check.instance_id.as_deref()) {
             list.remove(&check.spec.id);
         }
@@ -183,9 +200,9 @@ impl Turn<'_, '_> {
         if let Some(id) = instance_id
             && !self.node.instances.contains_key(id)
         {
-            let text = format!("ServiceID {id:?} does not exist");
-            return Err(Refused::unknown(text));
+            return Err(Refused::unknown(format!("ServiceID {id:?} does not exist")));
         }
+
         self.add_check(spec, instance_id);
         self.checks_changed(instance_id);
         Ok(Answer::Done)
@@ -202,11 +219,14 @@ impl Turn<'_, '_> {
     pub fn report(&mut self, id: &str, status: Status, output: &str) -> Outcome {
         let check = self.node.checks.get(id).ok_or_else(|| unknown_check(id))?;
         if check.spec.kind == CheckKind::Maintenance {
-            let text = format!("CheckID {id:?} does not have associated TTL");
-            return Err(Refused::failed(text));
+            return Err(Refused::failed(format!(
+                "CheckID {id:?} does not have associated TTL"
+            )));
         }
+
         let output = truncate_output(output, check.spec.longest_output);
-        let (member, report) = (check.member.clone(), to_report(status));
+        let member = check.member.clone();
+        let report = to_report(status);
         self.call_catalog(hash_ring::Request::Update { id: member, report });
         if let Some(check) = self.node.checks.get_mut(id) {
             check.reported_output.clone_from(&output);
@@ -243,6 +263,7 @@ impl Turn<'_, '_> {
                 None => deregistered.push((id.clone(), check.instance_id.clone())),
             }
         }
+
         for (id, output) in expired {
             self.sync_status(&id, output);
         }
@@ -259,9 +280,11 @@ impl Turn<'_, '_> {
         if let Some(id) = instance_id
             && !self.node.instances.contains_key(id)
         {
-            let text = format!("No service registered with ID {id:?}");
-            return Err(Refused::unknown(text));
+            return Err(Refused::unknown(format!(
+                "No service registered with ID {id:?}"
+            )));
         }
+
         let id = match instance_id {
             Some(service) => format!("_service_maintenance:{service}"),
             None => NODE_MAINTENANCE.into(),
@@ -303,8 +326,10 @@ impl Turn<'_, '_> {
         match instance_id {
             Some(id) => self.sync_instance(id),
             None => {
-                let all: Vec<String> = self.node.instances.keys().cloned().collect();
-                all.iter().for_each(|id| self.sync_instance(id));
+                let ids: Vec<String> = self.node.instances.keys().cloned().collect();
+                for id in &ids {
+                    self.sync_instance(id);
+                }
             }
         }
         self.node.checks_index = self.node.catalog.last_index().0;
@@ -314,7 +339,8 @@ impl Turn<'_, '_> {
 
 fn unknown_check(id: &str) -> Refused {
     Refused::unknown(format!(
-        "Unknown check ID {id:?}: give the check's id, not its name; a service's own check is service:ID"
+        "Unknown check ID {id:?}: give the check's id, not its name; a service's own check is \
+         service:ID"
     ))
 }
 
@@ -325,7 +351,8 @@ fn truncate_output(output: &str, max_len: usize) -> String {
     let end = (0..=max_len)
         .rfind(|&end| output.is_char_boundary(end))
         .unwrap_or(0);
-    let (kept, total) = (&output[..end], output.len());
+    let kept = &output[..end];
+    let total = output.len();
     format!("{kept} ... (captured {end} of {total} bytes)")
 }
 

@@ -19,6 +19,9 @@ pub const MAX_BODY: usize = 1 << 20;
 /// The longest key, name or id, in bytes.
 pub const MAX_NAME: usize = 1024;
 
+type Decoded = Result<Request, Refused>;
+type Decoder = fn(RouteArgs<'_>) -> Decoded;
+
 /// The longest body of a request to this path, in bytes.
 pub fn longest_body(path: &str) -> usize {
     if path.starts_with("/v1/kv/") {
@@ -37,6 +40,7 @@ pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Requ
     if let Some(key) = rest.strip_prefix("kv/") {
         return kv(method, decode_name(key)?, &query, body);
     }
+
     // Only the last part of a path is a name, and it may contain slashes.
     let (route, suffix) = find_route(rest).ok_or_else(|| unknown_path(path))?;
     let id = decode_name(suffix)?;
@@ -52,6 +56,7 @@ pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Requ
         }
         _ => {}
     }
+
     if !route.required_name.is_empty() && id.is_empty() {
         return Err(Refused::bad(format!("Missing {}", route.required_name)));
     }
@@ -79,31 +84,21 @@ struct Route {
     /// What this name is, for the error if it is missing. If this is empty, the name may be
     /// missing.
     required_name: &'static str,
-    decode: fn(RouteArgs<'_>) -> Decoded,
+    decode: Decoder,
 }
 
-const fn get(
-    path: &'static str,
-    required_name: &'static str,
-    decode: fn(RouteArgs<'_>) -> Decoded,
-) -> Route {
-    let method = "GET";
+const fn get(path: &'static str, required_name: &'static str, decode: Decoder) -> Route {
     Route {
-        method,
+        method: "GET",
         path,
         required_name,
         decode,
     }
 }
 
-const fn put(
-    path: &'static str,
-    required_name: &'static str,
-    decode: fn(RouteArgs<'_>) -> Decoded,
-) -> Route {
-    let method = "PUT";
+const fn put(path: &'static str, required_name: &'static str, decode: Decoder) -> Route {
     Route {
-        method,
+        method: "PUT",
         path,
         required_name,
         decode,
@@ -121,8 +116,10 @@ const ROUTES: [Route; 35] = [
         maintenance(None, args.query)
     }),
     put("agent/service/register", "", |args| {
-        let replace = args.query.text("replace-existing-checks");
-        let replace = matches!(replace, Some("" | "true"));
+        let replace = matches!(
+            args.query.text("replace-existing-checks"),
+            Some("" | "true")
+        );
         registration(&mut Fields::parse(args.body)?, replace)
     }),
     put("agent/service/deregister/", "", |args| {
@@ -201,8 +198,9 @@ const ROUTES: [Route; 35] = [
         let state = match args.id.as_str() {
             "any" => None,
             word => Some(parse_status(word).ok_or_else(|| {
-                let text = "a state is any, passing, warning or critical, not";
-                Refused::bad(format!("{text} {word:?}"))
+                Refused::bad(format!(
+                    "a state is any, passing, warning or critical, not {word:?}"
+                ))
             })?),
         };
         Ok(Request::ChecksInState(state, args.query.blocking()?))
@@ -235,8 +233,7 @@ fn find_route(path: &str) -> Option<(&'static Route, &str)> {
         rest if rest.is_empty() || route.path.ends_with('/') => Some(rest),
         _ => None,
     };
-    let mut routes = ROUTES.iter();
-    routes.find_map(|route| Some((route, rest(route)?)))
+    ROUTES.iter().find_map(|route| Some((route, rest(route)?)))
 }
 
 fn unknown_path(path: &str) -> Refused {
@@ -244,8 +241,9 @@ fn unknown_path(path: &str) -> Refused {
 }
 
 fn decode_name(encoded: &str) -> Result<String, Refused> {
-    let decoded = percent_decode_str(encoded).decode_utf8();
-    let decoded = decoded.map_err(|_| Refused::bad("a name in the path is no UTF-8"))?;
+    let decoded = percent_decode_str(encoded)
+        .decode_utf8()
+        .map_err(|_| Refused::bad("a name in the path is no UTF-8"))?;
     if decoded.len() > MAX_NAME {
         return Err(Refused::bad(format!(
             "a name is longer than {MAX_NAME} bytes"
@@ -260,10 +258,12 @@ fn maintenance(service: Option<String>, query: &Query) -> Decoded {
         Some("") => return Err(Refused::bad("Invalid value for enable: \"\"")),
         Some(_) => query.flag("enable")?,
     };
+
     let scope = if service.is_some() { "service" } else { "node" };
     let reason = match query.text("reason").unwrap_or_default() {
         "" => format!(
-            "Maintenance mode is enabled for this {scope}, but no reason was provided. This is a default message."
+            "Maintenance mode is enabled for this {scope}, but no reason was provided. This is a \
+             default message."
         ),
         reason => reason.into(),
     };
@@ -288,11 +288,14 @@ fn check_report(args: RouteArgs<'_>, status: Status) -> Request {
 
 fn check_update(args: &RouteArgs<'_>) -> Decoded {
     let mut fields = Fields::parse(args.body)?;
-    let (word, output) = (fields.text("Status")?, fields.text("Output")?);
+    let word = fields.text("Status")?;
+    let output = fields.text("Output")?;
     fields.finish()?;
+
     let status = parse_status(&word).ok_or_else(|| {
-        let text = format!("Invalid check status: '{word}'; it is passing, warning or critical");
-        Refused::bad(text)
+        Refused::bad(format!(
+            "Invalid check status: '{word}'; it is passing, warning or critical"
+        ))
     })?;
     Ok(Request::Check {
         id: args.id.clone(),
@@ -329,8 +332,6 @@ fn kv(method: &str, key: String, query: &Query, body: &[u8]) -> Decoded {
     }
 }
 
-type Decoded = Result<Request, Refused>;
-
 fn kv_get(key: String, query: &Query) -> Decoded {
     let read = if query.has("keys") {
         // Consul also accepts this wrong spelling.
@@ -343,6 +344,7 @@ fn kv_get(key: String, query: &Query) -> Decoded {
     } else {
         KvRead::Entry
     };
+
     if key.is_empty() && matches!(read, KvRead::Raw | KvRead::Entry) {
         return Err(Refused::bad("Missing key name"));
     }
@@ -357,10 +359,11 @@ fn kv_put(key: String, query: &Query, body: &[u8]) -> Decoded {
     if key.is_empty() {
         return Err(Refused::bad("Missing key name"));
     }
-    let conditions = ["cas", "acquire", "release"]
+
+    let conditions: Vec<&str> = ["cas", "acquire", "release"]
         .into_iter()
-        .filter(|name| query.has(name));
-    let conditions: Vec<&str> = conditions.collect();
+        .filter(|name| query.has(name))
+        .collect();
     let when = match conditions[..] {
         [] => KvWhen::Always,
         ["cas"] => KvWhen::Unchanged(query.number("cas")?.unwrap_or(0)),
@@ -373,6 +376,7 @@ fn kv_put(key: String, query: &Query, body: &[u8]) -> Decoded {
             )));
         }
     };
+
     let flags = query.number("flags")?.unwrap_or(0);
     Ok(Request::KvPut {
         key,

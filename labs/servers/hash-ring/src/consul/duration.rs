@@ -40,10 +40,10 @@ fn parse_nanos(text: &str) -> Option<u128> {
     if rest.is_empty() {
         return None;
     }
+
     let mut total = 0_u128;
     while !rest.is_empty() {
-        let whole_end = count_digits(rest);
-        let (whole, after) = rest.split_at(whole_end);
+        let (whole, after) = rest.split_at(count_digits(rest));
         let (fraction, after) = match after.strip_prefix('.') {
             Some(after) => after.split_at(count_digits(after)),
             None => ("", after),
@@ -52,18 +52,11 @@ fn parse_nanos(text: &str) -> Option<u128> {
         if whole.len() + fraction.len() == 0 || whole.len() > 22 || fraction.len() > 15 {
             return None;
         }
+
         let (unit_nanos, after) = split_unit(after)?;
-        let whole: u128 = if whole.is_empty() {
-            0
-        } else {
-            whole.parse().ok()?
-        };
-        let fraction_nanos: u128 = if fraction.is_empty() {
-            0
-        } else {
-            fraction.parse().ok()?
-        };
-        let fraction_nanos = fraction_nanos * unit_nanos / 10_u128.pow(fraction.len() as u32);
+        let whole = parse_digits(whole)?;
+        let fraction_nanos =
+            parse_digits(fraction)? * unit_nanos / 10_u128.pow(fraction.len() as u32);
         total = total
             .checked_add(whole.checked_mul(unit_nanos)?)?
             .checked_add(fraction_nanos)?;
@@ -75,9 +68,17 @@ fn parse_nanos(text: &str) -> Option<u128> {
     Some(total)
 }
 
+/// Parses one side of a decimal point. It may be empty, as in `.5s` or `1.s`.
+fn parse_digits(digits: &str) -> Option<u128> {
+    if digits.is_empty() {
+        return Some(0);
+    }
+    digits.parse().ok()
+}
+
 fn count_digits(text: &str) -> usize {
-    let end = text.find(|c: char| !c.is_ascii_digit());
-    end.unwrap_or(text.len())
+    text.find(|c: char| !c.is_ascii_digit())
+        .unwrap_or(text.len())
 }
 
 fn split_unit(text: &str) -> Option<(u128, &str)> {

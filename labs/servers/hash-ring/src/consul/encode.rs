@@ -67,6 +67,15 @@ impl Encoded {
         self
     }
 
+    /// Adds the reason for the status, unless it has characters that can't go in a header.
+    fn with_reason(self, reason: String) -> Encoded {
+        if reason.chars().all(|c| c.is_ascii_graphic() || c == ' ') {
+            self.with_header("x-consul-reason", reason)
+        } else {
+            self
+        }
+    }
+
     fn json(status: u16, body: Json<'_>, pretty: bool) -> Encoded {
         match body.into_text(pretty) {
             Ok(text) => Encoded::new(status, JSON, text),
@@ -131,6 +140,7 @@ fn agent_health(
             "Checks": checks.collect::<Vec<Value>>(),
         })
     };
+
     let worst = found.iter().max_by_key(|instance| instance.status());
     let (status, reason) = match (worst, of) {
         (Some(instance), _) => {
@@ -144,6 +154,7 @@ fn agent_health(
         (None, OfAgent::Instance(id)) => (404, format!("ServiceId {id} not found")),
         (None, OfAgent::Service(name)) => (404, format!("ServiceName {name} Not Found")),
     };
+
     let body = match (of, found) {
         _ if text => return Encoded::new(status, "text/plain", reason.clone()).with_reason(reason),
         (OfAgent::Service(_), found) => Json::list(found.iter().map(info), None),
@@ -153,20 +164,6 @@ fn agent_health(
         }
     };
     Encoded::json(status, body, pretty).with_reason(reason)
-}
-
-impl Encoded {
-    /// Adds the reason for the status. It is left out if it contains a name that is not possible in
-    /// a header field.
-    fn with_reason(self, reason: String) -> Encoded {
-        match reason
-            .chars()
-            .all(|state| state.is_ascii_graphic() || state == ' ')
-        {
-            true => self.with_header("x-consul-reason", reason),
-            false => self,
-        }
-    }
 }
 
 fn body<'a>(identity: &'a Identity, answer: &'a Answer, filter: Option<&'a Filter>) -> Json<'a> {
@@ -210,12 +207,13 @@ fn body<'a>(identity: &'a Identity, answer: &'a Answer, filter: Option<&'a Filte
             Json::list(checks, filter)
         }
         Answer::NodeServices { instances, list } => {
-            let services = instances.iter();
-            let services =
-                services.map(|instance| (&*instance.service.id, services::definition(instance)));
-            let services = match list {
-                true => Json::list(services.map(|(_, service)| service), filter),
-                false => Json::by_id(services, filter),
+            let services = instances
+                .iter()
+                .map(|instance| (&*instance.service.id, services::definition(instance)));
+            let services = if *list {
+                Json::list(services.map(|(_, service)| service), filter)
+            } else {
+                Json::by_id(services, filter)
             };
             Json::object(
                 [
@@ -252,11 +250,12 @@ fn raft_address(identity: &Identity) -> String {
 }
 
 fn port(identity: &Identity) -> u16 {
-    let port = identity
+    identity
         .listen
         .rsplit_once(':')
-        .map(|(_, port)| port.parse());
-    port.and_then(Result::ok).unwrap_or(8500)
+        .map(|(_, port)| port.parse())
+        .and_then(Result::ok)
+        .unwrap_or(8500)
 }
 
 fn agent(identity: &Identity) -> Value {
@@ -276,7 +275,10 @@ fn agent(identity: &Identity) -> Value {
         },
         "Coord": {},
         "Member": member(identity),
-        "Stats": { "agent": {}, "consul": { "known_datacenters": "1", "leader": "true", "server": "true" } },
+        "Stats": {
+            "agent": {},
+            "consul": { "known_datacenters": "1", "leader": "true", "server": "true" },
+        },
         "Meta": {},
     })
 }
@@ -286,7 +288,13 @@ fn member(identity: &Identity) -> Value {
         "Name": identity.node,
         "Addr": identity.address,
         "Port": 8301,
-        "Tags": { "dc": DATACENTER, "id": identity.id, "role": "consul", "port": "8300", "build": format!("{VERSION}:") },
+        "Tags": {
+            "dc": DATACENTER,
+            "id": identity.id,
+            "role": "consul",
+            "port": "8300",
+            "build": format!("{VERSION}:"),
+        },
         "Status": 1,
         "ProtocolMin": 1,
         "ProtocolMax": 5,
@@ -307,6 +315,7 @@ fn session(identity: &Identity, session: &SessionState) -> Value {
         let check = |id: &String| json!({ "ID": id, "Namespace": "" });
         ids.iter().map(check).collect::<Vec<Value>>()
     });
+
     let mut fields = json!({
         "ID": session.id,
         "Name": spec.name,

@@ -67,8 +67,9 @@ impl Fields {
         let Value::Object(object) = value else {
             return Err(type_error(what, "an object", &value));
         };
-        let values = object.into_iter();
-        let values = values.map(|(key, value)| (normalize(&key), (key, value)));
+        let values = object
+            .into_iter()
+            .map(|(key, value)| (normalize(&key), (key, value)));
         Ok(Fields {
             values: values.collect(),
         })
@@ -142,9 +143,9 @@ impl Fields {
             Value::String(text) => Ok(text),
             other => Err(type_error(key, "a list of texts", &other)),
         };
-        let values = self.list(key)?;
-        let texts = values.map(|values| values.into_iter().map(text).collect());
-        texts.transpose()
+        self.list(key)?
+            .map(|values| values.into_iter().map(text).collect())
+            .transpose()
     }
 
     /// Texts by name; empty if the key is missing. The names keep their case.
@@ -154,11 +155,13 @@ impl Fields {
             Some(Value::Object(object)) => object,
             Some(other) => return Err(type_error(key, "an object of texts", &other)),
         };
-        let pairs = object.into_iter().map(|(name, value)| match value {
-            Value::String(text) => Ok((name, text)),
-            other => Err(type_error(key, "an object of texts", &other)),
-        });
-        pairs.collect()
+        object
+            .into_iter()
+            .map(|(name, value)| match value {
+                Value::String(text) => Ok((name, text)),
+                other => Err(type_error(key, "an object of texts", &other)),
+            })
+            .collect()
     }
 
     /// An inner object.
@@ -175,14 +178,14 @@ impl Fields {
 
     /// A list of inner objects; `None` if the key is missing.
     pub fn objects_if_any(&mut self, key: &str) -> Result<Option<Vec<Fields>>, Refused> {
-        let values = self.list(key)?;
-        let objects = values.map(|values| {
-            let objects = values
-                .into_iter()
-                .map(|value| Fields::from_value(key, value));
-            objects.collect()
-        });
-        objects.transpose()
+        self.list(key)?
+            .map(|values| {
+                values
+                    .into_iter()
+                    .map(|value| Fields::from_value(key, value))
+                    .collect()
+            })
+            .transpose()
     }
 
     /// Inner objects by name; empty if the key is missing. The names keep their case.
@@ -192,9 +195,10 @@ impl Fields {
             Some(Value::Object(object)) => object,
             Some(other) => return Err(type_error(key, "an object of objects", &other)),
         };
-        let pairs = object.into_iter();
-        let pairs = pairs.map(|(name, value)| Ok((name, Fields::from_value(key, value)?)));
-        pairs.collect()
+        object
+            .into_iter()
+            .map(|(name, value)| Ok((name, Fields::from_value(key, value)?)))
+            .collect()
     }
 
     /// A duration in Go's form, or a number of nanoseconds; `None` if it is absent.

@@ -51,9 +51,9 @@ impl Filter {
         let Some(text) = text.filter(|text| !text.is_empty()) else {
             return Ok(None);
         };
-        let answer = element_shape(path);
-        let shape = answer
+        let shape = element_shape(path)
             .ok_or_else(|| Refused::bad(format!("the parameter filter is not served at {path}")))?;
+
         let invalid = |err: String| Refused::bad(format!("the filter {text:?}: {err}"));
         let expression = parse::parse(text).map_err(invalid)?;
         validate(&expression, shape).map_err(invalid)?;
@@ -76,8 +76,9 @@ fn validate(expression: &Expression, shape: &Shape) -> Result<(), String> {
         Expression::Not(inner) => validate(inner, shape),
         Expression::Condition(condition) => {
             let name = condition.selector.join(".");
-            let leaf = shape.select(&condition.selector);
-            let leaf = leaf.ok_or_else(|| format!("there is no field {name}"))?;
+            let leaf = shape
+                .select(&condition.selector)
+                .ok_or_else(|| format!("there is no field {name}"))?;
             let is_supported = match (&condition.test, leaf) {
                 (Test::Equals(value), Shape::Number) => value.parse::<i64>().is_ok(),
                 (Test::Equals(value), Shape::Bool) => value.parse::<bool>().is_ok(),
@@ -86,9 +87,10 @@ fn validate(expression: &Expression, shape: &Shape) -> Result<(), String> {
                 (Test::IsEmpty, Shape::Strings | Shape::Map(_) | Shape::List(_)) => true,
                 _ => false,
             };
-            match is_supported {
-                true => Ok(()),
-                false => Err(format!("{name} cannot be tested so")),
+            if is_supported {
+                Ok(())
+            } else {
+                Err(format!("{name} cannot be tested so"))
             }
         }
     }
@@ -117,13 +119,14 @@ impl Condition {
         let Some((name, rest)) = selector.split_first() else {
             return self.test.passes(value, shape) != self.negated;
         };
+
         let inner = value.and_then(|value| value.get(name));
         match shape {
-            Shape::List(element) => {
-                let list = value.and_then(Value::as_array).into_iter().flatten();
-                let mut list = list.map(|value| self.matches(Some(value), element, selector));
-                list.any(|fits| fits)
-            }
+            Shape::List(element) => value
+                .and_then(Value::as_array)
+                .into_iter()
+                .flatten()
+                .any(|value| self.matches(Some(value), element, selector)),
             // A missing value equals nothing, contains nothing, and is empty.
             Shape::Map(_) if inner.is_none() => (self.test == Test::IsEmpty) != self.negated,
             Shape::Map(element) => self.matches(inner, element, rest),

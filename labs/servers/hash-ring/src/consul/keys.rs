@@ -53,6 +53,7 @@ impl Turn<'_, '_> {
                     return Ok(Answer::Yes(false));
                 }
                 self.check_acquiring_session(when)?;
+
                 let put = Put {
                     index,
                     now,
@@ -70,10 +71,10 @@ impl Turn<'_, '_> {
                 key, recurse: true, ..
             } => {
                 let keys = self.node.kv.delete_under(index, key);
-                for (number, key) in keys.iter().enumerate() {
-                    if number == 0 {
-                        self.count_change();
-                    }
+                if !keys.is_empty() {
+                    self.count_change();
+                }
+                for key in &keys {
                     self.wake_key(key);
                 }
                 true
@@ -95,10 +96,12 @@ impl Turn<'_, '_> {
         if session.is_empty() {
             return Err(Refused::failed("missing session"));
         }
+
         let id = sessions::parse_uuid(self.node.salt, session);
-        match id.is_some_and(|id| self.node.sessions.contains_key(&id)) {
-            true => Ok(()),
-            false => Err(Refused::failed(format!("invalid session {session:?}"))),
+        if id.is_some_and(|id| self.node.sessions.contains_key(&id)) {
+            Ok(())
+        } else {
+            Err(Refused::failed(format!("invalid session {session:?}")))
         }
     }
 

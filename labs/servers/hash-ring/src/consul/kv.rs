@@ -76,8 +76,9 @@ impl Kv {
 
     /// The entries under a prefix, in order.
     pub fn under<'k>(&'k self, prefix: &'k str) -> impl Iterator<Item = &'k KvEntry> {
-        let from = self.entries.range(prefix.to_string()..);
-        from.map(|(_, entry)| entry)
+        self.entries
+            .range(prefix.to_string()..)
+            .map(|(_, entry)| entry)
             .take_while(move |entry| entry.key.starts_with(prefix))
     }
 
@@ -109,8 +110,10 @@ impl Kv {
                 self.tombstones.get(key).copied(),
             ),
             KvRange::Prefix(prefix) => {
-                let tombstones = self.tombstones.range(prefix.clone()..);
-                let tombstones = tombstones.take_while(|(key, _)| key.starts_with(prefix.as_str()));
+                let tombstones = self
+                    .tombstones
+                    .range(prefix.clone()..)
+                    .take_while(|(key, _)| key.starts_with(prefix.as_str()));
                 (
                     self.under(prefix).map(|entry| entry.modified).max(),
                     tombstones.map(|(_, index)| *index).max(),
@@ -170,6 +173,7 @@ impl Kv {
                 (None, false)
             }
         };
+
         self.write(put, session, acquired)?;
         Ok(true)
     }
@@ -197,6 +201,7 @@ impl Kv {
         if old == Some(&entry) {
             return Ok(()); // the same value again is not a change, so no query is answered
         }
+
         let freed = old.map_or(0, size);
         let bytes = self.bytes - freed + size(&entry);
         if bytes > put.limits.bytes || (old.is_none() && self.entries.len() >= put.limits.keys) {
@@ -205,9 +210,12 @@ impl Kv {
                 put.limits.keys, put.limits.bytes
             )));
         }
+
         self.bytes = bytes;
-        self.hold(old.cloned().as_ref(), false);
-        self.hold(Some(&entry), true);
+        if let Some(old) = old.cloned() {
+            self.untrack_holder(&old);
+        }
+        self.track_holder(&entry);
         self.clear_tombstone(put.key);
         self.last_index = put.index;
         let modified = KvEntry {
@@ -218,14 +226,17 @@ impl Kv {
         Ok(())
     }
 
-    fn hold(&mut self, entry: Option<&KvEntry>, on: bool) {
-        let Some((entry, session)) = entry.and_then(|e| Some((e, e.session.as_ref()?))) else {
-            return;
-        };
-        if on {
+    fn track_holder(&mut self, entry: &KvEntry) {
+        if let Some(session) = &entry.session {
             let keys = self.keys_by_session.entry(session.clone()).or_default();
             keys.insert(entry.key.clone());
-        } else if let Some(keys) = self.keys_by_session.get_mut(session) {
+        }
+    }
+
+    fn untrack_holder(&mut self, entry: &KvEntry) {
+        if let Some(session) = &entry.session
+            && let Some(keys) = self.keys_by_session.get_mut(session)
+        {
             keys.remove(&entry.key);
             if keys.is_empty() {
                 self.keys_by_session.remove(session);
@@ -259,9 +270,10 @@ impl Kv {
         let Some(entry) = self.entries.remove(key) else {
             return;
         };
-        self.hold(Some(&entry), false);
+        self.untrack_holder(&entry);
         self.bytes -= size(&entry);
         self.last_index = index;
+
         self.tombstones.insert(key.into(), index);
         self.tombstones_by_age.insert((index, key.into()));
         while self.tombstones_by_age.len() > MAX_TOMBSTONES {

@@ -119,6 +119,7 @@ const CATALOG: Role<ConsulNode, Catalog> = Role {
     msg: |msg| msg,
     timer: Timer::Catalog,
 };
+
 /// The number of the operation that reports ended sessions.
 const SESSION_WATCH_OP: u64 = 0;
 
@@ -140,10 +141,11 @@ impl<'t, 'c> Turn<'t, 'c> {
     ) -> Vec<InnerAnswer<hash_ring::Reply>> {
         let catalog = &mut self.node.catalog;
         let answers = self.cx.scope(&CATALOG, |cx| run(catalog, cx));
-        let (session_events, rest) = answers
+
+        let (session_events, rest): (Vec<_>, Vec<_>) = answers
             .into_iter()
             .partition(|answer| answer.id == OpId::inner(SESSION_WATCH_OP));
-        for answer in Vec::from_iter::<Vec<InnerAnswer<hash_ring::Reply>>>(session_events) {
+        for answer in session_events {
             if let hash_ring::Reply::SessionsEnded(ids) = answer.ret {
                 self.sessions_ended(&ids);
             }
@@ -155,6 +157,7 @@ impl<'t, 'c> Turn<'t, 'c> {
     pub fn call_catalog(&mut self, request: hash_ring::Request) -> Option<hash_ring::Reply> {
         let op = OpId::inner(self.next_op_number());
         let answers = self.with_catalog(|catalog, cx| catalog.on_op(cx, op, request));
+
         let mut reply = None;
         for answer in answers {
             if answer.id == op {
@@ -173,6 +176,7 @@ impl<'t, 'c> Turn<'t, 'c> {
             .catalog_queries
             .insert(number, CatalogQuery { op, request });
         self.node.query_numbers.insert(op, number);
+
         let answers =
             self.with_catalog(|catalog, cx| catalog.on_op(cx, OpId::inner(number), query));
         for answer in answers {
@@ -214,9 +218,10 @@ impl<'t, 'c> Turn<'t, 'c> {
         if self.node.catalog_queries.len() + self.node.waits.len() < max_waiting {
             return Ok(());
         }
-        let text =
-            format!("{max_waiting} questions wait already; ask again later, or without index");
-        Err(Refused::new(429, text))
+        Err(Refused::new(
+            429,
+            format!("{max_waiting} questions wait already; ask again later, or without index"),
+        ))
     }
 
     fn run(&mut self, op: OpId, request: Request) {
@@ -272,6 +277,7 @@ impl Node for ConsulNode {
         let _ = cx.scope(&CATALOG, |cx| {
             catalog.on_op(cx, session_watch, hash_ring::Request::WatchSessions);
         });
+
         ConsulNode {
             catalog,
             instances: BTreeMap::new(),
@@ -294,9 +300,9 @@ impl Node for ConsulNode {
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         let mut turn = Turn::new(self, cx);
         let answers = turn.with_catalog(|catalog, cx| catalog.on_message(cx, from, msg));
-        answers
-            .into_iter()
-            .for_each(|answer| turn.finish_query(answer));
+        for answer in answers {
+            turn.finish_query(answer);
+        }
     }
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
@@ -305,9 +311,9 @@ impl Node for ConsulNode {
             Timer::Catalog(timer) => {
                 let old_index = turn.node.catalog.last_index();
                 let answers = turn.with_catalog(|catalog, cx| catalog.on_timer(cx, timer));
-                answers
-                    .into_iter()
-                    .for_each(|answer| turn.finish_query(answer));
+                for answer in answers {
+                    turn.finish_query(answer);
+                }
                 if turn.node.catalog.last_index() != old_index {
                     turn.sync_expired_checks();
                 }
@@ -330,9 +336,9 @@ impl Node for ConsulNode {
             let mut turn = Turn::new(self, cx);
             let answers =
                 turn.with_catalog(|catalog, cx| catalog.on_cancel(cx, OpId::inner(number)));
-            answers
-                .into_iter()
-                .for_each(|answer| turn.finish_query(answer));
+            for answer in answers {
+                turn.finish_query(answer);
+            }
         }
     }
 

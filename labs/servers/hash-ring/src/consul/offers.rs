@@ -8,17 +8,25 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ServiceList {
     /// For each service: the number of its instances, and the number of instances with each tag.
-    services: BTreeMap<String, (usize, BTreeMap<String, usize>)>,
+    services: BTreeMap<String, Counts>,
+}
+
+/// How many instances a service has, in total and with each tag.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Counts {
+    instances: usize,
+    tags: BTreeMap<String, usize>,
 }
 
 impl ServiceList {
     /// Adds an instance. Returns whether the list has changed.
     pub fn add(&mut self, instance: &Registration) -> bool {
         let counts = self.services.entry(instance.name.clone()).or_default();
-        counts.0 += 1;
-        let mut changed = counts.0 == 1;
+        counts.instances += 1;
+        let mut changed = counts.instances == 1;
+
         for tag in instance.tags.iter().collect::<BTreeSet<_>>() {
-            let count = counts.1.entry(tag.clone()).or_default();
+            let count = counts.tags.entry(tag.clone()).or_default();
             *count += 1;
             changed |= *count == 1;
         }
@@ -30,18 +38,20 @@ impl ServiceList {
         let Some(counts) = self.services.get_mut(&instance.name) else {
             return false;
         };
-        let old_tag_count = counts.1.len();
+
+        let old_tag_count = counts.tags.len();
         for tag in instance.tags.iter().collect::<BTreeSet<_>>() {
-            if let Some(count) = counts.1.get_mut(tag) {
+            if let Some(count) = counts.tags.get_mut(tag) {
                 *count -= 1;
                 if *count == 0 {
-                    counts.1.remove(tag);
+                    counts.tags.remove(tag);
                 }
             }
         }
-        counts.0 -= 1;
-        if counts.0 > 0 {
-            return counts.1.len() != old_tag_count;
+
+        counts.instances -= 1;
+        if counts.instances > 0 {
+            return counts.tags.len() != old_tag_count;
         }
         self.services.remove(&instance.name);
         true
@@ -49,8 +59,9 @@ impl ServiceList {
 
     /// The list: each service with the tags of its instances.
     pub fn list(&self) -> BTreeMap<String, BTreeSet<String>> {
-        let services = self.services.iter();
-        let listed = services.map(|(name, (_, tags))| (name.clone(), tags.keys().cloned()));
-        listed.map(|(name, tags)| (name, tags.collect())).collect()
+        self.services
+            .iter()
+            .map(|(name, counts)| (name.clone(), counts.tags.keys().cloned().collect()))
+            .collect()
     }
 }

@@ -20,9 +20,8 @@ pub struct Query {
 impl Query {
     /// Decodes the part after the question mark.
     pub fn parse(text: &str) -> Result<Query, Refused> {
-        let pairs = form_urlencoded::parse(text.as_bytes());
-        let pairs = pairs.take(MAX_PARAMETERS + 1);
-        let pairs: Vec<_> = pairs
+        let pairs: Vec<_> = form_urlencoded::parse(text.as_bytes())
+            .take(MAX_PARAMETERS + 1)
             .map(|(key, value)| (key.into_owned(), value.into_owned()))
             .collect();
         if pairs.len() > MAX_PARAMETERS {
@@ -30,6 +29,7 @@ impl Query {
                 "more than {MAX_PARAMETERS} parameters"
             )));
         }
+
         let query = Query { pairs };
         query.reject_unsupported()?;
         Ok(query)
@@ -66,14 +66,19 @@ impl Query {
 
     /// The first parameter with this name.
     pub fn text(&self, name: &str) -> Option<&str> {
-        let found = self.pairs.iter().find(|(key, _)| key == name);
-        found.map(|(_, value)| value.as_str())
+        self.pairs
+            .iter()
+            .find(|(key, _)| key == name)
+            .map(|(_, value)| value.as_str())
     }
 
     /// All parameters with this name.
     pub fn texts(&self, name: &str) -> Vec<String> {
-        let found = self.pairs.iter().filter(|(key, _)| key == name);
-        found.map(|(_, value)| value.clone()).collect()
+        self.pairs
+            .iter()
+            .filter(|(key, _)| key == name)
+            .map(|(_, value)| value.clone())
+            .collect()
     }
 
     /// Whether there is a parameter with this name, whatever its value is.
@@ -98,12 +103,13 @@ impl Query {
         let Some(text) = self.text(name) else {
             return Ok(None);
         };
-        let number = text.parse().map_err(|_| {
-            Refused::bad(format!(
-                "{name} must be a whole number below 2^64, not {text:?}"
-            ))
-        });
-        number.map(Some)
+        text.parse()
+            .map_err(|_| {
+                Refused::bad(format!(
+                    "{name} must be a whole number below 2^64, not {text:?}"
+                ))
+            })
+            .map(Some)
     }
 
     /// `index` and `wait`.

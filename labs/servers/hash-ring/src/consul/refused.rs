@@ -59,4 +59,5 @@ impl fmt::Display for Refused {
         f.write_str(&self.text)
     }
 }
+
 impl std::error::Error for Refused {}

@@ -39,10 +39,12 @@ impl Turn<'_, '_> {
     /// Whether this number of new instances and checks is within the limits.
     pub fn check_capacity(&self, instances: usize, checks: usize) -> Result<(), Refused> {
         let max = self.cx.cfg().max_entries;
-        let (instance_count, check_count) = (self.node.instances.len(), self.node.checks.len());
+        let instance_count = self.node.instances.len();
+        let check_count = self.node.checks.len();
         if instance_count + instances > max || check_count + checks > max {
-            let text = format!("more than {max} instances, or checks: deregister some first");
-            return Err(Refused::failed(text));
+            return Err(Refused::failed(format!(
+                "more than {max} instances, or checks: deregister some first"
+            )));
         }
         Ok(())
     }
@@ -52,6 +54,7 @@ impl Turn<'_, '_> {
         let exists = self.node.instances.contains_key(&new.id);
         let is_new = |check: &&CheckSpec| !self.node.checks.contains_key(&check.id);
         self.check_capacity(usize::from(!exists), checks.iter().filter(is_new).count())?;
+
         let mut new = new.clone();
         add_default_tagged_addresses(&mut new);
         let id = new.id.clone();
@@ -60,6 +63,7 @@ impl Turn<'_, '_> {
         list_changed |= old
             .as_ref()
             .is_some_and(|old| self.node.service_list.remove(&old.service));
+
         let unchanged = old.as_ref().filter(|old| old.service == new);
         let modified = unchanged.map_or(self.next_index(), |unchanged| unchanged.modified);
         let old_checks = old.map(|old| old.checks).unwrap_or_default();
@@ -69,6 +73,7 @@ impl Turn<'_, '_> {
             checks: old_checks.clone(),
         };
         self.node.instances.insert(id.clone(), state);
+
         for check in checks {
             self.add_check(check, Some(&id));
         }
@@ -79,6 +84,7 @@ impl Turn<'_, '_> {
         {
             self.remove_check(old);
         }
+
         self.checks_changed(Some(&id));
         if list_changed {
             self.services_changed();
@@ -100,6 +106,7 @@ impl Turn<'_, '_> {
             .map(|check| (&check.spec, check.status))
             .collect();
         let status = checks.iter().map(|check| check.status).max();
+
         let instance = hash_ring::Instance {
             id: member(id),
             service: service(&registered.name),
@@ -126,11 +133,12 @@ impl Turn<'_, '_> {
 
     /// Removes an instance.
     pub fn deregister(&mut self, id: &str) -> Outcome {
-        match self.remove_service(id) {
-            true => Ok(Answer::Done),
-            false => Err(Refused::unknown(format!(
+        if self.remove_service(id) {
+            Ok(Answer::Done)
+        } else {
+            Err(Refused::unknown(format!(
                 "Unknown service ID {id:?}: give the id of the instance, not the service's name"
-            ))),
+            )))
         }
     }
 
@@ -139,12 +147,16 @@ impl Turn<'_, '_> {
         let Some(state) = self.node.instances.get(id) else {
             return false;
         };
+
         for check in state.checks.clone() {
             self.remove_check(&check);
         }
         let state = self.node.instances.remove(id);
-        let (gone, by) = (member(id), By::Program);
-        self.call_catalog(hash_ring::Request::Deregister { id: gone, by });
+        self.call_catalog(hash_ring::Request::Deregister {
+            id: member(id),
+            by: By::Program,
+        });
+
         self.checks_changed(Some(id));
         if state.is_some_and(|state| self.node.service_list.remove(&state.service)) {
             self.services_changed();
@@ -156,12 +168,14 @@ impl Turn<'_, '_> {
     /// The health of instances of this agent.
     pub fn agent_health(&self, of: &OfAgent, text: bool) -> Answer {
         let found = match of {
-            OfAgent::Instance(id) => Vec::from_iter(self.instance(id)),
-            OfAgent::Service(name) => {
-                let all = self.node.instances.iter();
-                let wanted = all.filter(|(_, state)| *name == state.service.name);
-                wanted.filter_map(|(id, _)| self.instance(id)).collect()
-            }
+            OfAgent::Instance(id) => self.instance(id).into_iter().collect(),
+            OfAgent::Service(name) => self
+                .node
+                .instances
+                .iter()
+                .filter(|(_, state)| *name == state.service.name)
+                .filter_map(|(id, _)| self.instance(id))
+                .collect(),
         };
         Answer::AgentHealth {
             of: of.clone(),
@@ -172,14 +186,22 @@ impl Turn<'_, '_> {
 
     /// The instances of this agent, which is the only one.
     pub fn agent_services(&self) -> Answer {
-        let all = self.node.instances.values();
-        Answer::AgentServices(all.map(|state| state.service.clone()).collect())
+        Answer::AgentServices(
+            self.node
+                .instances
+                .values()
+                .map(|state| state.service.clone())
+                .collect(),
+        )
     }
 
     /// One instance of this agent.
     pub fn agent_service(&self, id: &str) -> Outcome {
-        let state = self.node.instances.get(id);
-        let state = state.ok_or_else(|| Refused::unknown(format!("unknown service ID: {id}")))?;
+        let state = self
+            .node
+            .instances
+            .get(id)
+            .ok_or_else(|| Refused::unknown(format!("unknown service ID: {id}")))?;
         let hash = content_hash(&state.service);
         Ok(Answer::AgentService(state.service.clone().into(), hash))
     }
@@ -189,8 +211,12 @@ impl Turn<'_, '_> {
         if !self.is_this_node(node) {
             return Answer::NoNode { list };
         }
-        let ids = self.node.instances.keys();
-        let instances = ids.filter_map(|id| self.instance(id)).collect();
+        let instances = self
+            .node
+            .instances
+            .keys()
+            .filter_map(|id| self.instance(id))
+            .collect();
         Answer::NodeServices { instances, list }
     }
 
@@ -219,13 +245,16 @@ impl Turn<'_, '_> {
             }
             _ => return,
         };
+
         let Blocking { index, wait } = blocking;
-        let (service, index) = (service(name), Index(index));
+        let service = service(name);
+        let index = Index(index);
         if self.node.catalog.would_hold(&service, index)
             && let Err(err) = self.check_waiting_limit()
         {
             return self.ret(op, None, Err(err));
         }
+
         let query = hash_ring::Request::Health {
             service,
             passing,
@@ -244,24 +273,19 @@ impl Turn<'_, '_> {
                 answer,
             };
         };
+
         let list: Vec<Instance> = list
             .iter()
             .filter_map(|known| self.to_instance(known))
             .collect();
-        let with_tags = |tags: &[String], list: Vec<Instance>| -> Vec<Instance> {
-            let has = |own: &[String], tag: &String| {
-                let tag = tag.to_lowercase();
-                own.iter().any(|own| own.to_lowercase() == tag)
-            };
-            let wanted = |i: &Instance| tags.iter().all(|tag| has(&i.service.tags, tag));
-            list.into_iter().filter(wanted).collect()
-        };
         let answer = match request {
             Request::Health { tags, .. } => Answer::Health(with_tags(tags, list)),
             Request::Service { tags, .. } => Answer::Service(with_tags(tags, list)),
             _ => {
-                let checks = list.into_iter().flat_map(|instance| instance.checks);
-                let service_checks = checks.filter(|check| !check.of.id.is_empty());
+                let service_checks = list
+                    .into_iter()
+                    .flat_map(|instance| instance.checks)
+                    .filter(|check| !check.of.id.is_empty());
                 Answer::Checks {
                     own: false,
                     list: service_checks.collect(),
@@ -292,6 +316,21 @@ impl Turn<'_, '_> {
         self.node.services_index = self.node.catalog.last_index().0;
         self.wake(&Topic::Services);
     }
+}
+
+/// Keeps the instances that have all of `tags`, ignoring case.
+fn with_tags(tags: &[String], mut instances: Vec<Instance>) -> Vec<Instance> {
+    instances.retain(|instance| {
+        tags.iter().all(|wanted| {
+            let wanted = wanted.to_lowercase();
+            instance
+                .service
+                .tags
+                .iter()
+                .any(|tag| tag.to_lowercase() == wanted)
+        })
+    });
+    instances
 }
 
 /// An address that is an IP address is also listed under its kind, unless the client has given

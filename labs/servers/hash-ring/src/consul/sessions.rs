@@ -48,12 +48,15 @@ impl Turn<'_, '_> {
         if !(spec.node.is_empty() || self.is_this_node(&spec.node)) {
             return Err(Refused::failed("Missing node registration"));
         }
+
         // The node's own check is passing whenever this server answers.
         let ids = spec.checks.all().filter(|id| *id != NODE_CHECK);
         let mut checks = Vec::new();
         for id in ids {
-            let check = self.node.checks.get(id);
-            let check = check
+            let check = self
+                .node
+                .checks
+                .get(id)
                 .ok_or_else(|| Refused::failed(format!("Missing check '{id}' registration")))?;
             if check.status == Status::Critical {
                 return Err(Refused::failed(format!(
@@ -62,6 +65,7 @@ impl Turn<'_, '_> {
             }
             checks.push(check.member.clone());
         }
+
         let catalog_spec = hash_ring::SessionSpec {
             ttl: spec.ttl.map(|ttl| ttl * TTL_MULTIPLIER),
             checks,
@@ -111,7 +115,7 @@ impl Turn<'_, '_> {
     /// One session, or all sessions.
     pub fn session_read(&self, request: &Request) -> Answer {
         let ids = match request {
-            Request::SessionInfo(text, _) => Vec::from_iter(parse_uuid(self.node.salt, text)),
+            Request::SessionInfo(text, _) => parse_uuid(self.node.salt, text).into_iter().collect(),
             Request::NodeSessions(node, _) if !self.is_this_node(node) => Vec::new(),
             _ => self.node.sessions.keys().copied().collect(),
         };
@@ -140,6 +144,7 @@ impl Turn<'_, '_> {
                 behavior: spec.behavior,
                 delay: spec.lock_delay,
             });
+
             if !keys.is_empty() {
                 self.count_change();
             }

@@ -132,7 +132,8 @@ fn blocking_parameters(request: &Request) -> Option<(Topic, Version, Duration)> 
             blocking,
         } => (keys::topic(key, read), blocking),
         Request::AgentService { id, hash, wait } => {
-            let (topic, seen) = (Topic::Definition(id.clone()), Version::Hash(hash.clone()));
+            let topic = Topic::Definition(id.clone());
+            let seen = Version::Hash(hash.clone());
             return Some((topic, seen, *wait));
         }
         _ => return None,
@@ -152,6 +153,7 @@ impl Turn<'_, '_> {
             self.cx.ret(op, reply);
             return;
         }
+
         if let Err(err) = self.check_waiting_limit() {
             return self.ret(op, None, Err(err));
         }
@@ -161,11 +163,14 @@ impl Turn<'_, '_> {
             request,
             seen,
         });
+
         let timer = Timer::Waited(number);
-        match wait / 16 {
-            jitter if jitter.is_zero() => self.cx.set_timer(timer, wait),
-            // The random part separates queries that have started together.
-            jitter => self.cx.set_timer_within(timer, wait..wait + jitter),
+        // The jitter spreads out queries that started at the same time.
+        let jitter = wait / 16;
+        if jitter.is_zero() {
+            self.cx.set_timer(timer, wait);
+        } else {
+            self.cx.set_timer_within(timer, wait..wait + jitter);
         }
     }
 
@@ -183,6 +188,7 @@ impl Turn<'_, '_> {
         if !self.node.waits.by_topic.contains_key(topic) {
             return;
         }
+
         let current = self.current_version(topic);
         for number in self.node.waits.outdated(topic, &current) {
             self.cx.cancel_timer(Timer::Waited(number));

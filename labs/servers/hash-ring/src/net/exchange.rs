@@ -38,43 +38,55 @@ impl Handler {
     pub async fn handle(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
         let query = request.uri().query().unwrap_or_default();
         let parameter = |name: &str| {
-            let mut all = form_urlencoded::parse(query.as_bytes());
-            all.find_map(|(key, value)| (key == name).then(|| value.into_owned()))
+            form_urlencoded::parse(query.as_bytes())
+                .find_map(|(key, value)| (key == name).then(|| value.into_owned()))
         };
         let path = request.uri().path().trim_start_matches("/v1/");
-        let (filter, pretty) = (parameter("filter"), parameter("pretty").is_some());
+        let filter = parameter("filter");
+        let pretty = parameter("pretty").is_some();
         let result = match Filter::of(path, filter.as_deref()) {
             Ok(filter) => self.run_request(request).await.map(|reply| (reply, filter)),
             Err(err) => Err(err),
         };
+
         let identity = &self.config.identity;
         let encode_error = |err| {
-            let (index, answer) = (None, Err(err));
-            encode(identity, &Reply { index, answer }, None, false)
+            let reply = Reply {
+                index: None,
+                answer: Err(err),
+            };
+            encode(identity, &reply, None, false)
         };
         let mut encoded = match result {
             Ok((reply, filter)) => encode(identity, &reply, filter.as_ref(), pretty),
             Err(err) => encode_error(err),
         };
-        let body = self.unread.admit(take(&mut encoded.body));
-        let body = body.unwrap_or_else(|| {
-            let err = "too many large responses are waiting for slow clients: try again later";
-            encoded = encode_error(Refused::new(503, err));
-            take(&mut encoded.body).into()
-        });
+
+        let body = self
+            .unread
+            .admit(take(&mut encoded.body))
+            .unwrap_or_else(|| {
+                encoded = encode_error(Refused::new(
+                    503,
+                    "too many large responses are waiting for slow clients: try again later",
+                ));
+                take(&mut encoded.body).into()
+            });
         to_response(encoded, body)
     }
 
     async fn run_request(&self, request: Request<Incoming>) -> Result<Reply, Refused> {
         let (head, body) = request.into_parts();
-        let (path, query) = (head.uri.path(), query_string(&head)?);
+        let path = head.uri.path();
+        let query = query_string(&head)?;
         let body = match head.method {
             Method::GET | Method::HEAD | Method::DELETE => Bytes::new(),
             _ => self.read_body(path, body).await?,
         };
         let op = decode(head.method.as_str(), path, &query, &body)?;
-        let stopped = |_| Refused::new(503, "this server is stopping");
-        match self.shell.ask(op).map_err(stopped)? {
+
+        let stopped = || Refused::new(503, "this server is stopping");
+        match self.shell.ask(op).map_err(|_| stopped())? {
             Asked::Answered(reply) => Ok(reply),
             Asked::Waits(mut answers) => {
                 let mut stopping = self.stopping.clone();
@@ -82,9 +94,9 @@ impl Handler {
                     biased;
                     answer = answers.next() => match answer {
                         Ok(Some(reply)) => Ok(reply),
-                        _ => Err(stopped(node::shell::ShellError::Stopped)),
+                        _ => Err(stopped()),
                     },
-                    _ = stopping.wait_for(|stop| *stop) => Err(stopped(node::shell::ShellError::Stopped)),
+                    _ = stopping.wait_for(|stop| *stop) => Err(stopped()),
                 }
             }
         }
@@ -95,12 +107,14 @@ impl Handler {
         let announced = body.size_hint().upper().unwrap_or(u64::MAX);
         let max_len = announced.min(limit as u64) as u32;
         let read_all = async {
-            let _permit = match max_len as usize > MAX_UNCOUNTED_BYTES {
-                true => self.incoming.acquire_many(max_len).await.ok(),
-                false => None,
+            let _permit = if max_len as usize > MAX_UNCOUNTED_BYTES {
+                self.incoming.acquire_many(max_len).await.ok()
+            } else {
+                None
             };
             Limited::new(body, limit).collect().await
         };
+
         match timeout(self.body_timeout, read_all).await {
             Ok(Ok(body)) => Ok(body.to_bytes()),
             Ok(Err(err)) if err.is::<LengthLimitError>() => Err(Refused::too_large(limit)),
@@ -128,19 +142,22 @@ fn query_string(head: &Parts) -> Result<Cow<'_, str>, Refused> {
             )));
         }
     }
+
     let query = head.uri.query().unwrap_or_default();
     let accepted = head.headers.get(ACCEPT).map(HeaderValue::as_bytes);
     let wants_text = accepted.is_some_and(|types| types.starts_with(b"text/plain"));
     // Of two parameters with the same name, the first one counts.
-    Ok(match wants_text {
-        true => format!("format=text&{query}").into(),
-        false => query.into(),
+    Ok(if wants_text {
+        format!("format=text&{query}").into()
+    } else {
+        query.into()
     })
 }
 
 fn to_response(encoded: Encoded, body: Bytes) -> Response<Full<Bytes>> {
     let mut response = Response::new(Full::new(body));
     *response.status_mut() = StatusCode::from_u16(encoded.status).unwrap_or_default();
+
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(encoded.kind));
     if let Some(index) = encoded.index {

@@ -29,6 +29,7 @@ impl UnreadLimit {
         if self.bytes.load(Relaxed) >= self.max_bytes {
             return None;
         }
+
         self.bytes.fetch_add(body.len(), Relaxed);
         let bytes = Arc::clone(&self.bytes);
         Some(Bytes::from_owner(CountedBody { body, bytes }))

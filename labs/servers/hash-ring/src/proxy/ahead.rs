@@ -35,6 +35,7 @@ pub(super) async fn read(
         _ => return ReadAhead::Streaming(Streaming::new(Bytes::new(), body)),
     };
     let has_length = body.size_hint().upper().is_some();
+
     let mut prefix = BytesMut::new();
     let read_to_end = async {
         while prefix.len() <= SMALL {
@@ -46,6 +47,7 @@ pub(super) async fn read(
         }
         hyper::Result::Ok(false)
     };
+
     match timeout(time_limit, read_to_end).await {
         Ok(Ok(true)) => ReadAhead::Complete(prefix.freeze()),
         Ok(Err(_)) => ReadAhead::Broken,

@@ -38,13 +38,16 @@ pub(super) async fn relay(
     mut in_flight: InFlight,
 ) -> Result<Response<Body>, InFlight> {
     let (head, body) = response.into_parts();
-    let content_type = head.headers.get(CONTENT_TYPE);
-    let hold = match content_type
-        .is_some_and(|content_type| content_type.as_bytes().starts_with(b"text/event-stream"))
-    {
-        true => Duration::ZERO,
-        false => proxy.config.hold,
+    let is_event_stream = head
+        .headers
+        .get(CONTENT_TYPE)
+        .is_some_and(|value| value.as_bytes().starts_with(b"text/event-stream"));
+    let hold = if is_event_stream {
+        Duration::ZERO
+    } else {
+        proxy.config.hold
     };
+
     let bytes = match ahead::read(body, proxy.config.answer_timeout, hold).await {
         ReadAhead::Complete(bytes) => bytes,
         ReadAhead::Streaming(body) => {
@@ -59,6 +62,7 @@ pub(super) async fn relay(
             return Err(in_flight);
         }
     };
+
     proxy.pool.put_idle(&backend, connection);
     in_flight.report(Outcome::Answered);
     Ok(Response::from_parts(head, Either::Left(Full::new(bytes))))

@@ -37,15 +37,12 @@ impl InFlight {
             idempotent,
         });
         let is_pending = matches!(routed, Some(Routed::Try { .. }));
-        let proxy = Rc::clone(proxy);
-        (
-            InFlight {
-                proxy,
-                request,
-                is_pending,
-            },
-            routed,
-        )
+        let in_flight = InFlight {
+            proxy: Rc::clone(proxy),
+            request,
+            is_pending,
+        };
+        (in_flight, routed)
     }
 
     /// Reports the end of a try, and returns the next decision.
@@ -115,15 +112,18 @@ pub(super) async fn handle(
             "a request must have exactly one Host field",
         );
     }
+
     let key = ring_key(&proxy.config.key, &head);
     rewrite_for_backend(&mut head, peer.ip());
     if upgrade.is_some() {
         Upgrade::set_headers(&mut head.headers);
     }
+
     // There's no point in holding back a stream that we can't send again anyway.
-    let hold = match is_idempotent(&head.method) {
-        true => proxy.config.hold,
-        false => Duration::ZERO,
+    let hold = if is_idempotent(&head.method) {
+        proxy.config.hold
+    } else {
+        Duration::ZERO
     };
     let progress = Progress::new();
     let (buffered, body) = match ahead::read(body, proxy.config.head_timeout, hold).await {
@@ -142,6 +142,7 @@ pub(super) async fn handle(
             );
         }
     };
+
     // A body that passes through cannot be sent a second time, whatever the method is.
     let idempotent = buffered.is_some() && is_idempotent(&head.method);
     let (in_flight, routed) = InFlight::begin(&proxy, key, idempotent);
@@ -184,6 +185,7 @@ async fn send_with_retries(
                 return error_response(StatusCode::SERVICE_UNAVAILABLE, "the balancer has stopped");
             }
         };
+
         let outcome = match attempt(&proxy, &backend, &mut outgoing).await {
             Ok((response, _)) if response.status() == StatusCode::SWITCHING_PROTOCOLS => {
                 return match outgoing.upgrade.take() {
@@ -224,6 +226,7 @@ async fn attempt(
         let Ok(mut connection) = connection else {
             return Err(not_sent(outgoing, request));
         };
+
         // The answer can arrive before the whole request was sent. The connection is not free until then.
         let ready = timeout(proxy.config.connect_timeout, connection.ready()).await;
         if !matches!(ready, Ok(Ok(()))) {
@@ -232,6 +235,7 @@ async fn attempt(
             }
             continue;
         }
+
         let send = connection.try_send_request(request);
         let stall_timeout = proxy.config.answer_timeout;
         match outgoing
@@ -252,9 +256,10 @@ async fn attempt(
                 None => {
                     // If the client did not send its whole body, this says nothing about the backend.
                     let client_failed = outgoing.buffered.is_none() && err.into_error().is_user();
-                    return Err(match client_failed {
-                        true => Outcome::Abandoned,
-                        false => failed(proxy, backend),
+                    return Err(if client_failed {
+                        Outcome::Abandoned
+                    } else {
+                        failed(proxy, backend)
                     });
                 }
             },
@@ -267,10 +272,12 @@ async fn attempt(
 
 /// The name of the backend in a `Host` field.
 fn host_header(backend: &Instance) -> Option<HeaderValue> {
-    let (host, port) = (&backend.host, backend.port);
-    let host = match host.contains(':') {
-        true => format!("[{host}]:{port}"),
-        false => format!("{host}:{port}"),
+    let host = &backend.host;
+    let port = backend.port;
+    let host = if host.contains(':') {
+        format!("[{host}]:{port}")
+    } else {
+        format!("{host}:{port}")
     };
     HeaderValue::try_from(host).ok()
 }
@@ -332,10 +339,13 @@ async fn is_reachable(proxy: &Proxy, backend: &Instance) -> bool {
     if proxy.config.mode == super::Mode::Tcp {
         return proxy.pool.open(backend).await.is_ok();
     }
+
     let probe = async {
         let mut connection = proxy.pool.connect(backend).await.ok()?;
-        let request = Request::head("/").header(HOST, host_header(backend)?);
-        let request = request.body(Either::Left(Full::default())).ok()?;
+        let request = Request::head("/")
+            .header(HOST, host_header(backend)?)
+            .body(Either::Left(Full::default()))
+            .ok()?;
         connection.send_request(request).await.ok()
     };
     timeout(proxy.config.connect_timeout, probe)

@@ -25,11 +25,13 @@ const HOP_BY_HOP: [HeaderName; 10] = [
 /// Removes the fields that belong to this connection, also those that its `Connection` field names.
 pub(super) fn strip_hop_by_hop(headers: &mut HeaderMap) {
     if headers.contains_key(CONNECTION) {
-        let named = headers.get_all(CONNECTION).iter();
-        let named = named
+        let named: Vec<HeaderName> = headers
+            .get_all(CONNECTION)
+            .iter()
             .filter_map(|value| value.to_str().ok())
-            .flat_map(|value| value.split(','));
-        let named: Vec<HeaderName> = named.filter_map(|name| name.trim().parse().ok()).collect();
+            .flat_map(|value| value.split(','))
+            .filter_map(|name| name.trim().parse().ok())
+            .collect();
         for name in named {
             headers.remove(name);
         }
@@ -58,6 +60,7 @@ pub(super) fn rewrite_for_backend(head: &mut request::Parts, client_ip: IpAddr) 
         head.headers.insert(TRANSFER_ENCODING, chunked);
     }
     head.version = Version::HTTP_11;
+
     // A request to a proxy may contain the whole address, with the host. A backend gets only the path.
     if let Some(authority) = head.uri.authority() {
         let host = authority.as_str().rsplit('@').next().unwrap_or_default();
@@ -67,10 +70,15 @@ pub(super) fn rewrite_for_backend(head: &mut request::Parts, client_ip: IpAddr) 
         let path = head.uri.path_and_query().cloned();
         head.uri = path.map_or_else(|| Uri::from_static("/"), Uri::from);
     }
+
     let client_ip = client_ip.to_string();
-    let before = head.headers.get_all(FORWARDED_FOR).iter();
-    let before = before.filter_map(|value| value.to_str().ok());
-    let addresses: Vec<&str> = before.chain([client_ip.as_str()]).collect();
+    let addresses: Vec<&str> = head
+        .headers
+        .get_all(FORWARDED_FOR)
+        .iter()
+        .filter_map(|value| value.to_str().ok())
+        .chain([client_ip.as_str()])
+        .collect();
     if let Ok(addresses) = HeaderValue::try_from(addresses.join(", ")) {
         head.headers.insert(FORWARDED_FOR, addresses);
     }
@@ -100,6 +108,7 @@ mod tests {
             .header("X-Forwarded-For", "10.0.0.2");
         let (mut head, ()) = request.body(()).expect("a request").into_parts();
         rewrite_for_backend(&mut head, IpAddr::from([127, 0, 0, 1]));
+
         assert_eq!(head.uri, "/path?query");
         let names: Vec<&str> = head.headers.keys().map(HeaderName::as_str).collect();
         assert_eq!(names, ["x-kept", "x-forwarded-for", "host"]);
@@ -124,8 +133,7 @@ mod tests {
 
     #[test]
     fn a_body_in_chunks_is_still_one() {
-        let request = hyper::Request::get("/");
-        let request = request.header("Transfer-Encoding", "chunked");
+        let request = hyper::Request::get("/").header("Transfer-Encoding", "chunked");
         let (mut head, ()) = request.body(()).expect("a request").into_parts();
         rewrite_for_backend(&mut head, IpAddr::from([127, 0, 0, 1]));
         assert_eq!(head.headers[TRANSFER_ENCODING], "chunked");

@@ -53,6 +53,7 @@ impl Pool {
         if idle.host != backend.host || idle.port != backend.port {
             idle.connections.clear();
         }
+
         loop {
             let (connection, last_used) = idle.connections.pop()?;
             if !connection.is_closed() && last_used.elapsed() < self.keep_for {
@@ -87,6 +88,7 @@ impl Pool {
         if connection.is_closed() {
             return;
         }
+
         let mut backends = self.backends.borrow_mut();
         let same_address =
             |idle: &&mut IdleConnections| idle.host == backend.host && idle.port == backend.port;
@@ -96,6 +98,7 @@ impl Pool {
             }
             return;
         }
+
         let entry = IdleConnections {
             host: backend.host.clone(),
             port: backend.port,

@@ -12,6 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
+/// Larger weights are reduced to this. More points for one member would only slow down the ring.
+const MAX_WEIGHT: u32 = 100;
+
 /// The configuration of the connection to a registry.
 #[derive(Clone, Debug)]
 pub struct RegistryConfig {
@@ -114,8 +117,8 @@ impl RegistryClient {
         match reply {
             Err(err) if self.last_error.as_ref() != Some(err) => {
                 (self.log)(&format!(
-                    "the registry at {address} didn't return a list ({err}); retrying, and meanwhile using the last known \
-                     instances, if any"
+                    "the registry at {address} didn't return a list ({err}); retrying, and \
+                     meanwhile using the last known instances, if any"
                 ));
                 self.last_error = Some(err.clone());
             }
@@ -124,14 +127,19 @@ impl RegistryClient {
             }
             _ => {}
         }
+
         let Ok(Reply::Instances { list, .. }) = reply else {
             return;
         };
-        let portless = list.iter().filter(|known| known.instance.port == 0);
-        let portless: BTreeSet<Member> = portless.map(|known| known.instance.id.clone()).collect();
+        let portless: BTreeSet<Member> = list
+            .iter()
+            .filter(|known| known.instance.port == 0)
+            .map(|known| known.instance.id.clone())
+            .collect();
         for id in portless.difference(&self.portless) {
             (self.log)(&format!(
-                "{id} is registered without a port, so it gets no requests: register it with its \"Port\""
+                "{id} is registered without a port, so it gets no requests: register it with its \
+                 \"Port\""
             ));
         }
         self.portless = portless;
@@ -148,6 +156,7 @@ fn request_target(request: &Request) -> Option<String> {
     else {
         return None;
     };
+
     let service = utf8_percent_encode(service.as_str(), NON_ALPHANUMERIC);
     let mut target = format!("/v1/health/service/{service}?");
     if *passing {
@@ -176,8 +185,9 @@ fn parse_response(response: Result<Told, ClientError>) -> Result<Reply, String> 
             response.text().trim()
         ));
     }
-    let entries = serde_json::from_slice(&response.body);
-    let entries = entries.map_err(|_| "its answer is not a list of instances")?;
+
+    let entries = serde_json::from_slice(&response.body)
+        .map_err(|_| "its answer is not a list of instances")?;
     Ok(Reply::Instances {
         index: Index(response.index.unwrap_or(0)),
         list: sort_by_unique_id(entries),
@@ -222,6 +232,7 @@ fn sort_by_unique_id(entries: Vec<Entry>) -> Vec<Known> {
             .entry(entry.known.instance.id.clone())
             .or_insert(0) += 1;
     }
+
     let mut list = Vec::with_capacity(entries.len());
     for Entry { node, mut known } in entries {
         let id = &mut known.instance.id;
@@ -238,6 +249,7 @@ fn parse_instance(entry: &Value) -> Option<Known> {
     let service = &entry["Service"];
     let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
     let index = |value: &Value| Index(value.as_u64().unwrap_or(0));
+
     let host = match text(&service["Address"]) {
         host if host.is_empty() => text(&entry["Node"]["Address"]),
         host => host,
@@ -262,6 +274,7 @@ fn parse_instance(entry: &Value) -> Option<Known> {
             .map(|(key, value)| (key.clone(), text(value)))
             .collect(),
     };
+
     let checks = entry["Checks"].as_array().into_iter().flatten();
     let statuses = checks.map(|check| match check["Status"].as_str() {
         Some("passing") => Status::Passing,
@@ -275,9 +288,6 @@ fn parse_instance(entry: &Value) -> Option<Known> {
         modified: index(&service["ModifyIndex"]),
     })
 }
-
-/// The largest weight. More points for one member would make the ring slow, without any use.
-const MAX_WEIGHT: u32 = 100;
 
 #[cfg(test)]
 mod tests {
@@ -308,9 +318,12 @@ mod tests {
              "Service": {"ID": "web", "Service": "web", "Port": 81, "Tags": null, "Meta": null},
              "Checks": [{"Status": "passing"}, {"Status": "warning"}]},
             {"Node": {"Node": "a", "Address": "10.0.0.1"},
-             "Service": {"ID": "web", "Service": "web", "Port": 80, "Address": "h", "Weights": {"Passing": 3}},
+             "Service": {"ID": "web", "Service": "web", "Port": 80, "Address": "h",
+                         "Weights": {"Passing": 3}},
              "Checks": [{"Status": "passing"}]},
-            {"Node": {"Node": "a", "Address": "10.0.0.1"}, "Service": {"ID": "x", "Service": "web"}, "Checks": []},
+            {"Node": {"Node": "a", "Address": "10.0.0.1"},
+             "Service": {"ID": "x", "Service": "web"},
+             "Checks": []},
         ]);
         let list = list(&response).expect("a list");
         let shown = |known: &Known| {

@@ -19,6 +19,7 @@ pub(super) async fn tunnel(proxy: Rc<Proxy>, mut client: TcpStream, peer: Socket
             routed = in_flight.report(Outcome::NotSent);
             continue;
         };
+
         let _ = stream.set_nodelay(true);
         // An error ends this connection, and says little about the backend.
         let _ = copy_bidirectional(&mut client, &mut stream).await;

@@ -25,11 +25,13 @@ impl Upgrade {
     /// the backend, and the request is answered over HTTP, as RFC 9110 allows.
     pub fn from_request(request: &mut Request<Incoming>) -> Option<Upgrade> {
         let has_token = |name, token: &str| {
-            let values = request.headers().get_all(name).iter();
-            let mut words = values
+            request
+                .headers()
+                .get_all(name)
+                .iter()
                 .filter_map(|value| value.to_str().ok())
-                .flat_map(|value| value.split(','));
-            words.any(|item| item.trim().eq_ignore_ascii_case(token))
+                .flat_map(|value| value.split(','))
+                .any(|item| item.trim().eq_ignore_ascii_case(token))
         };
         let is_websocket = has_token(CONNECTION, "upgrade") && has_token(UPGRADE, "websocket");
         is_websocket.then(|| Upgrade {
@@ -51,14 +53,17 @@ impl Upgrade {
         let mut upgradable = Response::new(());
         std::mem::swap(upgradable.extensions_mut(), &mut head.extensions);
         let backend = hyper::upgrade::on(&mut upgradable);
+
         tokio::task::spawn_local(async move {
             if let (Ok(client), Ok(backend)) = tokio::join!(self.client, backend) {
-                let (mut client, mut backend) = (TokioIo::new(client), TokioIo::new(backend));
+                let mut client = TokioIo::new(client);
+                let mut backend = TokioIo::new(backend);
                 // An error ends this connection, and says little about the backend.
                 let _ = copy_bidirectional(&mut client, &mut backend).await;
             }
             in_flight.report(Outcome::Answered);
         });
+
         Upgrade::set_headers(&mut head.headers);
         Response::from_parts(head, Either::Left(Full::new(Bytes::new())))
     }

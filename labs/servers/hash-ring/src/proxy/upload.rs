@@ -32,9 +32,10 @@ impl Progress {
     }
 
     fn record(&self, waits_for_client: bool) {
-        let last_progress = match waits_for_client {
-            true => self.0.get().last_progress,
-            false => Instant::now(),
+        let last_progress = if waits_for_client {
+            self.0.get().last_progress
+        } else {
+            Instant::now()
         };
         self.0.set(State {
             last_progress,
@@ -128,7 +129,8 @@ mod tests {
 
     /// Sends a piece of a body after each of these pauses, in seconds, to a backend that never answers: when that is given up.
     async fn seconds_until_stall(pauses: &[u64]) -> u64 {
-        let (start, progress) = (Instant::now(), Progress::new());
+        let start = Instant::now();
+        let progress = Progress::new();
         let work = async {
             for pause in pauses {
                 sleep(Duration::from_secs(*pause)).await;

@@ -10,7 +10,8 @@ use std::time::Duration;
 /// Consul's default for the lock-delay.
 const DEFAULT_LOCK_DELAY: Duration = Duration::from_secs(15);
 /// The shortest and the longest TTL of a session.
-const SESSION_TTL: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(86_400));
+const MIN_TTL: Duration = Duration::from_secs(10);
+const MAX_TTL: Duration = Duration::from_secs(86_400);
 /// The check of the node itself.
 pub const NODE_CHECK: &str = "serfHealth";
 
@@ -25,17 +26,19 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
             )));
         }
     };
+
     let ttl_text = fields.text("TTL")?;
     let ttl = match ttl_text.as_str() {
         "" => None,
         text => Some(duration::parse("TTL", text).map_err(|err| Refused::failed(err.text))?),
     };
     let ttl = ttl.filter(|ttl| !ttl.is_zero());
-    if ttl.is_some_and(|ttl| ttl < SESSION_TTL.0 || ttl > SESSION_TTL.1) {
+    if ttl.is_some_and(|ttl| !(MIN_TTL..=MAX_TTL).contains(&ttl)) {
         return Err(Refused::failed(
             "Invalid Session TTL, must be between [10s=24h0m0s]",
         ));
     }
+
     let checks = session_checks(fields)?;
     let delay = fields.duration("LockDelay")?.unwrap_or(DEFAULT_LOCK_DELAY);
     // A number below a thousand means seconds, and not nanoseconds.
@@ -43,15 +46,17 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
     let spec = SessionSpec {
         name: fields.text("Name")?,
         node: fields.text("Node")?,
-        lock_delay: match is_seconds {
-            true => Duration::from_secs(delay.as_nanos() as u64),
-            false => delay,
+        lock_delay: if is_seconds {
+            Duration::from_secs(delay.as_nanos() as u64)
+        } else {
+            delay
         },
         behavior,
         ttl,
         ttl_text,
         checks,
     };
+
     // Clients may send back the fields of an answer about a session.
     for ignored in ["ID", "CreateIndex", "ModifyIndex"] {
         fields.says(ignored);
@@ -83,6 +88,7 @@ fn session_checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
             Some(ids.collect::<Result<Vec<String>, Refused>>()?)
         }
     };
+
     let (node, older) = if older.is_empty() {
         (Vec::new(), older)
     } else if older == [NODE_CHECK] || node.is_empty() {
@@ -95,8 +101,8 @@ fn session_checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
         service,
         older,
     };
-    match checks.all().count() {
-        0..=MAX_PARTS => Ok(checks),
-        _ => Err(Refused::bad(format!("more than {MAX_PARTS} checks"))),
+    if checks.all().count() > MAX_PARTS {
+        return Err(Refused::bad(format!("more than {MAX_PARTS} checks")));
     }
+    Ok(checks)
 }

@@ -10,11 +10,14 @@ use std::time::Duration;
 /// Tags of a registration, and also its checks.
 pub const MAX_PARTS: usize = 256;
 /// Entries of `Meta`, the longest key and the longest value.
-const META: (usize, usize, usize) = (64, 128, 512);
+const MAX_META_PAIRS: usize = 64;
+const MAX_META_KEY_LEN: usize = 128;
+const MAX_META_VALUE_LEN: usize = 512;
 /// The shortest time after which a critical check can deregister its instance.
 const MIN_DEREGISTER_AFTER: Duration = Duration::from_secs(60);
 /// The longest output of a check that is kept, in bytes.
 const MAX_OUTPUT_BYTES: usize = 4096;
+
 /// The fields of checks that the agent makes itself. Each of them determines the kind of the check.
 const UNSUPPORTED_KINDS: [&str; 10] = [
     "HTTP",
@@ -28,6 +31,7 @@ const UNSUPPORTED_KINDS: [&str; 10] = [
     "AliasNode",
     "AliasService",
 ];
+
 /// Other fields of such checks. They have no meaning for a check with a TTL, and Consul ignores
 /// them too.
 const IGNORED_FIELDS: [&str; 12] = [
@@ -49,8 +53,9 @@ fn check_name_length(name: &str) -> Result<(), Refused> {
     if name.len() <= MAX_NAME {
         return Ok(());
     }
-    let text = format!("a name is longer than {MAX_NAME} bytes");
-    Err(Refused::bad(text))
+    Err(Refused::bad(format!(
+        "a name is longer than {MAX_NAME} bytes"
+    )))
 }
 
 /// A registration in a body.
@@ -70,6 +75,7 @@ pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refus
         id,
         name,
     };
+
     if service.name.is_empty() {
         return Err(Refused::bad("Missing service name"));
     }
@@ -84,6 +90,7 @@ pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refus
             )));
         }
     }
+
     let single_check = fields.object("Check")?.filter(|check| !check.is_blank());
     let check_list = fields.objects("Checks")?;
     fields.finish()?;
@@ -91,9 +98,11 @@ pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refus
     check_name_length(&service.name)?;
     let count = usize::from(single_check.is_some()) + check_list.len();
     if service.tags.len().max(count) > MAX_PARTS {
-        let text = format!("more than {MAX_PARTS} tags, or checks");
-        return Err(Refused::bad(text));
+        return Err(Refused::bad(format!(
+            "more than {MAX_PARTS} tags, or checks"
+        )));
     }
+
     let mut checks = Vec::new();
     for (index, mut fields) in single_check.into_iter().chain(check_list).enumerate() {
         let mut check = check_spec(&mut fields, "CheckID")?;
@@ -124,11 +133,13 @@ fn weights(fields: &mut Fields) -> Result<(u32, u32), Refused> {
             .number(key, 65_535)
             .map(|weight| weight.unwrap_or(0) as u32)
     };
-    let (passing, warning) = (weight("Passing")?, weight("Warning")?);
+    let passing = weight("Passing")?;
+    let warning = weight("Warning")?;
     weights.finish()?;
     if passing == 0 {
-        let text = "Invalid Weights: Passing must be greater than 0";
-        return Err(Refused::bad(text));
+        return Err(Refused::bad(
+            "Invalid Weights: Passing must be greater than 0",
+        ));
     }
     Ok((passing, warning))
 }
@@ -145,27 +156,28 @@ fn addresses(fields: &mut Fields) -> Result<BTreeMap<String, (String, u16)>, Ref
 
 fn meta(fields: &mut Fields) -> Result<BTreeMap<String, String>, Refused> {
     let meta = fields.map("Meta")?;
-    let (most, longest_key, longest_value) = META;
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     for (key, value) in &meta {
         let problem = if key.is_empty() {
             "Key cannot be blank".into()
         } else if !key.chars().all(is_allowed) {
             format!("Key {key:?} contains invalid characters")
-        } else if key.len() > longest_key {
-            format!("Key is too long (limit: {longest_key} characters)")
+        } else if key.len() > MAX_META_KEY_LEN {
+            format!("Key is too long (limit: {MAX_META_KEY_LEN} characters)")
         } else if key.starts_with("consul-") {
             "Key prefix 'consul-' is reserved for internal use".into()
-        } else if value.len() > longest_value {
-            format!("Value of {key:?} is too long (limit: {longest_value} characters)")
+        } else if value.len() > MAX_META_VALUE_LEN {
+            format!("Value of {key:?} is too long (limit: {MAX_META_VALUE_LEN} characters)")
         } else {
             continue;
         };
         return Err(Refused::bad(format!("Invalid Service Meta: {problem}")));
     }
-    if meta.len() > most {
-        let text = format!("Invalid Service Meta: more than {most} key/value pairs");
-        return Err(Refused::bad(text));
+
+    if meta.len() > MAX_META_PAIRS {
+        return Err(Refused::bad(format!(
+            "Invalid Service Meta: more than {MAX_META_PAIRS} key/value pairs"
+        )));
     }
     Ok(meta)
 }
@@ -175,6 +187,7 @@ pub fn standalone_check(fields: &mut Fields) -> Result<Request, Refused> {
     let service = Some(fields.text("ServiceID")?).filter(|id| !id.is_empty());
     let _token = fields.text("Token")?;
     let mut check = check_spec(fields, "ID")?;
+
     if check.name.is_empty() {
         return Err(Refused::bad("Missing check name"));
     }
@@ -193,22 +206,26 @@ fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
     for kind in UNSUPPORTED_KINDS {
         if fields.says(kind) {
             return Err(Refused::bad(format!(
-                "checks of the kind {kind} are not served here: give the check a TTL, and report to \
-                 /v1/agent/check/pass/ID"
+                "checks of the kind {kind} are not served here: give the check a TTL, and report \
+                 to /v1/agent/check/pass/ID"
             )));
         }
     }
-    IGNORED_FIELDS.iter().for_each(|key| {
+    for key in IGNORED_FIELDS {
         fields.says(key);
-    });
+    }
+
     let ttl = fields.duration("TTL")?.unwrap_or_default();
     if !fields.duration("Interval")?.unwrap_or_default().is_zero() {
-        let text = "Invalid check: Interval and TTL cannot both be specified, and checks with an Interval are not \
-                    served here";
-        return Err(Refused::bad(text));
+        return Err(Refused::bad(
+            "Invalid check: Interval and TTL cannot both be specified, and checks with an \
+             Interval are not served here",
+        ));
     }
-    let deregister_after = fields.duration("DeregisterCriticalServiceAfter")?;
-    let deregister_after = deregister_after.filter(|delay| !delay.is_zero());
+
+    let deregister_after = fields
+        .duration("DeregisterCriticalServiceAfter")?
+        .filter(|delay| !delay.is_zero());
     let mut count = |key: &str| fields.number(key, 1_000).map(|n| n.unwrap_or(0) as u32);
     let success_before_passing = count("SuccessBeforePassing")?;
     let failures_before_critical = count("FailuresBeforeCritical")?;
@@ -216,9 +233,11 @@ fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
         0 => failures_before_critical,
         number => number,
     };
-    let max_output = fields.number("OutputMaxSize", u64::from(u32::MAX))?;
-    let max_output = max_output.filter(|bytes| *bytes > 0);
+    let max_output = fields
+        .number("OutputMaxSize", u64::from(u32::MAX))?
+        .filter(|bytes| *bytes > 0);
     let status = fields.text("Status")?;
+
     let check = CheckSpec {
         id: fields.text(id_key)?,
         name: fields.text("Name")?,
@@ -227,8 +246,9 @@ fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
         status: match status.as_str() {
             "" => Status::Critical,
             status => parse_status(status).ok_or_else(|| {
-                let text = "Status for checks must 'passing', 'warning', 'critical', and is";
-                Refused::bad(format!("{text} {status:?}"))
+                Refused::bad(format!(
+                    "Status for checks must 'passing', 'warning', 'critical', and is {status:?}"
+                ))
             })?,
         },
         deregister_after: deregister_after.map(|delay| delay.max(MIN_DEREGISTER_AFTER)),
@@ -240,17 +260,19 @@ fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
         }),
         interval: "",
     };
+
     fields.finish()?;
     check_name_length(&check.id)?;
     check_name_length(&check.name)?;
     if ttl.is_zero() {
-        let text = "Invalid check: TTL must be > 0 for TTL checks, such as \"TTL\": \"10s\"";
-        return Err(Refused::bad(text));
+        return Err(Refused::bad(
+            "Invalid check: TTL must be > 0 for TTL checks, such as \"TTL\": \"10s\"",
+        ));
     }
     if check.failures_before_warning > check.failures_before_critical {
-        let text =
-            "Invalid check: FailuresBeforeWarning can't be higher than FailuresBeforeCritical";
-        return Err(Refused::bad(text));
+        return Err(Refused::bad(
+            "Invalid check: FailuresBeforeWarning can't be higher than FailuresBeforeCritical",
+        ));
     }
     Ok(check)
 }

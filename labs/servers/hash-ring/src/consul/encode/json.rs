@@ -43,10 +43,11 @@ impl<'a> Json<'a> {
         if !pretty {
             return serde_json::to_vec(&self);
         }
-        let (mut text, formatter) = (Vec::new(), PrettyFormatter::with_indent(b"    "));
-        self.serialize(&mut serde_json::Serializer::with_formatter(
-            &mut text, formatter,
-        ))?;
+
+        let mut text = Vec::new();
+        let formatter = PrettyFormatter::with_indent(b"    ");
+        let mut serializer = serde_json::Serializer::with_formatter(&mut text, formatter);
+        self.serialize(&mut serializer)?;
         text.push(b'\n');
         Ok(text)
     }

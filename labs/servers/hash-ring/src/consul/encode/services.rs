@@ -46,6 +46,7 @@ fn common_service_fields(service: &Registration) -> Map<String, Value> {
         .into_iter()
         .map(|(key, value)| (key.to_string(), value))
         .collect();
+
     if !service.addresses.is_empty() {
         fields.insert("TaggedAddresses".into(), tagged_addresses(service));
     }
@@ -57,8 +58,7 @@ fn common_service_fields(service: &Registration) -> Map<String, Value> {
 
 fn tagged_addresses(service: &Registration) -> Value {
     let to_entry = |(name, (address, port)): (&String, &(String, u16))| {
-        let place = json!({ "Address": address, "Port": port });
-        (name.clone(), place)
+        (name.clone(), json!({ "Address": address, "Port": port }))
     };
     Value::Object(service.addresses.iter().map(to_entry).collect())
 }
@@ -78,6 +78,7 @@ fn no_proxy() -> Value {
 /// A service in the form of the catalog.
 pub fn definition(instance: &Instance) -> Value {
     let mut fields = common_service_fields(&instance.service);
+
     // Consul's form for a field that the client has not sent.
     if instance.service.meta.is_empty() {
         fields.insert("Meta".into(), Value::Null);
@@ -85,6 +86,7 @@ pub fn definition(instance: &Instance) -> Value {
     if instance.service.port == 0 {
         fields.remove("Port");
     }
+
     fields.insert("Proxy".into(), no_proxy());
     fields.insert("Connect".into(), json!({}));
     fields.insert("CreateIndex".into(), json!(instance.created));
@@ -172,8 +174,7 @@ pub fn node_check(identity: &Identity) -> Value {
 /// An instance with its checks.
 pub fn health(identity: &Identity, instance: &Instance) -> Value {
     // The checks of the node come first, in the order of their ids.
-    let checks = instance.checks.iter();
-    let checks = checks.map(|state| {
+    let checks = instance.checks.iter().map(|state| {
         (
             !state.of.id.is_empty(),
             state.spec.id.as_str(),
@@ -184,6 +185,7 @@ pub fn health(identity: &Identity, instance: &Instance) -> Value {
     let mut checks: Vec<_> = [built_in].into_iter().chain(checks).collect();
     checks.sort_by_key(|(is_service_check, id, _)| (*is_service_check, *id));
     let checks: Vec<Value> = checks.into_iter().map(|(.., check)| check).collect();
+
     json!({ "Node": node(identity), "Service": definition(instance), "Checks": checks })
 }
 

@@ -24,6 +24,7 @@ pub fn parse(text: &str) -> Result<Expression, String> {
     if text.len() > MAX_BYTES {
         return Err(format!("it is longer than {MAX_BYTES} bytes"));
     }
+
     let mut tokens = tokenize(text)?;
     tokens.reverse();
     let mut parser = Parser { tokens, depth: 0 };
@@ -87,6 +88,7 @@ impl Parser {
         if self.depth > MAX_DEPTH {
             return Err("it is too deep".into());
         }
+
         let expression = if self.eat_keyword("not") {
             Expression::Not(self.parse_unary()?.into())
         } else if self.tokens.last() == Some(&Token::Open) {
@@ -108,34 +110,37 @@ impl Parser {
         let first = self.next()?;
         if self.eat_keyword("is") {
             let negated = self.eat_keyword("not");
-            return match self.eat_keyword("empty") {
-                true => condition(first, Test::IsEmpty, negated),
-                false => Err("after `is` comes `empty` or `not empty`".into()),
+            return if self.eat_keyword("empty") {
+                condition(first, Test::IsEmpty, negated)
+            } else {
+                Err("after `is` comes `empty` or `not empty`".into())
             };
         }
-        let negated = match self.tokens.last() {
-            Some(Token::Equals | Token::NotEquals) => self.next()? == Token::NotEquals,
-            _ => {
-                let negated = self.eat_keyword("not");
-                if self.eat_keyword("in") {
-                    let value = operand(first)?;
-                    return condition(self.next()?, Test::Contains(value), negated);
-                }
-                if self.eat_keyword("contains") {
-                    let value = operand(self.next()?)?;
-                    return condition(first, Test::Contains(value), negated);
-                }
-                return Err(match self.tokens.last() {
-                    Some(token) => format!(
-                        "{} is none of the tests that are served here: ==, !=, in, contains, is empty, and with `not`",
-                        describe(token)
-                    ),
-                    None => "it ends too early".into(),
-                });
-            }
-        };
-        let value = operand(self.next()?)?;
-        condition(first, Test::Equals(value), negated)
+
+        if matches!(self.tokens.last(), Some(Token::Equals | Token::NotEquals)) {
+            let negated = self.next()? == Token::NotEquals;
+            let value = operand(self.next()?)?;
+            return condition(first, Test::Equals(value), negated);
+        }
+
+        let negated = self.eat_keyword("not");
+        if self.eat_keyword("in") {
+            let value = operand(first)?;
+            return condition(self.next()?, Test::Contains(value), negated);
+        }
+        if self.eat_keyword("contains") {
+            let value = operand(self.next()?)?;
+            return condition(first, Test::Contains(value), negated);
+        }
+
+        Err(match self.tokens.last() {
+            Some(token) => format!(
+                "{} is none of the tests that are served here: ==, !=, in, contains, is empty, \
+                 and with `not`",
+                describe(token)
+            ),
+            None => "it ends too early".into(),
+        })
     }
 }
 
@@ -195,6 +200,7 @@ fn split_name(text: &str) -> Result<(Vec<String>, &str), String> {
         let is_end = |c: char| c != '_' && !c.is_ascii_alphanumeric();
         text.find(is_end).unwrap_or(text.len())
     };
+
     let (first, mut rest) = text.split_at(word_len(text));
     let mut parts = vec![first.to_string()];
     loop {
@@ -215,10 +221,15 @@ fn split_name(text: &str) -> Result<(Vec<String>, &str), String> {
 
 /// A text in double quotes, with escapes, or between backticks, as it is.
 fn split_quoted(text: &str) -> Result<(String, &str), String> {
-    let quote = text.chars().next().filter(|c| *c == '"' || *c == '`');
-    let quote = quote.ok_or("a name in [ ] needs quotes")?;
+    let quote = text
+        .chars()
+        .next()
+        .filter(|c| *c == '"' || *c == '`')
+        .ok_or("a name in [ ] needs quotes")?;
     let end = text[1..].find(quote).ok_or("a quote without its end")? + 1;
-    let (inside, after) = (&text[1..end], &text[end + 1..]);
+    let inside = &text[1..end];
+    let after = &text[end + 1..];
+
     let text = match quote {
         '`' => Ok(inside.to_string()),
         _ => serde_json::from_str(&text[..=end]),

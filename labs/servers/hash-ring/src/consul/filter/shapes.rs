@@ -125,7 +125,8 @@ const ENDPOINTS: [(&str, &Shape); 10] = [
 
 /// The type of the elements in the answers of a path; `None` if they cannot be filtered.
 pub fn element_shape(path: &str) -> Option<&'static Shape> {
-    let mut answers = ENDPOINTS.iter();
-    let answer = answers.find(|(prefix, _)| path.starts_with(prefix));
-    answer.map(|(_, shape)| *shape)
+    ENDPOINTS
+        .iter()
+        .find(|(prefix, _)| path.starts_with(prefix))
+        .map(|(_, shape)| *shape)
 }

@@ -36,6 +36,7 @@ fn a_key_is_held_by_one_session() {
     assert!(!put(&mut kv, 2, "k", "b", KvWhen::Acquire("t".into())));
     assert!(put(&mut kv, 3, "k", "c", KvWhen::Acquire("s".into())));
     assert_eq!(kv.get("k").map(|entry| entry.locks), Some(1));
+
     assert!(!put(&mut kv, 4, "k", "d", KvWhen::Release("t".into())));
     assert!(put(&mut kv, 5, "k", "e", KvWhen::Release("s".into())));
     assert!(put(&mut kv, 6, "k", "f", KvWhen::Acquire("t".into())));
@@ -57,6 +58,7 @@ fn a_write_that_names_an_index_needs_it() {
     assert!(put(&mut kv, 1, "k", "a", KvWhen::Unchanged(0)));
     assert!(!put(&mut kv, 2, "k", "b", KvWhen::Unchanged(0)));
     assert!(put(&mut kv, 2, "k", "b", KvWhen::Unchanged(1)));
+
     assert!(!kv.delete(3, "k", Some(1)));
     assert!(kv.delete(3, "k", Some(2)));
     assert!(kv.delete(4, "k", Some(2)));
@@ -89,9 +91,11 @@ fn keys_stop_at_the_separator() {
     for (index, key) in ["a/b/1", "a/b/2", "a/c", "b"].into_iter().enumerate() {
         put(&mut kv, index as u64 + 1, key, "v", KvWhen::Always);
     }
+
     assert_eq!(kv.keys("", ""), ["a/b/1", "a/b/2", "a/c", "b"]);
     assert_eq!(kv.keys("a/", "/"), ["a/b/", "a/c"]);
     assert_eq!(kv.keys("", "/"), ["a/", "b"]);
+
     assert_eq!(kv.delete_under(9, "a/b"), ["a/b/1", "a/b/2"]);
     assert_eq!(kv.changed(&KvRange::Prefix("a/".into())), 9);
 }
@@ -113,6 +117,7 @@ fn a_full_store_says_so() {
             limits: &LIMITS,
         })
     };
+
     assert_eq!(put(&mut kv, "k", &value), Ok(true));
     assert!(put(&mut kv, "l", b"xy").is_err());
     assert_eq!(put(&mut kv, "k", b"short"), Ok(true));
