@@ -79,9 +79,10 @@ fn encode_kvs(kvs: Vec<KeyValue>) -> Vec<mvccpb::KeyValue> {
 
 impl From<Event> for mvccpb::Event {
     fn from(event: Event) -> Self {
-        let kind = match event.deleted {
-            true => mvccpb::event::EventType::Delete,
-            false => mvccpb::event::EventType::Put,
+        let kind = if event.deleted {
+            mvccpb::event::EventType::Delete
+        } else {
+            mvccpb::event::EventType::Put
         };
         mvccpb::Event {
             r#type: kind.into(),
@@ -117,7 +118,8 @@ impl From<Alarm> for pb::AlarmMember {
 }
 
 const UNKNOWN_ALARM: EtcdError = EtcdError::Unknown(
-    "raft-server does not know this alarm or action: it has NOSPACE and CORRUPT, GET, ACTIVATE and DEACTIVATE",
+    "raft-server does not know this alarm or action: it has NOSPACE and CORRUPT, GET, ACTIVATE \
+     and DEACTIVATE",
 );
 
 impl TryFrom<pb::AlarmRequest> for AlarmAsk {
@@ -133,9 +135,9 @@ impl TryFrom<pb::AlarmRequest> for AlarmAsk {
         };
         let alarm = || {
             let member = request.member_id;
-            let alarm = kind.map(|kind| Alarm { kind, member });
-            alarm.ok_or(UNKNOWN_ALARM)
+            kind.map(|kind| Alarm { kind, member }).ok_or(UNKNOWN_ALARM)
         };
+
         match AlarmAction::try_from(request.action) {
             Ok(AlarmAction::Get) => Ok(AlarmAsk::List(kind)),
             Ok(AlarmAction::Activate) => alarm().map(AlarmAsk::Raise),
@@ -147,10 +149,11 @@ impl TryFrom<pb::AlarmRequest> for AlarmAsk {
 
 impl From<&pb::WatchCreateRequest> for WatchSpec {
     fn from(create: &pb::WatchCreateRequest) -> Self {
-        let key = match create.key.is_empty() {
-            // The first key that there can be.
-            true => vec![0],
-            false => create.key.clone(),
+        // An empty key stands for the smallest possible key.
+        let key = if create.key.is_empty() {
+            vec![0]
+        } else {
+            create.key.clone()
         };
         let end = create.range_end.clone();
         WatchSpec {
@@ -273,6 +276,7 @@ fn decode_compare(compare: pb::Compare) -> Result<Compare, EtcdError> {
         (CompareTarget::Value, Some(TargetUnion::Value(value))) => Target::Value(value),
         (CompareTarget::Value, _) => Target::Value(Vec::new()),
     };
+
     Ok(Compare {
         keys: KeyRange {
             key: compare.key,
@@ -324,6 +328,7 @@ pub fn txn(header: Option<pb::ResponseHeader>, done: TxnDone) -> pb::TxnResponse
         };
         Some(header)
     };
+
     let answers = done.answers.into_iter().zip(done.revisions);
     let responses = answers.map(|(answer, revision)| {
         let response = match answer {
@@ -367,6 +372,7 @@ pub fn fragments(response: pb::WatchResponse, max_bytes: usize) -> Vec<pb::Watch
             part.events.push(event);
         }
     }
+
     if let Some(last) = parts.last_mut() {
         last.fragment = false;
     }

@@ -153,24 +153,29 @@ impl RawOptions {
             .ok_or("--id is missing: pass this member's number in --peers")?;
         let peers = self.peers.ok_or("--peers is missing")?;
         if !peers.contains_key(&id) {
-            let err = format!("--id is {id}, but --peers doesn't list that member");
-            return Err(err.into());
+            return Err(format!("--id is {id}, but --peers doesn't list that member").into());
         }
         if self.join && peers.len() < 2 {
             return Err("--join needs the existing members in --peers".into());
         }
         let without_port = peers.iter().find(|(_, address)| address.ends_with(":0"));
         if let Some((id, address)) = without_port.filter(|_| peers.len() > 1) {
-            let err =
-                format!("--peers gives {address} for member {id}: the others need its real port");
-            return Err(err.into());
+            return Err(format!(
+                "--peers gives {address} for member {id}: the others need its real port"
+            )
+            .into());
         }
         if self.join && self.restore.is_some() {
-            return Err("--restore starts a new cluster, and --join joins an existing one: use only one of them".into());
+            return Err(
+                "--restore starts a new cluster, and --join joins an existing one: use only one \
+                 of them"
+                    .into(),
+            );
         }
         let data = self
             .data
             .ok_or("--data is missing: a member without a disk forgets its votes")?;
+
         let mut config = NetConfig::new(id, peers);
         config.data = Some(data);
         config.join = self.join;
@@ -185,6 +190,7 @@ impl RawOptions {
         if let Some(quota) = self.quota {
             config.limits.quota = quota.saturating_mul(1 << 20);
         }
+
         Ok(Arguments {
             config,
             listen: self.listen.unwrap_or_else(|| "127.0.0.1:2379".into()),
@@ -207,12 +213,15 @@ fn default_client_url(client_address: &str, peer_address: &str) -> String {
         |address: &str| address.starts_with("0.0.0.0:") || address.starts_with("[::]:");
     if is_wildcard(client_address) && is_wildcard(peer_address) {
         eprintln!(
-            "raft-server: clients are told to use http://{client_address}, which isn't a machine's address: set the right one with --advertise"
+            "raft-server: clients are told to use http://{client_address}, which isn't a \
+             machine's address: set the right one with --advertise"
         );
     }
-    let host_source = match is_wildcard(client_address) {
-        true => peer_address,
-        false => client_address,
+
+    let host_source = if is_wildcard(client_address) {
+        peer_address
+    } else {
+        client_address
     };
     let (host, _) = host_source.rsplit_once(':').unwrap_or_default();
     let (_, port) = client_address.rsplit_once(':').unwrap_or_default();
@@ -225,16 +234,19 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
         listen: client_address,
         restore: backup,
     } = arguments;
+
     let (clients, client_address) = bind(&client_address).await?;
     let (members, peer_address) = bind(&config.peers[&config.id]).await?;
     if config.client_urls.is_empty() {
         config.client_urls = vec![default_client_url(&client_address, &peer_address)];
     }
     config.peers.insert(config.id, peer_address);
+
     if let (Some(file), Some(data)) = (&backup, &config.data) {
         restore(file, data, &config).await?;
         println!("raft-server: {} is restored", file.display());
     }
+
     println!(
         "raft-server: member {} listens for clients on {client_address}",
         config.id

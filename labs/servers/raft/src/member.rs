@@ -145,6 +145,7 @@ impl Node for EtcdNode {
         let boot = clock.max(last_boot + 1);
         save(&mut cx.disk(), BOOT_FILE, &boot);
         cx.disk().sync(BOOT_FILE);
+
         let mut node = EtcdNode {
             raft: cx.scope_boot(&RAFT),
             store: Store::new(),
@@ -168,6 +169,7 @@ impl Node for EtcdNode {
         };
         node.watchers.notified_revision = node.store.revision();
         node.check_voters(cx);
+
         cx.set_timer(Timer::Tick, TICK);
         let mut turn = Turn::new(&mut node, cx);
         turn.watch_raft();
@@ -256,19 +258,26 @@ impl EtcdNode {
             cx.disk().sync(VOTERS_FILE);
             return;
         };
-        let ids = cfg.first.iter().map(|member| member.id);
-        let peers: BTreeSet<Addr> = ids.filter_map(serve::address).collect();
+
+        let peers: BTreeSet<Addr> = cfg
+            .first
+            .iter()
+            .map(|member| member.id)
+            .filter_map(serve::address)
+            .collect();
         let log_has_membership = self.raft.view(cx.now()).membership_index > Index(0);
         // A member that joined began with none.
         assert!(
             log_has_membership || initial_voters.is_empty() || peers.is_subset(&initial_voters),
-            "--peers names members that this member does not know: start it with its earlier --peers. Members that never joined \
-             its cluster could outvote it and delete its keys: stop those, and add each with `etcdctl member add --learner`"
+            "--peers names members that this member does not know: start it with its earlier \
+             --peers. Members that never joined its cluster could outvote it and delete its keys: \
+             stop those, and add each with `etcdctl member add --learner`"
         );
         assert!(
             log_has_membership || initial_voters.is_subset(&peers),
-            "this command line leaves out voters of this member's cluster, but it needs a majority of them: start it with its earlier \
-             --peers. If a majority is lost forever, restore a backup with --restore"
+            "this command line leaves out voters of this member's cluster, but it needs a \
+             majority of them: start it with its earlier --peers. If a majority is lost forever, \
+             restore a backup with --restore"
         );
     }
 

@@ -107,6 +107,7 @@ impl NetConfig {
         raft.election_timeout = self.election_timeout..self.election_timeout * 2;
         raft.heartbeat = self.heartbeat;
         raft.lease = self.lease_reads;
+
         let member = |(id, socket): (&u32, &String)| Member {
             id: MemberId::from(*id),
             peer_urls: vec![format!("http://{socket}")],
@@ -146,14 +147,15 @@ impl fmt::Display for NetError {
         match self {
             NetError::Node(err) => err.fmt(f),
             NetError::Removed => f.write_str(
-                "this member has been removed from the cluster for good; to bring the machine back, run \
-                 `etcdctl member add --learner`, start it with the new ID, --join and an empty directory, and run \
-                 `etcdctl member promote`",
+                "this member has been removed from the cluster for good; to bring the machine \
+                 back, run `etcdctl member add --learner`, start it with the new ID, --join and \
+                 an empty directory, and run `etcdctl member promote`",
             ),
             NetError::Clients(err) => write!(f, "clients can no longer be served: {err}"),
         }
     }
 }
+
 impl std::error::Error for NetError {}
 
 impl From<ShellError> for NetError {
@@ -193,8 +195,9 @@ async fn serve(
 ) -> Result<(), NetError> {
     let mut shell_config = ShellConfig::new(Addr(config.id));
     shell_config.data = config.data.clone();
-    let sockets = config.peers.iter();
-    shell_config.peers = sockets
+    shell_config.peers = config
+        .peers
+        .iter()
         .map(|(id, address)| (Addr(*id), address.clone()))
         .collect();
     let max_frame = shell_config.max_frame;
@@ -206,8 +209,8 @@ async fn serve(
     let view = shell.view().raft;
     if !config.join && view.membership.voters.is_empty() {
         eprintln!(
-            "raft-server: this member's first start had --join, so it waits for a leader to name the voters. To start a new \
-             cluster, pass a new directory to --data"
+            "raft-server: this member's first start had --join, so it waits for a leader to name \
+             the voters. To start a new cluster, pass a new directory to --data"
         );
     }
     let torn_bytes = view.dropped_bytes;
@@ -237,6 +240,7 @@ async fn serve(
         })),
         _ = shutdown => Ok(()),
     };
+
     if result.is_ok() {
         transfer_leadership(&bridge, config.id, &leader).await;
     }
@@ -262,6 +266,7 @@ async fn serve_clients(listener: TcpListener, service: Service, max_clients: usi
             .add_service(ElectionServer::new(service))
             .into_axum_router()
             .fallback_service(Refused);
+
     let server = Server::builder()
         .accept_http1(true)
         .max_concurrent_streams(MAX_STREAMS)
@@ -297,18 +302,22 @@ async fn track_cluster(
             return;
         }
         leader.send_replace(leader_id);
-        let sockets = peers.iter().filter_map(|member| {
-            let id = u32::try_from(member.id).ok()?;
-            let published = member
-                .peer_urls
-                .first()
-                .and_then(|url| url.strip_prefix("http://"));
-            Some((
-                Addr(id),
-                configured.get(&id).map(String::as_str).or(published)?,
-            ))
-        });
-        let sockets: BTreeMap<Addr, &str> = sockets.collect();
+
+        let sockets: BTreeMap<Addr, &str> = peers
+            .iter()
+            .filter_map(|member| {
+                let id = u32::try_from(member.id).ok()?;
+                let published = member
+                    .peer_urls
+                    .first()
+                    .and_then(|url| url.strip_prefix("http://"));
+                Some((
+                    Addr(id),
+                    configured.get(&id).map(String::as_str).or(published)?,
+                ))
+            })
+            .collect();
+
         for addr in connected.iter().filter(|addr| !sockets.contains_key(addr)) {
             shell.reach(*addr, None);
         }
@@ -327,14 +336,15 @@ async fn transfer_leadership(bridge: &Bridge, id: u32, leader: &watch::Sender<u6
     if *leader.borrow() != me {
         return;
     }
+
     let list = Request::MemberList { serializable: true };
     let Ok((_, super::request::Answer::Members { all, .. })) = bridge.ask(list).await else {
         return;
     };
-    let mut others = all
+    if let Some(next) = all
         .iter()
-        .filter(|member| member.id != me && !member.is_learner);
-    if let Some(next) = others.next() {
+        .find(|member| member.id != me && !member.is_learner)
+    {
         let transfer = bridge.ask(Request::MoveLeader(next.id));
         let _ = timeout(TRANSFER_TIMEOUT, transfer).await;
     }

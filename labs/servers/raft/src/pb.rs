@@ -9,14 +9,17 @@ pub mod rpc;
 pub mod mvccpb {
     include!("pb/mvccpb.in");
 }
+
 /// The services of etcd's v3 API.
 pub mod etcdserverpb {
     include!("pb/etcdserverpb.in");
 }
+
 /// Locks that the server takes for its client.
 pub mod v3lockpb {
     include!("pb/v3lockpb.in");
 }
+
 /// Elections that the server holds for its client.
 pub mod v3electionpb {
     include!("pb/v3electionpb.in");

@@ -45,14 +45,16 @@ impl fmt::Display for RestoreError {
             ),
             RestoreError::Taken(path) => write!(
                 f,
-                "{} already has a member's files, which were left untouched: to start that member, leave out --restore; to \
-                 restore the snapshot, pass a new directory to --data",
+                "{} already has a member's files, which were left untouched: to start that \
+                 member, leave out --restore; to restore the snapshot, pass a new directory to \
+                 --data",
                 path.display()
             ),
             RestoreError::Folder(err) => err.fmt(f),
         }
     }
 }
+
 impl std::error::Error for RestoreError {}
 
 /// Writes a member's first files from a snapshot.
@@ -60,18 +62,21 @@ pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(),
     if data.join(BOOT_FILE).exists() {
         return Err(RestoreError::Taken(data.into()));
     }
-    let bytes = std::fs::read(file);
-    let bytes = bytes.map_err(|err| RestoreError::Read(file.into(), err.to_string()))?;
+
+    let bytes =
+        std::fs::read(file).map_err(|err| RestoreError::Read(file.into(), err.to_string()))?;
     let members: Vec<u32> = config.peers.keys().copied().collect();
-    let store = decode_backup(&bytes, &members);
-    let store = store.map_err(|err| RestoreError::Broken(file.into(), err))?;
+    let store =
+        decode_backup(&bytes, &members).map_err(|err| RestoreError::Broken(file.into(), err))?;
     drop(bytes);
+
     let snapshot = Snapshot {
         index: Index(1),
         term: Term(1),
         membership: Membership::of(members.into_iter().map(Addr)),
         image: store.to_image().into(),
     };
+
     let mut shell_config = ShellConfig::new(Addr(config.id));
     shell_config.data = Some(data.into());
     let write = async {
@@ -79,8 +84,10 @@ pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(),
             Shell::boot_with_files(shell_config, Arc::new(snapshot), [], FILES)?;
         shell.shutdown().await
     };
-    let written = LocalSet::new().run_until(write).await;
-    written.map_err(RestoreError::Folder)
+    LocalSet::new()
+        .run_until(write)
+        .await
+        .map_err(RestoreError::Folder)
 }
 
 /// The store in a snapshot, as these members begin with it.
@@ -94,10 +101,13 @@ fn decode_backup(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
     if *Sha256::digest(body) != *checksum {
         return Err("its checksum is wrong: it is damaged or incomplete".into());
     }
-    let mut store = match Store::is_image(body) {
-        true => Store::from_image(body).map_err(|err| err.to_string())?,
-        false => Store::from_backup(body).map_err(|err| err.to_string())?,
+
+    let mut store = if Store::is_image(body) {
+        Store::from_image(body).map_err(|err| err.to_string())?
+    } else {
+        Store::from_backup(body).map_err(|err| err.to_string())?
     };
+
     let mut hasher = Sha256::new_with_prefix(checksum);
     for member in members {
         hasher.update(member.to_be_bytes());

@@ -149,6 +149,8 @@ async fn respond<T: prost::Message>(queue: &Responses<T>, response: T) -> bool {
 
 /// An answer of a kind that the request does not have: a fault of this program.
 fn unexpected<T>() -> Result<Response<T>, Status> {
-    let what = "an answer of another kind: this is a fault of the server, please report it";
-    Err(EtcdError::Internal(what.into()).into())
+    Err(EtcdError::Internal(
+        "an answer of another kind: this is a fault of the server, please report it".into(),
+    )
+    .into())
 }

@@ -10,15 +10,15 @@ const OVERHEAD: usize = 64;
 impl Command {
     /// About how many bytes it takes, in memory or in the log.
     pub fn size(&self) -> usize {
-        OVERHEAD
-            + match self {
-                Command::Put(put) => put_size(put),
-                Command::DeleteRange(delete) => range_size(&delete.keys),
-                Command::Txn(txn) => txn_size(txn),
-                Command::SetMember(Member { peer_urls, .. })
-                | Command::NameMember { peer_urls, .. } => urls_size(peer_urls),
-                _ => 0,
-            }
+        let payload = match self {
+            Command::Put(put) => put_size(put),
+            Command::DeleteRange(delete) => range_size(&delete.keys),
+            Command::Txn(txn) => txn_size(txn),
+            Command::SetMember(Member { peer_urls, .. })
+            | Command::NameMember { peer_urls, .. } => urls_size(peer_urls),
+            _ => 0,
+        };
+        OVERHEAD + payload
     }
 }
 
@@ -35,17 +35,17 @@ impl Envelope {
 impl Request {
     /// About how many bytes it takes.
     pub fn size(&self) -> usize {
-        OVERHEAD
-            + match self {
-                Request::Range(range) => range_size(&range.keys),
-                Request::Put(put) => put_size(put),
-                Request::DeleteRange(delete) => range_size(&delete.keys),
-                Request::Txn(txn) => txn_size(txn),
-                Request::MemberAdd { peer_urls, .. } | Request::MemberUpdate { peer_urls, .. } => {
-                    urls_size(peer_urls)
-                }
-                _ => 0,
+        let payload = match self {
+            Request::Range(range) => range_size(&range.keys),
+            Request::Put(put) => put_size(put),
+            Request::DeleteRange(delete) => range_size(&delete.keys),
+            Request::Txn(txn) => txn_size(txn),
+            Request::MemberAdd { peer_urls, .. } | Request::MemberUpdate { peer_urls, .. } => {
+                urls_size(peer_urls)
             }
+            _ => 0,
+        };
+        OVERHEAD + payload
     }
 }
 
@@ -90,6 +90,10 @@ fn txn_size(txn: &Txn) -> usize {
         TxnOp::DeleteRange(delete) => range_size(&delete.keys),
         TxnOp::Txn(inner) => txn_size(inner),
     });
-    let parts = txn.compare.iter().map(compare_size).chain(ops);
-    parts.map(|bytes| OVERHEAD + bytes).sum()
+    txn.compare
+        .iter()
+        .map(compare_size)
+        .chain(ops)
+        .map(|bytes| OVERHEAD + bytes)
+        .sum()
 }

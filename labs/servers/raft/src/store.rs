@@ -106,6 +106,7 @@ impl Store {
         {
             self.cluster = *number;
         }
+
         self.sessions.open(&envelope);
         let sender = Envelope {
             commands: Vec::new(),
@@ -153,6 +154,7 @@ impl Store {
             }
             Command::EndAlarm(alarm) => Ok(Done::Alarm(self.alarms.take(&alarm))),
         };
+
         self.mvcc.commit();
         result
     }

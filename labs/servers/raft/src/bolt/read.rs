@@ -14,6 +14,7 @@ impl fmt::Display for Broken {
         f.write_str(self.0)
     }
 }
+
 impl std::error::Error for Broken {}
 
 const BAD_PAGE: Broken = Broken("a page of it is missing or damaged");
@@ -62,6 +63,7 @@ impl<'b> Reader<'b> {
         let Some(bucket) = bucket else {
             return Ok(Vec::new());
         };
+
         // A small bucket has no page of its own: it follows its head.
         let root_page = match read_u64(bucket.value, 0)? {
             0 => bucket.value.get(HEADER_LEN..).ok_or(BAD_PAGE)?,
@@ -78,9 +80,10 @@ impl<'b> Reader<'b> {
         let page = start
             .and_then(|start| self.bytes.get(start..))
             .ok_or(BAD_PAGE)?;
-        match read_u64(page, 0)? == id {
-            true => Ok(page),
-            false => Err(BAD_PAGE),
+        if read_u64(page, 0)? == id {
+            Ok(page)
+        } else {
+            Err(BAD_PAGE)
         }
     }
 
@@ -92,6 +95,7 @@ impl<'b> Reader<'b> {
         let mut pages_left = self.bytes.len() / self.page_len;
         while let Some(page) = pages.pop() {
             pages_left = pages_left.checked_sub(1).ok_or(BAD_PAGE)?;
+
             let kind = u16::from_le_bytes(read_array(page, 8)?);
             let count = usize::from(u16::from_le_bytes(read_array(page, 10)?));
             let elements = (0..count).map(|n| HEADER_LEN + n * ELEMENT_LEN);
@@ -126,8 +130,11 @@ fn leaf_row(page: &[u8], offset: usize) -> Result<Row<'_>, Broken> {
 }
 
 fn read_array<const N: usize>(bytes: &[u8], offset: usize) -> Result<[u8; N], Broken> {
-    let found = bytes.get(offset..).and_then(|rest| rest.first_chunk());
-    found.copied().ok_or(BAD_PAGE)
+    bytes
+        .get(offset..)
+        .and_then(|rest| rest.first_chunk())
+        .copied()
+        .ok_or(BAD_PAGE)
 }
 
 fn read_u64(bytes: &[u8], offset: usize) -> Result<u64, Broken> {
@@ -146,15 +153,15 @@ impl Meta {
         let content = bytes.get(offset.checked_add(HEADER_LEN)?..)?;
         let word = |n: usize| read_array(content, 4 * n).map(u32::from_le_bytes).ok();
         let u64_at = |offset: usize| read_u64(content, offset).ok();
+
         let page_len = word(2)? as usize;
         let is_bbolt = word(0)? == MAGIC && word(1)? == VERSION && page_len.is_power_of_two();
         let is_intact = u64_at(META_LEN)? == checksum(&content[..META_LEN]);
-        (is_bbolt && is_intact && page_len >= 512 && (offset == 0 || offset == page_len)).then_some(
-            Meta {
-                page_len,
-                root: u64_at(16)?,
-                transaction: u64_at(48)?,
-            },
-        )
+        let is_plausible = page_len >= 512 && (offset == 0 || offset == page_len);
+        (is_bbolt && is_intact && is_plausible).then_some(Meta {
+            page_len,
+            root: u64_at(16)?,
+            transaction: u64_at(48)?,
+        })
     }
 }

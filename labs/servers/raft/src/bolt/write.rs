@@ -54,6 +54,7 @@ impl Writer {
             flags_or_child: BUCKET_FLAG.into(),
         });
         let root = self.write_tree(items);
+
         let page_count = (self.bytes.len() / PAGE_LEN) as u64;
         for id in 0..2 {
             let content = meta_content(root, page_count, id);
@@ -85,6 +86,7 @@ impl Writer {
             len += item.len();
             page.push(item);
         }
+
         if !page.is_empty() || parents.is_empty() {
             parents.push(self.append_page(kind, &page));
         }
@@ -117,6 +119,7 @@ impl Writer {
             data.extend_from_slice(&item.value);
         }
         elements.append(&mut data);
+
         let id = (self.bytes.len() / PAGE_LEN) as u64;
         let end = self.bytes.len() + HEADER_LEN + elements.len();
         self.bytes.resize(end.next_multiple_of(PAGE_LEN), 0);

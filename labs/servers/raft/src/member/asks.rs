@@ -164,6 +164,7 @@ impl Turn<'_, '_> {
         };
         pending.sent_at = now;
         pending.unanswered_copies += 1;
+
         let query = pending.query.clone();
         if self.node.is_leader {
             self.serve(Requester::Me(number), query);
@@ -201,6 +202,7 @@ impl Turn<'_, '_> {
             }
             return;
         }
+
         let Some(pending) = self.node.queries.pending.remove(&number) else {
             return;
         };
@@ -208,6 +210,7 @@ impl Turn<'_, '_> {
             self.node.queries.read_round = None;
             self.schedule_flush();
         }
+
         match (pending.on_reply, reply) {
             (OnReply::Reads(reads), Told::ReadAt(index)) => self.run_reads_at(Index(index), reads),
             (OnReply::Client(op), Told::KeptAlive(ttl)) => {
@@ -302,26 +305,29 @@ impl Turn<'_, '_> {
             });
         };
         expire_reads(&mut queries.next_reads);
-        queries
-            .awaiting_apply
-            .values_mut()
-            .for_each(&mut expire_reads);
+        for reads in queries.awaiting_apply.values_mut() {
+            expire_reads(reads);
+        }
         queries.awaiting_apply.retain(|_, reads| !reads.is_empty());
+
         let mut to_resend = Vec::new();
         let mut finished = Vec::new();
         for (number, pending) in &mut queries.pending {
-            match &mut pending.on_reply {
-                OnReply::Reads(reads) => expire_reads(reads),
-                OnReply::Client(_) | OnReply::Changed { .. } => {}
-            }
-            let is_done = matches!(&pending.on_reply, OnReply::Reads(reads) if reads.is_empty());
-            let is_late = pending.deadline <= now && !matches!(pending.on_reply, OnReply::Reads(_));
-            if is_done || is_late {
+            // A round has no deadline of its own. It lasts as long as any of its reads.
+            let is_finished = match &mut pending.on_reply {
+                OnReply::Reads(reads) => {
+                    expire_reads(reads);
+                    reads.is_empty()
+                }
+                OnReply::Client(_) | OnReply::Changed { .. } => pending.deadline <= now,
+            };
+            if is_finished {
                 finished.push(*number);
             } else if now.since(pending.sent_at) >= RESEND_AFTER {
                 to_resend.push(*number);
             }
         }
+
         for number in finished {
             let pending = queries.pending.remove(&number);
             if let Some(OnReply::Client(op) | OnReply::Changed { op, .. }) =
@@ -333,6 +339,7 @@ impl Turn<'_, '_> {
                 queries.read_round = None;
             }
         }
+
         for op in timed_out {
             self.respond(op, Err(EtcdError::Timeout));
         }

@@ -81,16 +81,20 @@ fn number_in(log: &[Entry]) -> ClusterNumber {
         let Payload::Command(bytes) = &entry.payload else {
             continue;
         };
-        let envelopes = decode(bytes.bytes()).into_iter().flatten();
-        let mut numbers = envelopes
+        let mut commands = decode(bytes.bytes())
+            .into_iter()
+            .flatten()
             .flat_map(|envelope| envelope.commands)
-            .map(|(_, command)| match command {
-                Command::Found(number) => Some(number),
-                _ => None,
-            });
+            .map(|(_, command)| command);
+
         match proposed {
-            None => proposed = numbers.flatten().next(),
-            Some(number) if numbers.any(|number| number.is_none()) => {
+            None => {
+                proposed = commands.find_map(|command| match command {
+                    Command::Found(number) => Some(number),
+                    _ => None,
+                });
+            }
+            Some(number) if commands.any(|command| !matches!(command, Command::Found(_))) => {
                 return ClusterNumber::Committed(number);
             }
             Some(_) => {}

@@ -30,7 +30,8 @@ impl ForwardedQueue {
 
     /// Queues those commands of `envelope` that aren't copies.
     pub fn push(&mut self, mut envelope: Envelope, deadline: LocalTime) {
-        let (origin, boot) = (envelope.origin, envelope.boot);
+        let origin = envelope.origin;
+        let boot = envelope.boot;
         let commands = &mut envelope.commands;
         commands.retain(|(sequence, _)| self.accepted.insert((origin, boot, *sequence)));
         if !commands.is_empty() {

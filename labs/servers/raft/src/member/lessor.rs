@@ -49,6 +49,7 @@ impl Turn<'_, '_> {
         if !self.node.is_leader {
             return;
         }
+
         // Its holder could not renew it while there was no leader.
         let start = self.cx.now() + self.cx.cfg().raft.election_timeout.end;
         for (id, ttl) in self.node.store.leases() {
@@ -126,6 +127,7 @@ impl Turn<'_, '_> {
                 expired.push(*id);
             }
         }
+
         for id in expired {
             self.write(Waiter::Nobody, Command::LeaseRevoke(id));
         }

@@ -18,8 +18,9 @@ use std::collections::BTreeSet;
 
 /// Two voters need each other, so the first could not even commit that there is a second one.
 const SECOND_VOTER_ERROR: EtcdError = EtcdError::Unimplemented(
-    "raft-server does not add a voter to a single member, because the member would have to wait for it: run `etcdctl member \
-     add --learner`, start the new member with --join, then run `etcdctl member promote`",
+    "raft-server does not add a voter to a single member, because the member would have to wait \
+     for it: run `etcdctl member add --learner`, start the new member with --join, then run \
+     `etcdctl member promote`",
 );
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -49,8 +50,11 @@ impl Turn<'_, '_> {
     fn member(&self, addr: Addr) -> Member {
         let id = id_of(addr);
         let initial = &self.cx.cfg().first;
-        let known = self.node.store.member(id);
-        let known = known.or_else(|| initial.iter().find(|member| member.id == id));
+        let known = self
+            .node
+            .store
+            .member(id)
+            .or_else(|| initial.iter().find(|member| member.id == id));
         let mut member = known.cloned().unwrap_or_default();
         member.id = id;
         member.is_learner = self.node.raft.membership().learners.contains(&addr);
@@ -95,6 +99,7 @@ impl Turn<'_, '_> {
         if !learner && membership.voters.len() == 1 {
             return self.respond(op, Err(SECOND_VOTER_ERROR));
         }
+
         let ids = membership
             .servers()
             .chain(membership.removed.iter().copied());
@@ -105,9 +110,10 @@ impl Turn<'_, '_> {
 
     /// A new member has its id; now Raft may count it.
     pub fn add_to_raft(&mut self, op: OpId, id: MemberId, learner: bool) {
-        let change = match learner {
-            true => Change::AddLearner(id),
-            false => Change::AddVoter(id),
+        let change = if learner {
+            Change::AddLearner(id)
+        } else {
+            Change::AddVoter(id)
         };
         self.request_change(op, change);
     }
@@ -119,6 +125,7 @@ impl Turn<'_, '_> {
         let Some(addr) = address(id).filter(|addr| self.node.raft.membership().has(*addr)) else {
             return self.respond(op, Err(EtcdError::MemberNotFound));
         };
+
         let mut member = self.member(addr);
         member.peer_urls = peer_urls;
         let about = Some(id);
@@ -135,6 +142,7 @@ impl Turn<'_, '_> {
             (Change::AddVoter(_), Told::Refused(Refused::NotReady)) => Told::NotNow,
             (_, reply) => reply,
         };
+
         match (change, reply) {
             (Change::AddLearner(id) | Change::AddVoter(id), Told::Done) => {
                 self.respond_with_members(op, Some(id));
@@ -172,6 +180,7 @@ impl Turn<'_, '_> {
         if self.node.cluster.last_sent.as_ref() == Some(&cluster) {
             return;
         }
+
         for id in self.node.cluster.watchers.clone() {
             self.cx.ret_more(id, Ret::Cluster(cluster.clone()));
         }
@@ -191,9 +200,7 @@ impl Turn<'_, '_> {
             leader: self.node.leader.map_or(0, id_of),
         }
     }
-}
 
-impl Turn<'_, '_> {
     /// Whether this member was removed, and that is committed: before, it could be taken back.
     fn was_removed(&self) -> bool {
         let committed = self.node.raft.membership_at(self.node.applied);

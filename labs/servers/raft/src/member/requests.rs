@@ -18,6 +18,7 @@ impl Turn<'_, '_> {
         if let Err(err) = self.admit(&request) {
             return self.respond(op, Err(err));
         }
+
         match request {
             Request::Put(put) => self.client_write(op, Command::Put(put)),
             Request::DeleteRange(delete) => self.client_write(op, Command::DeleteRange(delete)),
@@ -45,14 +46,11 @@ impl Turn<'_, '_> {
             Request::MemberUpdate { id, peer_urls } => self.update_member(op, id, peer_urls),
             Request::MemberPromote(id) => self.request_change(op, Change::Promote(id)),
             Request::MemberRemove(id) => self.request_change(op, Change::Remove(id)),
-            request => {
-                if is_local(&request) {
-                    let answer = self.local_read(&request);
-                    self.respond(op, answer);
-                } else {
-                    self.read(op, ReadTarget::Request(Box::new(request)));
-                }
+            request if is_local(&request) => {
+                let result = self.local_read(&request);
+                self.respond(op, result);
             }
+            request => self.read(op, ReadTarget::Request(Box::new(request))),
         }
     }
 
@@ -71,6 +69,7 @@ impl Turn<'_, '_> {
             Request::MemberPromote(id) | Request::MemberRemove(id) => self.check_member(*id)?,
             _ => {}
         }
+
         let limits = &self.cx.cfg().limits;
         let may_grow = match request {
             Request::Put(_) | Request::LeaseGrant { .. } => true,
@@ -82,10 +81,13 @@ impl Turn<'_, '_> {
             self.raise_no_space_alarm();
             return Err(EtcdError::NoSpace);
         }
+
         if self.is_learner() && !is_local(request) {
             return Err(EtcdError::NotForLearners);
         }
-        let (writes, queries) = (&self.node.writes, &self.node.queries);
+
+        let writes = &self.node.writes;
+        let queries = &self.node.queries;
         let is_full = match request {
             // A slow disk fills the queue with writes, and that must not make leases expire.
             Request::LeaseKeepAlive(_) => queries.non_reads() >= limits.max_pending,

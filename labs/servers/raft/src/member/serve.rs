@@ -36,6 +36,7 @@ impl Turn<'_, '_> {
             // always safe, so only the response has to wait.
             self.renew(id);
         }
+
         let op = match &query {
             // Only the one that still leads knows when a lease ends.
             Query::ReadIndex | Query::KeepAlive(_) | Query::TimeToLive(_) => {
@@ -84,9 +85,10 @@ impl Turn<'_, '_> {
     fn has_quorum_without(&self, new_voter: Addr) -> bool {
         let view = self.node.raft.view(self.cx.now());
         let voters = &view.membership.voters;
-        let progress = view.match_index.iter();
-        let caught_up =
-            progress.filter(|(id, matched)| voters.contains(id) && *matched >= view.commit_index);
+        let caught_up = view
+            .match_index
+            .iter()
+            .filter(|(id, matched)| voters.contains(id) && *matched >= view.commit_index);
         voters.contains(&new_voter) || caught_up.count() > voters.len().div_ceil(2)
     }
 
@@ -94,6 +96,7 @@ impl Turn<'_, '_> {
     pub fn on_raft_reply(&mut self, purpose: Purpose, ret: raft::Ret) {
         let Purpose::Query(requester, query) = purpose;
         self.node.confirming.remove(&requester);
+
         let reply = match (&query, ret) {
             // A member that has just stepped down has forgotten when the leases expire.
             (Query::KeepAlive(_) | Query::TimeToLive(_), _) if !self.node.is_leader => Told::NotNow,

@@ -72,6 +72,7 @@ impl<'t, 'c> Turn<'t, 'c> {
                 self.on_raft_reply(purpose, answer.ret);
             }
         }
+
         self.update_cluster_number();
         self.notify_watchers();
         self.notify_cluster_watchers();
@@ -80,9 +81,11 @@ impl<'t, 'c> Turn<'t, 'c> {
     /// Whether this confirms a read at an index whose entries are still in the inbox. Raft reports committed entries last, and one
     /// of them can revoke the lease that the read is about to renew.
     fn is_before_its_entries(&self, ret: &raft::Ret) -> bool {
-        let mut later = self.inbox.iter();
         matches!(ret, raft::Ret::ReadAt { index } if *index > self.node.applied)
-            && later.any(|answer| answer.id == OpId::inner(WATCH_OP))
+            && self
+                .inbox
+                .iter()
+                .any(|answer| answer.id == OpId::inner(WATCH_OP))
     }
 
     fn on_raft_event(&mut self, event: raft::Ret) {
@@ -101,6 +104,7 @@ impl<'t, 'c> Turn<'t, 'c> {
             // An entry of Raft's own: the members may be others now.
             None => self.node.cluster.dirty = true,
         }
+
         self.node.writes.uncommitted.remove(&index);
         self.run_reads_up_to(index);
         self.schedule_flush();
@@ -111,8 +115,12 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.node.log_bytes += entry.len() as u64 + 64;
         // What the log holds was written by a member, and its checksum was right.
         let envelopes = decode(entry).unwrap_or_else(|| {
-            panic!("entry {index} of the log wasn't written by this server: is --data another program's directory?")
+            panic!(
+                "entry {index} of the log wasn't written by this server: is --data another \
+                 program's directory?"
+            )
         });
+
         for envelope in envelopes {
             let is_ours =
                 envelope.origin == u64::from(self.cx.me().0) && envelope.boot == self.node.boot;
@@ -120,6 +128,7 @@ impl<'t, 'c> Turn<'t, 'c> {
                 self.before_apply(command);
             }
             self.node.writes.forwarded.forget(&envelope);
+
             let mut results = Vec::new();
             let node = &mut *self.node;
             node.store.apply(envelope, |sequence, result, revision| {
@@ -159,6 +168,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.node.image_bytes = image.len() as u64;
         self.node.log_bytes = 0;
         self.node.cluster.dirty = true;
+
         self.fail_writes_in_snapshot();
         self.run_reads_up_to(index);
         self.reset_lease_deadlines();
@@ -167,11 +177,14 @@ impl<'t, 'c> Turn<'t, 'c> {
     fn on_role_change(&mut self, leader: Option<Addr>, term: Term, is_leader: bool) {
         let node = &mut *self.node;
         let previous = (node.leader, node.is_leader);
-        (node.leader, node.term, node.is_leader) = (leader, term, is_leader);
+        node.leader = leader;
+        node.term = term;
+        node.is_leader = is_leader;
         node.cluster.dirty = true;
         if previous == (leader, is_leader) && !is_leader {
             return;
         }
+
         self.reset_lease_deadlines();
         self.resend_writes();
         self.resend_queries();

@@ -63,10 +63,12 @@ impl Turn<'_, '_> {
         if spec.from <= 0 {
             spec.from = store.revision() + 1;
         }
+
         self.cx.ret_more(id, Ret::Watching(header));
         if spec.from < store.compacted() {
             return self.cx.ret(id, Ret::Compacted(header, store.compacted()));
         }
+
         if spec.from <= store.revision() {
             let limit = self.cx.cfg().limits.events_at_once;
             let (mut events, next) = store.events(&spec.keys, spec.from, limit, spec.prev_kv);
@@ -82,6 +84,7 @@ impl Turn<'_, '_> {
             }
             self.cx.ret_more(id, ret);
         }
+
         self.node.watchers.add(id, spec);
     }
 
@@ -95,11 +98,13 @@ impl Turn<'_, '_> {
         if from < self.node.store.compacted() {
             return self.end_watches();
         }
+
         let header = self.node.header(self.cx.me());
         let store = &self.node.store;
         let watchers = &self.node.watchers;
         let prev_kv = watchers.open.values().any(|spec| spec.prev_kv);
         let (events, _) = store.events(&KeyRange::all(), from, usize::MAX, prev_kv);
+
         let mut events_by_watch: BTreeMap<OpId, Vec<Event>> = BTreeMap::new();
         for event in &events {
             for (id, spec) in watchers.matching(event) {
@@ -108,6 +113,7 @@ impl Turn<'_, '_> {
                 events_by_watch.entry(id).or_default().push(event);
             }
         }
+
         for (id, events) in events_by_watch {
             let ret = Ret::Events {
                 header,

@@ -85,11 +85,15 @@ impl Writes {
 
     /// Forgets the ends of leases that this member has asked for as the leader.
     pub fn cancel_lease_expiries(&mut self) {
-        let expiries = self.pending.iter().filter(|(_, write)| {
-            let is_revoke = matches!(write.command, Command::LeaseRevoke(_));
-            is_revoke && write.waiter == Waiter::Nobody
-        });
-        let expiries: Vec<u64> = expiries.map(|(sequence, _)| *sequence).collect();
+        let expiries: Vec<u64> = self
+            .pending
+            .iter()
+            .filter(|(_, write)| {
+                let is_revoke = matches!(write.command, Command::LeaseRevoke(_));
+                is_revoke && write.waiter == Waiter::Nobody
+            })
+            .map(|(sequence, _)| *sequence)
+            .collect();
         for sequence in expiries {
             self.take(sequence);
         }
@@ -128,6 +132,7 @@ impl Turn<'_, '_> {
             sent_at: now,
             resend_after: FIRST_RESEND_AFTER,
         };
+
         writes.bytes += write.command.size();
         writes.pending.insert(sequence, write);
         writes.unsent.insert(sequence);
@@ -151,7 +156,8 @@ impl Turn<'_, '_> {
         let deadline = self.deadline();
         let node = &mut *self.node;
         if node.is_leader && node.writes.forwarded.bytes() < self.cx.cfg().limits.max_bytes {
-            let (origin, boot) = (envelope.origin, envelope.boot);
+            let origin = envelope.origin;
+            let boot = envelope.boot;
             let commands = &mut envelope.commands;
             commands.retain(|(sequence, _)| !node.store.is_done(origin, boot, *sequence));
             node.writes.forwarded.push(envelope, deadline);
@@ -182,6 +188,7 @@ impl Turn<'_, '_> {
             if envelopes.is_empty() {
                 return;
             }
+
             let entry = encode(&envelopes).into();
             match self.ask_raft_now(raft::Op::Propose(entry)) {
                 Some(raft::Ret::Accepted { index, .. }) => {
@@ -257,6 +264,7 @@ impl Turn<'_, '_> {
         let Some(write) = self.node.writes.take(sequence) else {
             return;
         };
+
         match (write.waiter, answer) {
             (Waiter::Nobody, _) => {}
             (Waiter::Client(op), answer) => {
@@ -267,6 +275,7 @@ impl Turn<'_, '_> {
                     (Done::Alarm(alarm), _) => Answer::Alarms(alarm.into_iter().collect()),
                     (done, _) => Answer::Done(done),
                 });
+
                 let mut header = self.node.header(self.cx.me());
                 header.revision = revision;
                 let ret = match answer {
@@ -317,9 +326,13 @@ impl Turn<'_, '_> {
         let now = self.cx.now();
         let is_leader = self.node.is_leader;
         let writes = &mut self.node.writes;
-        let timed_out = |write: &&Write| write.deadline <= now;
-        let timed_out = writes.pending.iter().filter(|(_, write)| timed_out(write));
-        let timed_out: Vec<u64> = timed_out.map(|(sequence, _)| *sequence).collect();
+        let timed_out: Vec<u64> = writes
+            .pending
+            .iter()
+            .filter(|(_, write)| write.deadline <= now)
+            .map(|(sequence, _)| *sequence)
+            .collect();
+
         for (sequence, write) in &mut writes.pending {
             // What a leader has proposed stands in its log: it is committed, or the leader falls.
             if !is_leader
@@ -329,6 +342,7 @@ impl Turn<'_, '_> {
                 write.resend_after *= 2;
             }
         }
+
         for sequence in timed_out {
             self.give_up(sequence);
         }

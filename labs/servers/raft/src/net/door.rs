@@ -51,6 +51,7 @@ where
         if is_grpc && request.version() == Version::HTTP_2 {
             return ResponseFuture::Grpc(self.grpc.call(request));
         }
+
         let (head, _) = request.into_parts();
         let pages = self.pages.clone();
         ResponseFuture::Page(Box::pin(async move { Ok(pages.answer(&head).await) }))

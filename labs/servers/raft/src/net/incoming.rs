@@ -35,9 +35,11 @@ pub(super) fn connections(
                 () = sender.closed() => return,
                 accepted = node::shell::accept(&listener) => accepted,
             };
+
             if !spare_files.allow(&stream) {
                 continue;
             }
+
             let connection = Connection {
                 stream,
                 _permit: permit,
@@ -52,6 +54,7 @@ pub(super) fn connections(
 
 impl Connected for Connection {
     type ConnectInfo = TcpConnectInfo;
+
     fn connect_info(&self) -> TcpConnectInfo {
         self.stream.connect_info()
     }

@@ -34,10 +34,10 @@ impl Election for Service {
         let pb::CampaignRequest { name, lease, value } = request.into_inner();
         let (ticket, existing) = self.join_queue(&name, lease, value.clone()).await?;
         if existing.is_some_and(|existing| *existing.value != *value) {
-            let (key, lease) = (ticket.key.clone(), ticket.lease);
-            self.proclaim_value(key, ticket.revision, lease, value)
+            self.proclaim_value(ticket.key.clone(), ticket.revision, ticket.lease, value)
                 .await?;
         }
+
         let header = self.wait_until_first(&name, &ticket).await?;
         let leader = pb::LeaderKey {
             name,
@@ -108,6 +108,7 @@ impl Election for Service {
         let Some(leader) = request.into_inner().leader else {
             return missing_leader_key();
         };
+
         let delete = DeleteRange {
             keys: KeyRange::one(leader.key.clone()),
             prev_kv: false,
@@ -189,6 +190,7 @@ impl Service {
             if seen > 0 {
                 header.revision = seen;
             }
+
             let key = leader.as_ref().map(|kv| kv.key.clone());
             if let Some(kv) = leader {
                 observer.send_if_new(header, kv).await;
@@ -214,6 +216,7 @@ impl Service {
             prev_kv: false,
         };
         let mut changes = self.bridge.watch(spec).await?;
+
         while let Some(ret) = changes.recv().await {
             let events = match ret {
                 Ret::Events { events, .. } => events,

@@ -14,6 +14,7 @@ impl Kv for Service {
         request: tonic::Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
         self.require_leader(&request)?;
+
         let range = request.into_inner().try_into()?;
         match self.ask(Request::Range(range)).await? {
             (header, Answer::Range(ranged)) => {
@@ -29,6 +30,7 @@ impl Kv for Service {
     ) -> Result<Response<pb::PutResponse>, Status> {
         self.require_leader(&request)?;
         check_size(request.get_ref())?;
+
         let put = request.into_inner().into();
         match self.ask(Request::Put(put)).await? {
             (header, Answer::Done(Done::Put(prev_kv))) => {
@@ -44,6 +46,7 @@ impl Kv for Service {
     ) -> Result<Response<pb::DeleteRangeResponse>, Status> {
         self.require_leader(&request)?;
         check_size(request.get_ref())?;
+
         let delete = request.into_inner().into();
         match self.ask(Request::DeleteRange(delete)).await? {
             (header, Answer::Done(Done::DeleteRange(deleted))) => Ok(Response::new(
@@ -59,6 +62,7 @@ impl Kv for Service {
     ) -> Result<Response<pb::TxnResponse>, Status> {
         self.require_leader(&request)?;
         check_size(request.get_ref())?;
+
         let txn = request.into_inner().try_into()?;
         match self.ask(Request::Txn(txn)).await? {
             (header, Answer::Done(Done::Txn(done))) => {

@@ -65,6 +65,7 @@ impl Lease for Service {
         let Answer::TimeToLive(lease) = answer else {
             return unexpected();
         };
+
         let mut response = pb::LeaseTimeToLiveResponse {
             header: Some(header.into()),
             id,
@@ -107,6 +108,7 @@ async fn keep_alive(
         start_renewals(&service, requests, started).await;
         std::future::pending().await
     };
+
     tokio::select! {
         biased;
         () = service.closed() => {
@@ -136,15 +138,19 @@ async fn finish_renewals(
     responses: &Responses<pb::LeaseKeepAliveResponse>,
 ) {
     while let Some((id, pending)) = started.recv().await {
-        let response = pending.outcome().await.map_err(Status::from);
-        let response = response.map(|(header, answer)| pb::LeaseKeepAliveResponse {
-            header: Some(header.into()),
-            id,
-            ttl: match answer {
-                Answer::KeptAlive(ttl) => ttl,
-                _ => 0,
-            },
-        });
+        let response = pending
+            .outcome()
+            .await
+            .map_err(Status::from)
+            .map(|(header, answer)| pb::LeaseKeepAliveResponse {
+                header: Some(header.into()),
+                id,
+                ttl: match answer {
+                    Answer::KeptAlive(ttl) => ttl,
+                    _ => 0,
+                },
+            });
+
         let failed = response.is_err();
         if responses.send(response).await.is_err() || failed {
             return;

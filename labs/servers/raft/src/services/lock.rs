@@ -12,6 +12,7 @@ impl Lock for Service {
     ) -> Result<Response<pb::LockResponse>, Status> {
         check_size(request.get_ref())?;
         let pb::LockRequest { name, lease } = request.into_inner();
+
         let (ticket, _) = self.join_queue(&name, lease, Vec::new()).await?;
         let header = self.wait_until_first(&name, &ticket).await?;
         Ok(Response::new(pb::LockResponse {

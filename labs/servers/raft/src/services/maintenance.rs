@@ -45,6 +45,7 @@ impl Maintenance for Service {
         let (header, Answer::Status(status)) = self.ask(Request::Status).await? else {
             return unexpected();
         };
+
         let no_leader = (status.leader == 0).then(|| EtcdError::NoLeader.to_string());
         let alarms = status.alarms.into_iter().map(|alarm| {
             let alarm = pb::AlarmMember::from(alarm);
@@ -94,11 +95,13 @@ impl Maintenance for Service {
         &self,
         _request: tonic::Request<pb::SnapshotRequest>,
     ) -> Result<Response<Answers<pb::SnapshotResponse>>, Status> {
-        let permit = Arc::clone(&self.snapshot_permits).try_acquire_owned();
-        let permit = permit.map_err(|_| EtcdError::TooManyRequests)?;
+        let permit = Arc::clone(&self.snapshot_permits)
+            .try_acquire_owned()
+            .map_err(|_| EtcdError::TooManyRequests)?;
         let (header, Answer::Snapshot(backup)) = self.ask(Request::Snapshot).await? else {
             return unexpected();
         };
+
         let checksum = Sha256::digest(&backup).to_vec();
         let header: pb::ResponseHeader = header.into();
         let chunk_count = backup.len().div_ceil(CHUNK_BYTES);
@@ -107,9 +110,10 @@ impl Maintenance for Service {
             let _permit = &permit;
             let start = index * CHUNK_BYTES;
             let end = backup.len().min(start + CHUNK_BYTES);
-            let (blob, remaining) = match index < chunk_count {
-                true => (backup[start..end].to_vec(), backup.len() - end),
-                false => (checksum.clone(), 0),
+            let (blob, remaining) = if index < chunk_count {
+                (backup[start..end].to_vec(), backup.len() - end)
+            } else {
+                (checksum.clone(), 0)
             };
             Ok(pb::SnapshotResponse {
                 header: Some(header),
@@ -118,6 +122,7 @@ impl Maintenance for Service {
                 version: VERSION.into(),
             })
         };
+
         let stream = tokio_stream::iter((0..=chunk_count).map(chunk));
         Ok(Response::new(Box::pin(stream)))
     }

@@ -39,20 +39,28 @@ impl Pages {
         let is_missing_host =
             head.version == Version::HTTP_11 && !head.headers.contains_key(header::HOST);
         if is_missing_host {
-            let text = "400 Bad Request: missing required Host header";
-            let mut response = page(StatusCode::BAD_REQUEST, TEXT, text.into());
+            let mut response = page(
+                StatusCode::BAD_REQUEST,
+                TEXT,
+                "400 Bad Request: missing required Host header".into(),
+            );
             let close = header::HeaderValue::from_static("close");
             response.headers_mut().insert(header::CONNECTION, close);
             return response;
         }
+
         let path = head.uri.path();
         if head.method != Method::GET && matches!(path, "/health" | "/version") {
-            let text = "Method Not Allowed\n";
-            let mut response = page(StatusCode::METHOD_NOT_ALLOWED, TEXT, text.into());
+            let mut response = page(
+                StatusCode::METHOD_NOT_ALLOWED,
+                TEXT,
+                "Method Not Allowed\n".into(),
+            );
             let get = header::HeaderValue::from_static("GET");
             response.headers_mut().insert(header::ALLOW, get);
             return response;
         }
+
         match path {
             "/health" => self.health().await,
             "/version" => {
@@ -71,8 +79,11 @@ impl Pages {
             return page(StatusCode::OK, TEXT, "{\"health\":\"true\"}".into());
         }
         self.health_failures.fetch_add(1, Ordering::Relaxed);
-        let text = "{\"health\":\"false\"}\n".into();
-        page(StatusCode::SERVICE_UNAVAILABLE, TEXT, text)
+        page(
+            StatusCode::SERVICE_UNAVAILABLE,
+            TEXT,
+            "{\"health\":\"false\"}\n".into(),
+        )
     }
 
     /// Whether nothing is wrong, somebody leads, and a read is answered.
@@ -99,16 +110,19 @@ impl Pages {
 
     async fn metrics(&self) -> Response<Body> {
         let Some((header, status)) = self.status().await else {
-            let text = "the server is stopping\n".into();
-            return page(StatusCode::SERVICE_UNAVAILABLE, TEXT, text);
+            return page(
+                StatusCode::SERVICE_UNAVAILABLE,
+                TEXT,
+                "the server is stopping\n".into(),
+            );
         };
-        let count = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
-        let healths = (count(&self.health_successes), count(&self.health_failures));
-        let content_type = "text/plain; version=0.0.4; charset=utf-8";
+
+        let successes = self.health_successes.load(Ordering::Relaxed);
+        let failures = self.health_failures.load(Ordering::Relaxed);
         page(
             StatusCode::OK,
-            content_type,
-            render_metrics(header, &status, healths),
+            "text/plain; version=0.0.4; charset=utf-8",
+            render_metrics(header, &status, successes, failures),
         )
     }
 }
@@ -116,7 +130,8 @@ impl Pages {
 /// What Prometheus reads of this moment, under etcd's names: name, meaning, value.
 fn gauges(header: Header, status: &Status) -> [(&'static str, &'static str, u64); 11] {
     let is_leader = status.leader == header.member;
-    let (revision, compacted) = (header.revision as u64, status.compacted as u64);
+    let revision = header.revision as u64;
+    let compacted = status.compacted as u64;
     [
         (
             "server_has_leader",
@@ -177,15 +192,25 @@ fn gauges(header: Header, status: &Status) -> [(&'static str, &'static str, u64)
 }
 
 /// All that Prometheus reads.
-fn render_metrics(header: Header, status: &Status, healths: (u64, u64)) -> String {
+fn render_metrics(
+    header: Header,
+    status: &Status,
+    health_successes: u64,
+    health_failures: u64,
+) -> String {
     let counters = [
         (
             "server_health_success",
             "How often the member was healthy when asked",
-            healths.0,
+            health_successes,
         ),
-        ("server_health_failures", "How often it was not", healths.1),
+        (
+            "server_health_failures",
+            "How often it was not",
+            health_failures,
+        ),
     ];
+
     let mut text = String::new();
     let mut add = |kind: &str, name: &str, help: &str, label: &str, value: u64| {
         let name = format!("etcd_{name}");
@@ -197,6 +222,7 @@ fn render_metrics(header: Header, status: &Status, healths: (u64, u64)) -> Strin
     for (name, help, value) in counters {
         add("counter", name, help, "", value);
     }
+
     let version = format!("{{server_version=\"{VERSION}\"}}");
     add(
         "gauge",
@@ -224,7 +250,8 @@ fn not_found_text(path: &str) -> String {
         .any(|prefix| path.starts_with(prefix))
     {
         text += &format!(
-            "raft-server does not serve {path}: over HTTP it has /health, /version and /metrics, and keys over gRPC only\n"
+            "raft-server does not serve {path}: over HTTP it has /health, /version and /metrics, \
+             and keys over gRPC only\n"
         );
     }
     text

@@ -2,8 +2,8 @@
 //! keys have the names that etcd's own clients give them, so both kinds may wait in one queue.
 
 use super::super::api::{
-    Compare, Comparison, KeyRange, KeyValue, LeaseId, Put, Range, Revision, SortOrder, SortTarget,
-    Target, Txn, TxnAnswer, TxnOp,
+    Compare, Comparison, DeleteRange, KeyRange, KeyValue, LeaseId, Put, Range, Revision, SortOrder,
+    SortTarget, Target, Txn, TxnAnswer, TxnDone, TxnOp,
 };
 use super::super::error::EtcdError;
 use super::super::request::{Answer, Header, Request, Ret, WatchSpec};
@@ -59,6 +59,7 @@ impl Service {
             0 => self.grant_default_lease().await?,
             lease => lease,
         };
+
         let key = [name, b"/", format!("{lease:x}").as_bytes()].concat();
         let put = Put {
             key: key.clone(),
@@ -76,6 +77,7 @@ impl Service {
             failure: vec![TxnOp::Range(get)],
         };
         let (header, mut done) = self.transact(txn).await?;
+
         let existing = match done.answers.pop() {
             Some(TxnAnswer::Range(mut ranged)) => ranged.kvs.pop(),
             _ => None,
@@ -128,6 +130,7 @@ impl Service {
             let Some(predecessor) = predecessor else {
                 break self.check_still_queued(ticket, header, &mut guard).await;
             };
+
             // Another is first, so nobody holds this place.
             guard.key = Some(ticket.key.clone());
             let key = predecessor.key.to_vec();
@@ -200,10 +203,7 @@ impl Service {
         }
     }
 
-    pub(super) async fn transact(
-        &self,
-        txn: Txn,
-    ) -> Result<(Header, super::super::api::TxnDone), Status> {
+    pub(super) async fn transact(&self, txn: Txn) -> Result<(Header, TxnDone), Status> {
         match self.ask(Request::Txn(txn)).await? {
             (header, Answer::Done(Done::Txn(done))) => Ok((header, done)),
             _ => Err(Status::internal(
@@ -213,7 +213,7 @@ impl Service {
     }
 
     pub(super) async fn delete(&self, key: Vec<u8>) -> Result<Header, Status> {
-        let delete = super::super::api::DeleteRange {
+        let delete = DeleteRange {
             keys: KeyRange::one(key),
             prev_kv: false,
         };

@@ -41,11 +41,13 @@ impl Watch for Service {
         self.require_leader(&request)?;
         self.wait_until_caught_up().await?;
         let needs_leader = request.metadata().contains_key("hasleader");
+
         let (sender, responses) = mpsc::channel(MAX_QUEUED_RESPONSES);
         let error_sender = sender.clone();
         self.bridge
             .watch_stream(request.into_inner(), sender)
             .await?;
+
         let service = self.clone();
         tokio::spawn(async move {
             let err = tokio::select! {
@@ -99,6 +101,7 @@ pub async fn serve(
     };
     let mut progress = tokio::time::interval(PROGRESS_INTERVAL);
     progress.tick().await;
+
     let mut requests_open = true;
     loop {
         let result = tokio::select! {
@@ -155,14 +158,16 @@ impl WatchStream {
             return self.reject_creation("mvcc: watcher range is empty").await;
         }
         if create.watch_id != 0 && self.open.contains_key(&create.watch_id) {
-            let err = "mvcc: duplicate watch ID provided on the WatchStream";
-            return self.reject_creation(err).await;
+            return self
+                .reject_creation("mvcc: duplicate watch ID provided on the WatchStream")
+                .await;
         }
         if self.open.len() >= MAX_WATCHES {
             return self
                 .reject_creation(&EtcdError::TooManyRequests.to_string())
                 .await;
         }
+
         let id = match create.watch_id {
             0 => self.unused_id(),
             id => id,
@@ -270,6 +275,7 @@ impl WatchStream {
         if std::mem::replace(&mut watch.created, true) {
             return Ok(());
         }
+
         self.send(pb::WatchResponse {
             header: Some(header.into()),
             watch_id: id,
@@ -290,24 +296,30 @@ impl WatchStream {
             return Ok(());
         };
         watch.spec.from = watch.spec.from.max(next);
-        let wanted = |event: &Event| match event.deleted {
-            true => !watch.no_delete,
-            false => !watch.no_put,
+
+        let wanted = |event: &Event| {
+            if event.deleted {
+                !watch.no_delete
+            } else {
+                !watch.no_put
+            }
         };
         let events: Vec<mvccpb::Event> =
             events.into_iter().filter(wanted).map(Into::into).collect();
         if events.is_empty() {
             return Ok(());
         }
+
         let response = pb::WatchResponse {
             header: Some(header.into()),
             watch_id: id,
             events,
             ..pb::WatchResponse::default()
         };
-        let parts = match watch.fragment && response.encoded_len() > MAX_REQUEST {
-            true => fragments(response, MAX_REQUEST),
-            false => vec![response],
+        let parts = if watch.fragment && response.encoded_len() > MAX_REQUEST {
+            fragments(response, MAX_REQUEST)
+        } else {
+            vec![response]
         };
         for part in parts {
             self.send(part).await?;
@@ -332,6 +344,7 @@ impl WatchStream {
         if !is_requested && !self.open.values().any(|watch| watch.wants_progress) {
             return Ok(());
         }
+
         // The node answers in order: what it told before this header is in the queues by now.
         let mut header = self.header().await?;
         loop {
@@ -359,17 +372,20 @@ impl WatchStream {
                 self.header().await?;
             }
         }
+
         // A client that reconnects resumes from the last revision that it heard, so it must not
         // hear one from before its watch starts.
         let has_started = |watch: &OpenWatch| watch.start <= header.revision;
-        let ids: Vec<i64> = match is_requested {
-            true if self.open.values().all(has_started) => vec![NO_WATCH],
-            true => Vec::new(),
-            false => {
-                let open = self.open.iter();
-                let wanted = open.filter(|(_, watch)| watch.wants_progress && has_started(watch));
-                wanted.map(|(id, _)| *id).collect()
-            }
+        let ids: Vec<i64> = if !is_requested {
+            self.open
+                .iter()
+                .filter(|(_, watch)| watch.wants_progress && has_started(watch))
+                .map(|(id, _)| *id)
+                .collect()
+        } else if self.open.values().all(has_started) {
+            vec![NO_WATCH]
+        } else {
+            Vec::new()
         };
         for watch_id in ids {
             self.send(pb::WatchResponse {

@@ -9,8 +9,10 @@ use super::Store;
 impl Store {
     /// The alarms of a kind, or all.
     pub fn alarms(&self, kind: Option<AlarmKind>) -> impl Iterator<Item = Alarm> {
-        let asked = move |alarm: &&Alarm| kind.is_none_or(|kind| kind == alarm.kind);
-        self.alarms.iter().filter(asked).copied()
+        self.alarms
+            .iter()
+            .filter(move |alarm| kind.is_none_or(|kind| kind == alarm.kind))
+            .copied()
     }
 
     /// Whether this alarm was raised and has not been ended.
@@ -31,12 +33,13 @@ impl Store {
             // The members' own.
             _ => return Ok(()),
         };
+
         if self.is_raised(AlarmKind::Corrupt) {
             return Err(EtcdError::Corrupt);
         }
-        match may_grow && self.is_raised(AlarmKind::NoSpace) {
-            true => Err(EtcdError::NoSpace),
-            false => Ok(()),
+        if may_grow && self.is_raised(AlarmKind::NoSpace) {
+            return Err(EtcdError::NoSpace);
         }
+        Ok(())
     }
 }

@@ -6,6 +6,7 @@
 
 use super::super::api::{Bytes, MemberId, Revision};
 use super::super::bolt::{Broken, Reader, Writer};
+use super::super::config::VERSION;
 use super::super::pb::{etcdserverpb as pb, mvccpb};
 use super::mvcc::Version;
 use super::{MAX_TTL, MIN_TTL, Store};
@@ -22,6 +23,7 @@ impl fmt::Display for BrokenBackup {
         f.write_str(&self.0)
     }
 }
+
 impl std::error::Error for BrokenBackup {}
 
 impl From<Broken> for BrokenBackup {
@@ -34,6 +36,17 @@ fn broken<T>(err: impl Into<String>) -> Result<T, BrokenBackup> {
     Err(BrokenBackup(err.into()))
 }
 
+/// The buckets that etcd has, and that we leave empty.
+const EMPTY_BUCKETS: [&str; 5] = [
+    "auth",
+    "authRoles",
+    "authUsers",
+    "members",
+    "members_removed",
+];
+
+/// The length of the output of [`encode_revision`].
+const REVISION_LEN: usize = 17;
 /// Ends the place of a deletion.
 const TOMBSTONE: u8 = b't';
 /// The bucket's name for the revision below which reads are refused.
@@ -59,39 +72,35 @@ impl Store {
     pub fn to_backup(&self) -> Vec<u8> {
         let mut versions: Vec<(&Bytes, &Version)> = self.mvcc.versions().collect();
         versions.sort_unstable_by_key(|(_, version)| (version.revision, version.sub));
-        let alarms = self
+
+        let mut alarms: Vec<Vec<u8>> = self
             .alarms
             .iter()
-            .map(|alarm| pb::AlarmMember::from(*alarm).encode_to_vec());
-        let mut alarms: Vec<Vec<u8>> = alarms.collect();
+            .map(|alarm| pb::AlarmMember::from(*alarm).encode_to_vec())
+            .collect();
         alarms.sort();
-        let leases = self.leases.iter().map(|(id, lease)| {
-            let row = LeaseRow { id, ttl: lease.ttl };
-            (id.to_be_bytes(), row.encode_to_vec())
-        });
-        // Negative names come after the others there.
-        let mut leases: Vec<_> = leases.collect();
+
+        let mut leases: Vec<_> = self
+            .leases
+            .iter()
+            .map(|(id, lease)| {
+                let row = LeaseRow { id, ttl: lease.ttl };
+                (id.to_be_bytes(), row.encode_to_vec())
+            })
+            .collect();
         leases.sort();
+
         let mut meta = vec![("consistent_index", 0u64.to_be_bytes().to_vec())];
         if self.mvcc.compacted > 0 {
             meta.push((FINISHED_COMPACTION, encode_revision(self.mvcc.compacted, 0)));
         }
-        let no_rows = || std::iter::empty::<(Vec<u8>, Vec<u8>)>();
+
         let mut file = Writer::new();
         file.bucket("alarm", alarms.into_iter().map(|alarm| (alarm, [])));
-        for name in [
-            "auth",
-            "authRoles",
-            "authUsers",
-            "members",
-            "members_removed",
-        ] {
-            file.bucket(name, no_rows());
+        for name in EMPTY_BUCKETS {
+            file.bucket(name, std::iter::empty::<(Vec<u8>, Vec<u8>)>());
         }
-        file.bucket(
-            "cluster",
-            [("clusterVersion", super::super::config::VERSION)],
-        );
+        file.bucket("cluster", [("clusterVersion", VERSION)]);
         file.bucket(
             "key",
             versions
@@ -113,7 +122,9 @@ impl Store {
             };
             store.leases.restore(id, ttl.clamp(MIN_TTL, MAX_TTL));
         }
-        let (mut compacted, mut scheduled) = (0, 0);
+
+        let mut compacted = 0;
+        let mut scheduled = 0;
         for (name, value) in file.bucket("meta")? {
             if name == FINISHED_COMPACTION.as_bytes() {
                 compacted = decode_revision(value)?.0;
@@ -123,6 +134,7 @@ impl Store {
         }
         store.mvcc.compacted = compacted;
         store.mvcc.revision = compacted.max(1);
+
         let mut keys: BTreeMap<Vec<u8>, Vec<Version>> = BTreeMap::new();
         let mut previous = (0, 0);
         for (row_key, row) in file.bucket("key")? {
@@ -138,6 +150,7 @@ impl Store {
         for (key, versions) in keys {
             store.restore_key(&key, versions);
         }
+
         if scheduled > compacted && scheduled <= store.mvcc.revision {
             store.mvcc.compact(scheduled);
         }
@@ -239,7 +252,8 @@ fn decode_version(row_key: &[u8], row: &[u8]) -> Result<(Vec<u8>, Version), Brok
     if row.key.is_empty() {
         return broken("a key in it is empty");
     }
-    let deleted = row_key.len() > 17 && row_key[17] == TOMBSTONE;
+
+    let deleted = row_key.get(REVISION_LEN) == Some(&TOMBSTONE);
     let version = Version {
         revision,
         sub,

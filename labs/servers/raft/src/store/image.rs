@@ -30,6 +30,7 @@ impl fmt::Display for BrokenImage {
         )
     }
 }
+
 impl std::error::Error for BrokenImage {}
 
 #[derive(Serialize, Deserialize)]
@@ -71,6 +72,7 @@ impl Store {
             previous_key = Some(key);
             versions.push(row);
         }
+
         let sessions = self.sessions.members.iter().map(|(id, session)| {
             let above = session.above.iter().copied().collect();
             (*id, session.boot, session.floor, above)
@@ -89,6 +91,7 @@ impl Store {
             sessions: sessions.collect(),
             versions,
         };
+
         // Fails only for types that postcard cannot hold; these are none.
         let mut image = postcard::to_extend(&body, vec![0; HEADER_LEN])
             .expect("the store's body has a postcard encoding");
@@ -96,6 +99,7 @@ impl Store {
             image =
                 postcard::to_extend(&self.alarms, image).expect("alarms have a postcard encoding");
         }
+
         let len = (image.len() - HEADER_LEN) as u64;
         let crc = crc32fast::hash(&image[HEADER_LEN..]);
         image[..8].copy_from_slice(MAGIC);
@@ -115,6 +119,7 @@ impl Store {
         }
         let len = u64::from_le_bytes(header[8..16].try_into().unwrap_or_default());
         let crc = u32::from_le_bytes(header[16..].try_into().unwrap_or_default());
+
         let body_len = usize::try_from(len).ok();
         let Some((body, padding)) = body_len.and_then(|len| rest.split_at_checked(len)) else {
             return broken("its end is missing");
@@ -125,6 +130,7 @@ impl Store {
         if crc32fast::hash(body) != crc {
             return broken("its checksum is wrong");
         }
+
         let Ok((body, rest)) = postcard::take_from_bytes(body) else {
             return broken("it does not decode");
         };
@@ -135,6 +141,7 @@ impl Store {
         let Ok((alarms, [])) = alarms else {
             return broken("its alarms do not decode");
         };
+
         let mut store = build_store(body)?;
         store.alarms = alarms;
         Ok(store)
@@ -175,9 +182,11 @@ fn build_store(body: Body<'_>) -> Result<Store, BrokenImage> {
         let session = Session { boot, floor, above };
         store.sessions.members.insert(id, session);
     }
+
     store.mvcc.revision = body.revision;
     store.mvcc.compacted = body.compacted;
     store.mvcc = insert_versions(store.mvcc, &body.versions)?;
+
     let mut attached = Vec::new();
     for found in store.mvcc.range(&super::KeyRange::all(), body.revision) {
         if found.version.lease != 0 {
@@ -208,6 +217,7 @@ fn insert_versions(mut mvcc: Mvcc, rows: &[VersionRow<'_>]) -> Result<Mvcc, Brok
         if row.revision > mvcc.revision || !positions.insert(position) {
             return Err(BrokenImage("its revisions contradict each other"));
         }
+
         let version = Version {
             revision: row.revision,
             sub: row.sub,

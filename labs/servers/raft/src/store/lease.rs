@@ -37,11 +37,12 @@ impl Leases {
         if self.contains(id) {
             return Err(EtcdError::LeaseExists);
         }
+
+        let ttl = ttl.max(MIN_TTL);
         let lease = Lease {
-            ttl: ttl.max(MIN_TTL),
+            ttl,
             keys: BTreeSet::new(),
         };
-        let ttl = lease.ttl;
         self.table.insert(id, lease);
         Ok(ttl)
     }

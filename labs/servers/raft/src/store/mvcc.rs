@@ -114,6 +114,7 @@ impl Mvcc {
         } else {
             Bound::Excluded(keys.end.as_slice())
         };
+
         // An end that is not after the start is an empty range; BTreeMap would panic.
         let is_empty = matches!(to, Bound::Excluded(end) if end <= keys.key.as_slice());
         let from = Bound::Included(keys.key.as_slice());
@@ -142,8 +143,11 @@ impl Mvcc {
     /// Deletes a key in the revision that is being made; answers its lease, or `None` if there is
     /// no such key.
     pub fn delete(&mut self, key: &[u8]) -> Option<LeaseId> {
-        let last = self.keys.get(key)?.last()?;
-        last.value.as_ref()?;
+        let last = self
+            .keys
+            .get(key)?
+            .last()
+            .filter(|last| last.value.is_some())?;
         let old_lease = last.lease;
         let version = Version {
             revision: self.revision + 1,
@@ -186,6 +190,7 @@ impl Mvcc {
         for key in touched {
             self.compact_key(&key, at);
         }
+
         for (position, key) in changes.split_off(&(at, 0)) {
             if self.version(&key, position).is_some() {
                 kept.insert(position, key);
@@ -209,8 +214,10 @@ impl Mvcc {
         let Some(last) = end.checked_sub(1) else {
             return;
         };
+
         let keep_last = versions[last].value.is_some() || versions[last].revision == at;
-        for version in versions.drain(..if keep_last { last } else { end }) {
+        let obsolete = if keep_last { last } else { end };
+        for version in versions.drain(..obsolete) {
             self.size -= version.size(key);
         }
         if versions.is_empty() {
@@ -230,18 +237,18 @@ impl Mvcc {
         let mut events = Vec::new();
         let mut revision_count = 0;
         let mut last_revision = 0;
-        for (position, key) in self.changes.range((from, 0)..) {
+        for (&(revision, sub), key) in self.changes.range((from, 0)..) {
             if !keys.contains(key) {
                 continue;
             }
-            if position.0 != last_revision {
+            if revision != last_revision {
                 if revision_count == limit {
-                    return (events, position.0);
+                    return (events, revision);
                 }
                 revision_count += 1;
-                last_revision = position.0;
+                last_revision = revision;
             }
-            events.extend(self.event(key, *position, prev_kv));
+            events.extend(self.event(key, (revision, sub), prev_kv));
         }
         (events, self.revision + 1)
     }
@@ -255,6 +262,7 @@ impl Mvcc {
             let end = versions.partition_point(|version| version.revision < position.0);
             versions[..end].last()
         });
+
         Some(Event {
             deleted: version.value.is_none(),
             kv: version.key_value(key),
@@ -266,8 +274,9 @@ impl Mvcc {
 
     /// All versions, by key and age, for the image and the hash.
     pub fn versions(&self) -> impl Iterator<Item = (&Bytes, &Version)> {
-        let each = |(key, versions)| std::iter::repeat(key).zip::<&Vec<Version>>(versions);
-        self.keys.iter().flat_map(each)
+        self.keys
+            .iter()
+            .flat_map(|(key, versions)| versions.iter().map(move |version| (key, version)))
     }
 
     /// A checksum of everything that can be read at `at`, and of how it came about.

@@ -24,13 +24,17 @@ impl Mvcc {
             at if at > 0 => at,
             _ => self.read_revision(),
         };
+
         let mut result = Ranged::default();
         if range.count_only {
             result.count = self.range(&range.keys, at).count() as i64;
             return Ok(result);
         }
+
         let limit = usize::try_from(range.limit).unwrap_or(0);
-        let order = order(range);
+        // The map yields its keys in ascending order.
+        let descending = range.sort_order == SortOrder::Descend;
+        let needs_sort = descending || range.sort_target != SortTarget::Key;
         let mut matches = Vec::new();
         for entry in self.range(&range.keys, at) {
             result.count += 1;
@@ -38,17 +42,18 @@ impl Mvcc {
                 continue;
             }
             // One more than asked for tells that there is more; the rest is only counted.
-            if order.is_some() || limit == 0 || matches.len() <= limit {
+            if needs_sort || limit == 0 || matches.len() <= limit {
                 matches.push(entry);
             }
         }
-        if let Some(descend) = order {
-            let ascending = |a: &Found<'_>, b: &Found<'_>| compare(range.sort_target, *a, *b);
+
+        if needs_sort {
             matches.sort_by(|a, b| {
-                if descend {
-                    ascending(b, a)
+                let ordering = compare(range.sort_target, *a, *b);
+                if descending {
+                    ordering.reverse()
                 } else {
-                    ascending(a, b)
+                    ordering
                 }
             });
         }
@@ -56,6 +61,7 @@ impl Mvcc {
             result.more = true;
             matches.truncate(limit);
         }
+
         result.kvs = matches.into_iter().map(Found::key_value).collect();
         if range.keys_only {
             for kv in &mut result.kvs {
@@ -66,19 +72,11 @@ impl Mvcc {
     }
 }
 
-/// `None`: as the keys stand. Otherwise whether it falls.
-fn order(range: &Range) -> Option<bool> {
-    match (range.sort_target, range.sort_order) {
-        (SortTarget::Key, SortOrder::None | SortOrder::Ascend) => None,
-        (_, SortOrder::None | SortOrder::Ascend) => Some(false),
-        (_, SortOrder::Descend) => Some(true),
-    }
-}
-
 fn is_within_revision_bounds(range: &Range, found: Found<'_>) -> bool {
     let at_least = |min: Revision, revision: Revision| min == 0 || revision >= min;
     let at_most = |max: Revision, revision: Revision| max == 0 || revision <= max;
-    let (created, modified) = (found.version.create, found.version.revision);
+    let created = found.version.create;
+    let modified = found.version.revision;
     at_least(range.min_mod_revision, modified)
         && at_most(range.max_mod_revision, modified)
         && at_least(range.min_create_revision, created)

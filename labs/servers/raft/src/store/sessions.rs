@@ -48,6 +48,7 @@ impl Sessions {
         if !session.above.insert(sequence) {
             return false;
         }
+
         while session.above.remove(&session.floor) {
             session.floor += 1;
         }

@@ -39,6 +39,7 @@ impl Store {
                 lease = previous.lease;
             }
         }
+
         let old_lease = self.mvcc.put(&put.key, value, lease);
         if old_lease != lease {
             self.leases.detach(old_lease, &put.key);
@@ -55,6 +56,7 @@ impl Store {
         if delete.prev_kv {
             deleted.prev_kvs = found.into_iter().map(|found| found.key_value()).collect();
         }
+
         deleted.count = keys.len() as i64;
         for key in keys {
             self.delete(&key);
@@ -154,6 +156,7 @@ impl Store {
                 return false;
             }
         }
+
         let applies_to_missing_key = !matches!(compare.target, Target::Value(_));
         found_any || applies_to_missing_key && evaluate_for_key(compare, &KeyValue::default())
     }
@@ -204,18 +207,21 @@ pub fn check_txn(txn: &Txn) -> Result<(), EtcdError> {
 }
 
 fn count_ops(txn: &Txn) -> usize {
-    let ops = txn.success.iter().chain(&txn.failure);
-    ops.map(|op| match op {
-        TxnOp::Txn(inner) => 1 + count_ops(inner),
-        _ => 1,
-    })
-    .sum()
+    txn.success
+        .iter()
+        .chain(&txn.failure)
+        .map(|op| match op {
+            TxnOp::Txn(inner) => 1 + count_ops(inner),
+            _ => 1,
+        })
+        .sum()
 }
 
 fn check_parts(txn: &Txn, budget: usize) -> Result<(), EtcdError> {
     let parts = [txn.compare.len(), txn.success.len(), txn.failure.len()];
     let longest = parts.into_iter().max().unwrap_or(0);
     let budget = budget.checked_sub(longest).ok_or(EtcdError::TooManyOps)?;
+
     if txn
         .compare
         .iter()
@@ -223,13 +229,15 @@ fn check_parts(txn: &Txn, budget: usize) -> Result<(), EtcdError> {
     {
         return Err(EtcdError::EmptyKey);
     }
-    let mut ops = txn.success.iter().chain(&txn.failure);
-    ops.try_for_each(|op| match op {
-        TxnOp::Range(range) => check_key(&range.keys.key),
-        TxnOp::Put(put) => check_put(put),
-        TxnOp::DeleteRange(delete) => check_key(&delete.keys.key),
-        TxnOp::Txn(inner) => check_parts(inner, budget),
-    })
+    txn.success
+        .iter()
+        .chain(&txn.failure)
+        .try_for_each(|op| match op {
+            TxnOp::Range(range) => check_key(&range.keys.key),
+            TxnOp::Put(put) => check_put(put),
+            TxnOp::DeleteRange(delete) => check_key(&delete.keys.key),
+            TxnOp::Txn(inner) => check_parts(inner, budget),
+        })
 }
 
 /// Refuses an empty key: it cannot be stored.
@@ -267,6 +275,7 @@ impl<'t> WriteSet<'t> {
                 writes.deletes.push(&delete.keys);
             }
         }
+
         for op in ops {
             if let TxnOp::Txn(inner) = op {
                 let mut success = WriteSet::from_ops(&inner.success)?;
@@ -280,6 +289,7 @@ impl<'t> WriteSet<'t> {
                 writes.deletes.extend(failure.deletes);
             }
         }
+
         for op in ops {
             if let TxnOp::Put(put) = op {
                 writes.add_put(&put.key)?;
