@@ -1,15 +1,17 @@
-//! `lock-server`: the lock lab's [`LockServer`](dist_lock::LockServer) behind Redis's protocol. Provided.
+//! `lock-server` puts the lock lab's [`LockServer`](dist_lock::LockServer) behind Redis's protocol.
+//! Provided.
 //!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `wire.rs` | the protocol: bytes to commands and replies to bytes |
-//! | `resp.rs` | the node that runs commands; no socket |
-//! | `script.rs` | scripts in Lua |
-//! | `net.rs` | connections |
-//! | `main.rs` | the program: its options |
+//! | `wire.rs` | decoding commands and encoding replies |
+//! | `resp.rs` | the node that runs the commands, without any sockets |
+//! | `script.rs` | Lua scripts |
+//! | `net.rs` | client connections |
+//! | `main.rs` | the command line |
 //!
-//! `main.rs` has the same modules and is compiled three times: here over the reference, in the solution's package, and in the
-//! lab's over what a learner wrote. So this source uses the public interface of `dist_lock` only.
+//! `main.rs` declares the same modules, and three packages compile it. This one and the solution's
+//! use the reference solution, while the lab's uses the learner's code. These modules can therefore
+//! only use the public interface of `dist_lock`.
 
 #[cfg(feature = "server")]
 pub mod net;

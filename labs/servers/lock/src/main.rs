@@ -1,6 +1,7 @@
-//! `lock-server`: a lock server that speaks Redis's protocol. Options only; see `net.rs`.
+//! The command line of `lock-server`, a lock server that speaks Redis's protocol. The server itself
+//! starts in `net.rs`.
 
-#![allow(dead_code)] // the tests of the library over the same files use the rest
+#![allow(dead_code)] // The library shares these modules, and its tests use the rest.
 
 mod net;
 mod resp;
@@ -26,6 +27,7 @@ fn main() -> ExitCode {
     program("lock-server", USAGE, parse_options, serve)
 }
 
+/// Returns the address to listen on and the server's configuration.
 fn parse_options(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
     let mut address = "127.0.0.1:6390".to_string();
     let mut config = NetConfig::default();

@@ -1,19 +1,19 @@
-//! The lock server on a socket. Provided.
+//! Serves the lock server's clients over TCP. Provided.
 //!
-//! **How it works.** One thread. A connection reads what has come, decodes all complete commands
-//! of it, asks the node for them as one batch, and writes the replies in one piece: a pipeline of
-//! sixteen commands costs one read and one write.
+//! Everything runs on one thread. A connection reads the available input, passes all the complete
+//! commands to the node as one batch, and writes the replies together. A pipeline of sixteen
+//! commands therefore costs one read and one write.
 //!
-//! **Bounds.** A command and its parts (`wire.rs`), a batch (one read), the replies of a batch
-//! before they are written (`resp.rs`), the number of connections, and what all of them together
-//! hold back of half-sent commands and untaken replies ([`NetConfig::max_buffered`]). A client that
-//! takes no replies for [`NetConfig::write_timeout`] is closed; one that sends nothing may stay.
+//! Memory is bounded at each step: `wire.rs` limits a command, a batch is what one read brings,
+//! `resp.rs` limits a batch's unwritten replies, and [`NetConfig`] limits the number of connections
+//! and their buffers. We disconnect a client that stops reading its replies, but an idle client can
+//! stay connected.
 //!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `net.rs` | [`run`]: accept, serve, stop; [`Server`] |
-//! | `net/connection.rs` | one client: read, ask, write |
-//! | `net/backlog.rs` | the limit on what waits for the disk |
+//! | `net.rs` | accepting clients and shutting down: [`run`], [`Server`] |
+//! | `net/connection.rs` | the loop that serves one client |
+//! | `net/backlog.rs` | the limit on output that's waiting for the disk |
 
 mod backlog;
 mod connection;
@@ -33,18 +33,19 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::LocalSet;
 use tokio::time::{sleep, timeout};
 
-/// How the server is run.
+/// The configuration of a [`Server`].
 #[derive(Clone, Debug)]
 pub struct NetConfig {
-    /// The folder in which its state survives a crash; `None` keeps it in memory.
+    /// The data directory. With `None`, the state is only kept in memory.
     pub data: Option<PathBuf>,
-    /// Connections at one time.
+    /// The maximum number of open connections.
     pub max_clients: usize,
-    /// How long a client may take nothing of a reply before it is closed.
+    /// How long a client with unread replies may go without reading or sending anything before we
+    /// disconnect it.
     pub write_timeout: Duration,
-    /// Bytes of half-sent commands and of untaken replies, of all connections together.
+    /// The limit on buffered commands and unread replies across all connections, in bytes.
     pub max_buffered: usize,
-    /// The server behind the socket; `durable` is set by `data`.
+    /// The node's configuration. Its `durable` is overwritten to say whether `data` is set.
     pub resp: RespConfig,
 }
 
@@ -60,27 +61,27 @@ impl Default for NetConfig {
     }
 }
 
-/// Bytes that one read takes at most.
 const MAX_READ_BYTES: usize = 64 << 10;
-/// How long a stop waits for replies that are being written.
+/// How long we wait for the last replies to be written when we shut down or reject a client.
 const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What all connections share.
+/// The state that all connections share.
 struct Shared {
     shell: Shell<RespServer>,
     backlog: Backlog,
     config: NetConfig,
-    /// Where bytes are read to: an idle connection has no buffer of its own.
+    /// The buffer for every read, so that an idle connection doesn't need one of its own.
     scratch: RefCell<Vec<u8>>,
-    /// See [`NetConfig::max_buffered`].
+    /// The bytes that currently count against [`NetConfig::max_buffered`].
     buffered: Cell<usize>,
-    /// Connections that owe a reply.
+    /// The number of connections that owe their client a reply.
     busy: Cell<usize>,
     next_client: Cell<u64>,
 }
 
-/// Serves clients of `listener` until `shutdown` is ready, then finishes what was begun. An error
-/// if the node could not start or had to stop: a broken or full disk.
+/// Serves the clients of `listener` until `shutdown` completes, and then finishes the commands in
+/// progress. Fails if the node can't start or has to stop, as it does when the disk is broken or
+/// full.
 pub async fn run(
     listener: TcpListener,
     config: NetConfig,
@@ -107,15 +108,15 @@ async fn serve(
     result
 }
 
-/// A server without a socket: [`run`] brings it streams, and so do tests. It lives inside a
-/// [`LocalSet`].
+/// A server that works on any byte stream, so that tests can use it without sockets. It has to run
+/// inside a [`LocalSet`].
 #[derive(Clone)]
 pub struct Server {
     shared: Rc<Shared>,
 }
 
 impl Server {
-    /// Boots the node; reads its folder, if it has one.
+    /// Boots the node, and recovers its state from the data directory if there is one.
     pub fn start(config: NetConfig) -> Result<Server, ShellError> {
         let mut shell_config = ShellConfig::new(Addr(0));
         shell_config.data = config.data.clone();
@@ -134,7 +135,7 @@ impl Server {
         Ok(Server { shared })
     }
 
-    /// Serves one client until it goes away or is closed.
+    /// Serves one client until either side closes the connection.
     pub async fn talk(&self, stream: impl AsyncRead + AsyncWrite + Unpin) {
         let client = self.shared.next_client.get();
         self.shared.next_client.set(client + 1);
@@ -153,7 +154,8 @@ impl Server {
         }
     }
 
-    /// Finishes what was begun: what waits for the disk is written, what is answered is sent.
+    /// Stops the node once its pending disk writes are done, and lets the connections send the
+    /// replies.
     pub async fn stop(&self) -> Result<(), ShellError> {
         let result = self.shared.shell.shutdown().await;
         let all_idle = async {
@@ -161,12 +163,12 @@ impl Server {
                 sleep(Duration::from_millis(1)).await;
             }
         };
-        // Who takes no replies now has had them.
+        // A client that isn't reading its replies mustn't hold up the shutdown.
         let _ = timeout(FINAL_WRITE_TIMEOUT, all_idle).await;
         result
     }
 
-    /// How many fsyncs the disk has done.
+    /// Returns the number of fsyncs so far.
     pub fn fsyncs(&self) -> u64 {
         self.shared.shell.fsyncs()
     }

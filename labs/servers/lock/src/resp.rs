@@ -1,30 +1,29 @@
-//! The RESP front of the lock server: commands in, replies out. Provided.
+//! The node that runs Redis commands on the lab's lock server. Provided.
 //!
-//! **Idea.** [`RespServer`] is a node around [`LockServer`]. Its operation is a [`Batch`]: the
-//! commands that one client sent together. They run in one step, each as one or more requests to
-//! the lock server inside (`cx.scope`); a script runs inside one step too, which is what makes it
-//! atomic. With `durable` set it writes what each step changed to a journal and syncs that before
-//! the step's replies; steps of many clients share an fsync.
+//! [`RespServer`] wraps a [`LockServer`]. Its operation is a [`Batch`] of commands that one client
+//! sent together. They run in a single step, and each becomes one or more requests to the inner
+//! server (through `cx.scope`). A script runs within one step too, which makes it atomic. Because a
+//! long batch means a long step, the connection limits how much it submits at a time.
 //!
-//! **Trade-offs.** A step is as long as the batch that a client sent, so the connection limits
-//! what it hands over at once. The journal keeps results, not commands: a script need not run
-//! again, and a lease is found again with the time that it had left.
+//! If `durable` is set, each step's changes are journaled and synced before its replies are sent,
+//! and the steps of many clients share an fsync. The journal stores results instead of commands, so
+//! recovery doesn't rerun scripts, and a lease keeps its remaining time.
 //!
-//! | file | what is there |
+//! | file in `resp/` | contents |
 //! |---|---|
-//! | `resp.rs` | [`RespServer`]: the node, and commands that wait |
-//! | `resp/turn.rs` | one step: requests to the lock server, what they touched |
-//! | `resp/commands.rs` | the table of commands |
-//! | `resp/session.rs`, `connection.rs`, `about.rs` | what a connection has set up; commands about it, and about the server |
-//! | `resp/transactions.rs`, `watches.rs` | `MULTI`, `EXEC`, `WATCH` |
-//! | `resp/room.rs` | how much may stand in the table |
-//! | `resp/strings.rs` | `SET`, `GET`, `DEL`, `PEXPIRE`, … |
-//! | `resp/locks.rs` | `LOCK.ACQUIRE`, `LOCK.RENEW`, `LOCK.RELEASE` |
-//! | `resp/scripts.rs` | `EVAL`, `EVALSHA`, `SCRIPT`: which script; `script.rs` runs it |
-//! | `resp/journal.rs` | what survives a `kill -9` |
+//! | `turn.rs` | one step: its requests to the lock server, and what they changed |
+//! | `commands.rs`, `reply.rs` | the command table, and what its handlers return |
+//! | `session.rs`, `connection.rs` | a connection's state, and the commands that change it |
+//! | `about.rs` | commands that describe the server |
+//! | `transactions.rs`, `watches.rs` | `MULTI`, `EXEC`, `WATCH` |
+//! | `room.rs` | the limit on the table's size |
+//! | `strings.rs` | `SET`, `GET`, `DEL`, `PEXPIRE`, … |
+//! | `locks.rs` | `LOCK.ACQUIRE`, `LOCK.RENEW`, `LOCK.RELEASE` |
+//! | `scripts.rs` | `EVAL`, `EVALSHA`, `SCRIPT`, and the script cache |
+//! | `journal.rs` | persistence and recovery |
 //!
-//! Architecture invariant: time, files and randomness come from `cx`, as everywhere; there is no
-//! socket here, so every command can be tested without one.
+//! Architecture invariant: time, files and randomness all come from `cx`, so every command can be
+//! tested without a socket.
 
 mod about;
 mod commands;
@@ -60,16 +59,17 @@ pub use session::Session;
 /// The files that a server of any release keeps in its data directory.
 pub(crate) const FILES: &[&str] = &[journal::JOURNAL_FILE, dist_lock::TOKEN_FILE];
 
-/// How a RESP server is set up.
+/// The configuration of a [`RespServer`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RespConfig {
-    /// The lock server inside.
+    /// The configuration of the inner lock server.
     pub lock: ServerConfig,
-    /// Whether every change is journalled and synced before its reply leaves.
+    /// Whether every change is journaled and synced before its reply is sent.
     pub durable: bool,
-    /// Names that may stand in the table; a command that would add one more is refused.
+    /// The maximum number of names in the table. A command that would add another is rejected.
     pub max_names: usize,
-    /// Bytes of the names and values in the table, together; a command that would add more is refused.
+    /// The maximum total size of the table's names and values. A command that would exceed it is
+    /// rejected.
     pub max_bytes: usize,
 }
 
@@ -88,51 +88,52 @@ impl Default for RespConfig {
     }
 }
 
-/// What one client sent together.
+/// The commands that one client sent together.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Batch {
-    /// Which connection.
+    /// The connection's ID.
     pub client: u64,
-    /// What the connection has set up.
+    /// The connection's state, which the commands may change.
     pub session: Session,
-    /// Its commands, in order.
+    /// The commands, in order.
     pub commands: Pipeline,
-    /// The first one to run; those before it have been answered.
+    /// The index of the next command to run. The earlier ones already have their replies.
     pub from: usize,
 }
 
-/// What the client is told.
+/// The replies to a [`Batch`], or to a part of it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Replies {
     /// The replies, encoded, in the order of the commands.
     pub bytes: Vec<u8>,
-    /// What the connection has set up now, if these are the last replies to its batch.
+    /// The connection's new state. Only set in a batch's last replies.
     pub session: Session,
     /// Whether the client asked to close the connection.
     pub close: bool,
-    /// What is left to run when these have been written, after long replies or a wait for a lock.
+    /// The rest of the batch, if long replies or a wait for a lock interrupted it. The caller
+    /// submits it again after writing `bytes`.
     pub rest: Option<Box<Batch>>,
 }
 
-/// When the replies to one batch are as long as this, they are written before more is run.
+/// Once a batch's replies exceed this size, they're written before any more of its commands run.
 const REPLY_FLUSH_BYTES: usize = 256 << 10;
 
-/// A batch in the middle: a command waits, those behind it have not run.
+/// A batch that's suspended while `owner` waits for the lock `name`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct WaitingBatch {
     op: OpId,
     name: Name,
     owner: Owner,
-    /// Its next command is the one that waits.
+    /// `batch.from` is the index of the waiting command.
     batch: Batch,
 }
 
-/// The server: a lock server that speaks RESP.
+/// A lock server that speaks RESP.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct RespServer {
     lock: LockServer,
     scripts: Scripts,
-    /// By the number of the request that waits.
+    /// The suspended batches, keyed by the number of their request to the lock server.
     waiting: BTreeMap<u64, WaitingBatch>,
     next_request: u64,
     journal: Journal,
@@ -142,7 +143,8 @@ pub struct RespServer {
 }
 
 impl RespServer {
-    /// How many bytes of replies and journal records the server has produced since it started.
+    /// Returns how many bytes of replies and journal records the server has produced since it
+    /// started.
     pub(crate) fn produced(&self) -> u64 {
         self.produced
     }

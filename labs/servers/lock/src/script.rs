@@ -1,22 +1,23 @@
-//! Scripts in Lua 5.1, as Redis's clients send them. Provided.
+//! Runs the Lua 5.1 scripts that Redis clients send. Provided.
 //!
-//! **Idea.** A script is run, not recognised by its text: each client library has its own. It runs
-//! inside one step of the server and reaches it only through `redis.call`, so it is atomic. Every
-//! run has an interpreter of its own, made for it and thrown away: no script can leave anything
-//! behind for the next one, and the memory limit is one run's.
+//! Every client library has its own scripts, so we interpret them instead of recognizing their
+//! text. A script is atomic, because it runs within one step of the server and can only reach the
+//! server through `redis.call`. Each run gets a new interpreter, so a script can't leave anything
+//! behind for the next one, and the memory limit applies to a single run.
 //!
-//! **Sandbox.** Strings, tables and mathematics, and Redis's `cjson`, `bit` and `struct`; no files, no
-//! clock, no coroutines. Globals can neither be made nor, if unknown, be read, as in Redis. A run
-//! ends with an error after [`MAX_STEPS`] instructions or [`MAX_MEMORY`] bytes. One call of a
-//! pattern function counts as one instruction however long it takes, as in Redis.
+//! The sandbox has Lua's `string`, `table` and `math`, and Redis's `cjson`, `bit` and `struct`. It
+//! has no files, clock or coroutines. As in Redis, it's an error to create a global or to read an
+//! undefined one. A run fails after [`MAX_STEPS`] instructions or at [`MAX_MEMORY`] bytes. A call
+//! to a pattern-matching function counts as one instruction however long it takes, also as in
+//! Redis.
 //!
-//! | file | what is there |
+//! | file in `script/` | contents |
 //! |---|---|
-//! | `script/prelude.lua` | what a script sees |
-//! | `script/host.rs` | what the prelude asks of the server |
-//! | `script/convert.rs` | replies to Lua values, and a script's value to a reply |
-//! | `script/json.rs`, `bits.rs`, `packed.rs` | `cjson`, `bit`, `struct` |
-//! | `script/number.rs`, `random.rs` | numbers as text, `math.random` |
+//! | `prelude.lua` | a script's global environment |
+//! | `host.rs` | the Rust functions that the prelude uses |
+//! | `convert.rs` | conversions between replies and Lua values |
+//! | `json.rs`, `bits.rs`, `packed.rs` | `cjson`, `bit`, `struct` |
+//! | `number.rs`, `random.rs` | number formatting, `math.random` |
 
 mod bits;
 mod convert;
@@ -34,34 +35,35 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::OnceLock;
 
-/// Instructions that one run may take: some tens of milliseconds.
+/// The limit on one run's instructions, which amounts to some tens of milliseconds.
 pub const MAX_STEPS: u32 = 5_000_000;
-/// Bytes that one run may have at a time.
+/// The limit on one run's memory, in bytes.
 pub const MAX_MEMORY: usize = 16 << 20;
-/// Instructions between two looks at the count.
+/// How many instructions run between checks of [`MAX_STEPS`].
 const STEPS_PER_CHECK: u32 = 1000;
-/// The name of a script's text in errors.
+/// The name that Lua uses for the script in error messages.
 const CHUNK_NAME: &str = "@user_script";
 
-/// The SHA-1 of `bytes` in 40 hexadecimal digits, by which clients name a script.
+/// Returns the SHA-1 of `bytes` as 40 hex digits, which is how clients refer to a script.
 pub(crate) fn sha1_hex(bytes: &[u8]) -> String {
     sha1_smol::Sha1::from(bytes).digest().to_string()
 }
 
-/// One run of a script.
+/// A script, with the inputs for one run.
 pub(crate) struct Script<'s> {
     pub source: &'s [u8],
     pub sha: &'s str,
     pub keys: Vec<&'s [u8]>,
     pub args: Vec<&'s [u8]>,
-    /// The form in which its client reads replies.
+    /// The protocol version of the client that gets the reply.
     pub protocol: Protocol,
-    /// Where `math.random` begins.
+    /// The initial seed of `math.random`.
     pub seed: u32,
 }
 
 impl Script<'_> {
-    /// Runs it; `call` is what `redis.call` does. Its reply, or the error that ended it.
+    /// Runs the script, using `call` to execute its commands. Returns its reply, or the error that
+    /// ended it.
     pub fn run(&self, call: impl Fn(&Pipeline) -> Frame) -> Frame {
         let out_of_steps = Rc::new(Cell::new(false));
         let result = new_interpreter(&out_of_steps).and_then(|lua| self.run_in(&lua, &call));
@@ -83,7 +85,7 @@ impl Script<'_> {
         let keys = to_table(&self.keys)?;
         let args = to_table(&self.args)?;
 
-        // `redis.setresp`: the form in which the script sees replies.
+        // The protocol version in which the script sees replies. `redis.setresp` changes it.
         let script_protocol = Cell::new(Protocol::Resp2);
         let rng_state = Cell::new(random::seed(self.seed as i32));
         let run_command = |args: &mlua::Variadic<Value>| match convert::command(args) {
@@ -94,6 +96,7 @@ impl Script<'_> {
         lua.scope(|scope| {
             let host = host::functions(lua)?;
 
+            // If a command fails, `redis.call` raises the error, while `redis.pcall` returns it.
             let redis_call = |lua: &Lua, args| match run_command(&args) {
                 Frame::Error(text) => Err(mlua::Error::external(host::Raised(text))),
                 frame => convert::to_lua(lua, frame, script_protocol.get()),
@@ -138,11 +141,12 @@ impl Script<'_> {
         })
     }
 
-    /// The error that ended it, with the place where it was raised.
+    /// Converts the error that ended the script to a reply, adding the SHA-1 and the line. The
+    /// prelude normally passes the error as a table with `err` and `line`.
     fn error_reply(&self, err: &Value) -> mlua::Result<Frame> {
         let err = match err {
             Value::Table(err) => err,
-            // Without memory Lua says no more than that.
+            // Lua doesn't give any details when it runs out of memory.
             Value::Error(err) => return Ok(runtime_error(err)),
             err => return Ok(Frame::error(format!("ERR {}", err.to_string()?))),
         };
@@ -157,13 +161,14 @@ impl Script<'_> {
     }
 }
 
-/// Whether a script compiles; the error if not.
+/// Checks that a script compiles, without running it.
 pub(crate) fn check(source: &[u8]) -> Result<(), Frame> {
     let lua = new_interpreter(&Rc::default()).map_err(|err| runtime_error(&err))?;
     compile(&lua, source, lua.globals()).map(|_| ())
 }
 
-/// The prelude, compiled once for all runs: that would take half of the time of a short script.
+/// Loads the prelude. We cache its bytecode, because compiling it would take half of a short
+/// script's time.
 fn prelude(lua: &Lua) -> mlua::Result<Function> {
     static COMPILED: OnceLock<Vec<u8>> = OnceLock::new();
     if let Some(code) = COMPILED.get() {
@@ -179,6 +184,8 @@ fn prelude(lua: &Lua) -> mlua::Result<Function> {
     Ok(prelude)
 }
 
+/// Creates an interpreter that enforces the limits, and sets `out_of_steps` when it reaches
+/// [`MAX_STEPS`].
 fn new_interpreter(out_of_steps: &Rc<Cell<bool>>) -> mlua::Result<Lua> {
     let lua = Lua::new_with(
         StdLib::STRING | StdLib::TABLE | StdLib::MATH,
@@ -195,7 +202,8 @@ fn new_interpreter(out_of_steps: &Rc<Cell<bool>>) -> mlua::Result<Lua> {
             return Ok(VmState::Continue);
         }
         if !out_of_steps.replace(true) {
-            // From here on at each instruction: a `pcall` in a loop must not outlive the limit.
+            // Fail at every instruction from now on. Otherwise a `pcall` in a loop could catch the
+            // error and keep going.
             lua.set_hook(every(1), |_, _| Err(mlua::Error::runtime("too many steps")))?;
         }
         Err(mlua::Error::runtime("too many steps"))
@@ -210,7 +218,7 @@ fn compile(lua: &Lua, source: &[u8], globals: Table) -> Result<Function, Frame> 
         ));
     }
 
-    // Only text: precompiled code is not checked by Lua 5.1 and can break the interpreter.
+    // Only accept source text. Lua 5.1 doesn't verify bytecode, which could break the interpreter.
     lua.load(source)
         .set_name(CHUNK_NAME)
         .set_environment(globals)

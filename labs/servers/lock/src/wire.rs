@@ -1,12 +1,12 @@
-//! RESP, Redis's protocol: bytes ↔ values. Provided. Pure: no socket, no clock.
+//! Encodes and decodes RESP, Redis's protocol, without doing any I/O. Provided.
 //!
-//! **How it works.** [`Decoder`] turns bytes into [`Frame`]s and remembers where it stopped, so a
-//! value that comes byte by byte costs no more than one that comes whole. [`Frame::encode`] is the
-//! way back, in the form of either protocol version. A server reads commands only, many at a time
-//! and without a tree: [`CommandReader`] in `wire/command.rs`.
+//! [`Decoder`] turns bytes into [`Frame`]s. It remembers where it stopped, so a value that arrives
+//! byte by byte costs no more than one that arrives whole. [`Frame::encode`] does the reverse, for
+//! either protocol version. A server only has to read commands, so it uses [`CommandReader`], which
+//! decodes many at a time without building frames.
 //!
-//! Every length that a peer claims is checked against a limit before anything is done with it, and
-//! no room is made for bytes that have not come.
+//! We check every length that a peer announces against a limit, and never allocate for bytes that
+//! haven't arrived.
 
 mod command;
 mod encode;
@@ -16,42 +16,42 @@ pub use encode::put_bulk;
 
 use std::fmt;
 
-/// The longest string that is taken, in bytes. A lock's name and owner are short; a script may be
-/// some kilobytes.
+/// The maximum length of a string, in bytes. A lock's name and owner are short, but a script can be
+/// several kilobytes.
 pub const MAX_BULK: usize = 512 << 10;
-/// The most elements of one array, map or set; also the most arguments of one command.
+/// The maximum number of elements in an array, map or set, and of arguments in a command.
 pub const MAX_ELEMENTS: usize = 4096;
-/// The most bytes of one command's arguments together.
+/// The maximum total size of a command's arguments, in bytes.
 pub const MAX_COMMAND: usize = 2 << 20;
-/// The longest line: an inline command, a status, an error.
+/// The maximum length of a line, such as an inline command, a status or an error.
 pub const MAX_LINE: usize = 64 << 10;
-/// How deep arrays may stand inside each other.
+/// How deeply arrays may be nested.
 pub const MAX_DEPTH: usize = 16;
-/// The longest line that holds a length, its end included: `-9223372036854775808\r\n`.
+/// The length of the longest line that holds a number: `-9223372036854775808\r\n`.
 const MAX_LENGTH_LINE: usize = 22;
 
-/// Which form replies have. A connection starts with RESP2 and may ask for RESP3 with `HELLO 3`.
+/// The protocol version for replies. A connection starts with RESP2, and can switch with `HELLO 3`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub enum Protocol {
-    /// Version 2: five types.
+    /// Version 2, which has five types.
     #[default]
     Resp2,
-    /// Version 3: maps, sets, booleans, doubles, a null of its own.
+    /// Version 3, which adds maps, sets, booleans, doubles and a null type.
     Resp3,
 }
 
-/// One value of the protocol.
+/// A RESP value.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Frame {
-    /// `+OK`: a status, one line.
+    /// `+OK`: a one-line status.
     Simple(Vec<u8>),
-    /// `-ERR …`: an error, one line; the first word is its kind.
+    /// `-ERR …`: a one-line error, whose first word is the error code.
     Error(Vec<u8>),
     /// `:1`
     Integer(i64),
-    /// `$3`: any bytes.
+    /// `$3`: a string of arbitrary bytes.
     Bulk(Vec<u8>),
-    /// `$-1`, `*-1` or `_`: nothing.
+    /// `$-1`, `*-1` or `_`: a missing value.
     Null,
     /// `*2`: values in order.
     Array(Vec<Frame>),
@@ -59,7 +59,7 @@ pub enum Frame {
     Map(Vec<(Frame, Frame)>),
     /// `~2` (RESP3).
     Set(Vec<Frame>),
-    /// `>2` (RESP3): told unasked.
+    /// `>2` (RESP3): data that the server sends without being asked.
     Push(Vec<Frame>),
     /// `#t` (RESP3).
     Boolean(bool),
@@ -67,32 +67,32 @@ pub enum Frame {
     Double(Vec<u8>),
     /// `(123` (RESP3): the digits as they were sent.
     BigNumber(Vec<u8>),
-    /// `=7` (RESP3): a text with its kind (three letters) in front.
+    /// `=7` (RESP3): text with a prefix for its format, such as `txt:`.
     Verbatim(Vec<u8>),
 }
 
-/// Why bytes are no RESP. After one of these a connection cannot go on: nobody knows where the
-/// next value begins.
+/// Invalid input. The connection has to be closed afterward, because there's no way to tell where
+/// the next value starts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum WireError {
-    /// A value of an unknown type, or another than has to stand here.
+    /// A value's type is unknown, or isn't allowed here.
     Unexpected {
-        /// What has to stand here.
+        /// A description of what was expected.
         wanted: &'static str,
-        /// The byte that does.
+        /// The byte that was found instead.
         got: u8,
     },
-    /// A length or number that is none, is negative where it must not be, or is over the limit.
+    /// A length or an integer is malformed or out of range.
     BadLength(&'static str),
-    /// A string's bytes are not followed by the end of a line.
+    /// A string or a line doesn't end with `\r\n`.
     NoLineEnd,
-    /// A line without an end within [`MAX_LINE`].
+    /// A line is longer than [`MAX_LINE`].
     LongLine,
-    /// Arrays inside arrays beyond [`MAX_DEPTH`].
+    /// Arrays are nested deeper than [`MAX_DEPTH`].
     TooDeep,
-    /// A command's arguments are together longer than [`MAX_COMMAND`].
+    /// A command's arguments add up to more than [`MAX_COMMAND`].
     LongCommand,
-    /// An inline command with a quote that does not end.
+    /// An inline command has unbalanced quotes.
     Quotes,
 }
 
@@ -115,23 +115,25 @@ impl fmt::Display for WireError {
 
 impl std::error::Error for WireError {}
 
-/// The first value in `bytes`, and how many bytes it took; `None` if it is not complete.
+/// Decodes the first value in `bytes`, and returns it with its encoded length. Returns `None` if
+/// the value is incomplete.
 ///
-/// For bytes that keep coming use a [`Decoder`]: this begins anew each time.
+/// This starts over on every call, so use a [`Decoder`] for a stream.
 pub fn decode(bytes: &[u8]) -> Result<Option<(Frame, usize)>, WireError> {
     let (used, frame) = Decoder::default().advance(bytes)?;
     Ok(frame.map(|frame| (frame, used)))
 }
 
-/// Decodes a stream of values, wherever it is cut into pieces.
+/// Decodes a stream of values that arrives in arbitrary chunks.
 #[derive(Clone, Debug, Default)]
 pub struct Decoder {
-    /// The arrays that are not complete, outermost first.
+    /// The incomplete aggregates, outermost first.
     open: Vec<Aggregate>,
-    /// How far the pending line has been searched for its end.
+    /// How many bytes of an incomplete line we've already searched for a newline.
     searched: usize,
 }
 
+/// An array, map, set or push that still needs `remaining` items.
 #[derive(Clone, Debug)]
 struct Aggregate {
     kind: u8,
@@ -140,14 +142,13 @@ struct Aggregate {
 }
 
 impl Decoder {
-    /// Reads from the front of `input`: what was not used before, and what has come since. Returns
-    /// how many bytes were used up, which must not be passed again, and a value if one is
-    /// complete. Without a value, more bytes are needed.
+    /// Decodes up to one value. Returns the number of bytes consumed, and the value if it's
+    /// complete. The next call's `input` has to start with the bytes that weren't consumed.
     pub fn advance(&mut self, input: &[u8]) -> Result<(usize, Option<Frame>), WireError> {
         let mut offset = 0;
         while let Some((mut frame, used)) = self.next_item(&input[offset..])? {
             offset += used;
-            // A complete item completes the array it stands in, and that one the next.
+            // An item may complete its aggregate, which may in turn complete the enclosing one.
             while let Some(item) = frame.take() {
                 let Some(open) = self.open.last_mut() else {
                     return Ok((offset, Some(item)));
@@ -163,7 +164,6 @@ impl Decoder {
         Ok((offset, None))
     }
 
-    /// One item and the bytes it took; an item without a value has opened an array.
     fn next_item(&mut self, input: &[u8]) -> Result<Item, WireError> {
         let Some((line, used)) = self.next_line(input)? else {
             return Ok(None);
@@ -190,7 +190,8 @@ impl Decoder {
         Ok(Some((Some(frame), used)))
     }
 
-    /// Begins an array; an empty one, or none, is complete at once.
+    /// Handles an aggregate's header. Returns a frame if the aggregate is empty or null, and
+    /// therefore already complete.
     fn open_aggregate(&mut self, kind: u8, text: &[u8]) -> Result<Option<Frame>, WireError> {
         let remaining = match integer(text) {
             Some(-1) if kind == b'*' => return Ok(Some(Frame::Null)),
@@ -218,7 +219,7 @@ impl Decoder {
         Ok(None)
     }
 
-    /// The line at the front, without its end, and its length with it.
+    /// Returns the first line without its `\r\n`, and its length including the `\r\n`.
     fn next_line<'i>(&mut self, input: &'i [u8]) -> Result<Option<(&'i [u8], usize)>, WireError> {
         let from = self.searched.min(input.len());
         match input[from..].iter().position(|byte| *byte == b'\n') {
@@ -258,9 +259,12 @@ impl Aggregate {
     }
 }
 
+/// A decoded item and its length in bytes, or `None` if more input is needed. The item has no frame
+/// if it's the header of an aggregate whose elements follow.
 type Item = Option<(Option<Frame>, usize)>;
 
-/// A string with its length in front; `header_len` bytes of `input` were its header.
+/// Decodes a length-prefixed string. `input` still starts with the header that `kind` and `length`
+/// came from.
 fn decode_bulk(
     kind: u8,
     length: &[u8],
@@ -292,7 +296,7 @@ fn unexpected(wanted: &'static str, got: u8) -> WireError {
     WireError::Unexpected { wanted, got }
 }
 
-/// A decimal number as Redis takes it: no plus sign, no spaces, no leading zeros, in 64 bits.
+/// Parses a decimal integer as strictly as Redis does: no plus sign, spaces or leading zeros.
 pub fn integer(text: &[u8]) -> Option<i64> {
     let (negative, digits) = match text.split_first()? {
         (b'-', digits) => (true, digits),
@@ -310,7 +314,7 @@ pub fn integer(text: &[u8]) -> Option<i64> {
             return None;
         }
         let digit = i64::from(digit - b'0');
-        // Counted below zero: there is one more number there.
+        // Accumulate a negative value, because `i64::MIN` has no positive counterpart.
         value = value.checked_mul(10)?.checked_sub(digit)?;
     }
     if negative {
@@ -321,22 +325,22 @@ pub fn integer(text: &[u8]) -> Option<i64> {
 }
 
 impl Frame {
-    /// `+OK`.
+    /// Creates the status `+OK`.
     pub fn ok() -> Frame {
         Frame::Simple(b"OK".to_vec())
     }
 
-    /// A status.
+    /// Creates a status.
     pub fn simple(text: &str) -> Frame {
         Frame::Simple(text.into())
     }
 
-    /// An error; its first word is its kind.
+    /// Creates an error. The first word of `text` is the error code.
     pub fn error(text: impl Into<String>) -> Frame {
         Frame::Error(text.into().into_bytes())
     }
 
-    /// Any bytes.
+    /// Creates a bulk string.
     pub fn bulk(bytes: impl AsRef<[u8]>) -> Frame {
         Frame::Bulk(bytes.as_ref().to_vec())
     }

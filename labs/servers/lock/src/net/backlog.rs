@@ -1,4 +1,4 @@
-//! [`Backlog`]: a limit on the journal records and replies that wait for the disk.
+//! Limits the journal records and replies that are waiting for the disk.
 //!
 //! While the disk syncs, the node keeps running commands, and their effects queue up. A short `GET`
 //! can have a reply of 512 KiB, so limiting the commands isn't enough.
@@ -14,7 +14,7 @@ const MAX_BYTES: u64 = 32 << 20;
 
 #[derive(Default)]
 pub(super) struct Backlog {
-    /// What the node had produced when we last saw an empty queue.
+    /// The value of [`RespServer::produced`] when the disk last caught up.
     caught_up_at: Cell<u64>,
     /// Lets the waiting connections continue in the order in which they arrived.
     queue: Mutex<()>,

@@ -1,4 +1,7 @@
-//! One client: read, ask, write.
+//! Serves one client: reads its commands, has the node run them, and writes the replies.
+//!
+//! A connection keeps reading while it waits for the node or for a full socket. Everything that it
+//! buffers counts against a limit that all connections share.
 
 use super::Shared;
 use crate::resp::{Batch, Replies, Session};
@@ -14,19 +17,19 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::timeout;
 
-/// Bytes that a client may send while a command of its own waits; then it is not read from.
+/// While a client's command is waiting, we stop reading once this much more input is buffered.
 const MAX_READ_AHEAD_BYTES: usize = 64 << 10;
 /// Roughly what it costs to keep one read in memory, on top of its bytes.
 const CHUNK_OVERHEAD_BYTES: usize = 64;
-/// How long a connection that ends with an error listens on, so that its last reply is not lost:
-/// closing a socket with unread input takes back what was written.
+/// How long we keep reading after we've sent a fatal error. Closing a socket that has unread input
+/// resets the connection, and the client could lose the error message.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// Why a connection ends.
+/// How to close a connection.
 enum Close {
-    /// The client went away, or asked for it.
+    /// The client disconnected, asked to quit, or isn't reading its replies.
     Silently,
-    /// It gets this error first.
+    /// Send the client this error first.
     WithError(String),
 }
 
@@ -40,22 +43,22 @@ pub(super) struct Connection<S> {
     stream: S,
     shared: Rc<Shared>,
     client: u64,
-    /// Not here while a batch is answered.
+    /// Moves into each batch, and comes back with the batch's last replies.
     session: Session,
     reader: CommandReader,
-    /// Commands that are complete, and what there is of the next.
+    /// The complete commands that haven't run yet, and the arguments of the next one so far.
     pipeline: Pipeline,
     /// What arrived while the client wasn't reading its replies, one entry for each read.
     undecoded: VecDeque<Vec<u8>>,
     /// The memory that `undecoded` takes, in bytes.
     undecoded_size: usize,
-    /// Bytes that complete no argument yet.
+    /// The start of an argument whose end hasn't arrived yet.
     partial: Vec<u8>,
-    /// Bytes of the commands that are being answered: they may wait for a lock.
+    /// The size of the running batch, which stays in memory while it waits for a lock.
     in_flight_size: usize,
-    /// What this connection has booked of the shared room for buffers.
+    /// This connection's share of [`Shared::buffered`].
     reserved: usize,
-    /// What is wrong with the input, once everything before it is answered.
+    /// An error in the input. We report it after replying to all the commands before it.
     protocol_error: Option<WireError>,
 }
 
@@ -77,7 +80,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         }
     }
 
-    /// Serves the client to the end.
+    /// Serves the client until the connection closes.
     pub async fn run(mut self) {
         let close = loop {
             if let Err(close) = self.serve_batch().await {
@@ -94,9 +97,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         }
     }
 
-    /// Answers what is complete. If nothing is, it reads once.
+    /// Runs the commands that are complete. If there aren't any, reads once first.
     async fn serve_batch(&mut self) -> Result<(), Close> {
-        // Some may have come while those before them waited for their answers.
+        // Commands may have arrived while the previous batch was waiting.
         if self.pipeline.is_empty() {
             poll_fn(|cx| self.poll_read(cx)).await?;
         }
@@ -109,7 +112,6 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 from: 0,
             };
             self.in_flight_size = batch.commands.size() + batch.session.size();
-            // Counted out in `Drop` too, if this task is ended in the middle.
             let _busy = BusyGuard::new(&self.shared);
             self.run_batch(batch).await?;
             self.in_flight_size = 0;
@@ -136,7 +138,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         Poll::Ready(Ok(()))
     }
 
-    /// Reads into the shared scratch, and lets `consume` have the bytes.
+    /// Reads into the shared buffer, and passes the bytes to `consume`.
     fn poll_stream(
         &mut self,
         cx: &mut Context<'_>,
@@ -159,11 +161,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         self.undecoded_size += bytes.len() + CHUNK_OVERHEAD_BYTES;
     }
 
+    /// Adds the commands in `bytes` to `pipeline`, and keeps any incomplete argument for the next
+    /// call.
     fn decode(&mut self, bytes: &[u8]) {
         if self.protocol_error.is_some() {
-            return; // nobody knows where a next command begins
+            return; // We can't tell where the next command starts.
         }
 
+        // Avoid copying the input, unless it continues an earlier read.
         let direct = self.partial.is_empty();
         if !direct {
             self.partial.extend_from_slice(bytes);
@@ -177,11 +182,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             Err(err) => self.protocol_error = Some(err),
         }
 
+        // Free the buffer, because its capacity counts against the shared limit.
         if self.partial.is_empty() {
             self.partial = Vec::new();
         }
     }
 
+    /// Runs `batch` and writes its replies. The node may hand back the rest of the batch, so this
+    /// can take several rounds.
     async fn run_batch(&mut self, batch: Batch) -> Result<(), Close> {
         let may_wait = may_wait_for_lock(&batch.commands);
         let mut next = Some(Box::new(batch));
@@ -203,9 +211,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         Ok(())
     }
 
-    /// Waits for the last answer; the replies in each are written as they come. Meanwhile the client may send more. If it
-    /// `may_wait` for a lock and ends its side, it has gone away, and the operation is cancelled. Otherwise the answer waits
-    /// for the disk only, and the client may still read it.
+    /// Writes the replies in `answers` as they arrive, and returns the last [`Replies`] without its
+    /// bytes. Keeps reading from the client in the meantime.
+    ///
+    /// If the batch `may_wait` for a lock, we take the end of the input to mean that the client is
+    /// gone, which cancels the operation. Otherwise the batch is only waiting for the disk, and a
+    /// client that has closed its side may still read the replies.
     async fn await_replies(
         &mut self,
         mut answers: Answers<crate::resp::RespServer>,
@@ -248,7 +259,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         }
     }
 
-    /// Writes all, at once if the socket takes it; otherwise as long as the client makes progress.
+    /// Writes all of `bytes`. The write timeout only starts if the socket can't take them right
+    /// away.
     async fn write(&mut self, bytes: &[u8]) -> Result<(), Close> {
         if bytes.is_empty() {
             return Ok(());
@@ -305,7 +317,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         self.update_reservation(0)
     }
 
-    /// Books the room that this connection's buffers take, with `unwritten` bytes of a reply.
+    /// Counts this connection's buffers, plus `unwritten` bytes of replies, against the shared
+    /// limit. Fails if the total is over the limit, unless our share is zero or hasn't changed.
     fn update_reservation(&mut self, unwritten: usize) -> Result<(), Close> {
         let held = self.undecoded_size + self.pipeline.size() + self.session.size();
         let needed = self.partial.capacity() + held + self.in_flight_size + unwritten;
@@ -324,6 +337,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         Ok(())
     }
 
+    /// Closes our side, and discards the input until the client closes its side. See [`LINGER`].
     async fn linger(&mut self) -> io::Result<()> {
         self.stream.shutdown().await?;
         let mut discarded = [0; 4096];
@@ -332,7 +346,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     }
 }
 
-/// Whether one of these commands can wait for a lock.
+/// Returns true if one of the commands is a `LOCK.ACQUIRE` with `WAIT`.
 fn may_wait_for_lock(commands: &Pipeline) -> bool {
     let mut commands = (0..commands.len()).filter_map(|index| commands.get(index));
     commands.any(|command| {
@@ -352,7 +366,7 @@ impl<S> Drop for Connection<S> {
     }
 }
 
-/// Counts a connection that owes a reply.
+/// Counts a connection in [`Shared::busy`] until it's dropped, even if its task is aborted.
 struct BusyGuard(Rc<Shared>);
 
 impl BusyGuard {

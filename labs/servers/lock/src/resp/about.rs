@@ -1,4 +1,4 @@
-//! Commands about the server: `COMMAND`, `CONFIG`, `INFO`, `TIME`.
+//! The commands that describe the server: `COMMAND`, `CONFIG`, `INFO` and `TIME`.
 
 use super::commands::{COMMANDS, Keys, Spec};
 use super::connection::REDIS_VERSION;
@@ -6,7 +6,7 @@ use super::reply::Response;
 use super::turn::Turn;
 use crate::wire::{Command, Frame};
 
-/// `COMMAND`, `COMMAND INFO [name …]`: the first six of Redis's ten fields, which tell where the keys are.
+/// `COMMAND` and `COMMAND INFO [name …]`
 pub(super) fn commands(cmd: Command<'_>) -> Response {
     if cmd.len() <= 2 {
         return Response::Frame(Frame::Array(COMMANDS.iter().map(describe).collect()));
@@ -20,6 +20,8 @@ pub(super) fn commands(cmd: Command<'_>) -> Response {
     Response::Frame(Frame::Array(named.collect()))
 }
 
+/// Returns the first six of the ten fields that Redis has for a command: its name, arity and flags,
+/// the positions of its first and last key, and the step between its keys.
 fn describe(spec: &Spec) -> Frame {
     let (first, last) = match spec.keys {
         Keys::No => (0, 0),
@@ -43,7 +45,7 @@ pub(super) fn names() -> Response {
     Response::Frame(Frame::Array(names.collect()))
 }
 
-/// `CONFIG GET pattern …`: a few of Redis's settings, which clients ask for. None can be changed.
+/// `CONFIG GET pattern …`. We only have a few settings that clients ask for, and they're read-only.
 pub(super) fn config(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let cfg = turn.cx.cfg();
     let append_only = if cfg.durable { "yes" } else { "no" };
@@ -60,7 +62,7 @@ pub(super) fn config(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
         let pattern = cmd
             .from(2)
             .find(|pattern| glob_matches(pattern, name.as_bytes()))?;
-        // A name comes back as it was written.
+        // An exact name is echoed in the case that the client used.
         let name = if pattern.len() == name.len() && !pattern.contains(&b'?') {
             pattern
         } else {
@@ -71,10 +73,10 @@ pub(super) fn config(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
     Response::Frame(Frame::Map(pairs.collect()))
 }
 
-/// Whether a name matches a pattern with `*` and `?`, in letters of any case.
+/// Returns true if `name` matches `pattern`, which may contain `*` and `?`. Ignores case.
 fn glob_matches(pattern: &[u8], name: &[u8]) -> bool {
-    // `fits[n]` says whether the pattern so far matches the first `n` letters. A pattern can have
-    // 512 KiB, which is too deep for recursion.
+    // `matched[n]` says whether the pattern so far matches the first `n` letters. A pattern can be
+    // 512 KiB long, which is too deep for recursion.
     let mut matched = vec![false; name.len() + 1];
     matched[0] = true;
     for symbol in pattern {

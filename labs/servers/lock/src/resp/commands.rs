@@ -1,4 +1,5 @@
-//! The table of commands, and what is said when a command is not in it.
+//! The command table, which maps each command to its handler, and the errors for commands that
+//! don't match it.
 
 use super::reply::Response;
 use super::session::Client;
@@ -11,29 +12,32 @@ const MAX_QUOTED_BYTES: usize = 128;
 
 type Handler = fn(&mut Turn<'_, '_>, &mut Client<'_>, Command<'_>) -> Response;
 
-/// One command, or one of a command's subcommands.
+/// An entry in the table: a command or a subcommand.
 pub(crate) struct Spec {
-    /// In small letters; `client|id` for a subcommand.
+    /// The name in lowercase. A subcommand's includes its parent, as in `client|id`.
     pub name: &'static str,
-    /// How many words it has, its name included; below 0: at least so many.
+    /// The number of arguments, counting the name. `-n` means at least `n`.
     pub arity: i32,
-    /// In Redis's words, for `COMMAND INFO`. `noscript`: scripts may not run it.
+    /// Redis's flags, separated by spaces, for `COMMAND INFO`. Scripts can't call a command that
+    /// has `noscript`.
     pub flags: &'static str,
-    /// Which of its words are keys.
     pub keys: Keys,
     pub run: Handler,
     pub subcommands: &'static [Spec],
 }
 
-/// Which words of a command are keys.
+/// Which of a command's arguments are keys.
 #[derive(Clone, Copy)]
 pub(crate) enum Keys {
-    /// None, or those of a script.
+    /// It has no keys, or their positions vary, as in `EVAL`.
     No,
     First,
     All,
 }
 
+/// Builds a slice of [`Spec`]s. Each row has the name, the arity, the flags, the keys, an optional
+/// table of subcommands in parentheses, and the handler. In the handlers below, `t` is the turn,
+/// `s` is the client with its session, and `c` is the command.
 macro_rules! table {
     ($($name:literal $arity:literal $flags:tt $keys:ident $(($subcommands:ident))?
        |$turn:tt, $client:tt, $command:tt| $run:expr;)*) => {
@@ -50,10 +54,11 @@ macro_rules! table {
     (@ $subcommands:ident) => { $subcommands };
 }
 
+// Sets of flags that several commands share.
 const CONNECTION: &str = "noscript loading stale fast";
 const SCRIPTS: &str = "noscript stale movablekeys";
 
-/// All commands, sorted by name.
+/// All the commands. Every table is sorted by name, for binary search.
 pub(crate) static COMMANDS: &[Spec] = table! {
     "auth"         -2 CONNECTION            No    |_, _, c| connection::auth(c);
     "client"       -2 ""                    No    (CLIENT) |_, _, c| unknown_subcommand(c);
@@ -128,16 +133,16 @@ static SCRIPT: &[Spec] = table! {
     "script|load"    3 "noscript stale" No |t, _, c| scripts::load(t, c);
 };
 
-/// Why a command does not run.
+/// The part of a command that doesn't match the table.
 #[derive(Clone, Copy)]
 pub(crate) enum LookupError {
     Command,
     Subcommand,
-    /// It has fewer words than this needs, or more.
+    /// The command exists, but it has too few or too many arguments.
     Arguments(&'static Spec),
 }
 
-/// The command that this is, if it has as many words as it needs.
+/// Looks up a command or its subcommand, and checks the number of arguments.
 pub(crate) fn find(cmd: Command<'_>) -> Result<&'static Spec, LookupError> {
     let mut spec = find_by_name(COMMANDS, "", cmd.arg(0)).ok_or(LookupError::Command)?;
     if !spec.subcommands.is_empty()
@@ -155,7 +160,7 @@ pub(crate) fn find(cmd: Command<'_>) -> Result<&'static Spec, LookupError> {
     }
 }
 
-/// Finds `word` in a table, in letters of any case. `parent` stands in front of the names of subcommands.
+/// Finds `word` in `table`, ignoring case. `parent` is empty unless it's a table of subcommands.
 fn find_by_name(table: &'static [Spec], parent: &str, word: &[u8]) -> Option<&'static Spec> {
     let prefix_len = if parent.is_empty() {
         0
@@ -171,7 +176,7 @@ fn find_by_name(table: &'static [Spec], parent: &str, word: &[u8]) -> Option<&'s
 }
 
 impl LookupError {
-    /// As Redis says it.
+    /// Returns the error response, in Redis's wording.
     pub fn response(self, cmd: Command<'_>) -> Response {
         match self {
             LookupError::Command => unknown_command(cmd),
@@ -220,12 +225,12 @@ fn truncate(bytes: &[u8], max_len: usize) -> &[u8] {
     &bytes[..bytes.len().min(max_len)]
 }
 
-/// A client's bytes inside an error: short, and readable.
+/// Truncates and escapes a client's bytes for use in an error message.
 pub(crate) fn quote(bytes: &[u8]) -> String {
     truncate(bytes, MAX_QUOTED_BYTES).escape_ascii().to_string()
 }
 
-/// The names of the subcommands that are served.
+/// Lists the subcommands that we support.
 fn help(parent: &str, subcommands: &[Spec]) -> Response {
     let names = subcommands
         .iter()

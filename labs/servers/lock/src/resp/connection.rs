@@ -1,14 +1,16 @@
-//! Commands about the connection itself: `HELLO`, `AUTH`, `CLIENT`, `SELECT`, `RESET`, `QUIT`, `PING`.
+//! The commands that concern the connection itself: `HELLO`, `AUTH`, `CLIENT`, `SELECT`, `RESET`,
+//! `QUIT` and `PING`. Client libraries send several of them when they connect.
 
 use super::commands::{LookupError, find, not_an_integer, quote, syntax_error};
 use super::reply::Response;
 use super::session::{Client, Session};
 use crate::wire::{Command, Frame, Protocol, integer};
 
-/// The Redis version whose commands these are. Clients ask for it before they use a command.
+/// The version of Redis that we imitate. Clients check it before they use a command.
 pub(super) const REDIS_VERSION: &str = "7.0.15";
 
-/// There is one user, and no password: as in a fresh Redis, whoever reaches the port may use it.
+/// The only user. As in a newly installed Redis, it has no password, so anyone who can reach the
+/// port can use the server.
 const USER: &[u8] = b"default";
 
 fn wrong_password() -> Response {
@@ -61,6 +63,7 @@ pub(super) fn hello(client: &mut Client<'_>, cmd: Command<'_>) -> Response {
         }
     }
 
+    // The session only changes if all the options are valid.
     client.session.protocol = protocol;
     if let Some(name) = name {
         client.session.name = name.to_vec();
@@ -90,7 +93,7 @@ fn invalid_name() -> Response {
     Response::error("ERR Client names cannot contain spaces, newlines or special characters.")
 }
 
-/// `CLIENT SETNAME name`; an empty one is none.
+/// `CLIENT SETNAME name`. An empty name removes the current one.
 pub(super) fn setname(client: &mut Client<'_>, name: &[u8]) -> Response {
     if !is_valid_name(name) {
         return invalid_name();
@@ -107,7 +110,7 @@ pub(super) fn getname(client: &Client<'_>) -> Response {
     }
 }
 
-/// `SELECT 0`: there is one database.
+/// `SELECT index`. The only database is 0.
 pub(super) fn select(cmd: Command<'_>) -> Response {
     match integer(cmd.arg(1)) {
         Some(0) => Response::Ok,
@@ -126,7 +129,7 @@ pub(super) fn ping(cmd: Command<'_>) -> Response {
     }
 }
 
-/// `RESET`: the connection is as at its beginning.
+/// `RESET` returns the connection to its initial state.
 pub(super) fn reset(client: &mut Client<'_>) -> Response {
     *client.session = Session::default();
     Response::Status("RESET")
@@ -137,8 +140,8 @@ pub(super) fn quit(client: &mut Client<'_>) -> Response {
     Response::Ok
 }
 
-/// Whether this is a line of an HTTP request. Browsers can be made to write to local ports: as in Redis, the connection is closed
-/// without a word.
+/// Returns true if `cmd` is really a line of an HTTP request. A web page can make a browser write
+/// to a local port, so like Redis, we close such a connection without replying.
 pub(super) fn is_http(cmd: Command<'_>) -> bool {
     let name = cmd.arg(0);
     name.eq_ignore_ascii_case(b"POST") || name.eq_ignore_ascii_case(b"Host:")

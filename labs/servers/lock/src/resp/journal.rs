@@ -1,9 +1,11 @@
-//! What survives a `kill -9`: each step's changes, written and synced before its replies.
+//! The journal, which lets the lock table survive a crash. Each step's changes are written and
+//! synced before its replies are sent.
 //!
-//! A record holds how the names that a step touched stand after it. A lease's end is written as a
-//! date, since no monotonic clock survives a restart; read back, a lease lives until that date,
-//! but never longer than it had left when it was written. So a wall clock that was set back while
-//! the server was down cannot make a lease longer; one that was set forward can end it early.
+//! A record holds the new state of every name that one step changed. The monotonic clock doesn't
+//! survive a restart, so we store a lease's expiry as a wall-clock time, along with the time it had
+//! left. Recovery uses whichever ends first. If the wall clock is set back while the server is
+//! down, a lease can't get more time than it had left. If the clock is set forward, the lease can
+//! end early.
 
 use super::RespServer;
 use dist_lock::Lease;
@@ -13,15 +15,14 @@ use node::{Ctx, append_record, read_records, record};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The journal's file.
 pub const JOURNAL_FILE: &str = "journal";
 
-/// Up to this size the journal is never written anew.
+/// A journal is never compacted until it's larger than this.
 const MIN_COMPACTION_BYTES: u64 = 8 << 20;
-/// Entries in one record when it is.
+/// The number of entries in each record of a compacted journal.
 const ENTRIES_PER_RECORD: usize = 1024;
 
-/// How one name stands.
+/// The state of one name. A record is a `Vec<Entry>`.
 #[derive(Serialize, Deserialize)]
 enum Entry {
     Gone(Name),
@@ -29,32 +30,34 @@ enum Entry {
         name: Name,
         owner: Owner,
         token: Token,
+        /// `None` if the lease never expires.
         life: Option<Life>,
     },
 }
 
-/// How long a lease lasts, in both clocks.
+/// When a lease expires, both relative to the time of the write and by the wall clock.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 struct Life {
     left_micros: u64,
     ends_unix_micros: i64,
 }
 
-/// The journal of a server that has one.
+/// Tracks the journal's file. The default value is a disabled journal.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Journal {
     enabled: bool,
     len: u64,
-    /// At this length it is written anew.
+    /// The length in bytes above which the file is next compacted.
     compact_at: u64,
 }
 
 impl Journal {
-    /// Reads the journal into an empty lock server.
+    /// Replays the journal into an empty lock server, and truncates a torn last record.
     ///
     /// # Panics
-    /// If a record is damaged in a way that no crash explains. The disk is broken then, and going
-    /// on without the rest would forget grants.
+    ///
+    /// Panics if a record is damaged in a way that a crash can't explain. That means the disk is
+    /// broken, and carrying on without the later records would forget grants.
     pub fn boot(cx: &mut Ctx<'_, RespServer>, lock: &mut LockServer) -> Journal {
         let log = read_records::<_, Vec<Entry>>(&cx.disk(), JOURNAL_FILE);
         if log.bad_len > 0 {
@@ -103,7 +106,7 @@ impl Journal {
         Journal {
             enabled: true,
             len: log.good_len,
-            // How much of it still counts is known when it is written anew.
+            // We don't know how much of the file is obsolete until we've compacted it.
             compact_at: MIN_COMPACTION_BYTES,
         }
     }
@@ -112,8 +115,8 @@ impl Journal {
         self.enabled
     }
 
-    /// Makes the present state of these names durable: what comes behind this waits for it.
-    /// Returns the number of bytes that it wrote.
+    /// Appends the current state of `names` and syncs it, so that the step's later effects wait
+    /// until it's durable. Returns the number of bytes written, including any compaction.
     pub fn write<'n>(
         &mut self,
         cx: &mut Ctx<'_, RespServer>,
@@ -134,7 +137,7 @@ impl Journal {
         written
     }
 
-    /// Puts the living leases alone in the journal's place. Atomic, as every `replace`.
+    /// Atomically replaces the journal with one that only has the unexpired leases.
     fn compact(&mut self, cx: &mut Ctx<'_, RespServer>, lock: &LockServer) {
         let leases = lock.table.view(cx.now());
         let mut compacted = Vec::new();

@@ -1,10 +1,10 @@
-//! What Redis has no command for: tokens and a fair queue.
+//! The `LOCK.*` commands, which add what Redis doesn't have: fencing tokens and a fair queue.
 //!
 //! | command | reply |
 //! |---|---|
-//! | `LOCK.ACQUIRE name owner PX ms [WAIT ms]` | the fencing token, or nil: held by another (with `WAIT`: for all that time) |
-//! | `LOCK.RENEW name token PX ms` | 1, or 0: the lease is lost |
-//! | `LOCK.RELEASE name token` | 1, or 0: there was nothing of yours to release |
+//! | `LOCK.ACQUIRE name owner PX ms [WAIT ms]` | the token, or nil if the lock isn't free in time |
+//! | `LOCK.RENEW name token PX ms` | 1, or 0 if the lease has been lost |
+//! | `LOCK.RELEASE name token` | 1, or 0 if the token doesn't belong to the current lease |
 
 use super::WaitingBatch;
 use super::commands::{not_an_integer, syntax_error};
@@ -18,11 +18,13 @@ use dist_lock::{Proof, Reply, Request, Timer};
 use node::Node;
 use std::time::Duration;
 
-/// The longest lease and the longest wait: beyond it microseconds would not fit 64 bits.
+/// The limit on a lease or a wait, which keeps times in microseconds within 64 bits.
 const MAX_MILLIS: i64 = i64::MAX / 2000;
 
-/// `LOCK.ACQUIRE name owner PX ms [WAIT ms]`: first come, first served. A repeated call by the
-/// owner that waits already keeps its place; the earlier call is answered nil.
+/// `LOCK.ACQUIRE name owner PX ms [WAIT ms]`
+///
+/// Waiting clients get the lock in the order they asked. If an owner that's already waiting asks
+/// again, it keeps its place in the queue, and its earlier call returns nil.
 pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command<'_>) -> Response {
     let mut ttl = None;
     let mut wait = None;
@@ -51,7 +53,7 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
         return err;
     }
 
-    // Nobody who waits no time at all stands in a queue, not even in an empty one.
+    // `WAIT 0` doesn't join the queue, even if the queue is empty.
     let wait = Some(wait).filter(|wait| !wait.is_zero());
     if !client.may_wait && wait.is_some() {
         return Response::error(
@@ -61,8 +63,9 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
 
     let is_same_waiter = |batch: &WaitingBatch| batch.name == name && batch.owner == owner;
     if wait.is_some() && turn.server.waiting.values().any(is_same_waiter) {
-        // The earlier call's turn may be due, with the timer still to fire. This call would then
-        // take its place and its answer in one step, and the earlier call would wait forever.
+        // The earlier call may be due to get the lock, with its timer yet to fire. This call would
+        // then take over its place and its reply in one step, and the earlier call would wait
+        // forever.
         turn.with_lock_server(|lock, cx| lock.on_timer(cx, Timer::Queue(name.clone())));
     }
 
@@ -76,7 +79,8 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
         Ok(reply) => acquire_response(reply),
         Err(number) => {
             let mut waiting = turn.server.waiting.iter();
-            // The newest call had the place. Older ones may still be listed until this step ends.
+            // The most recent call held the place in the queue. Older ones may still be listed
+            // until this step ends.
             if let Some((&earlier, _)) = waiting.rfind(|(_, batch)| is_same_waiter(batch)) {
                 turn.wake(earlier, Reply::Refused);
             }
@@ -85,7 +89,7 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
     }
 }
 
-/// The reply to an acquisition, now or after a wait.
+/// Converts the lock server's reply to `LOCK.ACQUIRE`, whether or not the request had to wait.
 pub(crate) fn acquire_response(reply: Reply) -> Response {
     match reply {
         Reply::Granted { token } => Response::integer(token.0 as i64),

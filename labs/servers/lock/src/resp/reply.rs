@@ -1,25 +1,24 @@
-//! What a command says: a [`Frame`], or one of the few forms that are worth no allocation.
+//! The result of a command's handler, which is either encoded for the client or passed to a script.
 
 use crate::wire::{Frame, Protocol, put_bulk};
 use dist_lock::{Name, Owner};
 
-/// A command's reply.
+/// A command's response. Common responses have their own variants, to avoid allocating a [`Frame`].
 pub(crate) enum Response {
-    /// `OK`.
+    /// The status `OK`.
     Ok,
-    /// Another status.
+    /// Any other status, such as `QUEUED`.
     Status(&'static str),
-    /// A value as it stands in the table.
+    /// A value from the table, which stores values as the owners of leases.
     Value(Owner),
-    /// Anything else.
     Frame(Frame),
-    /// Nothing, where an array would stand.
+    /// A missing array. RESP2 encodes it differently from a missing string.
     NullArray,
-    /// Several replies as one, in the connection's form.
+    /// The replies of a transaction, already encoded in the connection's protocol.
     Encoded(Vec<u8>),
-    /// Not a word.
+    /// The client doesn't get a reply.
     Nothing,
-    /// Nothing yet: this request waits for the lock of that name.
+    /// There's no reply yet, because the request with this number is waiting for a lock.
     Waiting(u64, Name, Owner),
 }
 
@@ -37,14 +36,14 @@ impl Response {
         }
     }
 
-    /// As a value that a script can look at.
+    /// Converts the response for a script's `redis.call`.
     pub fn into_frame(self) -> Frame {
         match self {
             Response::Ok => Frame::ok(),
             Response::Status(text) => Frame::simple(text),
             Response::Value(value) => Frame::bulk(value.as_bytes()),
             Response::Frame(frame) => frame,
-            // Scripts run none of the commands that say these.
+            // Scripts can't run the commands that return these.
             Response::NullArray
             | Response::Encoded(_)
             | Response::Nothing

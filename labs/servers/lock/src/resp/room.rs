@@ -1,23 +1,26 @@
-//! How much may stand in the table: its names are counted, their bytes now and then.
+//! Enforces the limit on the table's size in bytes, without scanning the table for every command.
 
 use dist_lock::LockTable;
 use node::LocalTime;
 use std::time::Duration;
 
-/// After so long it is worth counting again what may have been taken away.
+/// After this long, a table that seems full is worth counting again.
 const RECOUNT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The bytes in the table, at most. Every way to put a lease there passes here; of the many ways to take one away,
-/// its own end among them, the next count tells.
+/// An upper bound on the size of the table, in bytes.
+///
+/// Every insertion is added right away. Leases can disappear in many ways, including by expiring,
+/// so removals only show up in the next full count.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct TableUsage {
     counted: usize,
     counted_at: LocalTime,
-    /// Put there since.
+    /// The bytes reserved since the last count.
     added: usize,
 }
 
 impl TableUsage {
+    /// Purges the expired leases from `table`, and measures the rest.
     pub fn count(table: &mut LockTable, now: LocalTime) -> TableUsage {
         TableUsage {
             counted: table.purge(now),
@@ -26,7 +29,7 @@ impl TableUsage {
         }
     }
 
-    /// Whether `bytes` more fit below `limit`; if so, they are taken to be there.
+    /// Reserves `bytes` and returns true, unless that would exceed `limit`.
     pub fn try_reserve(
         &mut self,
         bytes: usize,
@@ -35,7 +38,8 @@ impl TableUsage {
         now: LocalTime,
     ) -> bool {
         let fits = |usage: &TableUsage| usage.counted + usage.added + bytes <= limit;
-        // A count costs as much as the table is long: not for every command that finds it full.
+        // Counting scans the whole table, so we can't do it for every command that finds the table
+        // full.
         let recount_is_due = self.added >= limit / 16 || now - self.counted_at >= RECOUNT_INTERVAL;
         if !fits(self) && recount_is_due {
             *self = TableUsage::count(table, now);

@@ -1,4 +1,5 @@
-//! `EVAL`, `EVALSHA`, `SCRIPT`: which script runs. [`crate::script`] runs it.
+//! The commands `EVAL`, `EVALSHA` and `SCRIPT`, and the script cache behind them. The interpreter
+//! is in [`crate::script`].
 
 use super::commands::{LookupError, find, not_an_integer};
 use super::reply::Response;
@@ -11,13 +12,16 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Scripts that are kept, and their bytes together. Beyond that, those that only `EVAL` brought are
-/// forgotten; if all were loaded, `SCRIPT LOAD` is refused and `EVAL` runs its script without keeping it.
+/// The cache's capacity, in scripts.
 const MAX_SCRIPTS: usize = 1024;
+/// The cache's capacity, in bytes of source code.
 const MAX_BYTES: usize = 4 << 20;
 
-/// The scripts that clients may call by their SHA-1. As in Redis they do not survive a restart:
-/// `NOSCRIPT` makes a client send its script again.
+/// The scripts that clients can call by their SHA-1. As in Redis, they don't survive a restart, and
+/// the `NOSCRIPT` error makes a client send its script again.
+///
+/// When the cache is full, it evicts all the scripts that aren't pinned. If that isn't enough,
+/// `SCRIPT LOAD` fails, and `EVAL` runs its script without caching it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Scripts {
     by_sha: BTreeMap<String, CachedScript>,
@@ -27,12 +31,13 @@ pub(crate) struct Scripts {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct CachedScript {
     source: Arc<[u8]>,
-    /// By `SCRIPT LOAD`: its client counts on it.
+    /// Set by `SCRIPT LOAD`, whose client relies on the script staying in the cache.
     pinned: bool,
 }
 
 impl Scripts {
-    /// Keeps a script, if there is room; its SHA-1 in hex, and whether it is kept.
+    /// Caches a script if there's room. Returns its SHA-1 in hex, and whether it's now in the
+    /// cache.
     fn insert(&mut self, source: &[u8], pinned: bool) -> (String, bool) {
         let sha = script::sha1_hex(source);
         if let Some(cached) = self.by_sha.get_mut(&sha) {
@@ -107,7 +112,7 @@ fn run_script(
     Response::Frame(script.run(|pipeline| call(&mut turn.borrow_mut(), pipeline)))
 }
 
-/// A script's `redis.call`: one of the server's own commands, in the same step.
+/// Runs the command of a script's `redis.call` or `redis.pcall`, within the script's step.
 fn call(turn: &mut Turn<'_, '_>, pipeline: &Pipeline) -> Frame {
     let Some(command) = pipeline.get(0).filter(|cmd| !cmd.is_empty()) else {
         return Frame::error("ERR Please specify at least one argument for this redis lib call");

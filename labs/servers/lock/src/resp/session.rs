@@ -1,31 +1,32 @@
-//! What a connection has set up, and takes along from one batch to the next.
+//! A connection's state. It travels to the node with each batch and comes back with the replies, so
+//! the node doesn't have to track connections.
 
 use super::watches::Watch;
 use crate::wire::{Pipeline, Protocol};
 
-/// Everything that a connection's commands change about the connection itself.
+/// The state that a connection's commands have set up.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Session {
-    /// The form of its replies: `HELLO`.
+    /// The protocol version for replies, as chosen with `HELLO`.
     pub protocol: Protocol,
-    /// `CLIENT SETNAME`; empty is none.
+    /// The name from `CLIENT SETNAME`, or empty if there is none.
     pub(super) name: Vec<u8>,
-    /// `MULTI`, until `EXEC` or `DISCARD`.
+    /// The open transaction, between `MULTI` and `EXEC` or `DISCARD`.
     pub(super) transaction: Option<Transaction>,
-    /// `WATCH`, until the end of the next transaction.
+    /// The names from `WATCH`. They're cleared when the next transaction ends.
     pub(super) watches: Vec<Watch>,
 }
 
-/// Commands that wait for `EXEC`.
+/// The commands that are queued until `EXEC`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub(super) struct Transaction {
     pub commands: Pipeline,
-    /// One of them was refused: `EXEC` will run none.
+    /// True if a command was rejected, in which case `EXEC` won't run any of them.
     pub aborted: bool,
 }
 
 impl Session {
-    /// The bytes that it takes.
+    /// Returns roughly how much memory the session uses, in bytes.
     pub fn size(&self) -> usize {
         let queued = self
             .transaction
@@ -36,13 +37,14 @@ impl Session {
     }
 }
 
-/// Who runs a command.
+/// The caller of a command, as the command's handler sees it.
 pub(crate) struct Client<'s> {
-    /// The connection's number; 0 for a script.
+    /// The connection's ID, or 0 for a script.
     pub id: u64,
     pub session: &'s mut Session,
     /// Set by a command that ends the connection.
     pub close: &'s mut bool,
-    /// A command of a transaction or a script may not wait: nothing else runs before its end.
+    /// False inside a transaction or a script. Nothing else runs until those end, so they can't
+    /// wait for a lock.
     pub may_wait: bool,
 }

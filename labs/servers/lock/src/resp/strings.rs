@@ -1,4 +1,8 @@
-//! The commands of Redis's strings that locks are made of. Options stand in any case and order.
+//! The Redis string commands that clients build locks from, such as `SET`, `GET` and `PEXPIRE`.
+//!
+//! They work on the lock table: a key is a lock's name, its value is the owner, and its TTL is the
+//! lease. Options are case-insensitive and can come in any order. Where one function handles a pair
+//! like `TTL` and `PTTL`, `unit_millis` is 1000 for seconds and 1 for milliseconds.
 
 use super::commands::{not_an_integer, quote, syntax_error};
 use super::reply::Response;
@@ -26,7 +30,7 @@ fn time_left(turn: &mut Turn<'_, '_>, name: &Name) -> TimeLeft {
     }
 }
 
-/// Puts a value there, if there is room for one more name.
+/// Stores `value` under `name`. The caller has to check [`reject_if_full`] first.
 fn put(
     turn: &mut Turn<'_, '_>,
     name: Name,
@@ -44,7 +48,8 @@ fn put(
     turn.request(request)
 }
 
-/// An error, if `value` may not stand under `name`: the table is full. What is there may still be changed.
+/// Reserves room for `value` under `name`, or returns an error if the table is full. An existing
+/// value can always be replaced by one that isn't longer.
 pub(crate) fn reject_if_full(
     turn: &mut Turn<'_, '_>,
     name: &Name,
@@ -75,7 +80,7 @@ pub(crate) fn get(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     Response::value(lookup(turn, &Name::new(cmd.arg(1))))
 }
 
-/// What stands behind `SET key value`.
+/// The options that follow `SET key value`.
 struct SetOptions {
     when: When,
     ttl: Option<Duration>,
@@ -129,7 +134,7 @@ fn parse_set_options(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Result<SetOptions
             b"GET" => options.get = true,
             b"KEEPTTL" if expiry.is_none() => options.keep_ttl = true,
             b"EX" | b"PX" | b"EXAT" | b"PXAT" if !options.keep_ttl && index + 1 < cmd.len() => {
-                // Twice the same one is allowed, and the last one counts.
+                // The same option may be repeated, and the last one wins.
                 if expiry.as_ref().is_some_and(|(unit, _)| *unit != option) {
                     return Err(syntax_error());
                 }
@@ -147,6 +152,7 @@ fn parse_set_options(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Result<SetOptions
     Ok(options)
 }
 
+/// Converts the argument of `EX`, `PX`, `EXAT` or `PXAT` to a duration from now.
 fn parse_ttl(turn: &Turn<'_, '_>, unit: &[u8], text: &[u8]) -> Result<Duration, Response> {
     let n = integer(text).ok_or_else(not_an_integer)?;
     let invalid = || Response::error("ERR invalid expire time in 'set' command");
@@ -160,7 +166,7 @@ fn parse_ttl(turn: &Turn<'_, '_>, unit: &[u8], text: &[u8]) -> Result<Duration, 
         .ok_or_else(invalid)?;
 
     if unit.ends_with(b"AT") {
-        // A date that has passed leaves the value dead at once.
+        // A time in the past makes the value expire immediately.
         let left = millis - turn.cx.wall().as_unix_micros() / 1000;
         return Ok(Duration::from_millis(left.max(0) as u64));
     }
@@ -220,7 +226,7 @@ pub(crate) fn strlen(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     Response::integer(value.map_or(0, |value| value.as_bytes().len() as i64))
 }
 
-/// `GETRANGE key start end`: both ends included, counted from behind if negative.
+/// `GETRANGE key start end`. Both offsets are inclusive, and negative ones count from the end.
 pub(crate) fn getrange(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let (Some(start), Some(end)) = (integer(cmd.arg(2)), integer(cmd.arg(3))) else {
         return not_an_integer();
@@ -289,7 +295,7 @@ pub(crate) fn expire(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64
         TimeLeft::Left(left) => {
             !(has(b"NX") || has(b"GT") && ttl <= left || has(b"LT") && ttl >= left)
         }
-        // No end is later than any.
+        // A key without an expiry counts as having an infinite TTL.
         _ => !has(b"XX") && !has(b"GT"),
     };
     if !allowed {
@@ -315,7 +321,7 @@ pub(crate) fn persist(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     Response::bool(turn.request(Request::Expire { name, ttl: None }) == Reply::Done)
 }
 
-/// `TTL`, `PTTL`: −2 without such a name, −1 without an end.
+/// `TTL key`, `PTTL key`
 pub(crate) fn ttl(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64) -> Response {
     Response::integer(match time_left(turn, &Name::new(cmd.arg(1))) {
         TimeLeft::Absent => -2,
@@ -328,17 +334,18 @@ pub(crate) fn ttl(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64) -
     })
 }
 
+/// `TYPE key`
 pub(crate) fn kind(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let exists = lookup(turn, &Name::new(cmd.arg(1))).is_some();
     Response::Frame(Frame::simple(if exists { "string" } else { "none" }))
 }
 
-/// As in Redis, a value that has ended counts until it is forgotten: nobody goes through them all.
+/// `DBSIZE`. As in Redis, an expired key counts until it's purged, because we don't scan the table.
 pub(crate) fn dbsize(turn: &Turn<'_, '_>) -> Response {
     Response::integer(turn.server.lock.table.len() as i64)
 }
 
-/// `FLUSHALL [ASYNC | SYNC]`: there is no difference here.
+/// `FLUSHALL [ASYNC | SYNC]` and `FLUSHDB`. Both modes do the same thing here.
 pub(crate) fn flush(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     if !has_valid_flush_mode(cmd, 1) {
         return syntax_error();
@@ -349,7 +356,7 @@ pub(crate) fn flush(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     Response::Ok
 }
 
-/// Whether nothing stands at `index` and behind it but the one word that may.
+/// Returns true if the arguments from `index` on are nothing but an optional `ASYNC` or `SYNC`.
 pub(crate) fn has_valid_flush_mode(cmd: Command<'_>, index: usize) -> bool {
     let modes: [&[u8]; 2] = [b"ASYNC", b"SYNC"];
     match cmd.len() - index {

@@ -1,7 +1,8 @@
-//! `MULTI`, `EXEC`, `DISCARD`, `WATCH`, `UNWATCH`: commands that run as one.
+//! Redis's transactions: `MULTI`, `EXEC`, `DISCARD`, `WATCH` and `UNWATCH`.
 //!
-//! A queued transaction runs inside one step of the node, so no other client's command comes between, and the journal has all
-//! of its changes or none. A lock that it releases goes to the first who waits for it, at once, as always.
+//! `EXEC` runs the queued commands in one step of the node, so no other client's command can come
+//! between them, and the journal gets either all of their changes or none. If one of them releases
+//! a lock, the first waiting client still gets the lock immediately.
 
 use super::commands::{self, LookupError};
 use super::connection::is_http;
@@ -11,16 +12,17 @@ use super::turn::Turn;
 use crate::wire::Command;
 use dist_lock::Name;
 
-/// The most commands and bytes of one transaction: the other clients wait while it runs.
+/// The limit on a transaction's commands. All the other clients have to wait while they run.
 const MAX_COMMANDS: usize = 10_000;
 const MAX_BYTES: usize = 8 << 20;
-/// When its replies are together as long as this, in bytes, those that follow are replaced by errors.
+/// Once a transaction's replies exceed this size, the remaining ones are replaced by errors.
 const MAX_REPLY_BYTES: usize = 32 << 20;
 
-/// These run at once, inside a transaction too.
+/// The commands that run immediately, even after `MULTI`.
 const NEVER_QUEUED: [&str; 6] = ["discard", "exec", "multi", "quit", "reset", "watch"];
 
-/// Runs a command of a connection, or queues it behind `MULTI`.
+/// Runs a client's command, or queues it if a transaction is open. An invalid command makes the
+/// open transaction fail at `EXEC`.
 pub(super) fn run_or_queue(
     turn: &mut Turn<'_, '_>,
     client: &mut Client<'_>,
@@ -107,6 +109,8 @@ pub(super) fn unwatch(client: &mut Client<'_>) -> Response {
     Response::Ok
 }
 
+/// Runs the queued commands and returns an array of their replies. If a watched name has changed,
+/// returns a null array without running anything.
 pub(super) fn exec(turn: &mut Turn<'_, '_>, client: &mut Client<'_>) -> Response {
     let Some(transaction) = client.session.transaction.take() else {
         return Response::error("ERR EXEC without MULTI");

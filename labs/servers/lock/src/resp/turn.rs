@@ -1,5 +1,6 @@
-//! One step of the server: what it asks of the lock server, what that touched, what leaves at the
-//! end.
+//! One step of the server. Each of the node's handlers creates a [`Turn`], reaches the lock server
+//! through it, and then calls [`Turn::finish`]. The turn tracks what changed, and holds back the
+//! replies until those changes are in the journal.
 
 use super::{LOCK, Replies, RespServer};
 use dist_lock::LockServer;
@@ -8,16 +9,17 @@ use dist_lock::{Lease, Reply, Request};
 use node::{Ctx, Node, OpId};
 use std::collections::{BTreeMap, VecDeque};
 
-/// One handler's run.
+/// The context of one handler call.
 pub(crate) struct Turn<'t, 'c> {
     pub server: &'t mut RespServer,
     pub cx: &'t mut Ctx<'c, RespServer>,
     /// The names whose lease may have changed in this step, and whether each of them may have had
     /// a lease before the step.
     touched: BTreeMap<Name, bool>,
-    /// Requests of others that this step has answered.
+    /// The replies to requests that were waiting from earlier steps, with their request numbers.
     woken: VecDeque<(u64, Reply)>,
-    /// What is told at the end, behind the journal's sync.
+    /// The replies to send after the journal's sync, and whether each is the last for its
+    /// operation.
     replies: Vec<(OpId, Replies, bool)>,
 }
 
@@ -32,7 +34,8 @@ impl<'t, 'c> Turn<'t, 'c> {
         }
     }
 
-    /// Runs a handler of the lock server inside; what it tells those who wait is kept for later.
+    /// Runs one of the lock server's handlers. Any replies to waiting requests are kept for
+    /// [`Self::finish`].
     pub fn with_lock_server(
         &mut self,
         run: impl FnOnce(&mut LockServer, &mut Ctx<'_, LockServer>),
@@ -43,7 +46,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         }
     }
 
-    /// The lock server has answered a request of an earlier step.
+    /// Handles the lock server's reply to a request from an earlier step.
     fn on_deferred_reply(&mut self, number: u64, reply: Reply) {
         if let Some(waiting) = self.server.waiting.get(&number) {
             let name = waiting.name.clone();
@@ -57,7 +60,8 @@ impl<'t, 'c> Turn<'t, 'c> {
         }
     }
 
-    /// Asks the lock server. `Err`: the request waits, under this number.
+    /// Sends a request to the lock server. If the request has to wait, returns its number as the
+    /// error.
     pub fn try_request(&mut self, request: Request) -> Result<Reply, u64> {
         let mut watched = None;
         let mut before = None;
@@ -94,9 +98,9 @@ impl<'t, 'c> Turn<'t, 'c> {
         result
     }
 
-    /// Asks the lock server for something that is answered at once.
+    /// Sends the lock server a request that can't wait, and returns the reply.
     pub fn request(&mut self, request: Request) -> Reply {
-        // Only an acquisition that may wait is not answered in its own step.
+        // Only an `Acquire` with a `wait` can be answered in a later step.
         self.try_request(request).unwrap_or(Reply::Overloaded)
     }
 
@@ -119,7 +123,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         }
     }
 
-    /// Answers a request that waits in another batch, at the end of this step.
+    /// Gives `reply` to another batch's waiting request when this step ends.
     pub fn wake(&mut self, number: u64, reply: Reply) {
         self.woken.push_back((number, reply));
     }
@@ -128,8 +132,8 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.replies.push((op, replies, is_last));
     }
 
-    /// Lets those go on who waited for what this step did, journals what changed, and only then
-    /// answers.
+    /// Ends the step: resumes the batches that it woke, journals its changes, and only then sends
+    /// the replies.
     pub fn finish(mut self) {
         while let Some((number, reply)) = self.woken.pop_front() {
             self.resume(number, reply);

@@ -1,19 +1,20 @@
-//! `WATCH`: whether a name has changed since a client looked at it.
+//! Tracks changes for `WATCH`, so that `EXEC` can tell whether a name has changed since the client
+//! started watching it.
 
 use super::turn::Turn;
 use dist_lock::Name;
 use std::collections::BTreeMap;
 
-/// The most bytes that watched names take here, together.
+/// The memory limit for all the names in [`Changes`].
 const MAX_BYTES: usize = 8 << 20;
 
 /// A name that a client watches.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Watch {
     name: Name,
-    /// The count of changes when it was watched.
+    /// The value of [`Changes::version`] when the watch started.
     since: u64,
-    /// Whether something lived there.
+    /// Whether the name had a value at that time.
     existed: bool,
 }
 
@@ -23,22 +24,26 @@ impl Watch {
     }
 }
 
-/// When watched names last changed. Nobody tells it that a client has gone: when it is full it forgets all names, and each watch
-/// from before counts as changed. A client has to retry a transaction then, as after a change.
+/// Records when each watched name last changed.
+///
+/// We don't find out when a client disconnects, so names are never removed one by one. Instead, we
+/// forget all of them when we reach [`MAX_BYTES`]. Every existing watch then counts as changed, and
+/// its client retries the transaction.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Changes {
+    /// A counter that goes up with every change to a watched name.
     version: u64,
     changed_at: BTreeMap<Name, u64>,
     bytes: usize,
 }
 
 impl Changes {
-    /// Whether no name is watched.
+    /// Returns true if no name is being watched.
     pub fn is_empty(&self) -> bool {
         self.changed_at.is_empty()
     }
 
-    /// The name has changed.
+    /// Records a change to `name`, if it's being watched.
     pub fn record(&mut self, name: &Name) {
         if let Some(changed_at) = self.changed_at.get_mut(name) {
             self.version += 1;
@@ -46,11 +51,13 @@ impl Changes {
         }
     }
 
+    /// Starts tracking `name`, and returns the current version.
     fn watch(&mut self, name: &Name) -> u64 {
         if !self.changed_at.contains_key(name) {
             let bytes = name.as_bytes().len() + 64;
             if self.bytes + bytes > MAX_BYTES {
-                // What changes while a name is forgotten is not counted: older watches must not match a later entry.
+                // We'll miss changes to the forgotten names. The new version keeps an old watch
+                // from passing if its name is added again later.
                 *self = Changes {
                     version: self.version + 1,
                     ..Changes::default()
@@ -70,7 +77,6 @@ impl Changes {
 }
 
 impl Turn<'_, '_> {
-    /// Watches a name from now on.
     pub fn watch(&mut self, name: Name) -> Watch {
         Watch {
             since: self.server.changes.watch(&name),
@@ -79,7 +85,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Whether what stood under the name when it was watched is still there. A value that has expired is not.
+    /// Returns true if the name hasn't been written, and its value hasn't expired, since the watch
+    /// started.
     pub fn is_unchanged(&self, watch: &Watch) -> bool {
         self.server.changes.is_unchanged(watch) && (!watch.existed || self.exists(&watch.name))
     }

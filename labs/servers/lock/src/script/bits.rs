@@ -1,11 +1,11 @@
-//! `bit`: operations on 32-bit integers, as in LuaBitOp.
+//! The `bit` library for scripts: bitwise operations on 32-bit integers, compatible with LuaBitOp.
 
 use super::host::LibraryFn;
 use mlua::{Lua, MultiValue, Value};
 
 type CallResult = Result<Value, String>;
 
-/// All of its functions.
+/// The library's functions, by their names in Lua.
 pub(super) const FUNCTIONS: [(&str, LibraryFn<Value>); 12] = [
     ("tobit", |lua, args| unary("tobit", lua, &args, |n| n)),
     ("bnot", |lua, args| unary("bnot", lua, &args, |n| !n)),
@@ -35,7 +35,8 @@ pub(super) const FUNCTIONS: [(&str, LibraryFn<Value>); 12] = [
     ("tohex", tohex),
 ];
 
-/// Argument `position`, counted from 1, as a 32-bit integer: rounded, and without the higher bits.
+/// Returns the argument at `position` (counting from 1), rounded and wrapped to 32 bits. `name` is
+/// the calling function, for the error message.
 fn int_arg(name: &str, lua: &Lua, args: &MultiValue, position: usize) -> Result<i32, String> {
     let arg = args.get(position - 1);
     let number = arg.and_then(|value| lua.coerce_number(value.clone()).ok().flatten());
@@ -46,7 +47,7 @@ fn int_arg(name: &str, lua: &Lua, args: &MultiValue, position: usize) -> Result<
         ));
     };
 
-    // Behind this sum the integer stands in the lower half, whatever sign it had.
+    // Adding 2^52 + 2^51 leaves the rounded integer in the float's low bits, in two's complement.
     Ok((number + 6_755_399_441_055_744.0).to_bits() as i32)
 }
 
@@ -64,6 +65,7 @@ fn shift(name: &str, lua: &Lua, args: &MultiValue, op: fn(i32, u32) -> i32) -> C
     to_value(op(n, by as u32))
 }
 
+/// Combines all the arguments with `op`. There has to be at least one.
 fn fold(name: &str, lua: &Lua, args: &MultiValue, op: fn(i32, i32) -> i32) -> CallResult {
     let mut result = int_arg(name, lua, args, 1)?;
     for position in 2..=args.len() {
@@ -72,7 +74,7 @@ fn fold(name: &str, lua: &Lua, args: &MultiValue, op: fn(i32, i32) -> i32) -> Ca
     to_value(result)
 }
 
-/// `tohex(n [, digits])`: below 0 in capitals.
+/// `bit.tohex(n [, digits])`. A negative `digits` selects uppercase.
 fn tohex(lua: &Lua, args: MultiValue) -> CallResult {
     let n = int_arg("tohex", lua, &args, 1)?;
     let digits = match args.len() {

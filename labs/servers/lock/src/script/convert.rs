@@ -1,4 +1,5 @@
-//! Replies as a script sees them, a script's value as a reply.
+//! Converts between Lua values and RESP by Redis's rules: a script's arguments become a command,
+//! the command's reply becomes a Lua value, and the script's result becomes the client's reply.
 
 use super::MAX_MEMORY;
 use super::number::format_g;
@@ -6,13 +7,13 @@ use crate::wire::{Frame, Pipeline, Protocol};
 use mlua::{Lua, Table, Value};
 use std::cell::Cell;
 
-/// How deep tables may stand inside each other in a reply.
+/// How deeply tables may be nested in a script's result.
 const MAX_DEPTH: usize = 16;
-/// Bytes of a reply: its strings, and some for each of its elements.
+/// The limit on a script's reply, counting its strings plus an overhead for each element.
 const MAX_REPLY_BYTES: usize = 1 << 20;
 const ELEMENT_OVERHEAD_BYTES: usize = 16;
 
-/// The arguments of `redis.call` as a command.
+/// Builds a command from the arguments of `redis.call`.
 pub(super) fn command(args: &[Value]) -> Result<Pipeline, Frame> {
     let type_error =
         || Frame::error("ERR Lua redis lib command arguments must be strings or integers");
@@ -36,7 +37,8 @@ pub(super) fn command(args: &[Value]) -> Result<Pipeline, Frame> {
     Ok(Pipeline::of(bytes))
 }
 
-/// A reply as a script sees it: a status is a table with `ok`; nil is `false`, and real nil after `redis.setresp(3)`.
+/// Converts a command's reply to a Lua value. A status becomes `{ok = …}` and an error `{err = …}`.
+/// A null becomes `false`, or `nil` after `redis.setresp(3)`.
 pub(super) fn to_lua(lua: &Lua, frame: Frame, script_protocol: Protocol) -> mlua::Result<Value> {
     let table = |field: &str, value: Value| -> mlua::Result<Value> {
         let table = lua.create_table()?;
@@ -54,6 +56,7 @@ pub(super) fn to_lua(lua: &Lua, frame: Frame, script_protocol: Protocol) -> mlua
         Frame::Null if is_resp3 => Ok(Value::Nil),
         Frame::Null => Ok(Value::Boolean(false)),
         Frame::Bulk(text) | Frame::Double(text) | Frame::BigNumber(text) => string(&text),
+        // Skip the format prefix, such as `txt:`.
         Frame::Verbatim(text) => string(text.get(4..).unwrap_or(&text)),
         Frame::Array(items) | Frame::Set(items) | Frame::Push(items) => {
             let items: mlua::Result<Vec<_>> = items
@@ -72,11 +75,11 @@ pub(super) fn to_lua(lua: &Lua, frame: Frame, script_protocol: Protocol) -> mlua
     }
 }
 
-/// A script's value as a reply.
+/// Converts a script's result to a reply, within the limits on depth and size.
 pub(super) struct ReplyBuilder {
-    /// Whether script and client both speak of booleans.
+    /// True if both the script and the client use RESP3, which has a boolean type.
     has_booleans: bool,
-    /// What may still be said, in bytes; 0: it was too much.
+    /// How much the reply may still grow. 0 means that it exceeded one of the limits.
     bytes_left: Cell<usize>,
 }
 
@@ -124,7 +127,8 @@ impl ReplyBuilder {
         }
     }
 
-    /// A table with one of these fields stands for another type; any other is an array up to its first nil.
+    /// Converts a table. A special field such as `err` or `map` selects the reply's type. Any other
+    /// table is an array that ends at its first `nil`.
     fn table(&self, table: &Table, depth: usize) -> Frame {
         let field = |name: &str| table.raw_get(name).unwrap_or(Value::Nil);
         let text = |name: &str| match field(name) {
@@ -185,7 +189,7 @@ impl ReplyBuilder {
     }
 }
 
-/// Redis cuts off what stands behind the point, and takes what is no 64-bit integer for the smallest one.
+/// Drops the fraction. As in Redis, a number that's out of range becomes `i64::MIN`.
 fn truncate_to_i64(n: f64) -> i64 {
     let end = i64::MAX as f64;
     if (-end..end).contains(&n) {

@@ -1,6 +1,7 @@
-//! What a script may call, besides Lua's own functions.
+//! The Rust functions that `prelude.lua` builds a script's environment from.
 //!
-//! An error is raised here as Redis's C functions do it: with the script's line in front if it is about an argument.
+//! They raise errors the way Redis's C functions do, so an error about an argument starts with the
+//! script's line number.
 
 use super::{CHUNK_NAME, bits, first_line, json, packed, sha1_hex};
 use mlua::chunk::ChunkMode;
@@ -10,7 +11,7 @@ use std::fmt;
 /// `redis.log` cuts a message off after this many bytes.
 const MAX_LOG_LINE_BYTES: usize = 64 << 10;
 
-/// A command's error, on its way through a script.
+/// A Redis error, such as that of a failed command, while it propagates through a script.
 #[derive(Debug)]
 pub(super) struct Raised(pub Vec<u8>);
 
@@ -22,21 +23,24 @@ impl fmt::Display for Raised {
 
 impl std::error::Error for Raised {}
 
-/// Raises an error of Redis's own functions.
+/// Fails with `ERR text`, like the functions in Redis's `redis` table.
 pub(super) fn raise<T>(text: &str) -> mlua::Result<T> {
     let text = format!("ERR {text}").into_bytes();
     Err(Error::external(Raised(text)))
 }
 
-/// A library's function: it answers a value, or what is wrong.
+/// A function of `cjson`, `bit` or `struct`. It returns a value or an error message.
 pub(super) type LibraryFn<T> = fn(&Lua, MultiValue) -> Result<T, String>;
 
+/// Creates the prelude's `host` table. The caller adds the functions that depend on the run's
+/// state, such as `call`.
 pub(super) fn functions(lua: &Lua) -> mlua::Result<Table> {
     let host = lua.create_table()?;
     host.set("sha1hex", lua.create_function(sha1hex)?)?;
     host.set("log", lua.create_function(log)?)?;
     host.set("cause", lua.create_function(cause)?)?;
 
+    // Finds the script's current line, in its innermost stack frame.
     let line = |lua: &Lua, ()| {
         Ok((0..)
             .map_while(|level| script_line(lua, level))
@@ -46,6 +50,7 @@ pub(super) fn functions(lua: &Lua) -> mlua::Result<Table> {
     host.set("line", lua.create_function(line)?)?;
     host.set("library", lua.create_function(library)?)?;
 
+    // Like Lua's `loadstring`, returns either a function, or `nil` and a message.
     let compile = |lua: &Lua, (source, name, globals): (LuaString, LuaString, Table)| {
         let source = source.as_bytes();
         let chunk = lua
@@ -72,7 +77,8 @@ fn sha1hex(lua: &Lua, args: MultiValue) -> mlua::Result<String> {
     ))
 }
 
-/// `redis.log(level, text, …)`: notices and warnings, to standard error.
+/// `redis.log(level, text, …)`. Prints notices (2) and warnings (3) to stderr, and ignores the
+/// lower levels.
 fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
     if args.len() < 2 {
         return raise("redis.log() requires two arguments or more.");
@@ -103,7 +109,8 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
     Ok(())
 }
 
-/// An error as a script may see it: a command's as a table, any other as its text.
+/// Converts a Rust error to a value that a script can inspect: `{err = …}` for a [`Raised`], and
+/// otherwise its message. Other Lua values pass through unchanged.
 fn cause(lua: &Lua, err: Value) -> mlua::Result<Value> {
     let Value::Error(error) = &err else {
         return Ok(err);
@@ -121,7 +128,8 @@ fn cause(lua: &Lua, err: Value) -> mlua::Result<Value> {
     first_line(error).into_lua(lua)
 }
 
-/// The line at which the function at this level of the stack stands, if it is the script's; `None` at the end of the stack.
+/// Returns the current line of the stack frame at `level`. The result is `Some(None)` if the frame
+/// isn't the script's own code, and `None` if the stack isn't that deep.
 fn script_line(lua: &Lua, level: usize) -> Option<Option<usize>> {
     lua.inspect_stack(level, |debug| {
         let source = debug.source().source;
@@ -130,7 +138,7 @@ fn script_line(lua: &Lua, level: usize) -> Option<Option<usize>> {
     })
 }
 
-/// An error about a function's arguments, with the script's line if the script has called it.
+/// Creates an error that starts with the calling line, if the caller is the script.
 pub(super) fn error_at_caller(lua: &Lua, message: String) -> Error {
     Error::runtime(match script_line(lua, 1).flatten() {
         Some(line) => format!("{}:{line}: {message}", &CHUNK_NAME[1..]),
@@ -138,7 +146,7 @@ pub(super) fn error_at_caller(lua: &Lua, message: String) -> Error {
     })
 }
 
-/// A function that raises what is wrong with its arguments.
+/// Turns `function` into a Lua function that raises its errors with [`error_at_caller`].
 fn wrap_function<T: IntoLuaMulti + 'static>(
     lua: &Lua,
     function: LibraryFn<T>,
@@ -148,7 +156,7 @@ fn wrap_function<T: IntoLuaMulti + 'static>(
     })
 }
 
-/// One of Redis's libraries, when a script first asks for it.
+/// Builds `cjson`, `struct` or `bit`. The prelude calls this when a script first uses the library.
 fn library(lua: &Lua, name: String) -> mlua::Result<Table> {
     let functions: &[(&str, LibraryFn<Value>)] = match name.as_str() {
         "cjson" => &[("encode", json::encode), ("decode", json::decode)],

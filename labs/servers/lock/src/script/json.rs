@@ -1,4 +1,5 @@
-//! `cjson`: Lua values to JSON, as lua-cjson writes them, and back.
+//! The `cjson` library for scripts. Encoding is written by hand so that the output matches
+//! lua-cjson's, while decoding uses `serde_json`.
 
 use super::MAX_MEMORY;
 use super::number::format_g;
@@ -8,9 +9,9 @@ use std::fmt;
 
 type CallResult = Result<Value, String>;
 
-/// How deep tables may stand inside each other.
+/// How deeply tables may be nested.
 const MAX_DEPTH: usize = 128;
-/// An array with a higher index than this may have at most as many holes as elements.
+/// An array that goes beyond this index can't have more holes than elements.
 const MAX_SPARSE_INDEX: f64 = 10.0;
 
 fn only_arg(name: &str, args: &MultiValue) -> CallResult {
@@ -30,7 +31,7 @@ pub(super) fn encode(lua: &Lua, args: MultiValue) -> CallResult {
 }
 
 fn write_value(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
-    // One table may stand in many places: what it says is longer than what it takes.
+    // A table can be referenced many times, so its JSON can be far larger than its memory in Lua.
     if out.len() > MAX_MEMORY {
         return Err("not enough memory".into());
     }
@@ -118,7 +119,8 @@ fn write_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
     Ok(())
 }
 
-/// The highest index of a table that has no other keys; an empty one is an object.
+/// Returns the highest index if all of the table's keys are positive integers. Otherwise, or if the
+/// table is empty, returns `None`, and the table is encoded as an object.
 fn array_length(table: &Table) -> Result<Option<i64>, String> {
     let mut max_index = 0.0_f64;
     let mut count = 0.0;

@@ -1,6 +1,8 @@
-//! Numbers as C's `%g` writes them: Lua's own form, which scripts and their clients compare.
+//! Formats numbers like C's `%g`. That's what Lua uses, and scripts and their clients compare the
+//! text.
 
-/// `n` with so many significant digits, in the shorter of both forms: `0.1`, `1e+20`.
+/// Formats `n` with up to `digits` significant digits. Uses scientific notation (`1e+20`) if the
+/// exponent is below -4 or at least `digits`, and plain notation (`0.1`) otherwise.
 pub(super) fn format_g(n: f64, digits: usize) -> String {
     if n.is_nan() {
         return "nan".into();

@@ -1,30 +1,32 @@
-//! `struct`: values to packed bytes and back, by a format.
+//! The `struct` library for scripts, which packs values into bytes according to a format string.
+//! For example, `struct.pack(">Hs", 1, "a")` gives the bytes `00 01 61 00`.
 //!
-//! | letter | stands for |
+//! | option | meaning |
 //! |---|---|
-//! | `>` `<` `!n` | big end first; small end first, as at the start; alignment |
-//! | `b` `h` `l` `T` `in` | a signed integer of 1, 2, 8, 8 or `n` bytes; in capitals unsigned |
+//! | `>` `<` | big-endian, little-endian (the default) |
+//! | `!n` | align fields to at most `n` bytes |
+//! | `b` `h` `l` `in` | a signed integer of 1, 2, 8 or `n` bytes |
+//! | `B` `H` `L` `T` `In` | an unsigned integer of 1, 2, 8, 8 or `n` bytes |
 //! | `f` `d` | a float, a double |
-//! | `s` `cn` | a text with a zero behind it; `n` bytes |
-//! | `x` | a zero |
+//! | `s` `cn` | a zero-terminated string, a string of `n` bytes |
+//! | `x` | a zero byte |
 
 use super::MAX_MEMORY;
 use mlua::{Lua, MultiValue, Value};
 
 type CallResult = Result<Value, String>;
 
-/// The longest integer, in bytes.
 const MAX_INTEGER_BYTES: usize = 32;
 /// A function can't return more values than this in Lua 5.1.
 const MAX_RESULTS: usize = 8000;
 
-/// Reads a format, letter by letter.
+/// A cursor over a format string, with the byte order and alignment that currently apply.
 struct Format {
     text: Vec<u8>,
     offset: usize,
     big_endian: bool,
     align: usize,
-    /// The function's name, for errors.
+    /// The name of the Lua function, for error messages.
     name: &'static str,
 }
 
@@ -39,8 +41,8 @@ impl Format {
         })
     }
 
-    /// The next letter and the bytes that it takes, 0 if that is told elsewhere. What changes the order or the alignment is done
-    /// here.
+    /// Returns the next field's letter and its size in bytes, which is 0 if it depends on the data.
+    /// Applies any options for byte order and alignment along the way.
     fn next_field(&mut self) -> Result<Option<(u8, usize)>, String> {
         while let Some(&letter) = self.text.get(self.offset) {
             self.offset += 1;
@@ -84,7 +86,7 @@ impl Format {
         Ok(None)
     }
 
-    /// The digits that come next, or else `default`.
+    /// Consumes the number after a letter, or returns `default` if there isn't one.
     fn parse_size(&mut self, default: usize) -> Result<usize, String> {
         let start = self.offset;
         while self.text.get(self.offset).is_some_and(u8::is_ascii_digit) {
@@ -98,7 +100,7 @@ impl Format {
         }
     }
 
-    /// How many bytes stand before the next value, so that it is aligned.
+    /// Returns the number of bytes to skip at `position` to align a field.
     fn padding(&self, position: usize, letter: u8, size: usize) -> usize {
         if size == 0 || letter == b'c' {
             return 0;
@@ -109,7 +111,7 @@ impl Format {
 }
 
 fn type_error(name: &str, kind: &str, args: &MultiValue, arg_number: usize) -> String {
-    // As in Redis, whose `pack` puts a nil behind the last argument.
+    // Redis's `pack` pushes a nil after its last argument, which shows in its error message.
     let missing = if name == "pack" && arg_number > 1 {
         "nil"
     } else {
@@ -187,7 +189,8 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
         .map_err(|err| err.to_string())
 }
 
-/// `struct.unpack(format, data [, position])`: the values, and the position behind them.
+/// `struct.unpack(format, data [, position])`. Returns the values, followed by the position of the
+/// first unread byte. Positions count from 1.
 pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> {
     const TOO_SHORT: &str = "bad argument #2 to 'unpack' (data string too short)";
     let mut format = Format::from_args("unpack", lua, &args)?;
@@ -211,6 +214,7 @@ pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> 
         }
 
         offset += format.padding(offset, letter, size);
+        // `c0` takes its length from the previous value.
         if (letter, size) == (b'c', 0) {
             let length = values.pop().and_then(|value: Value| value.as_f64());
             size = length.ok_or("format 'c0' needs a previous size")? as usize;
@@ -235,7 +239,6 @@ pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> 
     Ok(values.into_iter().collect())
 }
 
-/// The number in these bytes.
 fn decode_number(letter: u8, bytes: &[u8], big_endian: bool) -> f64 {
     let mut bytes = bytes.to_vec();
     if big_endian {

@@ -1,12 +1,12 @@
--- Runs before each script, and makes the world that it sees: Redis's, without files, clocks and coroutines. Returns the script's
--- global table, and the function that runs it.
+-- Builds a script's sandbox, which is like Redis's and has no files, clocks or coroutines.
+-- Runs before each script, and returns its global table and a function that runs it.
 local host, KEYS, ARGV = ...
 local error, type, tostring, select, pairs = error, type, tostring, select, pairs
 local pcall, xpcall, setmetatable, rawset, concat = pcall, xpcall, setmetatable, rawset, table.concat
 
 local READONLY = 'Attempt to modify a readonly table'
 local sealed = {}
--- What a script writes into these would be forgotten with its end, so it may not.
+-- Returns a read-only view of a table. A script's changes would be lost when it ends.
 local function seal(table)
     local proxy = setmetatable({}, {
         __index = table,
@@ -17,7 +17,7 @@ local function seal(table)
     return proxy
 end
 
--- What may raise an error stands in the host: `return redis.call(…)` would lose the script's line behind a function of Lua.
+-- Functions that raise are in Rust. A tail call to a Lua wrapper would lose the script's line.
 local redis = {
     LOG_DEBUG = 0, LOG_VERBOSE = 1, LOG_NOTICE = 2, LOG_WARNING = 3,
     REDIS_VERSION = '7.0.15', REDIS_VERSION_NUM = 0x0007000f,
@@ -74,7 +74,7 @@ function globals.rawset(table, key, value)
     if sealed[table] then error(READONLY, 0) end
     return rawset(table, key, value)
 end
--- As in Redis, `pcall` answers an error's text, and a handler of `xpcall` sees a command's error as a table.
+-- As in Redis, `pcall` returns a command error as text, while `xpcall` passes it on as a table.
 local function caught(ok, ...)
     if ok then return ok, ... end
     local why = host.cause((...))

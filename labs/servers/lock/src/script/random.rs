@@ -1,13 +1,14 @@
-//! `math.random`: the numbers of C's `lrand48`, which a script gets again from the same `math.randomseed`.
+//! `math.random` for scripts. It uses the generator of C's `lrand48`, so the same `math.randomseed`
+//! always gives the same numbers.
 
 use std::cell::Cell;
 
-/// The state for a seed.
+/// Returns the generator's initial state for `seed`, as `srand48` sets it.
 pub(super) fn seed(seed: i32) -> u64 {
     u64::from(seed as u32) << 16 | 0x330e
 }
 
-/// The next number, from 0 up to 1, which is never reached.
+/// Advances the generator, and returns a number in `0.0..1.0`.
 fn next(state: &Cell<u64>) -> f64 {
     let next = state.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & ((1 << 48) - 1);
     state.set(next);
@@ -15,7 +16,8 @@ fn next(state: &Cell<u64>) -> f64 {
     f64::from((next >> 17) as u32) % max / max
 }
 
-/// `math.random([[low,] high])`: without an argument a fraction, else an integer from `low` (1) to `high`.
+/// `math.random([[low,] high])`. Returns an integer in `low..=high`, where `low` defaults to 1.
+/// Without arguments, returns a number in `0.0..1.0`.
 pub(super) fn draw(state: &Cell<u64>, args: &[f64]) -> Result<f64, String> {
     let (low, high) = match *args {
         [] => return Ok(next(state)),

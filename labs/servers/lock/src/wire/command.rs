@@ -1,10 +1,13 @@
-//! Commands as a server reads them: many at a time, in one piece of memory, without a tree.
+//! Decodes the commands that clients send into a flat buffer, without building frames.
+//!
+//! A command is either an array of bulk strings, like `*2\r\n$3\r\nGET\r\n$1\r\nk\r\n`, or an
+//! *inline* command as a person would type it, like `GET k\r\n`.
 
 use super::{MAX_BULK, MAX_COMMAND, MAX_ELEMENTS, MAX_LENGTH_LINE, MAX_LINE};
 use super::{WireError, integer, unexpected};
 
-/// Commands that arrived together, in order. All arguments stand in one buffer: a pipeline of
-/// sixteen commands costs three allocations and not sixty.
+/// A sequence of commands. All their arguments share one buffer, so a pipeline of sixteen commands
+/// needs three allocations instead of sixty.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Pipeline {
     bytes: Vec<u8>,
@@ -14,27 +17,28 @@ pub struct Pipeline {
     command_ends: Vec<u32>,
 }
 
-/// One command of a [`Pipeline`]: its name is argument 0.
+/// One command of a [`Pipeline`]. Its name is argument 0.
 #[derive(Clone, Copy, Debug)]
 pub struct Command<'p> {
     bytes: &'p [u8],
-    /// Where argument 0 begins.
+    /// The offset of argument 0 in `bytes`.
     start: usize,
     arg_ends: &'p [u32],
 }
 
 impl<'p> Command<'p> {
-    /// The number of arguments, the name included; never 0.
+    /// Returns the number of arguments, counting the name.
     pub fn len(&self) -> usize {
         self.arg_ends.len()
     }
 
-    /// Never: a command has a name.
+    /// Returns true if the command doesn't even have a name. [`CommandReader`] never produces such
+    /// a command.
     pub fn is_empty(&self) -> bool {
         self.arg_ends.is_empty()
     }
 
-    /// Argument `index`; `None` behind the last one.
+    /// Returns the argument at `index`, if there is one.
     pub fn get(&self, index: usize) -> Option<&'p [u8]> {
         let end = *self.arg_ends.get(index)? as usize;
         let start = match index {
@@ -44,17 +48,17 @@ impl<'p> Command<'p> {
         self.bytes.get(start..end)
     }
 
-    /// Argument `index`; empty behind the last one.
+    /// Returns the argument at `index`, or an empty slice if there is none.
     pub fn arg(&self, index: usize) -> &'p [u8] {
         self.get(index).unwrap_or_default()
     }
 
-    /// The bytes that its arguments take.
+    /// Returns the total length of the arguments, in bytes.
     pub fn size(&self) -> usize {
         self.from(0).map(<[u8]>::len).sum()
     }
 
-    /// The arguments from `first` on.
+    /// Iterates over the arguments, starting at index `first`.
     pub fn from(&self, first: usize) -> impl Iterator<Item = &'p [u8]> + use<'p> {
         let this = *self;
         (first..this.len()).map(move |i| this.arg(i))
@@ -62,7 +66,7 @@ impl<'p> Command<'p> {
 }
 
 impl Pipeline {
-    /// One command, from its arguments.
+    /// Creates a pipeline with a single command.
     pub fn of<A: AsRef<[u8]>>(args: impl IntoIterator<Item = A>) -> Pipeline {
         let mut pipeline = Pipeline::default();
         for arg in args {
@@ -72,7 +76,7 @@ impl Pipeline {
         pipeline
     }
 
-    /// Puts one more command behind the others.
+    /// Appends a copy of `command`.
     pub fn add(&mut self, command: Command<'_>) {
         for arg in command.from(0) {
             self.push(arg);
@@ -80,17 +84,17 @@ impl Pipeline {
         self.end_command();
     }
 
-    /// The number of complete commands.
+    /// Returns the number of complete commands.
     pub fn len(&self) -> usize {
         self.command_ends.len()
     }
 
-    /// Whether there is no complete command.
+    /// Returns true if there is no complete command.
     pub fn is_empty(&self) -> bool {
         self.command_ends.is_empty()
     }
 
-    /// Command `index`, if it is there.
+    /// Returns the command at `index`, if it's complete.
     pub fn get(&self, index: usize) -> Option<Command<'_>> {
         let last = *self.command_ends.get(index)? as usize;
         let first = match index {
@@ -104,7 +108,7 @@ impl Pipeline {
         })
     }
 
-    /// Where argument number `arg` of all begins.
+    /// Returns an argument's offset in `bytes`. `arg` counts across all the commands.
     fn arg_start(&self, arg: usize) -> usize {
         match arg {
             0 => 0,
@@ -121,12 +125,12 @@ impl Pipeline {
         self.command_ends.push(self.arg_ends.len() as u32);
     }
 
-    /// The bytes that it takes: of the arguments, and of where each of them and each command ends.
+    /// Returns the size of the arguments and their offsets, in bytes.
     pub fn size(&self) -> usize {
         self.bytes.len() + size_of::<u32>() * (self.arg_ends.len() + self.command_ends.len())
     }
 
-    /// Takes out the complete commands and leaves what there is of the next one.
+    /// Removes and returns the complete commands. The arguments of an incomplete one stay behind.
     pub fn take_complete(&mut self) -> Pipeline {
         let args = self.command_ends.last().map_or(0, |last| *last as usize);
         let mut taken = std::mem::take(self);
@@ -142,20 +146,20 @@ impl Pipeline {
     }
 }
 
-/// Reads commands from a stream, wherever it is cut into pieces.
+/// Decodes a stream of commands that arrives in arbitrary chunks.
 #[derive(Clone, Debug, Default)]
 pub struct CommandReader {
-    /// Arguments that the command still needs; 0 between two commands.
+    /// How many arguments the current command still needs, or 0 between commands.
     args_left: usize,
-    /// Bytes of the arguments that it has.
+    /// The total length of the current command's arguments so far.
     size: usize,
-    /// How far a pending inline command has been searched for its end.
+    /// How many bytes of an incomplete inline command we've already searched for a newline.
     searched: usize,
 }
 
 impl CommandReader {
-    /// Reads from the front of `input` (what was not used before, and what has come since) as far
-    /// as it goes. Returns how many bytes were used up; they must not be passed again.
+    /// Decodes as much of `input` as possible into `pipeline`, and returns the number of bytes
+    /// consumed. The next call's `input` has to start with the remaining bytes.
     pub fn read(&mut self, input: &[u8], pipeline: &mut Pipeline) -> Result<usize, WireError> {
         let mut offset = 0;
         while let Some(used) = self.read_item(&input[offset..], pipeline)? {
@@ -164,7 +168,8 @@ impl CommandReader {
         Ok(offset)
     }
 
-    /// One header, one argument or one inline command; `None` if it is not complete.
+    /// Reads one array header, argument or inline command. Returns its length, or `None` if it's
+    /// incomplete.
     fn read_item(
         &mut self,
         input: &[u8],
@@ -186,7 +191,7 @@ impl CommandReader {
         if count > MAX_ELEMENTS as i64 {
             return Err(WireError::BadLength("multibulk"));
         }
-        // Redis takes an empty or absent array as no command at all.
+        // Redis ignores an empty or null array.
         self.args_left = usize::try_from(count).unwrap_or(0);
         self.size = 0;
         Ok(Some(1 + used))
@@ -229,7 +234,6 @@ impl CommandReader {
         Ok(Some(1 + used + len + 2))
     }
 
-    /// A command as a person types it: words in one line, with quotes.
     fn read_inline(
         &mut self,
         input: &[u8],
@@ -264,9 +268,10 @@ impl CommandReader {
     }
 }
 
-/// The number in a line that begins here, and the line's length with its end.
+/// Parses the number on the first line of `input`, and returns it with the length of the line,
+/// including `\r\n`. `what` names the length in an error.
 fn read_length(input: &[u8], what: &'static str) -> Result<Option<(i64, usize)>, WireError> {
-    // The usual case by far: one digit.
+    // Most lengths by far have a single digit.
     if let [digit @ b'0'..=b'9', b'\r', b'\n', ..] = input {
         return Ok(Some((i64::from(digit - b'0'), 3)));
     }
@@ -286,9 +291,11 @@ fn read_length(input: &[u8], what: &'static str) -> Result<Option<(i64, usize)>,
     Ok(Some((number, end + 1)))
 }
 
-/// The words of an inline command. In double quotes `\n \r \t \b \a \xHH` and an escaped character
-/// mean what they mean in C; in single quotes only `\'`. `None` if a quote does not end, or ends
-/// inside a word.
+/// Splits an inline command into words. Returns `None` if a quote is never closed, or is closed in
+/// the middle of a word.
+///
+/// Double quotes allow C's escapes `\n \r \t \b \a \xHH`, and any other escaped character stands
+/// for itself. Single quotes only allow `\'`.
 fn split_words(line: &[u8]) -> Option<Vec<Vec<u8>>> {
     let mut words = Vec::new();
     let mut rest = line.trim_ascii_start();
@@ -315,7 +322,7 @@ fn split_words(line: &[u8]) -> Option<Vec<Vec<u8>>> {
     Some(words)
 }
 
-/// The text up to the closing quote, and what stands behind it.
+/// Unescapes `text` up to the closing `quote`, and returns it with the bytes after the quote.
 fn split_quoted(text: &[u8], quote: u8) -> Option<(Vec<u8>, &[u8])> {
     let mut word = Vec::new();
     let mut rest = text;

@@ -1,10 +1,10 @@
-//! Values to bytes, in the form of either protocol version.
+//! Encodes frames as RESP2 or RESP3. In the helpers, `kind` is the byte that marks a value's type.
 
 use super::{Frame, Protocol};
 
 impl Frame {
-    /// Appends this value to `out`. RESP2 has no types for some: they take the form that Redis
-    /// gives them there (a map becomes a flat array, a boolean an integer).
+    /// Appends this value to `out`. Types that RESP2 doesn't have are converted the way Redis does
+    /// it. For example, a map becomes a flat array, and a boolean becomes an integer.
     pub fn encode(&self, protocol: Protocol, out: &mut Vec<u8>) {
         let resp3 = protocol == Protocol::Resp3;
         match self {
@@ -35,13 +35,14 @@ impl Frame {
             Frame::BigNumber(text) if resp3 => put_line(b'(', text, out),
             Frame::Double(text) | Frame::BigNumber(text) => put_bulk(b'$', text, out),
             Frame::Verbatim(text) if resp3 => put_bulk(b'=', text, out),
-            // RESP2 has no room for the kind.
+            // RESP2 doesn't have the format prefix, such as `txt:`.
             Frame::Verbatim(text) => put_bulk(b'$', text.get(4..).unwrap_or(text), out),
         }
     }
 }
 
-/// One line. Whatever would end it early becomes a space: an error may quote a client's bytes.
+/// Appends a one-line value. Line breaks become spaces, because an error may quote a client's
+/// input.
 fn put_line(kind: u8, text: &[u8], out: &mut Vec<u8>) {
     out.push(kind);
     let sanitize = |byte: &u8| {
@@ -55,7 +56,7 @@ fn put_line(kind: u8, text: &[u8], out: &mut Vec<u8>) {
     out.extend(b"\r\n");
 }
 
-/// A number behind its type's byte: an integer, or a length.
+/// Appends an integer or a length, without allocating a string for it.
 fn put_number(kind: u8, n: i64, out: &mut Vec<u8>) {
     let mut digits = [0; 20];
     let mut start = digits.len();
@@ -77,7 +78,7 @@ fn put_number(kind: u8, n: i64, out: &mut Vec<u8>) {
     out.extend_from_slice(b"\r\n");
 }
 
-/// A string behind its length.
+/// Appends a length-prefixed string whose type byte is `kind`.
 pub fn put_bulk(kind: u8, bytes: &[u8], out: &mut Vec<u8>) {
     put_number(kind, bytes.len() as i64, out);
     out.extend_from_slice(bytes);
