@@ -1,4 +1,5 @@
-//! `balance`: a reverse proxy in front of the instances in a registry. This file contains only the options; see `proxy.rs`.
+//! The command line of `balance`, a reverse proxy in front of the instances in a registry. The
+//! proxy itself is in `proxy.rs`.
 
 #![allow(dead_code)] // the library is compiled from the same files, and its tests use the rest
 #![allow(unused_imports)] // the same is true of the exports of `proxy.rs`
@@ -44,7 +45,7 @@ fn main() -> ExitCode {
 struct Arguments {
     listen: String,
     service: String,
-    /// Whether to print the instances, and forward nothing.
+    /// Whether to only print the instances, instead of forwarding requests.
     watch: bool,
     config: ProxyConfig,
 }
@@ -95,7 +96,7 @@ fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
     watcher.service = service.as_str().into();
     if let Some(wait) = wait {
         watcher.wait = wait;
-        // A short time limit also needs short pauses after failures.
+        // A short wait also calls for a short backoff after failures.
         watcher.backoff_max = watcher.backoff_max.min(wait);
     }
 
@@ -107,7 +108,7 @@ fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
     })
 }
 
-/// The value of the current option, which is from 1 to `max` seconds.
+/// Parses the current option's value as 1 to `max` seconds.
 fn parse_seconds(options: &mut Options, max: u64) -> Result<Duration, BadOptions> {
     let expected = format!("a number of seconds from 1 to {max}");
     let seconds: u64 = options.parse(&expected)?;

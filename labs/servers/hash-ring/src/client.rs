@@ -1,5 +1,4 @@
-//! [`Client`]: sends requests to a registry, ours or a real Consul, over one connection that it
-//! keeps.
+//! A minimal HTTP client for a registry, which can be `ring-server` or a real Consul.
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
@@ -11,15 +10,14 @@ use hyper_util::rt::TokioIo;
 use std::fmt;
 use tokio::net::TcpStream;
 
-/// The longest accepted answer, in bytes.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// An answer.
+/// A complete HTTP response.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Told {
     /// The HTTP status.
     pub status: u16,
-    /// `X-Consul-Index`, if the answer has it.
+    /// The value of `X-Consul-Index`, if the response has one.
     pub index: Option<u64>,
     /// The header fields.
     pub fields: HeaderMap,
@@ -28,18 +26,18 @@ pub struct Told {
 }
 
 impl Told {
-    /// A header field, if the answer has it and it is text.
+    /// Returns a header's value, unless it's missing or isn't text.
     pub fn field(&self, name: &str) -> Option<&str> {
         self.fields.get(name)?.to_str().ok()
     }
 
-    /// The body as text.
+    /// Returns the body as text, replacing any invalid UTF-8.
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.body).into_owned()
     }
 }
 
-/// Why there is no answer.
+/// A failure to get a response. An error status isn't one of these.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ClientError(String);
 
@@ -55,15 +53,17 @@ fn error(context: &str, err: impl fmt::Display) -> ClientError {
     ClientError(format!("{context}: {err}"))
 }
 
-/// A client of one server. It sends one request after the other.
+/// A client that sends requests to one server, one at a time, over a connection that it reuses.
 pub struct Client {
     address: String,
     token: Option<String>,
+    /// The idle connection. A request takes it out, and only puts it back after a complete
+    /// response.
     connection: Option<SendRequest<Full<Bytes>>>,
 }
 
 impl Client {
-    /// For the server at `host:port`. It connects with the first request.
+    /// Creates a client for the server at `host:port`. It doesn't connect until the first request.
     pub fn new(address: impl Into<String>) -> Client {
         Client {
             address: address.into(),
@@ -72,19 +72,19 @@ impl Client {
         }
     }
 
-    /// Sends this as `X-Consul-Token` from now on.
+    /// Sets the token to send as `X-Consul-Token`.
     pub fn with_token(mut self, token: Option<&str>) -> Client {
         self.token = token.map(str::to_string);
         self
     }
 
-    /// The address of the server.
+    /// Returns the server's `host:port`.
     pub fn address(&self) -> &str {
         &self.address
     }
 
-    /// Sends a request, and waits for the whole answer. If the future is dropped, the connection is
-    /// closed.
+    /// Sends a request and waits for the complete response. Dropping the future closes the
+    /// connection.
     pub async fn ask(
         &mut self,
         method: &str,
@@ -113,7 +113,8 @@ impl Client {
 
         let response = match sender.try_send_request(request).await {
             Ok(response) => response,
-            // The server had closed the kept connection, so it has not received the request.
+            // If we get the request back, the connection closed before it was sent, so it's safe to
+            // retry.
             Err(mut err) => match err.take_message() {
                 Some(request) => {
                     sender = self.connect().await?;

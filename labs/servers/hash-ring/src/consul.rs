@@ -1,29 +1,31 @@
-//! The registry with Consul's HTTP interface: requests in, answers out. Provided.
+//! Consul's HTTP API on top of the lab's registry, without the sockets. Provided.
 //!
-//! **Idea.** [`ConsulNode`] is a node around the [`Catalog`](hash_ring::Catalog), through
-//! `cx.scope`. It adds what only this interface has: the name and the last output of a check, keys
-//! and values, and the keys of a session that ends. The catalog and the keys count their changes
-//! together, as in Consul.
+//! [`ConsulNode`] wraps the [`Catalog`](hash_ring::Catalog) through `cx.scope`, and adds what only
+//! Consul has: the names and outputs of checks, and a key-value store whose keys are released when
+//! their session ends. As in Consul, the catalog and the store share one sequence of change
+//! indexes.
 //!
-//! **Trade-offs.** One server is the agent and the registry at once, and keeps its data in memory.
-//! So a request to the agent has its effect at once, and a restart loses everything. A check has a
-//! TTL; the server never calls an instance itself. A write without a real change (the same value
-//! again, or a new output of a check that is still passing) changes no index and answers no query.
-//! In Consul, the index changes in this case.
+//! It's simpler than Consul in a few ways:
 //!
-//! | file | what it contains |
+//! - One in-memory server is both the agent and the registry, so a request to the agent takes
+//!   effect immediately, and a restart loses everything.
+//! - Checks have a TTL. The server never calls an instance itself.
+//! - Writing the same value again, or a new output for a check that's still passing, doesn't
+//!   advance an index or wake a query. In Consul, it advances the index.
+//!
+//! | file in `consul/` | contents |
 //! |---|---|
-//! | `consul/decode.rs`, `query.rs`, `fields.rs`, `duration.rs` | from the parts of an HTTP request to a [`Request`]; pure |
-//! | `consul/request.rs`, `answer.rs`, `refused.rs` | the requests, the answers and the errors |
-//! | `consul/filter.rs` | the parameter `filter`; pure |
-//! | `consul/encode.rs` | from a [`Reply`] to status, JSON and index; pure |
-//! | `consul/kv.rs` | [`Kv`]: the keys; pure |
-//! | `consul/node.rs` | [`ConsulNode`]: the node |
-//! | `consul/services.rs`, `checks.rs`, `sessions.rs`, `keys.rs` | its requests, by subject |
-//! | `consul/offers.rs` | the list of services; pure |
-//! | `consul/waits.rs` | the queries that wait, except those of the catalog |
+//! | `decode.rs`, `query.rs`, `fields.rs`, `duration.rs` | parsing HTTP into a [`Request`] |
+//! | `request.rs`, `answer.rs`, `refused.rs` | the types of requests, responses and errors |
+//! | `filter.rs` | the `filter` parameter |
+//! | `encode.rs` | turning a [`Reply`] into a status, JSON and an index |
+//! | `kv.rs` | [`Kv`], the key-value store |
+//! | `node.rs` | [`ConsulNode`] |
+//! | `services.rs`, `checks.rs`, `sessions.rs`, `keys.rs` | the node's request handlers |
+//! | `offers.rs` | the list of services |
+//! | `waits.rs` | the blocking queries that the catalog doesn't handle |
 //!
-//! Architecture invariant: there is no socket here. Time and randomness come from `cx`.
+//! Architecture invariant: nothing here uses a socket. Time and randomness come from `cx`.
 
 mod answer;
 mod checks;

@@ -1,20 +1,20 @@
-//! `ring-server` and `balance`. `ring-server` is the hash-ring lab's
-//! [`Catalog`](hash_ring::Catalog) with Consul's HTTP interface. `balance` is a reverse proxy that
-//! carries out the decisions of the lab's [`Balancer`](hash_ring::Balancer). Provided.
+//! The hash-ring lab's two programs. `ring-server` puts the lab's [`Catalog`](hash_ring::Catalog)
+//! behind Consul's HTTP API, and `balance` is a reverse proxy that carries out the decisions of the
+//! lab's [`Balancer`](hash_ring::Balancer). Provided.
 //!
-//! | file | what it contains |
+//! | file | contents |
 //! |---|---|
-//! | `consul.rs` | the node that handles Consul's requests; no sockets |
-//! | `net.rs` | its connections |
-//! | `client.rs` | a client for any registry |
-//! | `proxy.rs` | the proxy |
-//! | `patient.rs` | a connection with a time limit for a peer that does not read |
-//! | `watch.rs` | the list of a watcher as lines of text |
-//! | `main.rs`, `balance.rs` | the programs `ring-server` and `balance`: their options |
+//! | `consul.rs` | the node that handles Consul's requests, without any sockets |
+//! | `net.rs` | the registry's HTTP server |
+//! | `client.rs` | an HTTP client for a registry |
+//! | `proxy.rs` | the reverse proxy |
+//! | `patient.rs` | a write timeout for connections |
+//! | `watch.rs` | `balance --watch` |
+//! | `main.rs`, `balance.rs` | the command lines of `ring-server` and `balance` |
 //!
-//! The programs consist of the same modules. They are compiled in two packages: in the solution's
-//! with the reference, and in the lab's with the learner's code. So this source uses only the
-//! public interface of `hash_ring`.
+//! The programs declare these same modules, and two packages compile them: the solution's with the
+//! reference solution, and the lab's with the learner's code. The modules can therefore only use
+//! the public interface of `hash_ring`.
 
 pub mod client;
 pub mod consul;

@@ -1,4 +1,5 @@
-//! `ring-server`: a registry with Consul's HTTP interface. This file contains only the options; see `net.rs`.
+//! The command line of `ring-server`, a service registry with Consul's HTTP API. The server itself
+//! starts in `net.rs`.
 
 #![allow(dead_code)] // the library is compiled from the same files, and its tests use the rest
 #![allow(unused_imports)] // the same is true of the exports of `consul.rs`
@@ -29,6 +30,7 @@ fn main() -> ExitCode {
     program("ring-server", USAGE, parse_options, serve)
 }
 
+/// Returns the address to listen on and the server's configuration.
 fn parse_options(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
     let mut address = "127.0.0.1:8500".to_string();
     let mut config = NetConfig::default();

@@ -1,19 +1,17 @@
-//! The registry on a socket: Consul's HTTP interface. Provided.
+//! Serves Consul's HTTP API over TCP. Provided.
 //!
-//! **How it works.** There is one thread. hyper reads a request, and `consul/decode.rs` turns it
-//! into an operation. The node answers the operation now or later, and `consul/encode.rs` turns the
-//! answer into JSON. A query that waits is an operation in the node, and costs little more than its
-//! connection. If the client closes the connection, hyper drops the request, and the node forgets
-//! it.
+//! Everything runs on one thread. hyper reads a request, `consul/decode.rs` turns it into an
+//! operation for the node, and `consul/encode.rs` turns the node's reply into JSON. A blocking
+//! query is an operation that hasn't finished yet, so it costs little more than its connection. If
+//! the client disconnects, hyper drops the request, which cancels the operation.
 //!
-//! **Limits.** The number of connections; the size of a request's head and body, and the time for
-//! sending them; the time for a client that does not read its answer; and, in the node, the number
-//! of queries that wait.
+//! We limit the number of connections, the size of a request, and how long a client may take to
+//! send it or to read the response. The node limits the number of blocking queries.
 //!
-//! | file | what it contains |
+//! | file | contents |
 //! |---|---|
-//! | `net.rs` | [`run`]: accepts connections, serves them, stops |
-//! | `net/exchange.rs` | one request and its answer |
+//! | `net.rs` | [`run`], which accepts connections and shuts down |
+//! | `net/exchange.rs` | handling one request |
 //! | `net/unread.rs` | the limit on responses that clients haven't read yet |
 
 mod exchange;
@@ -42,27 +40,28 @@ use unread::UnreadLimit;
 /// The configuration of the server.
 #[derive(Clone, Debug)]
 pub struct NetConfig {
-    /// Open connections at one time. Further ones are refused.
+    /// The maximum number of open connections. Any more are rejected.
     pub max_clients: usize,
-    /// Time for the head of a request, on a new connection or on an idle one.
+    /// How long a new or idle connection has to send a request's head.
     pub head_timeout: Duration,
-    /// Time for the body of a request.
+    /// How long a client has to send a request's body.
     pub body_timeout: Duration,
-    /// Time for which a client may read nothing of its answer.
+    /// How long a client may go without reading any of its response.
     pub write_timeout: Duration,
-    /// Bytes of large responses that may wait for their clients, across all connections.
+    /// The limit on large responses that haven't been read yet, in bytes across all connections.
     pub max_unread: usize,
-    /// Bytes of large request bodies that may be arriving, across all connections. It has to be at
-    /// least the longest body.
+    /// The limit on large request bodies that are still arriving, in bytes across all connections.
+    /// It has to fit the largest allowed body.
     pub max_incoming: usize,
-    /// The registry.
+    /// The registry's configuration.
     pub consul: ConsulConfig,
 }
 
 impl Default for NetConfig {
     fn default() -> Self {
         NetConfig {
-            // More than the queries that may wait, or nobody could make the change that they wait for.
+            // This is above the limit on blocking queries. Otherwise they could take every
+            // connection, and nobody could make the change that they're waiting for.
             max_clients: 16_100,
             head_timeout: Duration::from_secs(120),
             body_timeout: Duration::from_secs(30),
@@ -74,15 +73,14 @@ impl Default for NetConfig {
     }
 }
 
-/// The longest head of a request in bytes, and the size of the read buffer.
+/// The limit on a request's head, which is also the size of the read buffer.
 const MAX_HEAD_BYTES: usize = 64 << 10;
-/// Header fields of a request.
 const MAX_HEADERS: usize = 64;
-/// Time for the last answers when the server stops.
+/// How long we wait for the last responses to be written when we shut down or reject a client.
 const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Serves the clients of `listener` until `shutdown` is ready. Then it answers the queries that
-/// wait with status 503, and returns. An error if the node had to stop.
+/// Serves the clients of `listener` until `shutdown` completes, and then ends the blocking queries
+/// with status 503. Fails if the node has to stop.
 pub async fn run(
     listener: TcpListener,
     config: NetConfig,
@@ -137,13 +135,13 @@ async fn serve(
 
     let _ = stop.send(true);
     let all_closed = async { while connections.join_next().await.is_some() {} };
-    // Connections that are still open after this time are closed.
     let _ = timeout(FINAL_WRITE_TIMEOUT, all_closed).await;
     connections.shutdown().await;
     shell.shutdown().await
 }
 
-/// Serves one connection until it is closed.
+/// Serves one client until it disconnects. If the server is stopping, finishes the current request
+/// first.
 async fn serve_connection(
     stream: WriteTimeout<TcpStream>,
     head_timeout: Duration,
@@ -165,7 +163,7 @@ async fn serve_connection(
     let mut connection = pin!(connection);
     tokio::select! {
         biased;
-        // An error concerns only this client.
+        // An error only affects this client.
         _ = connection.as_mut() => return,
         _ = stopping.wait_for(|stop| *stop) => {}
     }

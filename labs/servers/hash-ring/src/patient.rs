@@ -1,4 +1,4 @@
-//! [`WriteTimeout`]: a stream with a time limit for a peer that does not read.
+//! A write timeout for the client connections of the registry and the proxy.
 
 use std::io;
 use std::pin::Pin;
@@ -7,17 +7,16 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
-/// A stream whose writes fail if the peer has read nothing for a time. Otherwise the answer to a
-/// client that stops reading would stay in memory forever.
+/// A stream whose writes fail with `TimedOut` if they make no progress for `timeout`. Otherwise the
+/// response to a client that stops reading would stay in memory forever. Reads aren't affected.
 pub struct WriteTimeout<S> {
     stream: S,
     timeout: Duration,
-    /// Set while a write waits.
+    /// Only set while a write is blocked.
     deadline: Option<Pin<Box<Sleep>>>,
 }
 
 impl<S> WriteTimeout<S> {
-    /// Waits for `timeout` at most.
     pub fn new(stream: S, timeout: Duration) -> Self {
         WriteTimeout {
             stream,
@@ -26,6 +25,7 @@ impl<S> WriteTimeout<S> {
         }
     }
 
+    /// Passes on the result of polling a write, unless it has been pending for too long.
     fn apply_timeout<T>(
         &mut self,
         cx: &mut Context<'_>,

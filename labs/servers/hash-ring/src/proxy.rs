@@ -1,38 +1,33 @@
-//! `balance`: a reverse proxy for HTTP/1.1 or for any TCP connection, in front of the instances in
-//! a registry. Provided.
+//! `balance`, a reverse proxy for HTTP/1.1 or raw TCP in front of the instances in a registry.
+//! Provided.
 //!
-//! **How it works.** There is one thread. The [`Balancer`] decides, and this code carries out its
-//! decisions. The queries of its watcher go to the registry over HTTP. For each request, the
-//! balancer chooses a backend, and the proxy sends the request there, if possible over a connection
-//! that it has kept. Then it reports the result, and the balancer decides whether the request goes
-//! to another backend.
+//! Everything runs on one thread. The lab's [`Balancer`] makes the decisions, and this module does
+//! the I/O, including its watcher's queries to the registry. For each request, the balancer picks a
+//! backend, and we send the request there, over a pooled connection if possible. We then report the
+//! outcome, and the balancer decides whether to try another backend.
 //!
-//! **Which requests are sent again.** A request can be repeated if its method is idempotent (RFC
-//! 9110), and if its body has at most [`SMALL`] bytes, because it is then read before the first
-//! try. An answer of at most [`SMALL`] bytes is read completely before its head goes to the client.
-//! So if a backend crashes while it sends such an answer, another one can still answer. Larger
-//! bodies pass through as they arrive, and their requests are sent only once. A request that has
-//! certainly not reached a backend can always go to another one.
+//! # Retries
 //!
-//! A chunked body doesn't say how long it is. It counts as small if it ends within
-//! [`ProxyConfig::hold`].
+//! A request can be retried if its method is idempotent (RFC 9110) and its body is at most
+//! [`SMALL`] bytes, because we buffer such a body before the first attempt. We also buffer a small
+//! response before we send the client its head, so another backend can take over if one crashes
+//! halfway through. Larger bodies are streamed, and their requests are only sent once. A request
+//! that definitely didn't reach a backend can always go to another one.
 //!
-//! **Limits.** The number of client connections and of kept connections for each backend; the size
-//! of a head; the time for a head, for a connection to a backend, for the start of an answer, for a
-//! client that does not read, and for the last requests when the proxy stops.
+//! A chunked body doesn't announce its length. It counts as small if it ends within
+//! [`ProxyConfig::hold`]. The other limits and timeouts are in [`ProxyConfig`] too.
 //!
-//! | file | what it contains |
+//! | file in `proxy/` | contents |
 //! |---|---|
-//! | `proxy.rs` | [`run`]: accepts connections, serves them, drains |
-//! | `proxy/exchange.rs` | one request: its tries and its answer |
-//! | `proxy/head.rs` | the header fields that belong to a single connection |
-//! | `proxy/ahead.rs` | reads a small body completely |
-//! | `proxy/answer.rs` | an answer on its way to the client |
-//! | `proxy/pool.rs` | kept connections |
-//! | `proxy/registry.rs` | the queries of the watcher, over HTTP |
-//! | `proxy/upgrade.rs` | WebSocket: from HTTP to bytes in both directions |
-//! | `proxy/tcp.rs` | without HTTP: one decision for each connection |
-//! | `proxy/upload.rs` | a large request body on its way to a backend |
+//! | `exchange.rs` | one request and its attempts |
+//! | `head.rs` | rewriting headers |
+//! | `ahead.rs` | buffering small bodies |
+//! | `answer.rs` | relaying a response to the client |
+//! | `pool.rs` | the connection pool |
+//! | `registry.rs` | the watcher's queries, over HTTP |
+//! | `upgrade.rs` | WebSocket |
+//! | `tcp.rs` | raw TCP |
+//! | `upload.rs` | streaming a request body to a backend |
 
 mod ahead;
 mod answer;
@@ -68,67 +63,67 @@ use tokio::time::timeout;
 
 /// Bodies up to this size, in bytes, are read completely before they are passed on.
 pub const SMALL: usize = 64 << 10;
-/// The address under which a watcher from [`boot`] knows the registry.
+/// The address that a watcher started by [`boot`] uses for the registry.
 pub const REGISTRY: Addr = Addr(1);
-/// The longest head of a request or of an answer, in bytes.
+/// The limit on the head of a request or a response.
 const MAX_HEAD_BYTES: usize = 64 << 10;
-/// Header fields.
 const MAX_HEADERS: usize = 100;
 
-/// The key of a request on the ring.
+/// The part of a request that's hashed onto the ring.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum KeyBy {
     /// The path of the request.
     Path,
-    /// This header field. If a request does not have it, its path.
+    /// The value of this header, or the path if the request doesn't have it.
     Field(String),
 }
 
-/// The protocol.
+/// The protocol that the proxy forwards.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mode {
     /// HTTP/1.1. The balancer chooses a backend for each request.
     Http,
-    /// Any bytes. The balancer chooses a backend for each connection, by the address of the client.
+    /// Raw bytes. The balancer chooses a backend for each connection, by the client's IP address.
     Tcp,
 }
 
 /// The configuration of the proxy.
 #[derive(Clone, Debug)]
 pub struct ProxyConfig {
-    /// The registry.
+    /// How to reach the registry.
     pub registry: RegistryConfig,
-    /// The protocol.
+    /// The protocol to forward.
     pub mode: Mode,
-    /// The key of a request on the ring.
+    /// The part of a request that's hashed onto the ring.
     pub key: KeyBy,
-    /// The configuration of the balancer. It contains the name of the service.
+    /// The balancer's configuration, which includes the service's name.
     pub balancer: BalancerConfig,
-    /// Open client connections at one time. Further ones wait in the listener.
+    /// The maximum number of open client connections. Any more wait in the listener's backlog.
     pub max_clients: usize,
-    /// Idle connections that are kept for each backend.
+    /// The maximum number of idle connections to each backend.
     pub max_kept: usize,
-    /// Time for which an idle connection is used again. It must be shorter than the time after which a backend closes it: a
-    /// request that meets the end of its connection can be lost.
+    /// How long an idle connection can be reused. This has to be shorter than the backends' idle
+    /// timeout, because a request can be lost if the backend is closing its connection.
     pub keep_for: Duration,
-    /// Time for the head of a request, on a new connection or on an idle one.
+    /// How long a new or idle connection has to send a request's head. A small body gets the same
+    /// time again.
     pub head_timeout: Duration,
-    /// Time for connecting to a backend.
+    /// The timeout for connecting to a backend.
     pub connect_timeout: Duration,
-    /// Time until a backend starts its answer, after the last part of the request has moved. It is
-    /// also the time for a small answer to arrive completely.
+    /// How long a backend has to start responding, counted from the last part of the request that
+    /// was sent. A small response gets the same time again to arrive completely.
     pub answer_timeout: Duration,
     /// How long we wait for the end of a body without a `Content-Length`, before we pass it on as a
     /// stream. This delays the first bytes of a slow stream.
     pub hold: Duration,
-    /// Time for which a client may read nothing of its answer.
+    /// How long a client may go without reading any of its response.
     pub write_timeout: Duration,
-    /// Time for the last requests when the proxy stops.
+    /// How long the requests in flight get to finish when the proxy shuts down.
     pub drain: Duration,
 }
 
 impl ProxyConfig {
-    /// The usual configuration, for a service in a registry.
+    /// Returns the default configuration for `service` in the registry at `host:port`.
     pub fn new(registry: &str, service: &str) -> ProxyConfig {
         ProxyConfig {
             registry: RegistryConfig::new(registry),
@@ -157,7 +152,7 @@ pub(crate) struct Proxy {
 }
 
 impl Proxy {
-    /// Asks the balancer, which answers at once.
+    /// Returns the balancer's immediate decision, or `None` if it has stopped.
     fn decide(&self, route: Route) -> Option<Routed> {
         match self.shell.ask(route) {
             Ok(Asked::Answered(routed)) => Some(routed),
@@ -172,8 +167,8 @@ impl Proxy {
     }
 }
 
-/// Serves the clients of `listener` until `shutdown` is ready. Then it waits for the requests under
-/// way, and returns. An error if the balancer had to stop.
+/// Serves the clients of `listener` until `shutdown` completes, and then drains the requests in
+/// flight. Fails if the balancer has to stop.
 pub async fn run(
     listener: TcpListener,
     config: ProxyConfig,
@@ -227,7 +222,7 @@ async fn accept(
         tokio::select! {
             biased;
             Some(_) = connections.join_next() => {}
-            // If the limit is reached, further connections wait in the listener.
+            // At the limit, new connections wait in the listener's backlog.
             (stream, peer) = node::shell::accept(listener), if connections.len() < max_clients => {
                 let proxy = Rc::clone(proxy);
                 match proxy.config.mode {
@@ -241,7 +236,8 @@ async fn accept(
     }
 }
 
-/// Serves one client connection until it is closed.
+/// Serves one client until it disconnects. If the proxy is stopping, finishes the current request
+/// first.
 async fn serve_http(
     proxy: Rc<Proxy>,
     stream: TcpStream,
@@ -266,7 +262,7 @@ async fn serve_http(
     let mut connection = pin!(connection);
     tokio::select! {
         biased;
-        // An error concerns only this client.
+        // An error only affects this client.
         _ = connection.as_mut() => return,
         _ = stopping.wait_for(|stop| *stop) => {}
     }

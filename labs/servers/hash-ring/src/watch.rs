@@ -1,4 +1,4 @@
-//! The list of a watcher as lines of text, for people and for the exercises.
+//! `balance --watch`, which reports a service's instances instead of forwarding requests to them.
 
 use crate::proxy::{RegistryConfig, boot};
 use hash_ring::{Watcher, WatcherConfig};
@@ -7,8 +7,8 @@ use serde_json::{Map, Value, json};
 use std::sync::Arc;
 use tokio::task::LocalSet;
 
-/// Calls `on_change` each time the passing instances have changed, with an object that maps their ids to
-/// their addresses. It returns only if the watcher had to stop.
+/// Calls `on_change` whenever the passing instances change, with an object such as
+/// `{"web-1": "10.0.0.1:80"}`. Only returns if the watcher has to stop.
 pub async fn run(
     registry: RegistryConfig,
     config: WatcherConfig,

@@ -1,38 +1,38 @@
-//! [`Reply`]: an answer before it becomes JSON.
+//! The node's responses, as plain data. `encode.rs` turns them into Consul's JSON.
 
 use super::kv::KvEntry;
 use super::refused::Refused;
 use super::request::{CheckKind, CheckSpec, OfAgent, Registration, SessionSpec, Status};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// An answer, and the index for the client's next query.
+/// The result of a request, with the index that the client passes to its next blocking query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Reply {
-    /// The index; `None` if a query for this cannot wait.
+    /// The value for `X-Consul-Index`, or `None` if the request can't block on an index.
     pub index: Option<u64>,
-    /// The answer.
+    /// The response, or the reason that the request was rejected.
     pub answer: Result<Answer, Refused>,
 }
 
 /// The instance that a check belongs to, as clients see it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Checked {
-    /// Its id; empty for a check of the node.
+    /// The instance's ID. It's empty if the check belongs to the node.
     pub id: String,
-    /// Its service.
+    /// The name of the instance's service.
     pub name: String,
-    /// Its tags.
+    /// The instance's tags.
     pub tags: Vec<String>,
 }
 
-/// A check with its present state.
+/// A health check and its current state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct CheckState {
-    /// The check.
+    /// The check as it was registered.
     pub spec: CheckSpec,
     /// The instance that it checks.
     pub of: Checked,
-    /// Its status.
+    /// Its current status.
     pub status: Status,
     /// The output of its last report.
     pub output: String,
@@ -42,12 +42,12 @@ pub struct CheckState {
     pub modified: u64,
 }
 
-/// An instance of a service, as the catalog has it.
+/// An instance of a service, as the catalog reports it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Instance {
     /// Its registration.
     pub service: Registration,
-    /// Its own checks, and those of its node.
+    /// The node's checks, followed by the instance's own.
     pub checks: Vec<CheckState>,
     /// The index at which it was created.
     pub created: u64,
@@ -56,7 +56,7 @@ pub struct Instance {
 }
 
 impl Instance {
-    /// The worst status of its checks.
+    /// Returns the worst status among its checks, or `Passing` if it has none.
     pub fn status(&self) -> Status {
         self.checks
             .iter()
@@ -65,7 +65,8 @@ impl Instance {
             .unwrap_or(Status::Passing)
     }
 
-    /// The same as a word. An instance in maintenance has the status `maintenance`.
+    /// Returns Consul's `AggregatedStatus`, which is either `maintenance` or the name of
+    /// [`Self::status`].
     pub fn aggregated(&self) -> String {
         if self
             .checks
@@ -80,25 +81,26 @@ impl Instance {
     }
 }
 
-/// A session.
+/// A session that hasn't ended.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct SessionState {
-    /// Its id.
+    /// The UUID that clients know it by.
     pub id: String,
-    /// The session, as it was created.
+    /// The settings that it was created with.
     pub spec: SessionSpec,
     /// The index at which it was created.
     pub created: u64,
 }
 
-/// The answers.
+/// The body of a response. If a variant has no data, the encoder fills it in from the server's
+/// identity.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Answer {
-    /// The request was carried out. The answer has no content.
+    /// Success, with an empty body.
     Done,
-    /// Whether the request was carried out.
+    /// A bare `true` or `false`, which says whether a write took effect.
     Yes(bool),
-    /// The methods of a path.
+    /// The HTTP methods that a path allows, in response to `OPTIONS`.
     Methods(&'static str),
     /// Information about this agent.
     Agent,
@@ -106,16 +108,16 @@ pub enum Answer {
     AgentServices(Vec<Registration>),
     /// An instance of this agent, and the hash of its definition.
     AgentService(Box<Registration>, String),
-    /// The health of instances of this agent.
+    /// The health of some of this agent's instances.
     AgentHealth {
         /// The instances that the client asked for.
         of: OfAgent,
-        /// The instances.
+        /// The matching instances. If there aren't any, the status is 404.
         found: Vec<Instance>,
-        /// Whether only the status is wanted, as text.
+        /// Whether to send only the status, as plain text.
         text: bool,
     },
-    /// The checks of this agent, by their ids.
+    /// This agent's checks, in order of ID.
     AgentChecks(Vec<CheckState>),
     /// The members of the cluster.
     Members,
@@ -127,9 +129,9 @@ pub enum Answer {
     Service(Vec<Instance>),
     /// The instances of a service with their checks.
     Health(Vec<Instance>),
-    /// Checks, with the node's own one first if the client asked for it.
+    /// A list of checks, which the encoder sorts by ID.
     Checks {
-        /// Whether the node's own check is included. It is always passing.
+        /// Whether to add the node's built-in `serfHealth` check, which always passes.
         own: bool,
         /// The other checks.
         list: Vec<CheckState>,
@@ -138,12 +140,12 @@ pub enum Answer {
     NodeServices {
         /// The instances.
         instances: Vec<Instance>,
-        /// Whether the client wants a list.
+        /// Whether to encode them as an array, instead of an object keyed by ID.
         list: bool,
     },
     /// There is no such node.
     NoNode {
-        /// Whether the client wants a list.
+        /// Whether the client asked for an array.
         list: bool,
     },
     /// The leader's address.
@@ -152,16 +154,16 @@ pub enum Answer {
     Peers,
     /// The names of the datacenters.
     Datacenters,
-    /// A new session.
+    /// The UUID of a new session.
     SessionCreated(String),
-    /// Sessions.
+    /// The matching sessions.
     Sessions(Vec<SessionState>),
-    /// Entries. Without entries, the status is 404.
+    /// Entries of the key-value store. An empty result is [`Answer::NoKey`] instead.
     Entries(Vec<KvEntry>),
-    /// The value of an entry, without JSON.
+    /// An entry's value as raw bytes, without JSON.
     Raw(KvEntry),
-    /// Names of keys.
+    /// Keys without their values.
     Keys(Vec<String>),
-    /// There is no such key.
+    /// No key matched, so the status is 404.
     NoKey,
 }

@@ -1,8 +1,9 @@
-//! The checks of the instances and of the node.
+//! Handles health checks, which belong either to an instance or to the whole node. Throughout this
+//! file, an `instance_id` of `None` means the node.
 //!
-//! Each check is an instance in the catalog, of the service [`CHECKS`], which clients cannot name.
-//! So the catalog judges reports and missed heartbeats, and a session can depend on a check. When a
-//! check changes, the instance that it checks is registered again with the worst status of all its
+//! In the lab's catalog, each check is an instance of its own, under the hidden service [`CHECKS`].
+//! That way the catalog handles reports and missed heartbeats, and a session can depend on a check.
+//! Whenever a check changes, we register the real instance again with the worst status of all its
 //! checks.
 
 use super::answer::{Answer, CheckState, Checked};
@@ -15,36 +16,34 @@ use std::collections::{BTreeMap, BTreeSet};
 
 type Outcome = Result<Answer, Refused>;
 
-/// The service under which the catalog has all checks.
+/// The catalog service that holds all the checks. Clients can't use the empty name.
 pub const CHECKS: &str = "";
 const NODE_MAINTENANCE: &str = "_node_maintenance";
 
 /// A registered check.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Check {
-    /// The check.
     pub spec: CheckSpec,
-    /// The instance that it checks; `None` for the node.
     pub instance_id: Option<String>,
-    /// Its id in the catalog.
+    /// Its ID in the catalog.
     pub member: Member,
-    /// The last status that the catalog has reported.
+    /// The last status that we read from the catalog.
     pub status: Status,
-    /// Its output.
+    /// The output that clients see.
     pub output: String,
-    /// The output of the last report.
+    /// The output of the last report, which `output` quotes after a missed heartbeat.
     reported_output: String,
     /// The index at which its status last changed.
     pub modified: u64,
 }
 
-/// The id of a check in the catalog.
+/// Returns a check's ID in the catalog.
 pub fn member(check: &str) -> Member {
     Member::new(format!("check/{check}"))
 }
 
 impl Turn<'_, '_> {
-    /// The checks that count for an instance: its own, and those of the node.
+    /// Iterates over the checks that apply to an instance: the node's, and then its own.
     pub fn checks_of<'n>(&'n self, id: &'n str) -> impl Iterator<Item = &'n Check> {
         let own = self
             .node
@@ -59,7 +58,7 @@ impl Turn<'_, '_> {
             .filter_map(|id| self.node.checks.get(id))
     }
 
-    /// The list that contains the checks of an instance, or those of the node.
+    /// Returns the IDs of the checks that belong to an instance, or to the node.
     fn check_ids_mut(&mut self, instance_id: Option<&str>) -> Option<&mut BTreeSet<String>> {
         match instance_id {
             None => Some(&mut self.node.node_checks),
@@ -71,7 +70,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// A check, as clients see it.
+    /// Returns a check as clients see it.
     pub fn check_state(&self, check: &Check) -> CheckState {
         let checked = check
             .instance_id
@@ -93,9 +92,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// The checks of this agent.
     pub fn agent_checks(&self) -> Answer {
-        // Only the answers of the catalog contain indexes.
+        // Only the catalog's endpoints report indexes.
         let without_index = |check| CheckState {
             created: 0,
             modified: 0,
@@ -104,7 +102,7 @@ impl Turn<'_, '_> {
         Answer::AgentChecks(self.node.checks.values().map(without_index).collect())
     }
 
-    /// The checks of a node, or of one status.
+    /// Lists the checks on a node, or the checks that have a given status.
     pub fn checks(&self, request: &Request) -> Answer {
         let (is_this_node, status) = match request {
             Request::NodeChecks(node, _) => (self.is_this_node(node), None),
@@ -122,8 +120,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Adds a check, or changes it. A check that exists already keeps its status, and the next
-    /// heartbeat is due one TTL from now.
+    /// Adds or updates a check. An existing check keeps its status, and its next heartbeat is due
+    /// one TTL from now. The caller has to call [`Self::checks_changed`] afterward.
     pub fn add_check(&mut self, spec: &CheckSpec, instance_id: Option<&str>) {
         let old = self.node.checks.remove(&spec.id);
         if let Some(old) = &old
@@ -181,7 +179,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Removes a check. The instance that it has checked is not updated yet.
+    /// Removes a check. The caller has to call [`Self::checks_changed`] afterward.
     pub fn remove_check(&mut self, id: &str) -> Option<Check> {
         let check = self.node.checks.remove(id)?;
         self.call_catalog(hash_ring::Request::Deregister {
@@ -194,7 +192,6 @@ impl Turn<'_, '_> {
         Some(check)
     }
 
-    /// Registers a single check.
     pub fn register_check(&mut self, spec: &CheckSpec, instance_id: Option<&str>) -> Outcome {
         self.check_capacity(0, usize::from(!self.node.checks.contains_key(&spec.id)))?;
         if let Some(id) = instance_id
@@ -208,14 +205,13 @@ impl Turn<'_, '_> {
         Ok(Answer::Done)
     }
 
-    /// Deregisters a single check.
     pub fn deregister_check(&mut self, id: &str) -> Outcome {
         let check = self.remove_check(id).ok_or_else(|| unknown_check(id))?;
         self.checks_changed(check.instance_id.as_deref());
         Ok(Answer::Done)
     }
 
-    /// Takes a report about a check.
+    /// Handles a heartbeat, which reports a check's status and output.
     pub fn report(&mut self, id: &str, status: Status, output: &str) -> Outcome {
         let check = self.node.checks.get(id).ok_or_else(|| unknown_check(id))?;
         if check.spec.kind == CheckKind::Maintenance {
@@ -235,7 +231,7 @@ impl Turn<'_, '_> {
         Ok(Answer::Done)
     }
 
-    /// Takes over the present status of a check from the catalog.
+    /// Sets a check's output, and copies its status from the catalog.
     fn sync_status(&mut self, id: &str, output: String) {
         let Some(check) = self.node.checks.get_mut(id) else {
             return;
@@ -251,8 +247,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Time has passed: heartbeats may have been missed, and checks may have been critical for too
-    /// long.
+    /// Catches up with what the catalog's timers did: a check may have missed its heartbeat, or
+    /// been critical for so long that its instance has to be deregistered.
     pub fn sync_expired_checks(&mut self) {
         let mut expired = Vec::new();
         let mut deregistered = Vec::new();
@@ -275,7 +271,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Starts or ends the maintenance of an instance, or of the node.
+    /// Starts maintenance mode by adding a critical check, or ends it if `reason` is `None`.
     pub fn maintenance(&mut self, instance_id: Option<&str>, reason: Option<&str>) -> Outcome {
         if let Some(id) = instance_id
             && !self.node.instances.contains_key(id)
@@ -321,7 +317,8 @@ impl Turn<'_, '_> {
         Ok(Answer::Done)
     }
 
-    /// The checks of an instance or of the node have changed.
+    /// Updates the affected instances after a change to their checks, and wakes the blocking
+    /// queries.
     pub fn checks_changed(&mut self, instance_id: Option<&str>) {
         match instance_id {
             Some(id) => self.sync_instance(id),
@@ -356,7 +353,7 @@ fn truncate_output(output: &str, max_len: usize) -> String {
     format!("{kept} ... (captured {end} of {total} bytes)")
 }
 
-/// The output of a check after a missed heartbeat.
+/// Returns the output of a check that missed its heartbeat.
 fn expired_output(output: &str) -> String {
     match output {
         "" => "TTL expired".into(),
@@ -372,7 +369,6 @@ fn to_report(status: Status) -> Report {
     }
 }
 
-/// The rules by which the catalog judges a check with this status.
 fn catalog_check_spec(
     spec: &CheckSpec,
     instance_id: Option<&str>,
@@ -387,7 +383,7 @@ fn catalog_check_spec(
         success_before_passing: spec.success_before_passing,
         failures_before_warning: spec.failures_before_warning,
         failures_before_critical: spec.failures_before_critical,
-        // A check of the node has no instance that could be removed, so it stays.
+        // A node's check has no instance to deregister.
         deregister_critical_service_after: spec.deregister_after.filter(|_| instance_id.is_some()),
     }
 }

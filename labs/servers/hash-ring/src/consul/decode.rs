@@ -1,4 +1,7 @@
-//! From a method, a target and a body to a [`Request`]. Pure: no socket.
+//! Parses the method, path, query string and body of an HTTP request into a [`Request`].
+//!
+//! Paths under `/v1/kv/` accept several methods, and are handled by [`kv`]. All the others are
+//! listed in [`ROUTES`].
 
 mod session;
 mod specs;
@@ -12,17 +15,17 @@ pub use session::NODE_CHECK;
 use session::session_spec;
 use specs::{registration, standalone_check};
 
-/// The longest value of a key, in bytes.
+/// The maximum size of a key's value, in bytes.
 pub const MAX_VALUE: usize = 512 << 10;
-/// The longest body of other requests, in bytes.
+/// The maximum size of any other request body, in bytes.
 pub const MAX_BODY: usize = 1 << 20;
-/// The longest key, name or id, in bytes.
+/// The maximum length of a key, name or ID, in bytes.
 pub const MAX_NAME: usize = 1024;
 
 type Decoded = Result<Request, Refused>;
 type Decoder = fn(RouteArgs<'_>) -> Decoded;
 
-/// The longest body of a request to this path, in bytes.
+/// Returns the maximum size of a request body for `path`, in bytes.
 pub fn longest_body(path: &str) -> usize {
     if path.starts_with("/v1/kv/") {
         MAX_VALUE
@@ -31,7 +34,7 @@ pub fn longest_body(path: &str) -> usize {
     }
 }
 
-/// Decodes a request.
+/// Decodes a request. `path` and `query` are still percent-encoded.
 pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Request, Refused> {
     let query = Query::parse(query)?;
     let rest = path
@@ -68,9 +71,9 @@ pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Requ
     (route.decode)(args)
 }
 
-/// The parts of a request whose path is known.
+/// What a route's decoder gets to see of a request.
 struct RouteArgs<'a> {
-    /// The part of the path after the route.
+    /// The name that follows the route's path, percent-decoded.
     id: String,
     query: &'a Query,
     body: &'a [u8],
@@ -79,10 +82,9 @@ struct RouteArgs<'a> {
 /// A path that the server supports.
 struct Route {
     method: &'static str,
-    /// The path. If it ends with a slash, a name follows.
+    /// The path after `/v1/`. If it ends with a slash, a name follows.
     path: &'static str,
-    /// What this name is, for the error if it is missing. If this is empty, the name may be
-    /// missing.
+    /// What to call that name in the error if it's missing. Empty if no name is required.
     required_name: &'static str,
     decode: Decoder,
 }
@@ -105,8 +107,7 @@ const fn put(path: &'static str, required_name: &'static str, decode: Decoder) -
     }
 }
 
-/// All paths except the keys. If one path is the beginning of another one, the longer one comes
-/// first.
+/// The first match wins, so a path has to come before any path that's a prefix of it.
 const ROUTES: [Route; 35] = [
     get("agent/self", "", |_| Ok(Request::Agent)),
     get("agent/members", "", |_| Ok(Request::Members)),
@@ -227,7 +228,7 @@ const ROUTES: [Route; 35] = [
     }),
 ];
 
-/// The route of a path, and the part after it.
+/// Returns the route that matches `path`, and the rest of the path.
 fn find_route(path: &str) -> Option<(&'static Route, &str)> {
     let rest = |route: &Route| match path.strip_prefix(route.path)? {
         rest if rest.is_empty() || route.path.ends_with('/') => Some(rest),
@@ -334,7 +335,7 @@ fn kv(method: &str, key: String, query: &Query, body: &[u8]) -> Decoded {
 
 fn kv_get(key: String, query: &Query) -> Decoded {
     let read = if query.has("keys") {
-        // Consul also accepts this wrong spelling.
+        // Consul accepts this misspelling too.
         let separator = query.text("separator").or(query.text("seperator"));
         KvRead::Keys(separator.unwrap_or_default().into())
     } else if query.has("recurse") {

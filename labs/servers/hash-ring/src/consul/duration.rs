@@ -1,13 +1,12 @@
-//! Durations as Go writes them: `1s`, `1000ms`, `5m`, `1h30m`, `1.5s`. Pure.
+//! Parses durations in Go's syntax, which Consul's API uses: `1s`, `1000ms`, `5m`, `1h30m`, `1.5s`.
 
 use super::refused::Refused;
 use std::time::Duration;
 
-/// The longest duration, in nanoseconds. More than a century is certainly a mistake, and could
-/// cause an overflow.
+/// About a century. Anything longer is certainly a mistake, and could overflow.
 const MAX_NANOS: u128 = 100 * 366 * 24 * 3600 * 1_000_000_000;
 
-/// A duration in Go's form. `what` is its name in an error.
+/// Parses a duration such as `1h30m`. `what` names the field in the error message.
 pub fn parse(what: &str, text: &str) -> Result<Duration, Refused> {
     parse_nanos(text).map(to_duration).ok_or_else(|| {
         Refused::bad(format!(
@@ -16,7 +15,7 @@ pub fn parse(what: &str, text: &str) -> Result<Duration, Refused> {
     })
 }
 
-/// A number of nanoseconds: Go's form for a duration in JSON without quotes.
+/// Converts a number of nanoseconds, which is how Go encodes a duration as a JSON number.
 pub fn from_nanos(what: &str, number: i64) -> Result<Duration, Refused> {
     match u128::try_from(number) {
         Ok(nanos) if nanos <= MAX_NANOS => Ok(to_duration(nanos)),
@@ -31,7 +30,7 @@ fn to_duration(nanos: u128) -> Duration {
     Duration::new(seconds, (nanos % 1_000_000_000) as u32)
 }
 
-/// `None` if the text is not a duration, is negative, or is longer than [`MAX_NANOS`].
+/// Returns `None` if `text` is malformed, negative, or more than [`MAX_NANOS`].
 fn parse_nanos(text: &str) -> Option<u128> {
     let mut rest = text.strip_prefix('+').unwrap_or(text);
     if rest == "0" {
@@ -42,6 +41,7 @@ fn parse_nanos(text: &str) -> Option<u128> {
     }
 
     let mut total = 0_u128;
+    // Each iteration adds one term, such as the `1.5h` of `1.5h10s`.
     while !rest.is_empty() {
         let (whole, after) = rest.split_at(count_digits(rest));
         let (fraction, after) = match after.strip_prefix('.') {
@@ -81,9 +81,9 @@ fn count_digits(text: &str) -> usize {
         .unwrap_or(text.len())
 }
 
+/// Returns the unit at the start of `text` in nanoseconds, and the text after it.
 fn split_unit(text: &str) -> Option<(u128, &str)> {
-    // `ms` before `m`: the longer name first.
-    /// `ms` comes before `m`, because the longer name must be tried first.
+    /// The first match wins, so `ms` has to come before `m`.
     const UNITS: [(&str, u128); 8] = [
         ("ns", 1),
         ("us", 1_000),

@@ -1,4 +1,5 @@
-//! From an [`Answer`] to a status, a content type and a body. Pure.
+//! Turns the node's [`Reply`] into an HTTP status, headers and a body, in the form that Consul
+//! uses. Fields for features that we don't have get constant values.
 
 mod json;
 mod services;
@@ -17,23 +18,23 @@ use std::collections::BTreeMap;
 
 /// The only datacenter.
 pub const DATACENTER: &str = "dc1";
-/// The Consul version whose answers this server gives.
+/// The version of Consul that we imitate.
 const VERSION: &str = "1.12.9";
 
-/// The agent itself, as clients see it.
+/// How this agent describes itself to clients.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Identity {
     /// The node's name.
     pub node: String,
-    /// Its id, a UUID.
+    /// The node's ID, which is a UUID.
     pub id: String,
-    /// Its address.
+    /// The node's address, without a port.
     pub address: String,
-    /// The address for clients: `host:port`.
+    /// The `host:port` that clients connect to.
     pub listen: String,
 }
 
-/// An HTTP answer.
+/// An HTTP response.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Encoded {
     /// The HTTP status.
@@ -42,9 +43,9 @@ pub struct Encoded {
     pub kind: &'static str,
     /// The body.
     pub body: Vec<u8>,
-    /// `X-Consul-Index`.
+    /// The value for `X-Consul-Index`.
     pub index: Option<u64>,
-    /// Further header fields.
+    /// Any additional headers.
     pub fields: Vec<(&'static str, String)>,
 }
 
@@ -84,7 +85,7 @@ impl Encoded {
     }
 }
 
-/// Encodes a reply, with only those elements that pass the filter. If it's `pretty`, each JSON
+/// Encodes a reply, leaving out the elements that don't match `filter`. With `pretty`, each JSON
 /// value gets its own line.
 pub fn encode(
     identity: &Identity,
@@ -103,7 +104,7 @@ pub fn encode(
         Ok(Answer::Done) => Encoded::new(200, TEXT, ""),
         Ok(Answer::Methods(methods)) => Encoded::new(200, TEXT, "").with_header("allow", *methods),
         Ok(Answer::NoKey) => Encoded::new(404, TEXT, ""),
-        // With these fields, a browser does not treat a value as a web page.
+        // These headers keep a browser from running a stored value as a web page.
         Ok(Answer::Raw(entry)) => Encoded::new(200, TEXT, &*entry.value)
             .with_header("x-content-type-options", "nosniff")
             .with_header("content-security-policy", "sandbox"),
@@ -121,7 +122,8 @@ pub fn encode(
     encoded
 }
 
-/// The health of instances. The worst status determines the status of the answer.
+/// Encodes the health of the instances in `found`. The least healthy one determines the HTTP
+/// status.
 fn agent_health(
     identity: &Identity,
     of: &OfAgent,
@@ -233,7 +235,7 @@ fn body<'a>(identity: &'a Identity, answer: &'a Answer, filter: Option<&'a Filte
         }
         Answer::Entries(list) => Json::list(list.iter().map(entry), filter),
         Answer::Keys(keys) => Json::list(keys.iter().map(|key| json!(key)), filter),
-        // Encoded without a value, or with more than one.
+        // `NoNode` really is `null` here. `encode` handles the others itself.
         Answer::Done
         | Answer::Methods(_)
         | Answer::NoKey
@@ -244,7 +246,7 @@ fn body<'a>(identity: &'a Identity, answer: &'a Answer, filter: Option<&'a Filte
     }
 }
 
-/// The address at which Consul's servers talk to each other. This server does not listen there.
+/// Returns the address that Consul's servers would use among themselves. We don't listen on it.
 fn raft_address(identity: &Identity) -> String {
     format!("{}:8300", identity.address)
 }

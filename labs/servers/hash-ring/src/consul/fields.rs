@@ -1,8 +1,8 @@
-//! [`Fields`]: a JSON object whose keys are found in upper and lower case. Pure.
+//! Reads the JSON body of a request as leniently as Consul does.
 //!
-//! Clients write `ID`, `id` and `Id`, and some keys in two ways (`DeregisterCriticalServiceAfter`
-//! and `deregister_critical_service_after`). `null` means the same as a missing key. A key that the
-//! server does not know is a mistake of the client, and [`Fields::finish`] names it.
+//! Keys are case-insensitive, because clients write `ID`, `id` and `Id`. Some keys also have a
+//! snake case form, such as `deregister_critical_service_after`. A `null` is the same as a missing
+//! key.
 
 use super::duration;
 use super::refused::Refused;
@@ -10,10 +10,13 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// An object in the body of a request.
+/// A JSON object from a request.
+///
+/// Each getter removes its key, and fails with status 400 if the value has the wrong type. Call
+/// [`Fields::finish`] at the end to reject the keys that nobody asked for.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Fields {
-    /// For each key in lower case: the key as the client wrote it, and its value.
+    /// Maps each normalized key to its original spelling and its value.
     values: BTreeMap<String, (String, Value)>,
 }
 
@@ -52,7 +55,7 @@ fn type_error(key: &str, expected: &str, got: &Value) -> Refused {
 }
 
 impl Fields {
-    /// The object in a body. An empty body is an empty object.
+    /// Parses a request body. An empty body counts as an empty object.
     pub fn parse(body: &[u8]) -> Result<Fields, Refused> {
         if body.iter().all(u8::is_ascii_whitespace) {
             return Ok(Fields::default());
@@ -80,17 +83,17 @@ impl Fields {
         (!value.is_null()).then_some(value)
     }
 
-    /// Whether all values are zero, empty or missing.
+    /// Returns true if all the remaining values are null, false, zero or empty.
     pub fn is_blank(&self) -> bool {
         self.values.values().all(|(_, value)| is_blank(value))
     }
 
-    /// Whether the key has a value that is not zero or empty. Removes the key.
+    /// Removes `key`, and returns true if it had a value other than null, false, zero or empty.
     pub fn says(&mut self, key: &str) -> bool {
         self.take(key).is_some_and(|value| !is_blank(&value))
     }
 
-    /// Checks that no keys are left. A key that is left is unknown.
+    /// Fails if there's a key left, and names it in the error.
     pub fn finish(&self) -> Result<(), Refused> {
         match self.values.values().next() {
             None => Ok(()),
@@ -100,7 +103,7 @@ impl Fields {
         }
     }
 
-    /// A text; empty if it is absent.
+    /// Takes a string, which defaults to empty.
     pub fn text(&mut self, key: &str) -> Result<String, Refused> {
         match self.take(key) {
             None => Ok(String::new()),
@@ -109,7 +112,7 @@ impl Fields {
         }
     }
 
-    /// A boolean; false if it is absent.
+    /// Takes a boolean, which defaults to false.
     pub fn flag(&mut self, key: &str) -> Result<bool, Refused> {
         match self.take(key) {
             None => Ok(false),
@@ -118,7 +121,7 @@ impl Fields {
         }
     }
 
-    /// A whole number from 0 to `max`; `None` if it is absent.
+    /// Takes an integer in `0..=max`.
     pub fn number(&mut self, key: &str, max: u64) -> Result<Option<u64>, Refused> {
         let Some(value) = self.take(key) else {
             return Ok(None);
@@ -131,13 +134,13 @@ impl Fields {
         }
     }
 
-    /// A list of texts; empty if the key is missing.
+    /// Takes a list of strings, which defaults to empty.
     pub fn texts(&mut self, key: &str) -> Result<Vec<String>, Refused> {
         self.texts_if_any(key).map(Option::unwrap_or_default)
     }
 
-    /// A list of texts; `None` if the key is missing, which can mean something else than an empty
-    /// list.
+    /// Takes a list of strings, for callers that treat a missing list differently from an empty
+    /// one.
     pub fn texts_if_any(&mut self, key: &str) -> Result<Option<Vec<String>>, Refused> {
         let text = |value| match value {
             Value::String(text) => Ok(text),
@@ -148,7 +151,7 @@ impl Fields {
             .transpose()
     }
 
-    /// Texts by name; empty if the key is missing. The names keep their case.
+    /// Takes an object of strings, which defaults to empty. Its keys keep their case.
     pub fn map(&mut self, key: &str) -> Result<BTreeMap<String, String>, Refused> {
         let object = match self.take(key) {
             None => return Ok(BTreeMap::new()),
@@ -164,19 +167,19 @@ impl Fields {
             .collect()
     }
 
-    /// An inner object.
+    /// Takes a nested object.
     pub fn object(&mut self, key: &str) -> Result<Option<Fields>, Refused> {
         self.take(key)
             .map(|value| Fields::from_value(key, value))
             .transpose()
     }
 
-    /// A list of inner objects; empty if the key is missing.
+    /// Takes a list of objects, which defaults to empty.
     pub fn objects(&mut self, key: &str) -> Result<Vec<Fields>, Refused> {
         self.objects_if_any(key).map(Option::unwrap_or_default)
     }
 
-    /// A list of inner objects; `None` if the key is missing.
+    /// Takes a list of objects, or returns `None` if the key is missing.
     pub fn objects_if_any(&mut self, key: &str) -> Result<Option<Vec<Fields>>, Refused> {
         self.list(key)?
             .map(|values| {
@@ -188,7 +191,7 @@ impl Fields {
             .transpose()
     }
 
-    /// Inner objects by name; empty if the key is missing. The names keep their case.
+    /// Takes an object of objects, which defaults to empty. Its keys keep their case.
     pub fn objects_by_name(&mut self, key: &str) -> Result<Vec<(String, Fields)>, Refused> {
         let object = match self.take(key) {
             None => return Ok(Vec::new()),
@@ -201,7 +204,7 @@ impl Fields {
             .collect()
     }
 
-    /// A duration in Go's form, or a number of nanoseconds; `None` if it is absent.
+    /// Takes a duration, which is either a string such as `10s` or a number of nanoseconds.
     pub fn duration(&mut self, key: &str) -> Result<Option<Duration>, Refused> {
         match self.take(key) {
             None => Ok(None),

@@ -1,8 +1,9 @@
-//! [`Filter`]: the parameter `filter`, an expression over the fields of an answer. Pure.
+//! Consul's `filter` parameter, an expression that selects the elements of a response. For example:
+//! `Service.Port == 80 and not "blue" in Service.Tags`.
 //!
-//! Example: `Service.Port == 80 and not "blue" in Service.Tags`. For a list of objects, one
-//! matching object is enough: `Checks.Status != passing` is true if any check is not passing. The
-//! language is that of Consul's `go-bexpr`, without `matches`.
+//! If a field is inside a list of objects, one matching object is enough, so
+//! `Checks.Status != passing` is true if any check isn't passing. The language is Consul's
+//! `go-bexpr`, without the `matches` operator.
 
 mod parse;
 mod shapes;
@@ -11,7 +12,6 @@ use super::refused::Refused;
 use serde_json::Value;
 use shapes::{Shape, element_shape};
 
-/// An expression about one object.
 #[derive(Clone, PartialEq, Debug)]
 enum Expression {
     And(Box<Expression>, Box<Expression>),
@@ -20,25 +20,25 @@ enum Expression {
     Condition(Condition),
 }
 
-/// A test of one field.
+/// A test of one field, such as `Service.Port == 80`.
 #[derive(Clone, PartialEq, Debug)]
 struct Condition {
-    /// The field: `Service`, `Meta`, `version`.
+    /// The path to the field, such as `["Service", "Meta", "version"]`.
     selector: Vec<String>,
     test: Test,
-    /// Whether the test must fail.
+    /// True for `!=`, `not in`, `not contains` and `is not empty`.
     negated: bool,
 }
 
 #[derive(Clone, PartialEq, Debug)]
 enum Test {
     Equals(String),
-    /// A list contains it, a map has this key, or a text has this part.
+    /// A list has this element, a map has this key, or a string has this substring.
     Contains(String),
     IsEmpty,
 }
 
-/// An expression, for the answers of one path.
+/// An expression that has been validated for the responses of one endpoint.
 #[derive(Clone, Debug)]
 pub struct Filter {
     expression: Expression,
@@ -46,7 +46,8 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// The filter in the parameters of a request, if there is one. `path` is the part after `/v1/`.
+    /// Parses a request's `filter` parameter, or returns `None` if it's missing or empty. `path` is
+    /// the part after `/v1/`.
     pub fn of(path: &str, text: Option<&str>) -> Result<Option<Filter>, Refused> {
         let Some(text) = text.filter(|text| !text.is_empty()) else {
             return Ok(None);
@@ -60,13 +61,13 @@ impl Filter {
         Ok(Some(Filter { expression, shape }))
     }
 
-    /// Whether the expression is true for this element of a response.
+    /// Returns true if `element` matches the filter, and so stays in the response.
     pub fn keeps(&self, element: &Value) -> bool {
         evaluate(&self.expression, element, self.shape)
     }
 }
 
-/// Whether each field exists and supports its test.
+/// Checks that every field in `expression` exists, and that its type supports its test.
 fn validate(expression: &Expression, shape: &Shape) -> Result<(), String> {
     match expression {
         Expression::And(left, right) | Expression::Or(left, right) => {
@@ -96,7 +97,6 @@ fn validate(expression: &Expression, shape: &Shape) -> Result<(), String> {
     }
 }
 
-/// A field that is missing in an answer is treated as empty.
 fn evaluate(expression: &Expression, value: &Value, shape: &Shape) -> bool {
     match expression {
         Expression::And(left, right) => {
@@ -113,7 +113,8 @@ fn evaluate(expression: &Expression, value: &Value, shape: &Shape) -> bool {
 }
 
 impl Condition {
-    /// A field that an answer leaves out is as good as empty.
+    /// Follows the rest of `selector` down from `value`, and tests the field at its end. A missing
+    /// field counts as empty, zero or false.
     fn matches(&self, value: Option<&Value>, shape: &Shape, selector: &[String]) -> bool {
         let value = value.filter(|value| !value.is_null());
         let Some((name, rest)) = selector.split_first() else {
@@ -127,7 +128,7 @@ impl Condition {
                 .into_iter()
                 .flatten()
                 .any(|value| self.matches(Some(value), element, selector)),
-            // A missing value equals nothing, contains nothing, and is empty.
+            // A key that's missing from a map is empty, but doesn't equal or contain anything.
             Shape::Map(_) if inner.is_none() => (self.test == Test::IsEmpty) != self.negated,
             Shape::Map(element) => self.matches(inner, element, rest),
             Shape::Object(fields) => {

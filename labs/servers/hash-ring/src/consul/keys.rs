@@ -1,4 +1,5 @@
-//! Keys and values.
+//! Handles the requests under `/v1/kv/`. The store itself is in `kv.rs`, and this module connects
+//! it to sessions, change indexes and blocking queries.
 
 use super::answer::Answer;
 use super::kv::{KvRange, Put};
@@ -8,7 +9,7 @@ use super::request::{KvRead, KvWhen, Request};
 use super::sessions;
 use super::waits::Topic;
 
-/// The subject of a read.
+/// Returns the topic that a blocking read of `key` waits on.
 pub fn topic(key: &str, read: &KvRead) -> Topic {
     Topic::Kv(match read {
         KvRead::Entry | KvRead::Raw => KvRange::Key(key.into()),
@@ -17,7 +18,6 @@ pub fn topic(key: &str, read: &KvRead) -> Topic {
 }
 
 impl Turn<'_, '_> {
-    /// Reads keys.
     pub fn kv_read(&self, key: &str, read: &KvRead) -> Answer {
         let kv = &self.node.kv;
         let found = match read {
@@ -38,7 +38,8 @@ impl Turn<'_, '_> {
         found.unwrap_or(Answer::NoKey)
     }
 
-    /// Writes or deletes keys.
+    /// Handles a `KvPut` or a `KvDelete`. The response is false if the request's condition wasn't
+    /// met.
     pub fn kv_write(&mut self, request: &Request) -> Result<Answer, Refused> {
         let index = self.next_index();
         let applied = match request {
@@ -89,6 +90,7 @@ impl Turn<'_, '_> {
         Ok(Answer::Yes(applied))
     }
 
+    /// Fails if `when` acquires the key for a session that doesn't exist.
     fn check_acquiring_session(&self, when: &KvWhen) -> Result<(), Refused> {
         let KvWhen::Acquire(session) = when else {
             return Ok(());
@@ -105,7 +107,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Answers the queries that wait for this key, if it has changed at this index.
+    /// If the write at `index` really changed `key`, uses up that index and wakes the key's
+    /// queries.
     fn wake_if_changed(&mut self, key: &str, index: u64) {
         if self.node.kv.changed(&KvRange::Key(key.into())) == index {
             self.count_change();
@@ -113,7 +116,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Answers the queries that wait for this key or for a prefix of it.
+    /// Wakes the queries that are waiting on `key` or on any prefix of it.
     pub fn wake_key(&mut self, key: &str) {
         self.wake(&Topic::Kv(KvRange::Key(key.into())));
         let ends = key

@@ -1,9 +1,8 @@
-//! [`Kv`]: keys and values. A session can hold a key. Pure.
+//! Consul's key-value store, in which a session can hold a key as a lock.
 //!
-//! Each change has an index, and a key keeps the index of its last change, even after it was
-//! deleted. So a query that waits for a change of this key is answered by exactly these changes.
-//! Only the last [`MAX_TOMBSTONES`] deleted keys are remembered. All older ones were changed before
-//! `floor`.
+//! Every change has an index, and a blocking query waits until its keys have a higher index than
+//! the client has seen. For that to work with deletions, a deleted key leaves a tombstone with its
+//! index. We only keep the newest [`MAX_TOMBSTONES`] of those.
 
 use super::refused::Refused;
 use super::request::{Behavior, KvWhen};
@@ -12,21 +11,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Deleted keys whose index is remembered.
 const MAX_TOMBSTONES: usize = 16_384;
 
-/// One key.
+/// A key with its value and metadata.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct KvEntry {
-    /// Its name.
+    /// The key's full name.
     pub key: String,
     /// Its value.
     pub value: Arc<[u8]>,
-    /// A number that the client chooses.
+    /// An arbitrary number that the client stores with the value.
     pub flags: u64,
-    /// The session that holds it.
+    /// The UUID of the session that holds the key.
     pub session: Option<String>,
-    /// How often it was acquired since the last write without a session.
+    /// How many times it has been acquired since the last plain write (Consul's `LockIndex`).
     pub locks: u64,
     /// The index at which it was created.
     pub created: u64,
@@ -34,7 +32,7 @@ pub struct KvEntry {
     pub modified: u64,
 }
 
-/// The keys of a read, which can wait for a change of them.
+/// The keys that a read covers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum KvRange {
     /// One key.
@@ -46,35 +44,36 @@ pub enum KvRange {
 /// The limits of the store.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct KvLimits {
-    /// Keys.
+    /// The maximum number of keys.
     pub keys: usize,
-    /// Bytes of all keys and values together.
+    /// The maximum total size of the keys and values.
     pub bytes: usize,
 }
 
-/// The keys.
+/// The key-value store. The caller supplies the index of each change.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Kv {
     entries: BTreeMap<String, KvEntry>,
+    /// The total size of the keys and values in `entries`.
     bytes: usize,
+    /// The index at which each deleted key was deleted.
     tombstones: BTreeMap<String, u64>,
-    /// The deleted keys, the oldest first.
     tombstones_by_age: BTreeSet<(u64, String)>,
+    /// The highest index among the tombstones that we've dropped.
     floor: u64,
     last_index: u64,
     keys_by_session: BTreeMap<String, BTreeSet<String>>,
-    /// The keys whose session has ended a short time ago, and the time until which they cannot be
-    /// acquired.
+    /// The keys whose session ended recently, and when each can be acquired again.
     lock_delays: BTreeMap<String, LocalTime>,
 }
 
 impl Kv {
-    /// One entry.
+    /// Returns the entry for `key`, if it exists.
     pub fn get(&self, key: &str) -> Option<&KvEntry> {
         self.entries.get(key)
     }
 
-    /// The entries under a prefix, in order.
+    /// Iterates over the entries whose keys start with `prefix`, in order.
     pub fn under<'k>(&'k self, prefix: &'k str) -> impl Iterator<Item = &'k KvEntry> {
         self.entries
             .range(prefix.to_string()..)
@@ -82,8 +81,9 @@ impl Kv {
             .take_while(move |entry| entry.key.starts_with(prefix))
     }
 
-    /// The keys under a prefix. With a separator, each key is cut after the next separator, and
-    /// each result comes once.
+    /// Lists the keys that start with `prefix`. A non-empty `separator` makes this work like a
+    /// directory listing: with the prefix `a/` and the separator `/`, the keys `a/b/1` and `a/b/2`
+    /// give the one result `a/b/`.
     pub fn keys(&self, prefix: &str, separator: &str) -> Vec<String> {
         let mut keys: Vec<String> = Vec::new();
         for entry in self.under(prefix) {
@@ -102,7 +102,8 @@ impl Kv {
         keys
     }
 
-    /// The index of the last change in the range, or a later one if this is not known any more.
+    /// Returns the index of the last change in `range` that we still have a record of. If the range
+    /// has no entries or tombstones, returns an upper bound.
     pub fn changed(&self, range: &KvRange) -> u64 {
         let (modified, deleted) = match range {
             KvRange::Key(key) => (
@@ -123,7 +124,8 @@ impl Kv {
         modified.max(deleted).unwrap_or(self.floor)
     }
 
-    /// The index of an answer about the range. Each later change in the range has a larger one.
+    /// Returns the `X-Consul-Index` for a read of `range`. Any later change in the range has a
+    /// higher index.
     pub fn index(&self, range: &KvRange) -> u64 {
         let exists = match range {
             KvRange::Key(key) => self.entries.contains_key(key),
@@ -137,14 +139,15 @@ impl Kv {
         index.max(1)
     }
 
-    /// Whether the key cannot be acquired yet, because its session has ended a short time ago.
+    /// Returns true if `key` can't be acquired yet, because the lock-delay of its last session is
+    /// still running.
     pub fn delayed(&mut self, now: LocalTime, key: &str) -> bool {
         self.lock_delays.retain(|_, until| *until > now);
         self.lock_delays.contains_key(key)
     }
 
-    /// Writes a key, if `when` allows it. Returns whether it did. `index` is the index of this
-    /// change.
+    /// Writes a key if the condition `put.when` is met, and returns whether it was. Fails if the
+    /// store is full.
     pub fn put(&mut self, put: Put<'_>) -> Result<bool, Refused> {
         let old = self.entries.get(put.key);
         let holder = old.and_then(|entry| entry.session.clone());
@@ -178,6 +181,7 @@ impl Kv {
         Ok(true)
     }
 
+    /// Stores the entry with `session` as its holder. `acquired` says whether that's a new holder.
     fn write(
         &mut self,
         put: Put<'_>,
@@ -199,7 +203,7 @@ impl Kv {
             modified: old.map_or(put.index, |old| old.modified),
         };
         if old == Some(&entry) {
-            return Ok(()); // the same value again is not a change, so no query is answered
+            return Ok(()); // Nothing changed, so don't wake any queries.
         }
 
         let freed = old.map_or(0, size);
@@ -244,8 +248,8 @@ impl Kv {
         }
     }
 
-    /// Deletes a key, if it was last changed at `cas`. Returns false only if it was changed at
-    /// another index.
+    /// Deletes a key, unless `cas` is set and isn't the index of its last change. Returns false
+    /// only in that case, so deleting a missing key succeeds.
     pub fn delete(&mut self, index: u64, key: &str, cas: Option<u64>) -> bool {
         let Some(entry) = self.entries.get(key) else {
             return true;
@@ -290,7 +294,8 @@ impl Kv {
         }
     }
 
-    /// A session has ended. Its keys are free again, or are deleted. Returns these keys.
+    /// Releases or deletes the keys that a session held, and starts their lock-delay. Returns those
+    /// keys.
     pub fn session_ended(&mut self, ended: Ended<'_>) -> Vec<String> {
         let keys = self
             .keys_by_session
@@ -316,18 +321,18 @@ impl Kv {
     }
 }
 
-/// A write.
+/// The arguments of [`Kv::put`].
 #[derive(Clone, Copy)]
 pub struct Put<'p> {
     /// The index of this change.
     pub index: u64,
-    /// The present time.
+    /// The current time.
     pub now: LocalTime,
     /// The key.
     pub key: &'p str,
     /// The new value.
     pub value: &'p [u8],
-    /// The new number that the client chooses.
+    /// The new [`KvEntry::flags`].
     pub flags: u64,
     /// The condition for the write.
     pub when: &'p KvWhen,
@@ -335,18 +340,18 @@ pub struct Put<'p> {
     pub limits: &'p KvLimits,
 }
 
-/// The end of a session.
+/// The arguments of [`Kv::session_ended`].
 #[derive(Clone, Copy)]
 pub struct Ended<'e> {
     /// The index of this change.
     pub index: u64,
-    /// The present time.
+    /// The current time.
     pub now: LocalTime,
-    /// The session.
+    /// The session's UUID.
     pub session: &'e str,
     /// What happens to its keys.
     pub behavior: Behavior,
-    /// The time for which its keys cannot be acquired.
+    /// The lock-delay: how long until its keys can be acquired again.
     pub delay: Duration,
 }
 

@@ -1,4 +1,8 @@
-//! [`ConsulNode`]: the catalog, and the parts of Consul's interface that the catalog does not have.
+//! The node behind Consul's API. It wraps the lab's catalog, and stores everything that the catalog
+//! doesn't know about.
+//!
+//! Each handler creates a [`Turn`]. This file dispatches requests and talks to the catalog, while
+//! the neighboring modules add the methods that handle each kind of request.
 
 use super::answer::{Answer, Reply};
 use super::checks::Check;
@@ -16,15 +20,15 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The configuration of the node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConsulConfig {
-    /// The agent, as clients see it.
+    /// How the agent describes itself to clients.
     pub identity: Identity,
-    /// The catalog.
+    /// The configuration of the inner catalog.
     pub catalog: CatalogConfig,
-    /// The limits of the store for keys and values.
+    /// The limits of the key-value store.
     pub kv: KvLimits,
-    /// Instances, and also sessions.
+    /// The limit on instances, on checks and on sessions, each counted separately.
     pub max_entries: usize,
-    /// Queries that wait at one time.
+    /// The maximum number of blocking queries that can wait at the same time.
     pub max_waiting: usize,
 }
 
@@ -51,39 +55,38 @@ impl Default for ConsulConfig {
 /// The node's timers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// The catalog's.
+    /// One of the inner catalog's timers.
     Catalog(hash_ring::Timer),
-    /// The time limit of a query.
+    /// The timeout of the blocking query with this number.
     Waited(u64),
 }
 
-/// The part of a registered instance that the catalog does not know.
+/// What we store about an instance in addition to its entry in the catalog.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct InstanceState {
-    /// Its registration.
     pub service: Registration,
     /// The index at which the registration last changed.
     pub modified: u64,
-    /// The ids of its checks.
+    /// The IDs of its checks.
     pub checks: BTreeSet<String>,
 }
 
-/// A query that the catalog has not answered yet.
+/// A client's query that we've passed to the catalog, and that's waiting there.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct CatalogQuery {
     pub op: OpId,
     pub request: Request,
 }
 
-/// The catalog, the keys and the sessions behind one interface.
+/// A node that serves Consul's catalog, key-value store and sessions.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct ConsulNode {
     pub(super) catalog: Catalog,
-    /// The instances, by their ids.
+    /// The instances, by ID.
     pub(super) instances: BTreeMap<String, InstanceState>,
-    /// All checks, by their ids.
+    /// All the checks, by ID.
     pub(super) checks: BTreeMap<String, Check>,
-    /// The ids of the node's checks, which count for all instances.
+    /// The IDs of the node's checks, which apply to every instance.
     pub(super) node_checks: BTreeSet<String>,
     /// The index at which a check, or the instance that it checks, last changed.
     pub(super) checks_index: u64,
@@ -91,25 +94,26 @@ pub struct ConsulNode {
     pub(super) sessions: BTreeMap<SessionId, (SessionSpec, u64)>,
     pub(super) kv: Kv,
     pub(super) waits: Waits,
-    /// The queries at the catalog, by number.
+    /// The queries that are waiting in the catalog, by the number of the catalog's operation.
     pub(super) catalog_queries: BTreeMap<u64, CatalogQuery>,
+    /// Maps a client's operation to its key in `catalog_queries`, for cancellation.
     query_numbers: BTreeMap<OpId, u64>,
-    /// A number that differs after each restart; see `sessions.rs`.
+    /// A random number that makes session IDs differ after each restart.
     pub(super) salt: u64,
     last_op_number: u64,
-    /// The list of services, and the index at which it last changed.
     pub(super) service_list: ServiceList,
+    /// The index at which `service_list` last changed.
     pub(super) services_index: u64,
     /// The index at which a session was last created or ended.
     pub(super) sessions_index: u64,
 }
 
-/// The view of the node.
+/// A snapshot of a [`ConsulNode`]'s state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct ConsulView {
-    /// The catalog.
+    /// The inner catalog's view.
     pub catalog: CatalogView,
-    /// The number of queries that wait.
+    /// The number of blocking queries that are waiting.
     pub waiting: usize,
 }
 
@@ -120,10 +124,10 @@ const CATALOG: Role<ConsulNode, Catalog> = Role {
     timer: Timer::Catalog,
 };
 
-/// The number of the operation that reports ended sessions.
+/// The number of the long-running catalog operation that tells us when sessions end.
 const SESSION_WATCH_OP: u64 = 0;
 
-/// One step of the node.
+/// The context of one handler call.
 pub(super) struct Turn<'t, 'c> {
     pub node: &'t mut ConsulNode,
     pub cx: &'t mut Ctx<'c, ConsulNode>,
@@ -134,7 +138,8 @@ impl<'t, 'c> Turn<'t, 'c> {
         Turn { node, cx }
     }
 
-    /// Runs a handler of the catalog, and takes its answers.
+    /// Runs one of the catalog's handlers, and cleans up after any sessions that it ended. Returns
+    /// its other responses, which the caller has to handle.
     fn with_catalog(
         &mut self,
         run: impl FnOnce(&mut Catalog, &mut Ctx<'_, Catalog>),
@@ -153,7 +158,8 @@ impl<'t, 'c> Turn<'t, 'c> {
         rest
     }
 
-    /// Sends the catalog a request that it answers at once.
+    /// Sends the catalog a request that doesn't block, and returns the reply. Also finishes the
+    /// queries that the request woke.
     pub fn call_catalog(&mut self, request: hash_ring::Request) -> Option<hash_ring::Reply> {
         let op = OpId::inner(self.next_op_number());
         let answers = self.with_catalog(|catalog, cx| catalog.on_op(cx, op, request));
@@ -169,7 +175,8 @@ impl<'t, 'c> Turn<'t, 'c> {
         reply
     }
 
-    /// Sends the catalog a query that may wait.
+    /// Sends the catalog a `query` that may block. Its reply becomes the response to the client's
+    /// `request`.
     pub fn query_catalog(&mut self, op: OpId, request: Request, query: hash_ring::Request) {
         let number = self.next_op_number();
         self.node
@@ -189,6 +196,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.node.last_op_number
     }
 
+    /// Passes the catalog's response on to the client, unless the query was canceled.
     fn finish_query(&mut self, answer: InnerAnswer<hash_ring::Reply>) {
         let Some(query) = self.node.catalog_queries.remove(&answer.id.number()) else {
             return;
@@ -198,12 +206,12 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.cx.ret(query.op, reply);
     }
 
-    /// The index of a change in this step.
+    /// Returns the index that the next change will have.
     pub fn next_index(&self) -> u64 {
         self.node.catalog.last_index().0 + 1
     }
 
-    /// Counts a change at [`Turn::next_index`].
+    /// Uses up [`Turn::next_index`] for a change outside the catalog.
     pub fn count_change(&mut self) {
         self.node.catalog.count_change();
     }
@@ -212,7 +220,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.cx.ret(op, Reply { index, answer });
     }
 
-    /// Whether another query can wait.
+    /// Fails with status 429 if too many queries are waiting already.
     pub fn check_waiting_limit(&self) -> Result<(), Refused> {
         let max_waiting = self.cx.cfg().max_waiting;
         if self.node.catalog_queries.len() + self.node.waits.len() < max_waiting {
@@ -273,7 +281,7 @@ impl Node for ConsulNode {
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let mut catalog = cx.scope_boot(&CATALOG);
         let session_watch = OpId::inner(SESSION_WATCH_OP);
-        // The first answer comes when a session ends.
+        // There's no response until a session ends.
         let _ = cx.scope(&CATALOG, |cx| {
             catalog.on_op(cx, session_watch, hash_ring::Request::WatchSessions);
         });

@@ -1,13 +1,13 @@
-//! [`ServiceList`]: the services, and the tags of their instances. Pure.
+//! Keeps the list for `/v1/catalog/services` up to date, so that we can tell when it changes
+//! without scanning all the instances.
 
 use super::request::Registration;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Counts the instances of each service and of each tag. A service or a tag is in the list as long
-/// as one instance has it.
+/// The registered services and their tags. A service or a tag is listed as long as at least one
+/// instance has it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ServiceList {
-    /// For each service: the number of its instances, and the number of instances with each tag.
     services: BTreeMap<String, Counts>,
 }
 
@@ -19,7 +19,7 @@ struct Counts {
 }
 
 impl ServiceList {
-    /// Adds an instance. Returns whether the list has changed.
+    /// Adds an instance, and returns true if that changed the list.
     pub fn add(&mut self, instance: &Registration) -> bool {
         let counts = self.services.entry(instance.name.clone()).or_default();
         counts.instances += 1;
@@ -33,7 +33,7 @@ impl ServiceList {
         changed
     }
 
-    /// Removes an instance that was added. Returns whether the list has changed.
+    /// Removes an instance that was added earlier, and returns true if that changed the list.
     pub fn remove(&mut self, instance: &Registration) -> bool {
         let Some(counts) = self.services.get_mut(&instance.name) else {
             return false;
@@ -57,7 +57,7 @@ impl ServiceList {
         true
     }
 
-    /// The list: each service with the tags of its instances.
+    /// Returns each service's name with the tags of all its instances.
     pub fn list(&self) -> BTreeMap<String, BTreeSet<String>> {
         self.services
             .iter()

@@ -1,24 +1,23 @@
-//! [`Query`]: the part of a target after the question mark. Pure.
+//! Parses a request's query string, such as `index=7&wait=5s`.
 
 use super::duration;
 use super::refused::Refused;
 use super::request::Blocking;
 use std::time::Duration;
 
-/// The time limit of a blocking query that does not name one.
+/// How long a blocking query waits if `wait` is missing or zero.
 pub const DEFAULT_WAIT: Duration = Duration::from_secs(300);
-/// The longest time limit. A longer one is shortened to this.
+/// A longer `wait` is reduced to this.
 pub const MAX_WAIT: Duration = Duration::from_secs(600);
-/// Parameters of one request.
 const MAX_PARAMETERS: usize = 64;
 
-/// A request's parameters.
+/// A request's parameters, percent-decoded and in their original order.
 pub struct Query {
     pairs: Vec<(String, String)>,
 }
 
 impl Query {
-    /// Decodes the part after the question mark.
+    /// Parses the part of a URL after the `?`.
     pub fn parse(text: &str) -> Result<Query, Refused> {
         let pairs: Vec<_> = form_urlencoded::parse(text.as_bytes())
             .take(MAX_PARAMETERS + 1)
@@ -35,8 +34,8 @@ impl Query {
         Ok(query)
     }
 
-    /// Refuses parameters that this server does not support. If it ignored them, the answer would
-    /// be wrong.
+    /// Rejects the parameters that we don't support, where ignoring them would give a wrong
+    /// response.
     fn reject_unsupported(&self) -> Result<(), Refused> {
         if let Some(other) = self
             .text("dc")
@@ -64,7 +63,7 @@ impl Query {
         Ok(())
     }
 
-    /// The first parameter with this name.
+    /// Returns the first value of the parameter `name`.
     pub fn text(&self, name: &str) -> Option<&str> {
         self.pairs
             .iter()
@@ -72,7 +71,7 @@ impl Query {
             .map(|(_, value)| value.as_str())
     }
 
-    /// All parameters with this name.
+    /// Returns all the values of the parameter `name`.
     pub fn texts(&self, name: &str) -> Vec<String> {
         self.pairs
             .iter()
@@ -81,12 +80,13 @@ impl Query {
             .collect()
     }
 
-    /// Whether there is a parameter with this name, whatever its value is.
+    /// Returns true if the parameter is present, whatever its value.
     pub fn has(&self, name: &str) -> bool {
         self.text(name).is_some()
     }
 
-    /// A boolean. `1`, `true` and a name without a value are true.
+    /// Parses a boolean. A missing parameter is false, and one without a value (`?passing`) is
+    /// true.
     pub fn flag(&self, name: &str) -> Result<bool, Refused> {
         match self.text(name) {
             None => Ok(false),
@@ -98,7 +98,6 @@ impl Query {
         }
     }
 
-    /// A number.
     pub fn number(&self, name: &str) -> Result<Option<u64>, Refused> {
         let Some(text) = self.text(name) else {
             return Ok(None);
@@ -112,7 +111,7 @@ impl Query {
             .map(Some)
     }
 
-    /// `index` and `wait`.
+    /// Parses `index` and `wait`, the parameters of a blocking query.
     pub fn blocking(&self) -> Result<Blocking, Refused> {
         let index = match self.text("index") {
             None | Some("") => 0,

@@ -1,20 +1,20 @@
-//! [`Refused`]: a request that was not carried out, as an HTTP status and a sentence.
+//! The error type for requests, which the client sees as an HTTP status and a plain-text message.
 
 use std::fmt;
 
-/// Why a request was not carried out.
+/// The reason that a request was rejected.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Refused {
     /// The HTTP status.
     pub status: u16,
-    /// The reason, for the client.
+    /// The message, which becomes the response's body.
     pub text: String,
-    /// The methods of the path, if the request used another one.
+    /// For status 405, the methods to list in the `Allow` header.
     pub allowed: Option<&'static str>,
 }
 
 impl Refused {
-    /// An error with this status.
+    /// Creates an error with any status.
     pub fn new(status: u16, text: impl Into<String>) -> Refused {
         Refused {
             status,
@@ -23,17 +23,17 @@ impl Refused {
         }
     }
 
-    /// The request contains a mistake.
+    /// 400: the request is invalid.
     pub fn bad(text: impl Into<String>) -> Refused {
         Refused::new(400, text)
     }
 
-    /// The object of the request does not exist.
+    /// 404: the request refers to something that doesn't exist.
     pub fn unknown(text: impl Into<String>) -> Refused {
         Refused::new(404, text)
     }
 
-    /// The path exists, but does not support this method.
+    /// 405: the path exists, but doesn't support `method`.
     pub fn method(method: &str, allowed: &'static str) -> Refused {
         let text = format!("method {method} not allowed here; use {allowed}");
         Refused {
@@ -42,13 +42,13 @@ impl Refused {
         }
     }
 
-    /// The body is too long.
+    /// 413: the body is longer than `limit` bytes.
     pub fn too_large(limit: usize) -> Refused {
         let text = format!("the body is longer than {limit} bytes, the most that is taken here");
         Refused::new(413, text)
     }
 
-    /// The request was correct, but could not be carried out. Consul answers this with status 500.
+    /// 500, which Consul uses for a well-formed request that it can't carry out.
     pub fn failed(text: impl Into<String>) -> Refused {
         Refused::new(500, text)
     }

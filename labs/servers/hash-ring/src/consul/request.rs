@@ -1,4 +1,5 @@
-//! [`Request`]: a decoded request.
+//! The requests of Consul's API, as plain data. `decode.rs` builds them from HTTP, and the node
+//! runs them as its operations.
 
 pub use hash_ring::Status;
 use std::collections::BTreeMap;
@@ -7,13 +8,13 @@ use std::time::Duration;
 /// The parameters of a blocking query.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Blocking {
-    /// The index that the client already has. With 0, the answer is sent at once.
+    /// The last index that the client has seen. With 0, the query doesn't block.
     pub index: u64,
-    /// The time limit.
+    /// How long to wait for a change.
     pub wait: Duration,
 }
 
-/// The status with this name in the protocol.
+/// Parses Consul's name for a status.
 pub fn parse_status(name: &str) -> Option<Status> {
     match name {
         "passing" => Some(Status::Passing),
@@ -26,14 +27,14 @@ pub fn parse_status(name: &str) -> Option<Status> {
 /// The kind of a check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum CheckKind {
-    /// A check with reports. It is critical if none arrives within this time.
+    /// A check that becomes critical if it doesn't get a report within this time.
     Ttl(Duration),
-    /// A check without reports. It is critical until the maintenance ends.
+    /// The check behind maintenance mode. It's always critical, and doesn't accept reports.
     Maintenance,
 }
 
 impl CheckKind {
-    /// The name in the protocol.
+    /// Returns Consul's name for this kind, as used in a check's `Type`.
     pub fn name(self) -> &'static str {
         match self {
             CheckKind::Ttl(_) => "ttl",
@@ -42,53 +43,53 @@ impl CheckKind {
     }
 }
 
-/// A check of a service's instance, or of the node.
+/// The definition of a health check for an instance or for the node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct CheckSpec {
-    /// Its id, unique on the agent.
+    /// An ID that's unique on the agent.
     pub id: String,
-    /// A name for people.
+    /// A human-readable name.
     pub name: String,
-    /// A note for people.
+    /// A human-readable description.
     pub notes: String,
     /// Its kind.
     pub kind: CheckKind,
     /// Its initial status.
     pub status: Status,
-    /// Time in a critical state before the instance is deregistered.
+    /// How long the check may stay critical before its instance is deregistered.
     pub deregister_after: Option<Duration>,
-    /// Successes in a row before it can be passing.
+    /// How many consecutive successes it takes to become `passing`.
     pub success_before_passing: u32,
-    /// Failures in a row before it is at warning.
+    /// How many consecutive failures it takes to become `warning`.
     pub failures_before_warning: u32,
-    /// Failures in a row before it is critical.
+    /// How many consecutive failures it takes to become `critical`.
     pub failures_before_critical: u32,
-    /// The longest output that is stored, in bytes.
+    /// A report's output is truncated to this many bytes.
     pub longest_output: usize,
-    /// The interval and the timeout in the answers. The checks here have neither.
+    /// What responses show as the `Interval` and the `Timeout`. Our checks don't have either.
     pub interval: &'static str,
 }
 
 /// An instance of a service, as a client registers it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Registration {
-    /// The id of the instance, unique on its agent.
+    /// An ID that's unique on the agent.
     pub id: String,
     /// The name of the service.
     pub name: String,
     /// Its tags.
     pub tags: Vec<String>,
-    /// Its address. If it is empty, the address of its agent counts.
+    /// Its address. If it's empty, clients use the agent's address.
     pub address: String,
-    /// Its port; 0 if it has none.
+    /// Its port, or 0 if it has none.
     pub port: u16,
-    /// A Unix socket instead of a port.
+    /// The path of a Unix socket to use instead of a port.
     pub socket: String,
-    /// Further addresses and ports, by name.
+    /// Additional addresses and ports, by name (`TaggedAddresses`).
     pub addresses: BTreeMap<String, (String, u16)>,
-    /// Further texts, by name.
+    /// Arbitrary metadata.
     pub meta: BTreeMap<String, String>,
-    /// Its weight while it is passing, and while it is at warning.
+    /// Its weights for the statuses `passing` and `warning`.
     pub weights: (u32, u32),
     /// Whether other programs may change its tags.
     pub tag_override: bool,
@@ -97,7 +98,7 @@ pub struct Registration {
 /// What happens to the keys of a session when it ends.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub enum Behavior {
-    /// The keys are free again.
+    /// The keys are unlocked, and keep their values.
     #[default]
     Release,
     /// The keys are deleted.
@@ -107,94 +108,94 @@ pub enum Behavior {
 /// A session, as a client creates it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct SessionSpec {
-    /// A name for people.
+    /// A human-readable name.
     pub name: String,
-    /// Time for which its keys cannot be acquired after its end.
+    /// How long its keys can't be acquired after it ends.
     pub lock_delay: Duration,
-    /// What happens to its keys at its end.
+    /// What happens to its keys when it ends.
     pub behavior: Behavior,
-    /// The longest time between two renewals. `None`: it ends only when it is destroyed, or because
-    /// of a check.
+    /// How often the client has to renew it. Without a TTL, it only ends when it's destroyed or
+    /// because of a check.
     pub ttl: Option<Duration>,
-    /// The TTL in the client's own form.
+    /// The TTL as the client wrote it, which responses repeat.
     pub ttl_text: String,
-    /// The node of the session. If it is empty, this is the node of the server.
+    /// The node that it belongs to. Empty means this server's node.
     pub node: String,
-    /// The checks on which it depends, in the client's three lists.
+    /// The checks that it depends on.
     pub checks: SessionChecks,
 }
 
-/// The checks on which a session depends.
+/// The IDs of the checks that a session depends on. A client can list them in three fields.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct SessionChecks {
     /// `NodeChecks`.
     pub node: Vec<String>,
-    /// `ServiceChecks`; `None` if the client has not sent this list.
+    /// `ServiceChecks`, or `None` if the client didn't send it.
     pub service: Option<Vec<String>>,
     /// `Checks`, the older form.
     pub older: Vec<String>,
 }
 
 impl SessionChecks {
-    /// The checks of all three lists.
+    /// Iterates over all three lists.
     pub fn all(&self) -> impl Iterator<Item = &String> {
         let service = self.service.iter().flatten();
         self.older.iter().chain(&self.node).chain(service)
     }
 }
 
-/// The form of the answer to a read of keys.
+/// What a read of the key-value store returns.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum KvRead {
-    /// The entry.
+    /// One entry, as JSON.
     Entry,
-    /// The value without JSON.
+    /// One value, as raw bytes (`?raw`).
     Raw,
-    /// All entries under a prefix.
+    /// All the entries under a prefix (`?recurse`).
     Recurse,
-    /// The keys under a prefix, up to the next separator.
+    /// The keys under a prefix, each cut off after this separator (`?keys`).
     Keys(String),
 }
 
 /// The condition for a write.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum KvWhen {
-    /// There is none.
+    /// The write is unconditional.
     Always,
     /// The key was last changed at this index. With 0, the key must not exist.
     Unchanged(u64),
-    /// No other session holds the key. This session holds it afterwards.
+    /// No other session holds the key. The write acquires it for this session.
     Acquire(String),
-    /// This session holds the key. Afterwards the key is free.
+    /// This session holds the key. The write releases it.
     Release(String),
 }
 
-/// The instances in a question about health.
+/// The instances that [`Request::AgentHealth`] asks about.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum OfAgent {
-    /// An instance, by its id.
+    /// The instance with this ID.
     Instance(String),
-    /// All instances of a service, by its name.
+    /// All the instances of the service with this name.
     Service(String),
 }
 
-/// The requests.
+/// A request to the server. The variants that have a [`Blocking`] can wait for a change.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Request {
-    /// Registers an instance, or changes it.
+    /// Registers or updates an instance.
     Register {
         /// The instance.
         service: Box<Registration>,
-        /// Its checks. Checks that it has already stay.
+        /// The checks to add or update.
         checks: Vec<CheckSpec>,
-        /// Whether checks that are not in this list are removed.
+        /// Whether to remove the instance's other checks.
         replace: bool,
     },
-    /// Removes an instance.
+    /// Removes the instance with this ID.
     Deregister(String),
-    /// Reports the state of a check.
+    /// Reports a TTL check's status, which counts as a heartbeat.
     Check {
-        /// The check.
+        /// The check's ID.
         id: String,
         /// Its status.
         status: Status,
@@ -205,61 +206,60 @@ pub enum Request {
     CheckRegister {
         /// The check.
         check: Box<CheckSpec>,
-        /// The instance; `None` for the node.
+        /// The instance's ID, or `None` for the node.
         service: Option<String>,
     },
-    /// Removes a check.
+    /// Removes the check with this ID.
     CheckDeregister(String),
-    /// Starts or ends the maintenance of an instance, or of the node.
+    /// Turns maintenance mode on or off.
     Maintenance {
-        /// The instance; `None` for the node.
+        /// The instance's ID, or `None` for the node.
         service: Option<String>,
-        /// The reason; `None` ends the maintenance.
+        /// The reason for turning it on, or `None` to turn it off.
         reason: Option<String>,
     },
-    /// Asks for the methods of a path.
+    /// An `OPTIONS` request for a path that allows these methods.
     Methods(&'static str),
-    /// Asks for information about this agent.
+    /// Describes this agent.
     Agent,
-    /// The instances of this agent.
+    /// Lists this agent's instances.
     AgentServices,
-    /// An instance of this agent. The answer can wait until the hash of its definition changes.
+    /// Reads one instance. It can block until the hash of the instance's definition changes.
     AgentService {
-        /// The instance.
+        /// The instance's ID.
         id: String,
-        /// The hash that the client already has. If it is empty, the answer is sent at once.
+        /// The last hash that the client has seen. If it's empty, the query doesn't block.
         hash: String,
-        /// The time limit.
+        /// How long to wait for a change.
         wait: Duration,
     },
-    /// The checks of this agent.
+    /// Lists this agent's checks.
     AgentChecks,
-    /// The health of one instance of this agent, or of all instances of a service. The HTTP status
-    /// of the answer shows it too.
+    /// Reads the health of an instance or a service, which also determines the HTTP status.
     AgentHealth {
         /// The instances.
         of: OfAgent,
-        /// Whether only the status is wanted, as text.
+        /// Whether to send only the status, as plain text.
         text: bool,
     },
-    /// The members of the cluster.
+    /// Lists the members of the cluster.
     Members,
-    /// The catalog's nodes.
+    /// Lists the catalog's nodes.
     Nodes(Blocking),
-    /// The catalog's services and their tags.
+    /// Lists the catalog's services and their tags.
     Services(Blocking),
-    /// The instances of a service.
+    /// Lists a service's instances.
     Service {
-        /// Its name.
+        /// The service's name.
         name: String,
         /// Only instances with all of these tags.
         tags: Vec<String>,
         /// The parameters of the blocking query.
         blocking: Blocking,
     },
-    /// The instances of a service with their checks.
+    /// Lists a service's instances with their checks.
     Health {
-        /// Its name.
+        /// The service's name.
         name: String,
         /// Only instances whose checks are all passing.
         passing: bool,
@@ -268,49 +268,49 @@ pub enum Request {
         /// The parameters of the blocking query.
         blocking: Blocking,
     },
-    /// The checks of a node.
+    /// Lists the checks on the node with this name.
     NodeChecks(String, Blocking),
-    /// The checks with one status; `None` for all checks.
+    /// Lists the checks that have this status, or all checks if it's `None`.
     ChecksInState(Option<Status>, Blocking),
-    /// The instances on a node.
+    /// Lists the instances on a node.
     NodeServices {
         /// The node's name.
         node: String,
-        /// Whether the client wants a list, and not an object with the ids as keys.
+        /// Whether to respond with an array, instead of an object keyed by ID.
         list: bool,
         /// The parameters of the blocking query.
         blocking: Blocking,
     },
-    /// The checks of a service.
+    /// Lists the checks of a service's instances.
     HealthChecks {
-        /// Its name.
+        /// The service's name.
         name: String,
         /// The parameters of the blocking query.
         blocking: Blocking,
     },
-    /// The leader's address.
+    /// Reads the leader's address.
     Leader,
-    /// The servers' addresses.
+    /// Lists the servers' addresses.
     Peers,
-    /// The names of the datacenters.
+    /// Lists the datacenters.
     Datacenters,
     /// Creates a session.
     SessionCreate(SessionSpec),
-    /// Renews a session.
+    /// Renews the session with this UUID.
     SessionRenew(String),
-    /// Ends a session.
+    /// Ends the session with this UUID.
     SessionDestroy(String),
-    /// One session.
+    /// Reads the session with this UUID.
     SessionInfo(String, Blocking),
-    /// All sessions.
+    /// Lists all the sessions.
     SessionList(Blocking),
-    /// The sessions of a node.
+    /// Lists the sessions of the node with this name.
     NodeSessions(String, Blocking),
     /// Reads keys.
     KvGet {
         /// The key, or the prefix.
         key: String,
-        /// The form of the answer.
+        /// What to return.
         read: KvRead,
         /// The parameters of the blocking query.
         blocking: Blocking,
@@ -321,7 +321,7 @@ pub enum Request {
         key: String,
         /// Its value.
         value: Vec<u8>,
-        /// A number that the client chooses.
+        /// An arbitrary number to store with the value.
         flags: u64,
         /// The condition for the write.
         when: KvWhen,
@@ -330,7 +330,7 @@ pub enum Request {
     KvDelete {
         /// The key, or the prefix.
         key: String,
-        /// Whether it is a prefix.
+        /// Whether `key` is a prefix.
         recurse: bool,
         /// If this is set, the key is deleted only if it was last changed at this index.
         cas: Option<u64>,

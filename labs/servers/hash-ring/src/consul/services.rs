@@ -1,4 +1,7 @@
-//! Services and their instances.
+//! Handles the requests that register, deregister and list the instances of services.
+//!
+//! The node stores each full registration. The lab's catalog gets a summary with the instance's
+//! overall status, and runs the blocking queries for a service's instances.
 
 use super::answer::{Answer, Instance, Reply};
 use super::node::{InstanceState, Turn};
@@ -14,17 +17,18 @@ use xxhash_rust::xxh3::Xxh3;
 
 type Outcome = Result<Answer, Refused>;
 
-/// The id of an instance in the catalog; see [`super::checks::member`].
+/// Returns an instance's ID in the catalog. The prefix keeps it apart from
+/// [`super::checks::member`].
 fn member(id: &str) -> Member {
     Member::new(format!("service/{id}"))
 }
 
-/// The name of a service in the catalog. Upper and lower case make no difference.
+/// Returns a service's name in the catalog. Service names are case-insensitive.
 pub fn service(name: &str) -> Service {
     Service::new(name.to_lowercase())
 }
 
-/// The hash of a registration.
+/// Returns the `ContentHash` of a registration, which a client can block on.
 pub fn content_hash(service: &Registration) -> String {
     format!("{:x}", hash_of(service))
 }
@@ -36,7 +40,7 @@ fn hash_of(content: &impl Hash) -> u64 {
 }
 
 impl Turn<'_, '_> {
-    /// Whether this number of new instances and checks is within the limits.
+    /// Fails if adding this many instances and checks would exceed the limit.
     pub fn check_capacity(&self, instances: usize, checks: usize) -> Result<(), Refused> {
         let max = self.cx.cfg().max_entries;
         let instance_count = self.node.instances.len();
@@ -49,7 +53,7 @@ impl Turn<'_, '_> {
         Ok(())
     }
 
-    /// Registers an instance. Its present checks stay, unless `replace` is true.
+    /// Registers or updates an instance. It keeps its existing checks unless `replace` is true.
     pub fn register(&mut self, new: &Registration, checks: &[CheckSpec], replace: bool) -> Outcome {
         let exists = self.node.instances.contains_key(&new.id);
         let is_new = |check: &&CheckSpec| !self.node.checks.contains_key(&check.id);
@@ -59,6 +63,7 @@ impl Turn<'_, '_> {
         add_default_tagged_addresses(&mut new);
         let id = new.id.clone();
         let old = self.node.instances.remove(&id);
+        // Add before removing, so that a service or a tag that stays doesn't count as a change.
         let mut list_changed = self.node.service_list.add(&new);
         list_changed |= old
             .as_ref()
@@ -93,8 +98,8 @@ impl Turn<'_, '_> {
         Ok(Answer::Done)
     }
 
-    /// Updates an instance in the catalog. If anything has changed, the queries that wait for it
-    /// are answered.
+    /// Copies an instance's current state to the catalog, which wakes the queries for its service
+    /// if anything changed.
     pub fn sync_instance(&mut self, id: &str) {
         let Some(state) = self.node.instances.get(id) else {
             return;
@@ -114,7 +119,7 @@ impl Turn<'_, '_> {
             port: registered.port,
             weight: registered.weights.0,
             tags: Vec::new(),
-            // About the other fields, the catalog must know only whether they have changed.
+            // The catalog only needs to know whether the other fields changed, so a hash is enough.
             meta: BTreeMap::from([(
                 "content".into(),
                 hash_of(&(registered, check_states)).to_string(),
@@ -131,7 +136,6 @@ impl Turn<'_, '_> {
         });
     }
 
-    /// Removes an instance.
     pub fn deregister(&mut self, id: &str) -> Outcome {
         if self.remove_service(id) {
             Ok(Answer::Done)
@@ -165,7 +169,6 @@ impl Turn<'_, '_> {
         true
     }
 
-    /// The health of instances of this agent.
     pub fn agent_health(&self, of: &OfAgent, text: bool) -> Answer {
         let found = match of {
             OfAgent::Instance(id) => self.instance(id).into_iter().collect(),
@@ -184,7 +187,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// The instances of this agent, which is the only one.
+    /// Lists all the instances, since this is the only agent.
     pub fn agent_services(&self) -> Answer {
         Answer::AgentServices(
             self.node
@@ -195,7 +198,6 @@ impl Turn<'_, '_> {
         )
     }
 
-    /// One instance of this agent.
     pub fn agent_service(&self, id: &str) -> Outcome {
         let state = self
             .node
@@ -206,7 +208,6 @@ impl Turn<'_, '_> {
         Ok(Answer::AgentService(state.service.clone().into(), hash))
     }
 
-    /// The instances on a node.
     pub fn node_services(&self, node: &str, list: bool) -> Answer {
         if !self.is_this_node(node) {
             return Answer::NoNode { list };
@@ -220,7 +221,7 @@ impl Turn<'_, '_> {
         Answer::NodeServices { instances, list }
     }
 
-    /// Whether this is the name of this node, the only one.
+    /// Returns true if `node` is this server's name, ignoring case.
     pub fn is_this_node(&self, node: &str) -> bool {
         let own = &self.cx.cfg().identity.node;
         own.to_lowercase() == node.to_lowercase()
@@ -231,7 +232,8 @@ impl Turn<'_, '_> {
         self.to_instance(&known)
     }
 
-    /// The instances of a service. The answer can wait.
+    /// Passes a query for a service's instances to the catalog, where it may block.
+    /// [`Self::instances_reply`] builds the response.
     pub fn health(&mut self, op: OpId, request: Request) {
         let (name, passing, blocking) = match &request {
             Request::Health {
@@ -264,7 +266,7 @@ impl Turn<'_, '_> {
         self.query_catalog(op, request, query);
     }
 
-    /// Takes the answer of the catalog.
+    /// Converts the catalog's `reply` to the response for the client's `request`.
     pub fn instances_reply(&self, request: &Request, reply: hash_ring::Reply) -> Reply {
         let hash_ring::Reply::Instances { index, list } = reply else {
             let answer = Err(Refused::failed("the catalog answered something else"));
@@ -298,7 +300,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// An instance of the catalog, with the part that only this interface knows.
+    /// Combines an entry of the catalog with the registration and the checks that we store.
     fn to_instance(&self, known: &Known) -> Option<Instance> {
         let id = known.instance.id.as_str().strip_prefix("service/")?;
         let state = self.node.instances.get(id)?;
@@ -311,7 +313,6 @@ impl Turn<'_, '_> {
         })
     }
 
-    /// The list of services has changed.
     fn services_changed(&mut self) {
         self.node.services_index = self.node.catalog.last_index().0;
         self.wake(&Topic::Services);
@@ -333,8 +334,8 @@ fn with_tags(tags: &[String], mut instances: Vec<Instance>) -> Vec<Instance> {
     instances
 }
 
-/// An address that is an IP address is also listed under its kind, unless the client has given
-/// another one there.
+/// If the service's address is an IP address, uses it as the LAN and WAN address too, unless the
+/// client set those.
 fn add_default_tagged_addresses(service: &mut Registration) {
     let names = match service.address.parse() {
         Ok(IpAddr::V4(_)) => ["lan_ipv4", "wan_ipv4"],

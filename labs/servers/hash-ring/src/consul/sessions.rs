@@ -1,4 +1,5 @@
-//! Sessions.
+//! Handles the requests under `/v1/session/`. The lab's catalog decides when a session ends. This
+//! module gives sessions their UUIDs, and releases their keys afterward.
 
 use super::answer::{Answer, SessionState};
 use super::decode::NODE_CHECK;
@@ -12,13 +13,14 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 type Outcome = Result<Answer, Refused>;
 
-/// A session ends when it was not renewed for this number of TTLs. Consul does the same, because
-/// the TTL is only the shortest time.
+/// A session ends after this many TTLs without a renewal. Consul does the same, because its TTL is
+/// only a lower bound.
 const TTL_MULTIPLIER: u32 = 2;
 
-/// The number of a session in the form of a UUID, as clients expect it. `salt` is a different
-/// number after each restart of the server, so that an old session is never confused with a new
-/// one.
+/// Formats a session's ID as the UUID that clients expect.
+///
+/// The second half is the ID, and the first half is its hash. `salt` changes with every restart, so
+/// a session from before a restart isn't mistaken for a new one.
 pub fn uuid(salt: u64, id: SessionId) -> String {
     let hash = xxh3_64_with_seed(&id.0.to_le_bytes(), salt);
     format!(
@@ -31,8 +33,9 @@ pub fn uuid(salt: u64, id: SessionId) -> String {
     )
 }
 
-/// The number in a UUID; `None` if this server has not created it since its start.
+/// Reverses [`uuid`]. Returns `None` if `text` is malformed or was made with another salt.
 pub fn parse_uuid(salt: u64, text: &str) -> Option<SessionId> {
+    // Skip the hash, `xxxxxxxx-xxxx-xxxx-`.
     let (_, suffix) = text.split_at_checked(19)?;
     let digits = suffix.replace('-', "");
     let id = SessionId(u64::from_str_radix(&digits, 16).ok()?);
@@ -40,7 +43,7 @@ pub fn parse_uuid(salt: u64, text: &str) -> Option<SessionId> {
 }
 
 impl Turn<'_, '_> {
-    /// Creates a session.
+    /// Creates a session. All its checks have to exist, and none of them may be critical.
     pub fn session_create(&mut self, spec: &SessionSpec) -> Outcome {
         if self.node.sessions.len() >= self.cx.cfg().max_entries {
             return Err(Refused::failed("too many sessions: destroy some first"));
@@ -49,7 +52,7 @@ impl Turn<'_, '_> {
             return Err(Refused::failed("Missing node registration"));
         }
 
-        // The node's own check is passing whenever this server answers.
+        // The node's built-in check always passes.
         let ids = spec.checks.all().filter(|id| *id != NODE_CHECK);
         let mut checks = Vec::new();
         for id in ids {
@@ -82,7 +85,6 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Renews a session.
     pub fn session_renew(&mut self, text: &str) -> Outcome {
         let unknown = || Refused::unknown(format!("Session id '{text}' not found"));
         let id = parse_uuid(self.node.salt, text).ok_or_else(unknown)?;
@@ -95,7 +97,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Ends a session.
+    /// Ends a session. This succeeds even if the session doesn't exist.
     pub fn session_destroy(&mut self, text: &str) -> Outcome {
         if let Some(id) = parse_uuid(self.node.salt, text) {
             self.call_catalog(hash_ring::Request::DestroySession(id));
@@ -112,7 +114,7 @@ impl Turn<'_, '_> {
         })
     }
 
-    /// One session, or all sessions.
+    /// Handles `SessionInfo`, `NodeSessions` and `SessionList`.
     pub fn session_read(&self, request: &Request) -> Answer {
         let ids = match request {
             Request::SessionInfo(text, _) => parse_uuid(self.node.salt, text).into_iter().collect(),
@@ -128,8 +130,8 @@ impl Turn<'_, '_> {
         self.wake(&Topic::Sessions);
     }
 
-    /// The catalog reports that these sessions have ended. Their keys are free again, or are
-    /// deleted.
+    /// Releases or deletes the keys of the sessions that the catalog has ended, and wakes the
+    /// affected queries.
     pub fn sessions_ended(&mut self, ids: &[SessionId]) {
         for id in ids {
             let Some((spec, _)) = self.node.sessions.remove(id) else {

@@ -1,4 +1,7 @@
-//! [`Waits`]: the queries that wait for a change, except those that wait in the catalog.
+//! Blocking queries, apart from those for a service's instances, which wait in the catalog.
+//!
+//! A query names a [`Topic`] and the [`Version`] of it that the client has seen. It waits until its
+//! timeout, or until a handler changes the topic and calls [`Turn::wake`].
 
 use super::answer::{Answer, Reply};
 use super::keys;
@@ -11,34 +14,32 @@ use node::OpId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The subject of a query.
+/// Something that a query can wait on.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Topic {
-    /// Keys.
     Kv(KvRange),
     /// The list of services.
     Services,
-    /// The sessions.
     Sessions,
     /// The nodes, which never change here.
     Nodes,
     /// The checks, and the instances that they check.
     Checks,
-    /// The registration of an instance.
+    /// The registration of the instance with this ID.
     Definition(String),
 }
 
-/// The state of a topic that a client already has.
+/// Identifies one state of a topic.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Version {
-    /// The state at this index; 0 means none.
+    /// A change index. A client that hasn't seen any state sends 0.
     Index(u64),
-    /// The state with this hash; an empty one means none.
+    /// A content hash. A client that hasn't seen any state sends an empty one.
     Hash(String),
 }
 
 impl Version {
-    /// Whether the state `current` is newer than this one.
+    /// Returns true if a client that has this version should get `current` without waiting.
     fn is_behind(&self, current: &Version) -> bool {
         match (self, current) {
             (Version::Index(seen), Version::Index(current)) => *seen == 0 || seen < current,
@@ -48,7 +49,6 @@ impl Version {
     }
 }
 
-/// A query that waits.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Waiting {
     op: OpId,
@@ -57,7 +57,7 @@ struct Waiting {
     seen: Version,
 }
 
-/// All queries that wait.
+/// The queries that are waiting. Each has a number, which also identifies its timer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Waits {
     by_number: BTreeMap<u64, Waiting>,
@@ -67,7 +67,6 @@ pub struct Waits {
 }
 
 impl Waits {
-    /// The number of queries that wait.
     pub fn len(&self) -> usize {
         self.by_number.len()
     }
@@ -96,14 +95,15 @@ impl Waits {
         Some(waiting)
     }
 
-    /// Removes a query whose client has closed the connection. Returns its number.
+    /// Removes a query whose client has disconnected. Returns its number, so that the caller can
+    /// cancel its timer.
     pub fn cancel(&mut self, op: OpId) -> Option<u64> {
         let number = *self.by_op.get(&op)?;
         self.take(number);
         Some(number)
     }
 
-    /// The queries for this topic whose clients do not have the present state.
+    /// Returns the numbers of the queries on `topic` that haven't seen its `current` version.
     fn outdated(&self, topic: &Topic, current: &Version) -> Vec<u64> {
         let numbers = self.by_topic.get(topic).into_iter().flatten();
         let is_outdated = |number: &u64| {
@@ -115,7 +115,7 @@ impl Waits {
     }
 }
 
-/// The topic of a query, the state that its client already has, and the time limit.
+/// Returns a query's topic, the version that its client has seen, and its timeout.
 fn blocking_parameters(request: &Request) -> Option<(Topic, Version, Duration)> {
     let (topic, blocking) = match request {
         Request::Nodes(blocking) => (Topic::Nodes, blocking),
@@ -142,8 +142,7 @@ fn blocking_parameters(request: &Request) -> Option<(Topic, Version, Duration)> 
 }
 
 impl Turn<'_, '_> {
-    /// Answers a query at once if there is a newer state than the client's, and lets it wait
-    /// otherwise.
+    /// Replies right away if the client is out of date, and otherwise makes the query wait.
     pub fn reply_or_wait(&mut self, op: OpId, request: Request) {
         let Some((topic, seen, wait)) = blocking_parameters(&request) else {
             return self.ret(op, None, Err(Refused::failed("this cannot wait")));
@@ -174,7 +173,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Answers a query at its time limit, with the present state.
+    /// Replies to a waiting query with the current state, after a change or a timeout.
     pub fn finish_wait(&mut self, number: u64) {
         if let Some(waiting) = self.node.waits.take(number) {
             let reply = self.current_reply(&waiting.topic, &waiting.request);
@@ -182,9 +181,9 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// The topic has changed: answers the queries that wait for it.
+    /// Replies to the queries that a change to `topic` has made out of date.
     pub fn wake(&mut self, topic: &Topic) {
-        // The state of a prefix is found only by going through its keys, so this is done only if a query waits.
+        // Finding a prefix's version means scanning its keys, so skip that if nobody is waiting.
         if !self.node.waits.by_topic.contains_key(topic) {
             return;
         }
@@ -196,7 +195,6 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// The present state of the topic.
     fn current_version(&self, topic: &Topic) -> Version {
         Version::Index(match topic {
             Topic::Kv(range) => self.node.kv.changed(range),

@@ -1,4 +1,5 @@
-//! [`Handler`]: one request and its answer.
+//! Handles one HTTP request to the registry: reads its body, has the node run it, and builds the
+//! response.
 
 use super::unread::{MAX_UNCOUNTED_BYTES, UnreadLimit};
 use crate::consul::{
@@ -22,7 +23,7 @@ const INDEX: HeaderName = HeaderName::from_static("x-consul-index");
 const KNOWN_LEADER: HeaderName = HeaderName::from_static("x-consul-knownleader");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("x-consul-lastcontact");
 
-/// What is needed to answer a request.
+/// The state that all connections share.
 pub(super) struct Handler {
     pub shell: Shell<ConsulNode>,
     pub config: Arc<ConsulConfig>,
@@ -30,11 +31,11 @@ pub(super) struct Handler {
     pub unread: UnreadLimit,
     /// One permit for each byte of large request bodies that we're willing to read at a time.
     pub incoming: Semaphore,
+    /// Becomes true when the server starts to shut down.
     pub stopping: watch::Receiver<bool>,
 }
 
 impl Handler {
-    /// Handles one request.
     pub async fn handle(&self, request: Request<Incoming>) -> Response<Full<Bytes>> {
         let query = request.uri().query().unwrap_or_default();
         let parameter = |name: &str| {
@@ -75,6 +76,7 @@ impl Handler {
         to_response(encoded, body)
     }
 
+    /// Decodes `request` and waits for the node's reply, or for the server to shut down.
     async fn run_request(&self, request: Request<Incoming>) -> Result<Reply, Refused> {
         let (head, body) = request.into_parts();
         let path = head.uri.path();
@@ -102,6 +104,8 @@ impl Handler {
         }
     }
 
+    /// Reads a whole request body. One that may be large first waits for its permits, and that wait
+    /// counts toward the timeout.
     async fn read_body(&self, path: &str, body: Incoming) -> Result<Bytes, Refused> {
         let limit = longest_body(path);
         let announced = body.size_hint().upper().unwrap_or(u64::MAX);
@@ -126,7 +130,7 @@ impl Handler {
     }
 }
 
-/// The parameters of a request. Consul also takes some of them from header fields.
+/// Returns the query string, taking into account the headers that Consul treats as parameters.
 fn query_string(head: &Parts) -> Result<Cow<'_, str>, Refused> {
     for (name, feature) in [
         ("X-Consul-Namespace", "Namespaces"),
@@ -146,7 +150,7 @@ fn query_string(head: &Parts) -> Result<Cow<'_, str>, Refused> {
     let query = head.uri.query().unwrap_or_default();
     let accepted = head.headers.get(ACCEPT).map(HeaderValue::as_bytes);
     let wants_text = accepted.is_some_and(|types| types.starts_with(b"text/plain"));
-    // Of two parameters with the same name, the first one counts.
+    // If a parameter appears twice, the first one wins.
     Ok(if wants_text {
         format!("format=text&{query}").into()
     } else {

@@ -1,4 +1,4 @@
-//! [`UnreadLimit`]: a limit on the large responses that clients haven't read yet.
+//! Limits the memory that's taken up by large responses that clients haven't read yet.
 
 use bytes::Bytes;
 use std::sync::Arc;
@@ -36,6 +36,7 @@ impl UnreadLimit {
     }
 }
 
+/// A body that subtracts its size from the shared count when hyper drops it.
 struct CountedBody {
     body: Vec<u8>,
     bytes: Arc<AtomicUsize>,

@@ -15,14 +15,14 @@ pub(super) enum ReadAhead {
     Complete(Bytes),
     /// The body is larger, or it may be a stream that never ends.
     Streaming(Streaming),
-    /// The sender broke off.
+    /// Reading failed partway, for example because the sender disconnected.
     Broken,
     /// The body announced a small length, but didn't arrive in time.
     TimedOut,
 }
 
-/// Reads a small body completely. A body that announces its length gets `small_body_timeout` to arrive. One
-/// that doesn't only gets `hold`, and is then passed on as a stream.
+/// Buffers `body` if it's small. A body that announces a small length has `small_body_timeout` to
+/// arrive. One without a length only gets `hold`, and is then passed on as a stream.
 pub(super) async fn read(
     mut body: Incoming,
     small_body_timeout: Duration,
@@ -37,6 +37,7 @@ pub(super) async fn read(
     let has_length = body.size_hint().upper().is_some();
 
     let mut prefix = BytesMut::new();
+    // Resolves to true if the body ended before it outgrew `SMALL`.
     let read_to_end = async {
         while prefix.len() <= SMALL {
             match body.frame().await.transpose()? {
@@ -56,7 +57,8 @@ pub(super) async fn read(
     }
 }
 
-/// A body whose first bytes may have been read already. If so, its length is unknown.
+/// A body to be streamed: the `prefix` that we've already read, followed by the `rest`. There's
+/// only a prefix if the length is unknown, so the size hint can ignore it.
 pub(super) struct Streaming {
     prefix: Bytes,
     rest: Incoming,

@@ -1,5 +1,5 @@
-//! An answer on its way to the client. A small one is read completely first, and a larger one
-//! passes through.
+//! Relays a backend's response to the client. A small response is buffered first, so that the
+//! request can still be retried if the backend fails. A larger one is streamed.
 
 use super::Proxy;
 use super::ahead::{self, ReadAhead, Streaming};
@@ -16,10 +16,10 @@ use std::rc::Rc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-/// The body of an answer.
+/// A response body, either buffered or streamed.
 pub(super) type Body = Either<Full<Bytes>, StreamedResponse>;
 
-/// An answer of the proxy itself.
+/// Creates a plain-text response that comes from the proxy itself.
 pub(super) fn error_response(status: StatusCode, text: &'static str) -> Response<Body> {
     let mut response = Response::new(Either::Left(Full::new(Bytes::from_static(text.as_bytes()))));
     *response.status_mut() = status;
@@ -28,8 +28,8 @@ pub(super) fn error_response(status: StatusCode, text: &'static str) -> Response
     response
 }
 
-/// Passes the answer of a backend on. A small answer is read completely first. If this fails, the
-/// request is returned, so that it can be sent again.
+/// Turns a backend's response into the client's. If the body fails while we're still buffering it,
+/// gives `in_flight` back, so that the caller can report the failure and retry.
 pub(super) async fn relay(
     proxy: &Rc<Proxy>,
     response: Response<Incoming>,
@@ -68,10 +68,11 @@ pub(super) async fn relay(
     Ok(Response::from_parts(head, Either::Left(Full::new(bytes))))
 }
 
-/// A body that passes through. At its end, the connection to the backend is kept, and the balancer
-/// learns that the request is no longer under way.
+/// A response body that's being streamed. When it ends, it returns the connection to the pool and
+/// reports the outcome to the balancer.
 pub(super) struct StreamedResponse {
     body: Streaming,
+    /// What [`Self::finish`] needs. It's `None` once that has run.
     attempt: Option<(Rc<Proxy>, Connection, Instance, InFlight)>,
 }
 
@@ -84,8 +85,8 @@ impl StreamedResponse {
             proxy.pool.put_idle(&backend, connection);
             in_flight.report(Outcome::Answered);
         } else {
-            // The client has already received the head. So the request cannot be sent again, and an
-            // offered try is given up.
+            // The client already has the head, so we can't retry. If the balancer offers another
+            // attempt, dropping `in_flight` abandons it.
             proxy.pool.close_idle(&backend.id);
             in_flight.report(Outcome::Failed);
         }

@@ -1,4 +1,5 @@
-//! One request: its key, its tries and its answer.
+//! Proxies one HTTP request: asks the balancer for a backend, sends the request there, and retries
+//! for as long as the balancer says to. The probes of ejected backends are here too.
 
 use super::ahead::{self, ReadAhead};
 use super::answer::{Body, error_response};
@@ -20,10 +21,11 @@ use std::rc::Rc;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// A request that counts as under way in the balancer, until the end of its try is reported.
+/// A request that the balancer counts toward a backend's load until we report its outcome.
 pub(super) struct InFlight {
     proxy: Rc<Proxy>,
     request: RequestId,
+    /// True if the balancer has ordered an attempt whose outcome we haven't reported yet.
     is_pending: bool,
 }
 
@@ -45,7 +47,7 @@ impl InFlight {
         (in_flight, routed)
     }
 
-    /// Reports the end of a try, and returns the next decision.
+    /// Reports the outcome of an attempt, and returns the balancer's next decision.
     pub fn report(&mut self, outcome: Outcome) -> Option<Routed> {
         let request = self.request;
         let routed = self.proxy.decide(Route::Ended { request, outcome });
@@ -55,7 +57,7 @@ impl InFlight {
 }
 
 impl Drop for InFlight {
-    /// The client has closed its connection, or another try is not possible.
+    /// Abandons the pending attempt, because the client disconnected or we can't retry.
     fn drop(&mut self) {
         if self.is_pending {
             self.report(Outcome::Abandoned);
@@ -63,28 +65,28 @@ impl Drop for InFlight {
     }
 }
 
-/// The request that is sent, once or several times.
+/// A client's request, in a form that we can build each attempt from.
 struct Outgoing {
     head: request::Parts,
-    /// The body. A body that passes through is taken by the first try, so there is no second one.
+    /// A streamed body. An attempt takes it, and only puts it back if nothing was sent.
     body: Option<RequestBody>,
-    /// A complete body, which can be sent again.
+    /// A buffered body, which can be sent any number of times.
     buffered: Option<Bytes>,
-    /// Shows whether the body still moves.
     progress: Progress,
-    /// Set if the client wants to continue without HTTP.
+    /// Set if the client asked for a WebSocket.
     upgrade: Option<Upgrade>,
 }
 
 impl Outgoing {
-    /// The request for the next try.
+    /// Builds the request for the next attempt. Returns `None` if a streamed body is used up, or if
+    /// there's no valid `Host` to send.
     fn next_request(&mut self, backend: &Instance) -> Option<Request<RequestBody>> {
         let body = match &self.buffered {
             Some(bytes) => Either::Left(Full::new(bytes.clone())),
             None => self.body.take()?,
         };
         let mut request = Request::from_parts(self.head.clone(), body);
-        // A client with HTTP/1.0 may leave the host out. Then it is the backend (RFC 9112, section 3.2).
+        // An HTTP/1.0 client may omit `Host`, but HTTP/1.1 requires it (RFC 9112, section 3.2).
         if !request.headers().contains_key(HOST) {
             request.headers_mut().insert(HOST, host_header(backend)?);
         }
@@ -92,7 +94,7 @@ impl Outgoing {
     }
 }
 
-/// Handles the request of a client.
+/// Proxies a client's request. Every failure becomes an error response.
 pub(super) async fn handle(
     proxy: Rc<Proxy>,
     peer: SocketAddr,
@@ -143,7 +145,7 @@ pub(super) async fn handle(
         }
     };
 
-    // A body that passes through cannot be sent a second time, whatever the method is.
+    // A streamed body can't be sent twice, whatever the method.
     let idempotent = buffered.is_some() && is_idempotent(&head.method);
     let (in_flight, routed) = InFlight::begin(&proxy, key, idempotent);
     let outgoing = Outgoing {
@@ -165,6 +167,7 @@ fn ring_key(key_by: &KeyBy, head: &request::Parts) -> u64 {
     hash_key(header.map_or(head.uri.path().as_bytes(), |value| value.as_bytes()))
 }
 
+/// Follows the balancer's decisions, starting with `routed`, until there's a response.
 async fn send_with_retries(
     proxy: Rc<Proxy>,
     mut in_flight: InFlight,
@@ -175,6 +178,7 @@ async fn send_with_retries(
         let backend = match routed {
             Some(Routed::Try { backend, .. }) => backend,
             Some(Routed::GiveUp(reason)) => return give_up(reason),
+            // We only get this after abandoning an attempt because of the client's body.
             Some(Routed::Finished) => {
                 return error_response(
                     StatusCode::BAD_REQUEST,
@@ -208,8 +212,8 @@ async fn send_with_retries(
     }
 }
 
-/// One try, over a kept connection or a new one. It returns when an answer has started to arrive,
-/// or when the try has failed.
+/// Sends the request to `backend`, and returns as soon as the response's head arrives. If a pooled
+/// connection turns out to be unusable, moves on to the next one, and finally to a new one.
 async fn attempt(
     proxy: &Proxy,
     backend: &Instance,
@@ -227,7 +231,8 @@ async fn attempt(
             return Err(not_sent(outgoing, request));
         };
 
-        // The answer can arrive before the whole request was sent. The connection is not free until then.
+        // A response can arrive before its request is fully sent, so a pooled connection may still
+        // be busy.
         let ready = timeout(proxy.config.connect_timeout, connection.ready()).await;
         if !matches!(ready, Ok(Ok(()))) {
             if is_new {
@@ -245,16 +250,16 @@ async fn attempt(
         {
             Some(Ok(mut response)) => {
                 strip_hop_by_hop(response.headers_mut());
-                // As these headers, the version belongs to one connection.
+                // The HTTP version is hop-by-hop too.
                 *response.version_mut() = Version::HTTP_11;
                 return Ok((response, connection));
             }
             Some(Err(mut err)) => match err.take_message() {
-                // The backend had closed the kept connection, so it has not received the request.
+                // If we get the request back, the connection closed before it was sent.
                 Some(unsent) if is_new => return Err(not_sent(outgoing, unsent)),
                 Some(unsent) => request = unsent,
                 None => {
-                    // If the client did not send its whole body, this says nothing about the backend.
+                    // It isn't the backend's fault if the client didn't send its whole body.
                     let client_failed = outgoing.buffered.is_none() && err.into_error().is_user();
                     return Err(if client_failed {
                         Outcome::Abandoned
@@ -263,14 +268,14 @@ async fn attempt(
                     });
                 }
             },
-            // The backend has received everything that the client has sent.
+            // It's the client that stalled. The backend has taken everything so far.
             None if outgoing.progress.waits_for_client() => return Err(Outcome::Abandoned),
             None => return Err(failed(proxy, backend)),
         }
     }
 }
 
-/// The name of the backend in a `Host` field.
+/// Formats the backend's address for a `Host` header, with brackets around an IPv6 address.
 fn host_header(backend: &Instance) -> Option<HeaderValue> {
     let host = &backend.host;
     let port = backend.port;
@@ -282,7 +287,7 @@ fn host_header(backend: &Instance) -> Option<HeaderValue> {
     HeaderValue::try_from(host).ok()
 }
 
-/// The request was not sent, and its body is unchanged.
+/// Puts an unsent request's streamed body back for the next attempt.
 fn not_sent(outgoing: &mut Outgoing, request: Request<RequestBody>) -> Outcome {
     if outgoing.buffered.is_none() {
         outgoing.body = Some(request.into_body());
@@ -290,8 +295,8 @@ fn not_sent(outgoing: &mut Outgoing, request: Request<RequestBody>) -> Outcome {
     Outcome::NotSent
 }
 
-/// The backend may have handled the request. If a backend has crashed, its kept connections all
-/// fail in the same way, so they are closed instead of being tried one after the other.
+/// Handles a failure after the backend may have received the request. If it crashed, all its pooled
+/// connections would fail too, so we close them instead of trying each one.
 fn failed(proxy: &Proxy, backend: &Instance) -> Outcome {
     proxy.pool.close_idle(&backend.id);
     Outcome::Failed
@@ -317,7 +322,7 @@ fn give_up(reason: GiveUp) -> Response<Body> {
     }
 }
 
-/// Probes the ejected backends when the balancer orders it.
+/// Probes the ejected backends whenever the balancer asks for it.
 pub(super) async fn run_probes(proxy: Rc<Proxy>) {
     let Ok(Asked::Waits(mut probes)) = proxy.shell.ask(Route::Serve) else {
         return;
@@ -334,7 +339,7 @@ pub(super) async fn run_probes(proxy: Rc<Proxy>) {
     }
 }
 
-/// Whether the backend answers at all, within the time for a connection.
+/// Returns true if the backend responds within the connect timeout, with any status.
 async fn is_reachable(proxy: &Proxy, backend: &Instance) -> bool {
     if proxy.config.mode == super::Mode::Tcp {
         return proxy.pool.open(backend).await.is_ok();

@@ -1,4 +1,4 @@
-//! The header fields that belong to a single connection and are not passed on. Pure.
+//! Checks and rewrites the heads of the messages that the proxy forwards.
 
 use hyper::header::{
     CONNECTION, EXPECT, HOST, HeaderMap, HeaderName, HeaderValue, PROXY_AUTHENTICATE,
@@ -9,6 +9,7 @@ use hyper::{Method, Uri, Version};
 use std::net::IpAddr;
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+/// The headers that only apply to one connection, which we don't forward.
 const HOP_BY_HOP: [HeaderName; 10] = [
     CONNECTION,
     PROXY_AUTHENTICATE,
@@ -22,7 +23,7 @@ const HOP_BY_HOP: [HeaderName; 10] = [
     HeaderName::from_static("proxy-connection"),
 ];
 
-/// Removes the fields that belong to this connection, also those that its `Connection` field names.
+/// Removes the [`HOP_BY_HOP`] headers, and any others that `Connection` names.
 pub(super) fn strip_hop_by_hop(headers: &mut HeaderMap) {
     if headers.contains_key(CONNECTION) {
         let named: Vec<HeaderName> = headers
@@ -41,8 +42,8 @@ pub(super) fn strip_hop_by_hop(headers: &mut HeaderMap) {
     }
 }
 
-/// Whether a request has the right number of `Host` fields (RFC 9112, section 3.2): exactly one, or
-/// none in HTTP/1.0.
+/// Returns true if the request has exactly one `Host` header, or has none and is HTTP/1.0 (RFC
+/// 9112, section 3.2).
 pub(super) fn has_valid_host(head: &request::Parts) -> bool {
     match head.headers.get_all(HOST).iter().count() {
         0 => head.version < Version::HTTP_11,
@@ -50,18 +51,19 @@ pub(super) fn has_valid_host(head: &request::Parts) -> bool {
     }
 }
 
-/// Turns the head of a client's request into the one for a backend.
+/// Prepares a client's request for a backend, and appends `client_ip` to `X-Forwarded-For`.
 pub(super) fn rewrite_for_backend(head: &mut request::Parts, client_ip: IpAddr) {
     let chunked = head.headers.contains_key(TRANSFER_ENCODING);
     strip_hop_by_hop(&mut head.headers);
     if chunked {
-        // Without this field, hyper treats a GET as a request without a body.
+        // Without this header, hyper assumes that a GET has no body.
         let chunked = HeaderValue::from_static("chunked");
         head.headers.insert(TRANSFER_ENCODING, chunked);
     }
     head.version = Version::HTTP_11;
 
-    // A request to a proxy may contain the whole address, with the host. A backend gets only the path.
+    // A request to a proxy may have an absolute URL. The backend gets only the path, with the host
+    // in `Host`.
     if let Some(authority) = head.uri.authority() {
         let host = authority.as_str().rsplit('@').next().unwrap_or_default();
         if let Ok(host) = HeaderValue::from_str(host) {
@@ -84,7 +86,7 @@ pub(super) fn rewrite_for_backend(head: &mut request::Parts, client_ip: IpAddr) 
     }
 }
 
-/// Whether the method is idempotent (RFC 9110, section 9.2.2).
+/// Returns true if the method is idempotent (RFC 9110, section 9.2.2).
 pub(super) fn is_idempotent(method: &Method) -> bool {
     matches!(
         *method,

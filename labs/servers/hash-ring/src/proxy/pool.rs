@@ -1,4 +1,4 @@
-//! [`Pool`]: connections to backends that are kept for later requests.
+//! A pool of idle connections to the backends, so that a request doesn't have to open a new one.
 
 use super::ahead::Streaming;
 use super::upload::Upload;
@@ -14,25 +14,25 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
-/// The body of a request: read completely beforehand, or passed through.
+/// A request body, either buffered or streamed.
 pub(super) type RequestBody = Either<Full<Bytes>, Upload<Streaming>>;
 /// A connection to a backend.
 pub(super) type Connection = SendRequest<RequestBody>;
 
-/// The idle connections of each backend.
 pub(super) struct Pool {
     backends: RefCell<BTreeMap<Member, IdleConnections>>,
-    /// Idle connections that are kept for each backend.
+    /// The maximum number of idle connections to each backend.
     max_idle: usize,
-    /// Time for which an idle connection is used again.
+    /// How long an idle connection can be reused.
     keep_for: Duration,
     connect_timeout: Duration,
 }
 
+/// One backend's idle connections. They're only valid as long as its address stays the same.
 struct IdleConnections {
     host: String,
     port: u16,
-    /// Each with the moment of its last use.
+    /// The connections and when each was last used, oldest first.
     connections: Vec<(Connection, Instant)>,
 }
 
@@ -46,7 +46,8 @@ impl Pool {
         }
     }
 
-    /// The connection that was used last; `None` if there is none.
+    /// Takes the most recently used connection that's still usable, and drops stale ones along the
+    /// way.
     pub fn take_idle(&self, backend: &Instance) -> Option<Connection> {
         let mut backends = self.backends.borrow_mut();
         let idle = backends.get_mut(&backend.id)?;
@@ -62,7 +63,7 @@ impl Pool {
         }
     }
 
-    /// Opens a new connection.
+    /// Opens a new HTTP connection.
     pub async fn connect(&self, backend: &Instance) -> io::Result<Connection> {
         let stream = self.open(backend).await?;
         let _ = stream.set_nodelay(true);
@@ -77,13 +78,13 @@ impl Pool {
         Ok(connection)
     }
 
-    /// Opens a new connection without HTTP.
+    /// Opens a plain TCP connection.
     pub async fn open(&self, backend: &Instance) -> io::Result<TcpStream> {
         let connect = TcpStream::connect((backend.host.as_str(), backend.port));
         timeout(self.connect_timeout, connect).await?
     }
 
-    /// Keeps a connection for a later request.
+    /// Returns a connection to the pool, or drops it if the backend has `max_idle` already.
     pub fn put_idle(&self, backend: &Instance, connection: Connection) {
         if connection.is_closed() {
             return;
@@ -104,7 +105,7 @@ impl Pool {
             port: backend.port,
             connections: vec![(connection, Instant::now())],
         };
-        // A backend that has left closes its side sooner or later.
+        // Clean up after backends that have left, which close their connections sooner or later.
         backends.retain(|_, idle| {
             idle.connections
                 .retain(|(connection, _)| !connection.is_closed());
@@ -113,7 +114,7 @@ impl Pool {
         backends.insert(backend.id.clone(), entry);
     }
 
-    /// Closes the kept connections of a backend that has failed or has left.
+    /// Closes all the idle connections to `backend`.
     pub fn close_idle(&self, backend: &Member) {
         self.backends.borrow_mut().remove(backend);
     }

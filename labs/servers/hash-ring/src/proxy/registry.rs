@@ -1,4 +1,7 @@
-//! The queries of a watcher, over HTTP: to our `ring-server` or to a real Consul.
+//! Connects the lab's watcher to a real registry, which can be `ring-server` or Consul.
+//!
+//! The watcher sends messages to [`REGISTRY`], as it does in the simulator. We turn each one into
+//! an HTTP request for `/v1/health/service/NAME`, and deliver the response as a message.
 
 use super::REGISTRY;
 use crate::client::{Client, ClientError, Told};
@@ -18,16 +21,16 @@ const MAX_WEIGHT: u32 = 100;
 /// The configuration of the connection to a registry.
 #[derive(Clone, Debug)]
 pub struct RegistryConfig {
-    /// `host:port` of the registry.
+    /// The registry's `host:port`.
     pub address: String,
     /// The token for `X-Consul-Token`, if the registry needs one.
     pub token: Option<String>,
-    /// Receives a line when the registry stops answering, and another one when it answers again.
+    /// Called with a message when the registry fails or recovers, and when an instance has no port.
     pub log: fn(&str),
 }
 
 impl RegistryConfig {
-    /// A registry that needs no token, without a log.
+    /// Creates a configuration without a token or logging.
     pub fn new(address: impl Into<String>) -> RegistryConfig {
         RegistryConfig {
             address: address.into(),
@@ -37,8 +40,8 @@ impl RegistryConfig {
     }
 }
 
-/// Starts a node that sends the queries of a watcher to [`REGISTRY`] (a `Watcher`, or a `Balancer`,
-/// which contains one), and forwards these queries to that registry.
+/// Starts a `Watcher`, or a `Balancer` that contains one, and forwards its queries for [`REGISTRY`]
+/// to `registry`.
 pub fn boot<N: Node<Msg = Msg>>(
     registry: &RegistryConfig,
     node: Arc<N::Config>,
@@ -56,7 +59,8 @@ pub fn boot<N: Node<Msg = Msg>>(
     Ok(shell)
 }
 
-/// Forwards the queries. A watcher has only one query at a time, so a new one replaces the old one.
+/// Forwards queries until the channel closes. A watcher only has one query at a time, so a new one
+/// cancels the one in flight.
 async fn forward_queries<N: Node<Msg = Msg>>(
     shell: Shell<N>,
     mut client: RegistryClient,
@@ -80,13 +84,13 @@ async fn forward_queries<N: Node<Msg = Msg>>(
     }
 }
 
-/// Sends the queries, and writes important events to the log.
+/// Sends the queries, and logs each problem once.
 struct RegistryClient {
     http: Client,
     log: fn(&str),
-    /// The reason why the last query has failed, if it has.
+    /// The error of the last query, if it failed.
     last_error: Option<String>,
-    /// The instances without a port that are already in the log.
+    /// The instances without a port that we've already logged.
     portless: BTreeSet<Member>,
 }
 
@@ -100,8 +104,8 @@ impl RegistryClient {
         }
     }
 
-    /// Sends a query over HTTP. If the answer is not a list, the result is [`Reply::Unknown`],
-    /// which a watcher treats as a failure.
+    /// Sends a query over HTTP. Any error becomes [`Reply::Unknown`], which the watcher treats as a
+    /// failure.
     async fn ask(&mut self, request: &Request) -> Reply {
         let Some(target) = request_target(request) else {
             return Reply::NotHere;
@@ -146,6 +150,7 @@ impl RegistryClient {
     }
 }
 
+/// Returns the path and query string for a `Health` request, which is the only kind we forward.
 fn request_target(request: &Request) -> Option<String> {
     let Request::Health {
         service,
@@ -168,6 +173,7 @@ fn request_target(request: &Request) -> Option<String> {
             target.push_str(&format!("wait={}ms&", wait.as_millis()));
         }
     }
+    // Remove the trailing `?` or `&`.
     target.pop();
     Some(target)
 }
@@ -194,12 +200,12 @@ fn parse_response(response: Result<Told, ClientError>) -> Result<Reply, String> 
     })
 }
 
-/// The instances in an answer of `/v1/health/service/NAME`, in the order of their ids; `None` if
-/// the answer has another form.
+/// Returns the instances in a response from `/v1/health/service/NAME`, sorted by ID, or `None` if
+/// the response is malformed.
 ///
-/// An id is unique only on its agent. If two agents use the same id, the name of the node is put
-/// before it. An instance without a valid port has port 0 and weight 0: it is in the list, but gets
-/// no requests.
+/// An ID is only unique on its agent, so if two agents use the same one, we prefix it with the
+/// node's name (`a/web`). An instance without a valid port gets port 0 and weight 0, which keeps it
+/// in the list without sending it requests.
 pub fn list(response: &Value) -> Option<Vec<Known>> {
     Vec::deserialize(response).ok().map(sort_by_unique_id)
 }

@@ -1,4 +1,5 @@
-//! Without HTTP: a connection goes to one backend, which the address of its client determines.
+//! The proxy's TCP mode, which sends each connection to a backend chosen by the client's IP
+//! address.
 
 use super::Proxy;
 use super::exchange::InFlight;
@@ -8,9 +9,8 @@ use std::rc::Rc;
 use tokio::io::copy_bidirectional;
 use tokio::net::TcpStream;
 
-/// Copies bytes in both directions until both sides have ended. The backend may have handled the
-/// bytes that the client has sent. So another backend is tried only if no connection was
-/// established.
+/// Copies bytes in both directions until both sides have closed. We only try another backend if
+/// connecting fails, because after that the backend may have acted on the client's bytes.
 pub(super) async fn tunnel(proxy: Rc<Proxy>, mut client: TcpStream, peer: SocketAddr) {
     let key = hash_key(peer.ip().to_string().as_bytes());
     let (mut in_flight, mut routed) = InFlight::begin(&proxy, key, false);
@@ -21,7 +21,7 @@ pub(super) async fn tunnel(proxy: Rc<Proxy>, mut client: TcpStream, peer: Socket
         };
 
         let _ = stream.set_nodelay(true);
-        // An error ends this connection, and says little about the backend.
+        // An error ends this connection, but doesn't show that the backend is at fault.
         let _ = copy_bidirectional(&mut client, &mut stream).await;
         in_flight.report(Outcome::Answered);
         return;

@@ -1,4 +1,5 @@
-//! WebSocket: after the request, both sides continue without HTTP.
+//! Proxies WebSocket connections. The handshake is forwarded like any other request, and if the
+//! backend accepts it, both connections become a tunnel for raw bytes.
 
 use super::answer::Body;
 use super::exchange::InFlight;
@@ -15,14 +16,14 @@ use tokio::io::copy_bidirectional;
 const WEBSOCKET: HeaderValue = HeaderValue::from_static("websocket");
 const CONNECTION_UPGRADE: HeaderValue = HeaderValue::from_static("upgrade");
 
-/// A client that wants to continue without HTTP.
+/// A client's pending request to switch to WebSocket.
 pub(super) struct Upgrade {
     client: OnUpgrade,
 }
 
 impl Upgrade {
-    /// The upgrade that a request asks for, if it is WebSocket. Other protocols are not offered to
-    /// the backend, and the request is answered over HTTP, as RFC 9110 allows.
+    /// Returns the upgrade if `request` asks for WebSocket. We ignore upgrades to other protocols
+    /// and respond over HTTP, as RFC 9110 allows.
     pub fn from_request(request: &mut Request<Incoming>) -> Option<Upgrade> {
         let has_token = |name, token: &str| {
             request
@@ -39,17 +40,18 @@ impl Upgrade {
         })
     }
 
-    /// Asks the backend for the upgrade too. These fields belong to a single connection, so they
-    /// were not passed on.
+    /// Adds the upgrade headers back to a request or a response. They're hop-by-hop, so they were
+    /// stripped.
     pub fn set_headers(headers: &mut HeaderMap) {
         headers.insert(CONNECTION, CONNECTION_UPGRADE);
         headers.insert(UPGRADE, WEBSOCKET);
     }
 
-    /// The backend agrees. Returns its answer; after it, bytes are copied in both directions until
-    /// both sides have ended.
+    /// Takes the backend's `101 Switching Protocols`, and returns the response for the client. A
+    /// new task then copies bytes in both directions until both sides have closed.
     pub fn tunnel(self, response: Response<Incoming>, mut in_flight: InFlight) -> Response<Body> {
         let (mut head, _body) = response.into_parts();
+        // hyper keeps the handle for the upgrade in the response's extensions.
         let mut upgradable = Response::new(());
         std::mem::swap(upgradable.extensions_mut(), &mut head.extensions);
         let backend = hyper::upgrade::on(&mut upgradable);
@@ -58,7 +60,7 @@ impl Upgrade {
             if let (Ok(client), Ok(backend)) = tokio::join!(self.client, backend) {
                 let mut client = TokioIo::new(client);
                 let mut backend = TokioIo::new(backend);
-                // An error ends this connection, and says little about the backend.
+                // An error ends this connection, but doesn't show that the backend is at fault.
                 let _ = copy_bidirectional(&mut client, &mut backend).await;
             }
             in_flight.report(Outcome::Answered);

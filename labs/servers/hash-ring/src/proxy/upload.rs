@@ -1,4 +1,7 @@
-//! A request body that passes through, and whether it still moves.
+//! Detects when a streamed request body stalls, and whether the client or the backend is at fault.
+//!
+//! A large body can take arbitrarily long, so a fixed timeout won't do. Instead, [`Upload`] records
+//! each chunk in a [`Progress`], and the timeout restarts from there.
 
 use hyper::body::{Body, Frame, SizeHint};
 use std::cell::Cell;
@@ -8,21 +11,18 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// The progress of a request on its way to a backend. A large body may take any time, and only a
-/// body that does not move is a failure.
+/// The progress of a request on its way to a backend. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Progress(Rc<Cell<State>>);
 
 #[derive(Clone, Copy, Debug)]
 struct State {
-    /// The last time at which a part of the request has moved.
     last_progress: Instant,
-    /// Whether the next part must come from the client.
+    /// True if the last poll of the client's body had nothing to send.
     waits_for_client: bool,
 }
 
 impl Progress {
-    /// Nothing has moved yet.
     pub fn new() -> Progress {
         let last_progress = Instant::now();
         Progress(Rc::new(Cell::new(State {
@@ -43,12 +43,12 @@ impl Progress {
         });
     }
 
-    /// Whether the body does not move because the client sends nothing.
+    /// Returns true if the upload is held up by the client, rather than by the backend.
     pub fn waits_for_client(&self) -> bool {
         self.0.get().waits_for_client
     }
 
-    /// The result of one try, `work`; `None` if nothing of the request has moved for `stall_timeout`.
+    /// Runs `work`, or returns `None` once the request has made no progress for `stall_timeout`.
     pub async fn run_unless_stalled<T>(
         &self,
         stall_timeout: Duration,
@@ -67,7 +67,7 @@ impl Progress {
     }
 }
 
-/// A body that reports each part to a [`Progress`].
+/// A body that reports each poll to a [`Progress`].
 pub(super) struct Upload<B> {
     body: B,
     progress: Progress,
@@ -113,7 +113,7 @@ mod tests {
 
     const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 
-    /// A client that has begun to send, and sends nothing.
+    /// The body of a client that never sends anything.
     struct Silent;
 
     impl Body for Silent {
@@ -127,7 +127,8 @@ mod tests {
         }
     }
 
-    /// Sends a piece of a body after each of these pauses, in seconds, to a backend that never answers: when that is given up.
+    /// Sends a chunk after each of the `pauses` (in seconds) to a backend that never responds, and
+    /// returns how long it takes until we give up.
     async fn seconds_until_stall(pauses: &[u64]) -> u64 {
         let start = Instant::now();
         let progress = Progress::new();

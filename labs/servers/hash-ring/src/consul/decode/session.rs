@@ -1,4 +1,4 @@
-//! The body of a request that creates a session.
+//! Decodes the JSON body of `PUT /v1/session/create`, with Consul's defaults and limits.
 
 use super::specs::MAX_PARTS;
 use crate::consul::duration;
@@ -7,15 +7,14 @@ use crate::consul::refused::Refused;
 use crate::consul::request::{Behavior, SessionChecks, SessionSpec};
 use std::time::Duration;
 
-/// Consul's default for the lock-delay.
 const DEFAULT_LOCK_DELAY: Duration = Duration::from_secs(15);
-/// The shortest and the longest TTL of a session.
 const MIN_TTL: Duration = Duration::from_secs(10);
 const MAX_TTL: Duration = Duration::from_secs(86_400);
-/// The check of the node itself.
+/// The ID of the node's built-in health check.
 pub const NODE_CHECK: &str = "serfHealth";
 
-/// A session in a body.
+/// Decodes and validates a session's settings. A TTL of zero means that the session doesn't have
+/// one.
 pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
     let behavior = match fields.text("Behavior")?.as_str() {
         "" | "release" => Behavior::Release,
@@ -41,7 +40,7 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
 
     let checks = session_checks(fields)?;
     let delay = fields.duration("LockDelay")?.unwrap_or(DEFAULT_LOCK_DELAY);
-    // A number below a thousand means seconds, and not nanoseconds.
+    // A number below 1000 means seconds instead of nanoseconds.
     let is_seconds = delay.as_nanos() < 1000;
     let spec = SessionSpec {
         name: fields.text("Name")?,
@@ -57,7 +56,8 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
         checks,
     };
 
-    // Clients may send back the fields of an answer about a session.
+    // A client may send back the fields that it got in a response. `says` consumes them, so that
+    // `finish` doesn't reject them.
     for ignored in ["ID", "CreateIndex", "ModifyIndex"] {
         fields.says(ignored);
     }
@@ -65,9 +65,10 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
     Ok(spec)
 }
 
-/// `NodeChecks` and the older `Checks` contain the node's own check, unless the client gives
-/// another list. With an empty list in one of them, the session does not depend on the node's
-/// check.
+/// Decodes the checks that a session depends on.
+///
+/// `NodeChecks` and the older `Checks` both default to [`NODE_CHECK`]. If the client sends an empty
+/// list for either one, the session doesn't depend on that check.
 fn session_checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
     let default_checks = || vec![NODE_CHECK.to_string()];
     let older = fields

@@ -1,4 +1,4 @@
-//! Registrations: the bodies of requests about services and checks.
+//! Decodes and validates the JSON bodies that register services and checks.
 
 use super::MAX_NAME;
 use crate::consul::fields::Fields;
@@ -7,18 +7,17 @@ use crate::consul::request::{CheckKind, CheckSpec, Registration, Request, Status
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Tags of a registration, and also its checks.
+/// The maximum number of tags, and of checks, in one request.
 pub const MAX_PARTS: usize = 256;
-/// Entries of `Meta`, the longest key and the longest value.
 const MAX_META_PAIRS: usize = 64;
 const MAX_META_KEY_LEN: usize = 128;
 const MAX_META_VALUE_LEN: usize = 512;
-/// The shortest time after which a critical check can deregister its instance.
+/// A shorter `DeregisterCriticalServiceAfter` is raised to this.
 const MIN_DEREGISTER_AFTER: Duration = Duration::from_secs(60);
-/// The longest output of a check that is kept, in bytes.
+/// How much of a check's output we keep, unless `OutputMaxSize` is lower.
 const MAX_OUTPUT_BYTES: usize = 4096;
 
-/// The fields of checks that the agent makes itself. Each of them determines the kind of the check.
+/// The fields that select a kind of check that the agent would have to run itself.
 const UNSUPPORTED_KINDS: [&str; 10] = [
     "HTTP",
     "TCP",
@@ -32,8 +31,7 @@ const UNSUPPORTED_KINDS: [&str; 10] = [
     "AliasService",
 ];
 
-/// Other fields of such checks. They have no meaning for a check with a TTL, and Consul ignores
-/// them too.
+/// Fields that mean nothing for a TTL check. Consul ignores them too.
 const IGNORED_FIELDS: [&str; 12] = [
     "Body",
     "DisableRedirects",
@@ -58,7 +56,8 @@ fn check_name_length(name: &str) -> Result<(), Refused> {
     )))
 }
 
-/// A registration in a body.
+/// Decodes an instance and its checks. With `replace`, the request also removes any other checks
+/// that the instance has.
 pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refused> {
     let name = fields.text("Name")?;
     let id = fields.text("ID")?;
@@ -124,6 +123,7 @@ pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refus
     })
 }
 
+/// Returns the weights for the statuses `passing` and `warning`.
 fn weights(fields: &mut Fields) -> Result<(u32, u32), Refused> {
     let Some(mut weights) = fields.object("Weights")? else {
         return Ok((1, 1));
@@ -182,7 +182,7 @@ fn meta(fields: &mut Fields) -> Result<BTreeMap<String, String>, Refused> {
     Ok(meta)
 }
 
-/// A check that is registered alone, for an instance or for the node.
+/// Decodes a check that's registered on its own, for an instance or for the node.
 pub fn standalone_check(fields: &mut Fields) -> Result<Request, Refused> {
     let service = Some(fields.text("ServiceID")?).filter(|id| !id.is_empty());
     let _token = fields.text("Token")?;
@@ -201,7 +201,7 @@ pub fn standalone_check(fields: &mut Fields) -> Result<Request, Refused> {
     })
 }
 
-/// A check whose id has this key.
+/// Decodes a TTL check. `id_key` is the JSON key of its ID, which depends on the endpoint.
 fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
     for kind in UNSUPPORTED_KINDS {
         if fields.says(kind) {
@@ -211,6 +211,7 @@ fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
             )));
         }
     }
+    // Consume these, so that `finish` doesn't reject them.
     for key in IGNORED_FIELDS {
         fields.says(key);
     }

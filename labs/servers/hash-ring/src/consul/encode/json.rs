@@ -1,4 +1,4 @@
-//! [`Json`]: the body of a response, whose lists are built while they're written.
+//! A JSON response body whose lists are built while they're being written.
 //!
 //! A `serde_json::Value` takes about ten times as much memory as its text, so we only build one
 //! element of a list at a time.
@@ -9,9 +9,10 @@ use serde_json::Value;
 use serde_json::ser::PrettyFormatter;
 use std::cell::RefCell;
 
+/// An iterator in a `RefCell`, because `Serialize` has to consume it through `&self`.
 type Lazy<'a, T> = RefCell<Box<dyn Iterator<Item = T> + 'a>>;
 
-/// A JSON value that can be written once.
+/// A JSON value that can only be serialized once.
 pub(super) enum Json<'a> {
     Value(Value),
     List(Lazy<'a, Value>),
@@ -19,13 +20,13 @@ pub(super) enum Json<'a> {
 }
 
 impl<'a> Json<'a> {
-    /// A list of the `elements` that pass the filter.
+    /// Creates an array of the `elements` that pass the filter.
     pub fn list(elements: impl Iterator<Item = Value> + 'a, filter: Option<&'a Filter>) -> Self {
         let matching = elements.filter(move |value| passes(value, filter));
         Json::List(RefCell::new(Box::new(matching)))
     }
 
-    /// An object with the `elements` that pass the filter.
+    /// Creates an object of the `elements` that pass the filter, keyed by their IDs.
     pub fn by_id(
         elements: impl Iterator<Item = (&'a str, Value)> + 'a,
         filter: Option<&'a Filter>,
@@ -38,7 +39,7 @@ impl<'a> Json<'a> {
         Json::Object(RefCell::new(Box::new(fields)))
     }
 
-    /// The text. If it's `pretty`, each value gets its own line.
+    /// Serializes the value. With `pretty`, each value gets its own line.
     pub fn into_text(self, pretty: bool) -> serde_json::Result<Vec<u8>> {
         if !pretty {
             return serde_json::to_vec(&self);

@@ -1,4 +1,5 @@
-//! Nodes, services and checks in the forms of the agent and of the catalog.
+//! Encodes nodes, services and checks as JSON. Consul's agent, catalog and health endpoints each
+//! have their own form of the same data, so there's a function for each form.
 
 use super::{DATACENTER, Identity};
 use crate::consul::answer::{CheckState, Instance};
@@ -11,7 +12,7 @@ fn node_addresses(identity: &Identity) -> Value {
     json!({ "lan": address, "lan_ipv4": address, "wan": address, "wan_ipv4": address })
 }
 
-/// The only node.
+/// Encodes this server's node, which is the only one.
 pub fn node(identity: &Identity) -> Value {
     json!({
         "ID": identity.id,
@@ -30,7 +31,7 @@ fn weights(service: &Registration) -> Value {
     json!({ "Passing": passing, "Warning": warning })
 }
 
-/// The fields of a service that the agent and the catalog have in common.
+/// Returns the fields that the agent's and the catalog's forms of a service share.
 fn common_service_fields(service: &Registration) -> Map<String, Value> {
     let fields = [
         ("ID", json!(service.id)),
@@ -63,23 +64,23 @@ fn tagged_addresses(service: &Registration) -> Value {
     Value::Object(service.addresses.iter().map(to_entry).collect())
 }
 
-/// A service in the form of the agent.
+/// Encodes a service for the `/v1/agent` endpoints.
 pub fn agent_service(registration: &Registration) -> Value {
     let mut fields = common_service_fields(registration);
     fields.insert("Datacenter".into(), json!(DATACENTER));
     Value::Object(fields)
 }
 
-/// Consul's fields about the service mesh, for a service that does not use it.
+/// Returns the service mesh settings that Consul reports for a service outside the mesh.
 fn no_proxy() -> Value {
     json!({ "Mode": "", "MeshGateway": {}, "Expose": {} })
 }
 
-/// A service in the form of the catalog.
+/// Encodes a service as it appears inside a response about a node or about health.
 pub fn definition(instance: &Instance) -> Value {
     let mut fields = common_service_fields(&instance.service);
 
-    // Consul's form for a field that the client has not sent.
+    // This is how Consul reports these fields if the client didn't set them.
     if instance.service.meta.is_empty() {
         fields.insert("Meta".into(), Value::Null);
     }
@@ -94,7 +95,6 @@ pub fn definition(instance: &Instance) -> Value {
     Value::Object(fields)
 }
 
-/// A check.
 pub fn check(identity: &Identity, check: &CheckState) -> Value {
     json!({
         "Node": identity.node,
@@ -116,8 +116,8 @@ pub fn check(identity: &Identity, check: &CheckState) -> Value {
     })
 }
 
-/// A check in an agent's answer about health. There, Consul writes every field about how the check
-/// is made, whatever its kind is.
+/// Encodes a check for `/v1/agent/health`, where Consul lists every field of the check's
+/// definition, whatever its kind.
 pub fn local_check(identity: &Identity, check: &CheckState) -> Value {
     json!({
         "Node": identity.node,
@@ -149,7 +149,7 @@ pub fn local_check(identity: &Identity, check: &CheckState) -> Value {
     })
 }
 
-/// The node's own check. It is passing whenever the node answers.
+/// Encodes the node's built-in check, which passes as long as the node can respond.
 pub fn node_check(identity: &Identity) -> Value {
     json!({
         "Node": identity.node,
@@ -171,9 +171,9 @@ pub fn node_check(identity: &Identity) -> Value {
     })
 }
 
-/// An instance with its checks.
+/// Encodes an instance with its node and its checks, for `/v1/health/service`.
 pub fn health(identity: &Identity, instance: &Instance) -> Value {
-    // The checks of the node come first, in the order of their ids.
+    // The node's checks come first, and each group is sorted by ID.
     let checks = instance.checks.iter().map(|state| {
         (
             !state.of.id.is_empty(),
@@ -189,7 +189,7 @@ pub fn health(identity: &Identity, instance: &Instance) -> Value {
     json!({ "Node": node(identity), "Service": definition(instance), "Checks": checks })
 }
 
-/// An instance without its checks, together with its node in one object.
+/// Encodes an instance and its node as one flat object, for `/v1/catalog/service`.
 pub fn catalog_service(identity: &Identity, instance: &Instance) -> Value {
     let service = &instance.service;
     let mut fields = json!({

@@ -1,10 +1,20 @@
-//! From a text to an expression.
+//! A recursive descent parser for filter expressions.
+//!
+//! ```text
+//! or        = and {"or" and}
+//! and       = unary {"and" unary}
+//! unary     = "not" unary | "(" or ")" | condition
+//! condition = field ("==" | "!=" | ["not"] "contains") value
+//!           | value ["not"] "in" field
+//!           | field "is" ["not"] "empty"
+//! ```
 
 use super::{Condition, Expression, Test};
 
-/// The longest expression, in bytes; a deeper one than it can hold does not fit on the stack.
+/// The maximum length of an expression. A longer one could build a tree that's too deep for the
+/// stack.
 const MAX_BYTES: usize = 4096;
-/// Brackets and words `not` inside each other.
+/// How deeply parentheses and `not` may be nested.
 const MAX_DEPTH: usize = 64;
 
 #[derive(Clone, PartialEq, Debug)]
@@ -13,13 +23,12 @@ enum Token {
     Close,
     Equals,
     NotEquals,
-    /// A word, or a field: `Service.Meta["a b"]`.
+    /// A keyword, a bare value, or a field such as `Service.Meta["a b"]`.
     Name(Vec<String>),
-    /// A number, or a text in quotes.
+    /// A number or a quoted string.
     Literal(String),
 }
 
-/// Reads an expression.
 pub fn parse(text: &str) -> Result<Expression, String> {
     if text.len() > MAX_BYTES {
         return Err(format!("it is longer than {MAX_BYTES} bytes"));
@@ -47,7 +56,7 @@ fn describe(token: &Token) -> String {
 }
 
 struct Parser {
-    /// The next one last.
+    /// The remaining tokens in reverse order, so that `pop` returns the next one.
     tokens: Vec<Token>,
     depth: usize,
 }
@@ -57,7 +66,7 @@ impl Parser {
         self.tokens.pop().ok_or_else(|| "it ends too early".into())
     }
 
-    /// Takes the next word if it is this one.
+    /// Consumes the next token and returns true if it's `word`.
     fn eat_keyword(&mut self, word: &str) -> bool {
         let next = self.tokens.last();
         let found = matches!(next, Some(Token::Name(parts)) if *parts == [word]);
@@ -105,7 +114,6 @@ impl Parser {
         Ok(expression)
     }
 
-    /// `Field == value`, `value in Field`, `Field is empty`, and the like.
     fn parse_condition(&mut self) -> Result<Condition, String> {
         let first = self.next()?;
         if self.eat_keyword("is") {
@@ -155,7 +163,7 @@ fn condition(token: Token, test: Test, negated: bool) -> Result<Condition, Strin
     }
 }
 
-/// A value may stand without quotes.
+/// Returns the text of a value, which doesn't have to be quoted.
 fn operand(token: Token) -> Result<String, String> {
     match token {
         Token::Name(parts) => Ok(parts.join(".")),
@@ -194,7 +202,7 @@ fn tokenize(text: &str) -> Result<Vec<Token>, String> {
     Ok(tokens)
 }
 
-/// `Service.Meta.version`, `Service.Meta["a b"]`.
+/// Splits off a name like `Service.Meta["a b"]`, and returns its parts and the remaining text.
 fn split_name(text: &str) -> Result<(Vec<String>, &str), String> {
     let word_len = |text: &str| {
         let is_end = |c: char| c != '_' && !c.is_ascii_alphanumeric();
@@ -219,7 +227,8 @@ fn split_name(text: &str) -> Result<(Vec<String>, &str), String> {
     }
 }
 
-/// A text in double quotes, with escapes, or between backticks, as it is.
+/// Splits off a string, and returns its contents and the remaining text. Double quotes allow
+/// escapes, and backticks don't.
 fn split_quoted(text: &str) -> Result<(String, &str), String> {
     let quote = text
         .chars()

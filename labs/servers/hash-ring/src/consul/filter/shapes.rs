@@ -1,26 +1,26 @@
-//! The fields of each answer that a filter can use, and their types.
+//! The schema that filters are checked against: the fields in each endpoint's response that a
+//! filter can use, and their types.
 
-/// The type of a field, or of an element of an answer.
+/// The type of a JSON value.
 #[derive(PartialEq, Debug)]
 pub enum Shape {
-    /// A text.
     String,
-    /// A whole number.
+    /// An integer.
     Number,
-    /// True or false.
     Bool,
-    /// Texts.
+    /// A list of strings.
     Strings,
-    /// Values by any name.
+    /// An object with arbitrary keys, whose values all have this shape.
     Map(&'static Shape),
-    /// Objects.
+    /// A list of objects that have this shape.
     List(&'static Shape),
     /// An object with these fields.
     Object(&'static [(&'static str, Shape)]),
 }
 
 impl Shape {
-    /// The field that a selector names, if it is there.
+    /// Returns the shape of the field that `selector` names, if there is one. A list doesn't use up
+    /// a part of the selector, so `Checks.Status` is the `Status` of each check.
     pub fn select(&self, selector: &[String]) -> Option<&Shape> {
         let Some((name, rest)) = selector.split_first() else {
             return Some(self);
@@ -109,7 +109,7 @@ const CATALOG_SERVICE: Shape = Shape::Object(&[
     ("ServiceEnableTagOverride", Shape::Bool),
 ]);
 
-/// For each path after `/v1/`: the type of the elements in its answer.
+/// The paths after `/v1/` that support filters, and the shape of the elements that each returns.
 const ENDPOINTS: [(&str, &Shape); 10] = [
     ("agent/services", &SERVICE),
     ("agent/checks", &CHECK),
@@ -123,7 +123,8 @@ const ENDPOINTS: [(&str, &Shape); 10] = [
     ("health/state/", &CHECK),
 ];
 
-/// The type of the elements in the answers of a path; `None` if they cannot be filtered.
+/// Returns the shape of the elements in a response from `path`, or `None` if they can't be
+/// filtered.
 pub fn element_shape(path: &str) -> Option<&'static Shape> {
     ENDPOINTS
         .iter()

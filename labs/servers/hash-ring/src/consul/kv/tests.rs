@@ -6,6 +6,7 @@ const LIMITS: KvLimits = KvLimits {
     bytes: 10_000,
 };
 
+/// Writes a key as the change `index`, and returns whether the condition `when` was met.
 fn put(kv: &mut Kv, index: u64, key: &str, value: &str, when: KvWhen) -> bool {
     let put = Put {
         index,
@@ -19,6 +20,7 @@ fn put(kv: &mut Kv, index: u64, key: &str, value: &str, when: KvWhen) -> bool {
     kv.put(put).expect("room")
 }
 
+/// Ends the session `"s"`, and returns the keys that it held.
 fn end_session(kv: &mut Kv, index: u64, behavior: Behavior, delay_secs: u64) -> Vec<String> {
     kv.session_ended(Ended {
         index,
