@@ -1,20 +1,20 @@
-//! What `raft-server` and `log-server` both need to know about the Raft that they contain.
+//! The file names and helpers that `raft-server` and `log-server` share for their inner Raft.
 //!
 //! Each of them includes this file as a module. It can't be part of the Raft lab, because
 //! `raft-server` also has to compile with a learner's copy of that lab from an earlier release.
 
 use dist_raft::Msg;
 
-/// The directory of Raft's files, inside the node's own.
+/// The directory for Raft's files, relative to the node's data directory.
 pub const DIR: &str = "raft/";
-/// The term and the vote.
+/// The file with the current term and vote.
 pub const VOTE: &str = "raft/vote";
-/// The entries after the snapshot.
+/// The file with the log entries after the snapshot.
 pub const LOG: &str = "raft/log";
-/// The snapshot.
+/// The file with the latest snapshot.
 pub const SNAPSHOT: &str = "raft/snapshot";
 
-/// Whether the sender of `msg` acts as a leader, or tries to become one.
+/// Returns true if the sender of `msg` is acting as a leader, or trying to become one.
 pub fn wants_to_lead(msg: &Msg) -> bool {
     use Msg::{AppendEntries, InstallSnapshot, PreVote, RequestVote};
     matches!(

@@ -1,29 +1,33 @@
-//! Requests and answers in plain types: the vocabulary between the services, the node
-//! and the store. `convert.rs` maps it to and from the protobuf messages.
+//! etcd's data model as plain Rust types, shared by the services, the node and the store.
+//! `convert.rs` maps them to and from the protobuf messages.
+//!
+//! The serializable types are stored in the log and in snapshots, so the order of their fields and
+//! variants is part of the file format.
 
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Bytes that are shared by a key's history, its index and the answers about it.
+/// A key or a value, shared between the store and the responses without copying.
 pub type Bytes = Arc<[u8]>;
-/// The store's logical clock: one step for each transaction that changed something.
+/// The store's logical clock. It advances by one with each transaction that changes a key.
 pub type Revision = i64;
-/// A lease's name; 0 is no lease.
+/// A lease's ID. 0 means no lease.
 pub type LeaseId = i64;
-/// A member's name in the cluster: its Raft id.
+/// A member's ID, which is also its ID in Raft.
 pub type MemberId = u64;
 
-/// Which keys: one key (`end` empty), from `key` on (`end` is one zero byte), or `[key, end)`.
+/// A set of keys, encoded as in etcd's API.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct KeyRange {
     /// The first key.
     pub key: Vec<u8>,
-    /// What ends the range; see above.
+    /// The exclusive upper bound. Two values are special: empty selects only `key`, and a single
+    /// zero byte selects every key from `key` on.
     pub end: Vec<u8>,
 }
 
 impl KeyRange {
-    /// One key.
+    /// Selects a single key.
     pub fn one(key: impl Into<Vec<u8>>) -> Self {
         KeyRange {
             key: key.into(),
@@ -31,9 +35,10 @@ impl KeyRange {
         }
     }
 
-    /// All keys that begin with `prefix`.
+    /// Selects the keys that start with `prefix`.
     pub fn prefix(prefix: impl Into<Vec<u8>>) -> Self {
         let key = prefix.into();
+        // Increment the last byte that can be incremented: the prefix `ab` ends at `ac`.
         let mut end = key.clone();
         while let Some(last) = end.pop() {
             if last < 0xff {
@@ -44,7 +49,7 @@ impl KeyRange {
         KeyRange { key, end: vec![0] }
     }
 
-    /// Every key there is.
+    /// Selects every key.
     pub fn all() -> Self {
         KeyRange {
             key: vec![0],
@@ -52,22 +57,22 @@ impl KeyRange {
         }
     }
 
-    /// Whether it names exactly one key.
+    /// Returns true if this selects a single key.
     pub fn is_one(&self) -> bool {
         self.end.is_empty()
     }
 
-    /// Whether it has no upper bound.
+    /// Returns true if there's no upper bound.
     pub fn is_open(&self) -> bool {
         self.end == [0]
     }
 
-    /// Whether no key can be in it: it ends before it begins.
+    /// Returns true if the range ends at or before its start.
     pub fn is_empty(&self) -> bool {
         !self.is_one() && !self.is_open() && self.end <= self.key
     }
 
-    /// Whether `key` is in it.
+    /// Returns true if `key` is in the range.
     pub fn contains(&self, key: &[u8]) -> bool {
         if self.is_one() {
             return key == self.key;
@@ -81,44 +86,45 @@ impl KeyRange {
 pub struct KeyValue {
     /// The key.
     pub key: Bytes,
-    /// The revision that made it.
+    /// The revision that created the key.
     pub create_revision: Revision,
-    /// The revision that changed it last.
+    /// The revision that last modified the key.
     pub mod_revision: Revision,
-    /// How often it was put since it was made.
+    /// The number of puts since the key was created, counting the first one.
     pub version: i64,
     /// Its value.
     pub value: Bytes,
-    /// The lease that it ends with, or 0.
+    /// The lease that the key is attached to, or 0.
     pub lease: LeaseId,
 }
 
-/// One change of one key.
+/// A change to one key, as a watch reports it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Event {
-    /// True for a deletion: then only the key and the revision of `kv` are set.
+    /// True for a deletion, in which case `kv` only has the key and the revision.
     pub deleted: bool,
     /// The key after the change.
     pub kv: KeyValue,
-    /// The key before it, if it was asked for, existed, and is not compacted.
+    /// The key before the change, if the watch asked for it, it existed, and it hasn't been
+    /// compacted.
     pub prev_kv: Option<KeyValue>,
 }
 
-/// In which order keys are answered.
+/// The order of the keys in a response.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]
 pub enum SortOrder {
-    /// As they stand: by key, rising.
+    /// Unspecified, which is treated as ascending.
     #[default]
     None,
-    /// Rising.
+    /// Smallest first.
     Ascend,
-    /// Falling.
+    /// Largest first.
     Descend,
 }
 
-/// By what keys are sorted.
+/// The property to sort by.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]
@@ -128,140 +134,141 @@ pub enum SortTarget {
     Key,
     /// Its version.
     Version,
-    /// The revision that made it.
+    /// The revision that created it.
     Create,
-    /// The revision that changed it last.
+    /// The revision that last modified it.
     Mod,
     /// Its value.
     Value,
 }
 
-/// Reads keys.
+/// A request to read keys. The four bounds on revisions are inclusive, and 0 means no bound.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Range {
-    /// Which keys.
+    /// The keys to read.
     pub keys: KeyRange,
-    /// The most that is returned; 0 means all.
+    /// The maximum number of keys to return, or 0 for no limit.
     pub limit: i64,
-    /// As of this revision; 0 or less is now.
+    /// The revision to read at. 0 or less means the latest.
     pub revision: Revision,
-    /// The order of the answer.
+    /// The order of the results.
     pub sort_order: SortOrder,
-    /// What the order is about.
+    /// The property to sort by.
     pub sort_target: SortTarget,
-    /// Whether this member may answer from what it has, be it old.
+    /// Whether the member may respond from its own store, which may be stale.
     pub serializable: bool,
-    /// Leave out the values.
+    /// Whether to leave out the values.
     pub keys_only: bool,
-    /// Leave out the keys too.
+    /// Whether to return only the number of keys.
     pub count_only: bool,
-    /// Leave out what was last changed before; 0 is no bound, here and below.
+    /// Skips keys that were last modified before this revision.
     pub min_mod_revision: Revision,
-    /// Leave out what was last changed after.
+    /// Skips keys that were last modified after this revision.
     pub max_mod_revision: Revision,
-    /// Leave out what was made before.
+    /// Skips keys that were created before this revision.
     pub min_create_revision: Revision,
-    /// Leave out what was made after.
+    /// Skips keys that were created after this revision.
     pub max_create_revision: Revision,
 }
 
-/// Sets a key.
+/// A request to set a key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Put {
     /// The key.
     pub key: Vec<u8>,
     /// Its new value.
     pub value: Vec<u8>,
-    /// The lease that it ends with, or 0.
+    /// The lease to attach the key to, or 0.
     pub lease: LeaseId,
-    /// Answer what was there before.
+    /// Whether to return the key's previous state.
     pub prev_kv: bool,
-    /// Keep the value that it has.
+    /// Whether to keep the key's current value.
     pub ignore_value: bool,
-    /// Keep the lease that it has.
+    /// Whether to keep the key's current lease.
     pub ignore_lease: bool,
 }
 
-/// Deletes keys.
+/// A request to delete keys.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct DeleteRange {
-    /// Which keys.
+    /// The keys to delete.
     pub keys: KeyRange,
-    /// Answer what was there before.
+    /// Whether to return the deleted keys with their values.
     pub prev_kv: bool,
 }
 
-/// How two values must stand to each other.
+/// The operator of a [`Compare`]. The key's property is on the left.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Comparison {
-    /// The key's is the same.
+    /// `==`
     Equal,
-    /// The key's is greater.
+    /// `>`
     Greater,
-    /// The key's is less.
+    /// `<`
     Less,
-    /// The key's is another.
+    /// `!=`
     NotEqual,
 }
 
-/// What of a key is compared, and with what.
+/// The property that a [`Compare`] tests, with the value to compare it to. For a missing key, the
+/// numbers are 0.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Target {
-    /// Its version; 0 if it does not exist.
+    /// The key's version.
     Version(i64),
-    /// The revision that made it; 0 if it does not exist.
+    /// The revision that created the key.
     Create(Revision),
-    /// The revision that changed it last; 0 if it does not exist.
+    /// The revision that last modified the key.
     Mod(Revision),
-    /// Its value; never true of a key that does not exist.
+    /// The key's value. Every comparison fails if the key doesn't exist.
     Value(Vec<u8>),
-    /// Its lease.
+    /// The key's lease.
     Lease(LeaseId),
 }
 
 /// A condition of a transaction.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Compare {
-    /// Of which keys; it must hold for each.
+    /// The keys to test. The condition has to hold for all of them.
     pub keys: KeyRange,
-    /// How the key's property must stand to the target's.
+    /// The operator.
     pub comparison: Comparison,
-    /// The property and what it is compared with.
+    /// The property, and the value to compare it to.
     pub target: Target,
 }
 
 /// One operation of a transaction.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum TxnOp {
-    /// Reads.
+    /// Reads keys.
     Range(Range),
-    /// Sets.
+    /// Sets a key.
     Put(Put),
-    /// Deletes.
+    /// Deletes keys.
     DeleteRange(DeleteRange),
-    /// A transaction inside the transaction.
+    /// Runs a nested transaction.
     Txn(Txn),
 }
 
-/// If all conditions hold `success` is done, otherwise `failure`; in one step either way.
+/// A transaction, which atomically tests its conditions and runs one of two branches.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Txn {
     /// The conditions.
     pub compare: Vec<Compare>,
-    /// What is done if they hold.
+    /// The operations to run if all the conditions hold.
     pub success: Vec<TxnOp>,
-    /// What is done if one does not.
+    /// The operations to run otherwise.
     pub failure: Vec<TxnOp>,
 }
 
 impl Txn {
-    /// Whether it only reads.
+    /// Returns true if both branches only have [`TxnOp::Range`] operations.
     pub fn is_read_only(&self) -> bool {
         let mut ops = self.success.iter().chain(&self.failure);
         ops.all(|op| matches!(op, TxnOp::Range(_)))
     }
 
-    /// Whether it may set a key, itself or in a transaction inside it.
+    /// Returns true if either branch has a put, even in a nested transaction.
     pub fn may_put(&self) -> bool {
         let mut ops = self.success.iter().chain(&self.failure);
         ops.any(|op| match op {
@@ -271,86 +278,87 @@ impl Txn {
         })
     }
 
-    /// Whether it only reads, and each read may be old.
+    /// Returns true if the transaction is read-only, and all its reads allow stale data.
     pub fn is_serializable(&self) -> bool {
         let mut ops = self.success.iter().chain(&self.failure);
         ops.all(|op| matches!(op, TxnOp::Range(range) if range.serializable))
     }
 }
 
-/// What a [`Range`] found.
+/// The result of a [`Range`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Ranged {
-    /// The keys.
+    /// The matching keys.
     pub kvs: Vec<KeyValue>,
-    /// Whether the limit left some out.
+    /// True if the limit cut off some keys.
     pub more: bool,
-    /// How many keys are in the range, whatever was left out.
+    /// The number of keys in the range, ignoring the limit and the bounds on revisions.
     pub count: i64,
 }
 
-/// The answer to one operation of a transaction.
+/// The result of a [`TxnOp`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum TxnAnswer {
-    /// To a [`TxnOp::Range`].
+    /// The keys that were read.
     Range(Ranged),
-    /// To a [`TxnOp::Put`]: what was there before, if asked for.
+    /// The key's previous state, if the put asked for it.
     Put(Option<KeyValue>),
-    /// To a [`TxnOp::DeleteRange`].
+    /// The keys that were deleted.
     DeleteRange(Deleted),
-    /// To a [`TxnOp::Txn`].
+    /// The result of a nested transaction.
     Txn(TxnDone),
 }
 
-/// What a [`DeleteRange`] did.
+/// The result of a [`DeleteRange`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Deleted {
-    /// How many keys.
+    /// The number of deleted keys.
     pub count: i64,
-    /// Which, if asked for.
+    /// The deleted keys, if the request asked for them.
     pub prev_kvs: Vec<KeyValue>,
 }
 
-/// What a [`Txn`] did.
+/// The result of a [`Txn`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct TxnDone {
     /// Whether the conditions held.
     pub succeeded: bool,
-    /// The store's revision after the operation at the same place of `answers`.
+    /// The store's revision after each operation, parallel to `answers`.
     pub revisions: Vec<Revision>,
-    /// The answers to the operations that were done.
+    /// The results of the operations in the branch that ran.
     pub answers: Vec<TxnAnswer>,
 }
 
-/// Why the cluster does less than it could.
+/// A problem that makes the cluster reject some writes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum AlarmKind {
-    /// A member has no room for more: nothing is set any more.
+    /// A member's store is over its quota. Puts and new leases are rejected.
     NoSpace,
-    /// A member holds something else than the others: nothing is written any more.
+    /// A member's data differs from the others'. All writes to keys and leases are rejected.
     Corrupt,
 }
 
-/// An alarm. It lasts until an operator ends it.
+/// An alarm, which stays active until an operator clears it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Alarm {
-    /// What is wrong.
+    /// The problem.
     pub kind: AlarmKind,
-    /// With which member.
+    /// The member that has the problem.
     pub member: MemberId,
 }
 
 /// A member of the cluster.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Member {
-    /// Its Raft id.
+    /// Its ID in Raft.
     pub id: MemberId,
-    /// What it is called; empty until it has started.
+    /// Its name, which is empty until it has started.
     pub name: String,
     /// Where other members reach it.
     pub peer_urls: Vec<String>,
-    /// Where clients reach it; empty until it has started.
+    /// Where clients reach it. This is empty until it has started.
     pub client_urls: Vec<String>,
-    /// Whether it takes the log but has no vote. Raft knows this; in the store it is not used.
+    /// Whether it receives the log without voting. We fill this in from Raft, and ignore the value
+    /// in the store.
     pub is_learner: bool,
 }

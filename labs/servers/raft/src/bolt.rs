@@ -1,12 +1,13 @@
-//! The file of bbolt, the database that etcd keeps its keys in: buckets of sorted keys, each a B+ tree of pages.
-//! [`Writer`] makes a whole file at once, [`Reader`] reads one. Provided.
+//! Reads and writes the file format of bbolt, etcd's storage engine, which we need for backups.
+//! Provided.
 //!
-//! **Format.** A page begins with its id (u64), its kind (u16), a count (u16) and how many pages more it takes
-//! (u32). A leaf has keys and values, a branch has the first key of each page below it. Pages 0 and 1 say where the
-//! tree of the buckets begins; page 2 lists the pages that are free. All numbers are little-endian.
+//! A file holds named *buckets* of sorted keys, and each bucket is a B+ tree of pages. A page
+//! starts with its ID (`u64`), its kind (`u16`), its number of elements (`u16`), and the number of
+//! overflow pages that follow it (`u32`). All numbers are little-endian. Pages 0 and 1 are meta
+//! pages, which point to the tree that lists the buckets. We put the list of free pages on page 2.
 //!
-//! **Trade-offs.** The registry's ports of bbolt are whole databases over memory-mapped files. A snapshot is written
-//! in one go and read in one go, from memory.
+//! The ports of bbolt on crates.io are complete databases on memory-mapped files. We only need to
+//! write or read a whole file in memory, which [`Writer`] and [`Reader`] do.
 
 mod read;
 mod write;
@@ -14,14 +15,15 @@ mod write;
 pub use read::{Broken, Reader};
 pub use write::Writer;
 
-/// Bytes of a page that this server writes.
+/// The page size of the files that we write.
 const PAGE_LEN: usize = 4096;
-/// Bytes before a page's content.
+/// The size of a page's header.
 const HEADER_LEN: usize = 16;
-/// Bytes of what a page tells of one key: where key and value are, and what they are.
+/// The size of an element, which describes one key. A page has all its elements first, and then
+/// their keys and values.
 const ELEMENT_LEN: usize = 16;
 
-/// A page of keys with the pages below.
+/// An inner page, which has the first key and the ID of each child page.
 const BRANCH: u16 = 0x01;
 /// A page of keys with their values.
 const LEAF: u16 = 0x02;
@@ -30,15 +32,15 @@ const META: u16 = 0x04;
 /// The page that lists free pages.
 const FREELIST: u16 = 0x10;
 
-/// Marks a value in a leaf that is itself a bucket.
+/// Set in a leaf's element if its value is a bucket.
 const BUCKET_FLAG: u32 = 0x01;
 
 const MAGIC: u32 = 0xED0C_DAED;
 const VERSION: u32 = 2;
-/// Bytes of a meta page's content before its checksum.
+/// The size of a meta page's content, up to its checksum.
 const META_LEN: usize = 56;
 
-/// FNV-1a, 64 bits: the checksum of a meta page.
+/// Computes a meta page's checksum, which is 64-bit FNV-1a.
 fn checksum(bytes: &[u8]) -> u64 {
     let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, step)

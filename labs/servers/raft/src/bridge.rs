@@ -1,9 +1,9 @@
-//! [`Bridge`]: from the services, whose futures may move between threads, to the node, which stays
-//! on one.
+//! Carries requests from the gRPC services, whose futures have to be `Send`, to the node, which
+//! stays on one thread.
 //!
-//! The queue between them is bounded: a service whose job finds no room waits, and so does its
-//! client. If too many bytes are waiting, the request is rejected. What has queued up is taken in
-//! one go, so the requests of many clients reach the node in one turn and share its next entry.
+//! The queue between them is bounded. If it has too many jobs, a service waits, and so does its
+//! client. If too many bytes are pending, the request is rejected. The node's side takes all the
+//! queued jobs at once, so that many clients' requests can share a log entry.
 
 use super::error::EtcdError;
 use super::member::EtcdNode;
@@ -15,29 +15,30 @@ use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tonic::Status;
 
-/// Jobs that may wait for the node's thread.
+/// The capacity of the queue.
 const MAX_JOBS: usize = 1024;
-/// Bytes of requests that haven't been answered: as many as the node admits, and as many again that
-/// wait for it. The node's own limit isn't enough, because it forgets a write after a timeout, while
-/// the copies that it forwarded may still be stuck behind its disk, along with that timeout.
+/// The limit on unanswered requests: as many bytes as the node admits, and as many again waiting
+/// for it. The node's own limit isn't enough, because it forgets a write after a timeout, while the
+/// copies that it forwarded may still be stuck behind its disk, along with that timeout.
 const MAX_PENDING_BYTES: usize = 256 << 20;
-/// Effects that may wait for the disk before more jobs are taken.
+/// We stop starting jobs while this many of the node's effects are waiting for the disk.
 const MAX_QUEUED_EFFECTS: usize = 16_384;
 
-/// What a client's request came to.
+/// The result of a client's request.
 pub type Outcome = Result<(Header, Answer), EtcdError>;
 
-/// A request that was handed to the node.
+/// A request that has been submitted to the node.
 pub struct Pending(oneshot::Receiver<Outcome>);
 
 impl Pending {
-    /// Waits for the node's answer.
+    /// Waits for the node's response.
     pub async fn outcome(self) -> Outcome {
         self.0.await.unwrap_or(Err(EtcdError::Stopped))
     }
 }
 
 enum Job {
+    /// A request, with its share of the byte budget.
     Ask(Box<Request>, oneshot::Sender<Outcome>, OwnedSemaphorePermit),
     Watch(WatchSpec, mpsc::Sender<Ret>),
     WatchStream(
@@ -46,7 +47,7 @@ enum Job {
     ),
 }
 
-/// A handle to the node for the services.
+/// The services' handle to the node.
 #[derive(Clone)]
 pub struct Bridge {
     jobs: mpsc::Sender<Job>,
@@ -54,12 +55,12 @@ pub struct Bridge {
     byte_budget: Arc<Semaphore>,
 }
 
-/// The other end: to be run beside the node.
+/// The receiving end of a [`Bridge`], which has to run on the node's thread.
 pub struct Jobs {
     jobs: mpsc::Receiver<Job>,
 }
 
-/// A bridge and its other end.
+/// Creates both ends of a bridge.
 pub fn bridge() -> (Bridge, Jobs) {
     let (sender, jobs) = mpsc::channel(MAX_JOBS);
     let byte_budget = Arc::new(Semaphore::new(MAX_PENDING_BYTES));
@@ -73,12 +74,12 @@ pub fn bridge() -> (Bridge, Jobs) {
 }
 
 impl Bridge {
-    /// Asks the node and waits for its answer.
+    /// Submits a request and waits for the response.
     pub async fn ask(&self, request: Request) -> Outcome {
         self.start(request).await.outcome().await
     }
 
-    /// Asks the node without waiting for its answer.
+    /// Submits a request without waiting for the response.
     pub async fn start(&self, request: Request) -> Pending {
         let (sender, receiver) = oneshot::channel();
         let bytes = u32::try_from(request.size()).unwrap_or(u32::MAX);
@@ -94,16 +95,16 @@ impl Bridge {
         Pending(receiver)
     }
 
-    /// Watches; the answers end when the watch does, or when the receiver is dropped.
+    /// Starts a watch. The channel closes when the watch ends, and dropping it cancels the watch.
     pub async fn watch(&self, spec: WatchSpec) -> Result<mpsc::Receiver<Ret>, EtcdError> {
-        // The others wait in the shell, which limits their bytes.
+        // Any further responses wait in the shell, which limits their size.
         let (sender, receiver) = mpsc::channel(1);
         let job = Job::Watch(spec, sender);
         self.jobs.send(job).await.map_err(|_| EtcdError::Stopped)?;
         Ok(receiver)
     }
 
-    /// Serves one client's stream of watches.
+    /// Has the node's thread serve a client's `Watch` stream.
     pub async fn watch_stream(
         &self,
         requests: tonic::Streaming<pb::WatchRequest>,
@@ -115,7 +116,7 @@ impl Bridge {
 }
 
 impl Jobs {
-    /// Brings the node its jobs, until there is no bridge any more or the node has stopped.
+    /// Starts the jobs as they arrive, until every [`Bridge`] has been dropped.
     pub async fn run(mut self, shell: Shell<EtcdNode>) {
         let mut batch = Vec::new();
         while self.jobs.recv_many(&mut batch, MAX_JOBS).await > 0 {
@@ -180,7 +181,7 @@ fn to_outcome(answer: Result<Option<Ret>, ShellError>) -> Outcome {
     match answer {
         Ok(Some(Ret::Answer(header, answer))) => Ok((header, *answer)),
         Ok(Some(Ret::Failed(_, err))) => Err(err),
-        // A request has no other answers; and a node that has stopped gives none.
+        // A request has no other kind of response, so the node must have stopped.
         _ => Err(EtcdError::Stopped),
     }
 }

@@ -1,72 +1,75 @@
-//! What stands in the log: commands, and who asked for them.
+//! The contents of the Raft log. An entry is a list of [`Envelope`]s in postcard's encoding, and
+//! each envelope holds [`Command`]s from one member.
 
 use super::api::{Alarm, DeleteRange, LeaseId, Member, MemberId, Put, Revision, Txn};
 use serde::{Deserialize, Serialize};
 
-/// One change of the store.
+/// A change to the store.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
     /// Sets a key.
     Put(Put),
     /// Deletes keys.
     DeleteRange(DeleteRange),
-    /// Does one branch of a transaction.
+    /// Runs a transaction.
     Txn(Txn),
-    /// Forgets what is older than this revision.
+    /// Discards the history before this revision.
     Compact(Revision),
-    /// Makes a lease.
+    /// Creates a lease.
     LeaseGrant {
-        /// Its name, chosen by the member that was asked: the store draws no random numbers.
+        /// The lease's ID. It's chosen before the command is logged, because the store can't use
+        /// randomness.
         id: LeaseId,
-        /// Seconds to live.
+        /// The time to live, in seconds.
         ttl: i64,
     },
-    /// Ends a lease, with its keys. The leader proposes it for a lease that has run out.
+    /// Deletes a lease and its keys. The leader also proposes this when a lease expires.
     LeaseRevoke(LeaseId),
-    /// Notes a member's name and addresses.
+    /// Records a member's name and addresses.
     SetMember(Member),
-    /// Notes a member that is to be added, under an id that no member ever had. That it *is* one
-    /// is another entry of the log, Raft's own.
+    /// Gives a future member an ID that has never been used. It only joins the cluster with a later
+    /// entry, which is Raft's own membership change.
     NameMember {
-        /// The greatest id that Raft knows of.
+        /// The highest ID that Raft knows of.
         above: MemberId,
         /// Where other members will reach it.
         peer_urls: Vec<String>,
     },
     /// Forgets a member that has been removed.
     ForgetMember(MemberId),
-    /// Names the cluster, if it has no name yet: a number that clients can tell clusters apart by.
+    /// Sets the number that tells this cluster apart from others, unless it already has one.
     Found(u64),
     /// Raises an alarm.
     RaiseAlarm(Alarm),
-    /// Ends an alarm.
+    /// Clears an alarm.
     EndAlarm(Alarm),
 }
 
-/// Commands that one member asks for, one entry of the log or a part of it.
+/// A batch of commands from one member.
 ///
-/// A member repeats a command whose fate it does not know, so the log may hold it twice. The store
-/// does it once: `boot` grows with each start of the member, a sequence number is used once in a
-/// boot, and `floor` says which of them no client waits for any longer.
+/// A member resends a command until it sees it applied, so the log can contain duplicates. The
+/// store recognizes them by `origin`, `boot` and sequence number, and applies each command at most
+/// once.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Envelope {
-    /// The member that was asked.
+    /// The member that submitted the commands.
     pub origin: MemberId,
-    /// Which of its starts.
+    /// A number that increases each time that member starts.
     pub boot: u64,
-    /// Its commands below are done or given up: they must not be done any more.
+    /// The member has finished or given up on all its commands below this sequence number, so they
+    /// must not be applied from now on.
     pub floor: u64,
-    /// The commands with their sequence numbers.
+    /// The commands, with sequence numbers that are unique within `boot`.
     pub commands: Vec<(u64, Command)>,
 }
 
-/// An entry of the log: what was asked for while the last one was on its way.
+/// Encodes envelopes as one log entry.
 pub fn encode(envelopes: &[Envelope]) -> Vec<u8> {
-    // Fails only for types that postcard cannot hold; these are none.
+    // postcard only fails on types that it doesn't support.
     postcard::to_stdvec(envelopes).expect("commands have a postcard encoding")
 }
 
-/// The commands of an entry; `None` if it was not written by [`encode`].
+/// Decodes a log entry, or returns `None` if [`encode`] didn't write it.
 pub fn decode(entry: &[u8]) -> Option<Vec<Envelope>> {
     match postcard::take_from_bytes(entry) {
         Ok((envelopes, [])) => Some(envelopes),

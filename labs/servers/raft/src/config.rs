@@ -1,9 +1,9 @@
-//! [`EtcdConfig`]: the configuration of a member.
+//! The configuration of a member's node. `net.rs` builds it from the server's options.
 
 use super::api::Member;
 use std::time::Duration;
 
-/// The version of the API that this server speaks. Clients compare it.
+/// The version of etcd that we report. Clients check it.
 pub const VERSION: &str = "3.4.0";
 
 /// The configuration of a member.
@@ -13,35 +13,35 @@ pub struct EtcdConfig {
     pub raft: dist_raft::Config,
     /// The name and the addresses of this member, as the others see them.
     pub me: Member,
-    /// The members with which the cluster starts.
+    /// The initial members, from `--peers`.
     pub first: Vec<Member>,
-    /// The limits.
+    /// The limits on time and memory.
     pub limits: Limits,
 }
 
-/// The limits of a member.
+/// A member's limits on time and memory.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Limits {
-    /// How long a request waits for the cluster before its client learns that the result is
-    /// unknown.
+    /// How long a request waits for the cluster. After that, the client gets a timeout, and the
+    /// request may or may not take effect.
     pub request_timeout: Duration,
-    /// The largest number of requests that wait at one member.
+    /// The maximum number of requests waiting at one member.
     pub max_pending: usize,
-    /// The largest size of these requests, in bytes. A leader queues as much again for the other
-    /// members.
+    /// The maximum total size of those requests. A leader also queues this many bytes of writes
+    /// that other members have forwarded.
     pub max_bytes: usize,
-    /// The largest number of the leader's own entries that are not committed yet. Requests that
-    /// arrive in the meantime share the next entry.
+    /// The maximum number of uncommitted entries that a leader has proposed. Requests that arrive
+    /// in the meantime share the next entry.
     pub max_entries: usize,
-    /// The approximate size of the commands in one entry, in bytes.
+    /// Roughly how many bytes of commands go into one entry.
     pub max_batch: usize,
-    /// The size of the log, in bytes, at which the store is saved as an image and the log is
-    /// shortened, unless the image is much larger than the log. Some members do it earlier, from
-    /// half of this size on, so that not all do it at once.
+    /// The log is replaced by a snapshot when it reaches this size, or twice the size of the last
+    /// snapshot if that's more. Some members do it at as little as half that size, so that they
+    /// don't all pause together.
     pub log_bytes: u64,
-    /// The largest size of all keys and values, in bytes. When it is reached, writes are refused.
+    /// The limit on the size of the store, in bytes. Beyond it, puts and new leases are rejected.
     pub quota: u64,
-    /// The number of revisions with changes that a lagging watch receives at once.
+    /// How many revisions' worth of events a lagging watch gets in one response.
     pub events_at_once: usize,
 }
 

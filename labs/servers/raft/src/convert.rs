@@ -1,4 +1,5 @@
-//! Between the protobuf messages and the plain types.
+//! Converts gRPC requests to the plain types in `api.rs` and `request.rs`, and converts results and
+//! errors back.
 
 use super::api::{
     Alarm, AlarmKind, Compare, Comparison, DeleteRange, Deleted, Event, KeyRange, KeyValue, Member,
@@ -159,7 +160,7 @@ impl From<&pb::WatchCreateRequest> for WatchSpec {
         WatchSpec {
             keys: KeyRange { key, end },
             from: match create.start_revision {
-                // Before the first revision there is nothing.
+                // There's nothing before revision 1.
                 ..0 => 1,
                 from => from,
             },
@@ -247,7 +248,7 @@ impl TryFrom<pb::TxnRequest> for Txn {
 
 fn decode_op(op: pb::RequestOp) -> Result<TxnOp, EtcdError> {
     use pb::request_op::Request;
-    // etcd answers an empty operation with this, too.
+    // etcd returns the same error for an empty operation.
     Ok(match op.request.ok_or(EtcdError::KeyNotFound)? {
         Request::RequestRange(range) => TxnOp::Range(range.try_into()?),
         Request::RequestPut(put) => TxnOp::Put(put.into()),
@@ -260,7 +261,7 @@ fn decode_compare(compare: pb::Compare) -> Result<Compare, EtcdError> {
     use pb::compare::{CompareResult, CompareTarget, TargetUnion};
     let unknown =
         |_| EtcdError::Unknown("raft-server does not know this target or result of a comparison");
-    // What stands there for another target is not looked at.
+    // If the value doesn't match the target, we ignore it and compare with zero or empty.
     let target = match (
         CompareTarget::try_from(compare.target).map_err(unknown)?,
         compare.target_union,
@@ -292,7 +293,7 @@ fn decode_compare(compare: pb::Compare) -> Result<Compare, EtcdError> {
     })
 }
 
-/// The answer to a read.
+/// Builds the response to a `Range` request.
 pub fn ranged(header: Option<pb::ResponseHeader>, ranged: Ranged) -> pb::RangeResponse {
     pb::RangeResponse {
         header,
@@ -302,13 +303,13 @@ pub fn ranged(header: Option<pb::ResponseHeader>, ranged: Ranged) -> pb::RangeRe
     }
 }
 
-/// The answer to a put.
+/// Builds the response to a `Put` request.
 pub fn put(header: Option<pb::ResponseHeader>, prev_kv: Option<KeyValue>) -> pb::PutResponse {
     let prev_kv = prev_kv.map(Into::into);
     pb::PutResponse { header, prev_kv }
 }
 
-/// The answer to a deletion.
+/// Builds the response to a `DeleteRange` request.
 pub fn deleted(header: Option<pb::ResponseHeader>, deleted: Deleted) -> pb::DeleteRangeResponse {
     pb::DeleteRangeResponse {
         header,
@@ -317,11 +318,11 @@ pub fn deleted(header: Option<pb::ResponseHeader>, deleted: Deleted) -> pb::Dele
     }
 }
 
-/// The answer to a transaction.
+/// Builds the response to a `Txn` request.
 pub fn txn(header: Option<pb::ResponseHeader>, done: TxnDone) -> pb::TxnResponse {
     use pb::response_op::Response;
     let header_at = |revision| {
-        // Inside a transaction only the revision is set, and not even that of a transaction.
+        // An operation's header only has the revision, and a nested transaction's is empty.
         let header = pb::ResponseHeader {
             revision,
             ..pb::ResponseHeader::default()
@@ -350,8 +351,9 @@ pub fn txn(header: Option<pb::ResponseHeader>, done: TxnDone) -> pb::TxnResponse
     }
 }
 
-/// A response in pieces of at most `max_bytes` bytes each, or of one event, for a client with a bound on
-/// messages.
+/// Splits a watch response into fragments of up to `max_bytes`, for a client that limits the size
+/// of messages. An event is never split, even if it's larger. All but the last part have `fragment`
+/// set.
 pub fn fragments(response: pb::WatchResponse, max_bytes: usize) -> Vec<pb::WatchResponse> {
     let mut parts: Vec<pb::WatchResponse> = Vec::new();
     let mut size = 0;

@@ -1,80 +1,80 @@
-//! [`EtcdError`]: why a request was refused, in the words that etcd's clients know.
+//! The errors that clients can get. `convert.rs` maps each one to a gRPC status code.
 
 use std::fmt;
 
-/// Why a request was refused.
+/// The reason that a request failed.
 ///
-/// The texts are part of the protocol: clients compare them with the ones that they know and turn
-/// them into typed errors.
+/// The messages are part of the protocol, because etcd's clients match on the exact text to turn it
+/// into their own error types.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum EtcdError {
-    /// A request without a key.
+    /// The request has an empty key.
     EmptyKey,
-    /// `ignore_value` or `ignore_lease` of a key that does not exist.
+    /// A put has `ignore_value` or `ignore_lease`, but the key doesn't exist.
     KeyNotFound,
-    /// `ignore_value` together with a value.
+    /// A put has both `ignore_value` and a value.
     ValueProvided,
-    /// `ignore_lease` together with a lease.
+    /// A put has both `ignore_lease` and a lease.
     LeaseProvided,
-    /// A transaction that is too long.
+    /// A transaction has too many operations.
     TooManyOps,
-    /// A transaction that changes a key twice.
+    /// A transaction changes the same key twice.
     DuplicateKey,
-    /// An order that does not exist.
+    /// The sort order or the sort target is unknown.
     InvalidSortOption,
-    /// The revision is gone.
+    /// The requested revision has been compacted.
     Compacted,
-    /// The revision is still to come.
+    /// The requested revision doesn't exist yet.
     FutureRevision,
-    /// The store is as large as it may be.
+    /// The store is over its quota.
     NoSpace,
     /// An alarm says that a member's store differs from the others'.
     Corrupt,
-    /// A value that this server does not know, in a sentence.
+    /// The request has an unknown enum value. The string is the whole message.
     Unknown(&'static str),
     /// There is no such lease.
     LeaseNotFound,
-    /// There is such a lease already.
+    /// A lease with this ID already exists.
     LeaseExists,
-    /// A lease that would never end.
+    /// The lease's TTL is above the maximum.
     LeaseTtlTooLarge,
-    /// There is such a member already.
+    /// Another member already has this address.
     PeerUrlExists,
-    /// The addresses of a member are not ones.
+    /// A member's addresses are missing or malformed.
     BadMemberUrls,
     /// There is no such member.
     MemberNotFound,
     /// Only a learner can be promoted.
     MemberNotLearner,
-    /// A learner that lacks too much of the log.
+    /// The learner is too far behind to be promoted.
     LearnerNotReady,
-    /// More learners than one.
+    /// The cluster already has a learner, and only one is allowed.
     TooManyLearners,
-    /// Another change of the membership is under way, or the leader has not committed yet.
+    /// The cluster isn't ready for a membership change, because too many voters are behind.
     Unhealthy,
-    /// The last members that vote must not go.
+    /// The last voter can't be removed.
     NotEnoughMembers,
-    /// The request is larger than a server takes.
+    /// The request is over the size limit.
     RequestTooLarge,
-    /// More requests wait than a server keeps.
+    /// Too many requests are already waiting.
     TooManyRequests,
     /// No leader is known.
     NoLeader,
-    /// Only the leader does this.
+    /// Only the leader accepts this request.
     NotLeader,
-    /// The leader changed while the request was under way.
+    /// The leader changed while the request was in progress.
     LeaderChanged,
     /// The server is stopping.
     Stopped,
-    /// No answer in time: whether the request was done is unknown.
+    /// The request timed out, and may or may not take effect.
     Timeout,
-    /// A learner does not do this.
+    /// A learner doesn't accept this request.
     NotForLearners,
-    /// The member cannot become the leader.
+    /// The target of a leadership transfer can't become the leader.
     BadTransferee,
-    /// What this server does not do, in a sentence.
+    /// We don't support this feature. The string is the whole message.
     Unimplemented(&'static str),
-    /// What the server did not expect; the text says what to do.
+    /// A bug in the server. The message says what to do.
     Internal(String),
 }
 

@@ -1,32 +1,34 @@
-//! `raft-server`: the raft lab's [`Raft`](dist_raft::Raft) behind a part of etcd's v3 API. Provided.
+//! `raft-server` puts the Raft lab's [`Raft`](dist_raft::Raft) behind part of etcd's v3 API.
+//! Provided.
 //!
-//! **Idea.** The same `Raft` that the stages build, under another state machine: a store with revisions, leases and
-//! watches, and gRPC in front of it. `etcdctl` and other clients of etcd find what they need.
+//! It's the same `Raft` that the stages build, with a different state machine: a store with
+//! revisions, leases and watches. That's enough for `etcdctl` and other etcd clients.
 //!
-//! **Trade-offs.** Keys and their history are in memory; the log and the last image are on the
-//! disk. One thread does all but the disk's work: three members share a machine well, and one
-//! member uses no second core.
+//! A gRPC service turns each message into a [`request::Request`], and sends it across the
+//! [`bridge`] to the [`member`]. The member proposes a write as a command, or asks Raft for a read
+//! index. The [`store`] then runs the request, and the response goes back the same way.
 //!
-//! **How it works.** A service turns a message into a [`request::Request`] and hands it over the
-//! [`bridge`]; the [`member`] makes a command of it and proposes it, or asks Raft how far a read must
-//! look; the [`store`] does it; the answer goes the same way back.
+//! The keys and their history are in memory, while the log and the last snapshot are on disk.
+//! Everything except disk I/O runs on one thread, so three members can share a machine, but one
+//! member can't use a second core.
 //!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `main.rs` | the program: its options |
-//! | `net.rs` | sockets, start and stop |
+//! | `main.rs` | the command line |
+//! | `net.rs` | sockets, startup and shutdown |
 //! | `services.rs` | the gRPC services |
-//! | `bridge.rs` | from the services to the member |
-//! | `member.rs` | one member, deterministic, around a Raft |
-//! | `store.rs` | the replicated state machine: pure |
-//! | `bolt.rs`, `restore.rs` | the file that `etcdctl snapshot save` keeps, and a new cluster from it |
-//! | `api.rs`, `request.rs`, `command.rs`, `message.rs` | the types between them |
-//! | `error.rs`, `config.rs`, `convert.rs` | errors, bounds, to and from protobuf |
-//! | `size.rs` | how many bytes a request counts for in a queue |
-//! | `pb.rs`, `pb/`, `proto/` | the messages and methods of gRPC, and the files that they are generated from |
+//! | `bridge.rs` | the queue from the services to the member |
+//! | `member.rs` | the deterministic node that wraps Raft |
+//! | `store.rs` | the replicated state machine |
+//! | `bolt.rs`, `restore.rs` | the format of backups, and starting a cluster from one |
+//! | `api.rs`, `request.rs`, `command.rs`, `message.rs` | the types that those modules share |
+//! | `error.rs`, `config.rs`, `convert.rs` | errors, limits, and protobuf conversions |
+//! | `size.rs` | size estimates for the limits on queues |
+//! | `pb.rs`, `pb/`, `proto/` | the generated gRPC code, and its sources |
 //!
-//! `main.rs` has the same modules and is compiled three times: here over the reference, in the solution's package, and in the
-//! lab's over what a learner wrote. So this source uses the public interface of `dist_raft` only.
+//! `main.rs` declares the same modules, and three packages compile it. This one and the solution's
+//! use the reference solution, while the lab's uses the learner's code. These modules can therefore
+//! only use the public interface of `dist_raft`.
 
 #[cfg(feature = "server")]
 pub mod api;

@@ -1,6 +1,8 @@
-//! `raft-server`: one member of a cluster that speaks a part of etcd's v3 API. Options only; see `net.rs`.
+//! The command line of `raft-server`, one member of a cluster that speaks part of etcd's v3 API.
+//! The server itself starts in `net.rs`.
 
-#![allow(dead_code, unused_imports)] // the tests of the library over the same files use the rest
+// The library shares these modules, and its tests use the rest.
+#![allow(dead_code, unused_imports)]
 
 mod api;
 mod bolt;
@@ -69,6 +71,7 @@ struct Arguments {
     restore: Option<PathBuf>,
 }
 
+/// The options as they were given, before validation and defaults.
 #[derive(Default)]
 struct RawOptions {
     id: Option<u32>,
@@ -199,7 +202,7 @@ impl RawOptions {
     }
 }
 
-/// Listens at `HOST:PORT`; answers that with the port that the system chose, if it was left to it.
+/// Listens on `HOST:PORT`. Also returns the address with the actual port, in case `PORT` was 0.
 async fn bind(address: &str) -> Result<(TcpListener, String), Box<dyn Error>> {
     let listener = listen(address).await?;
     let port = listener.local_addr()?.port();
@@ -207,7 +210,8 @@ async fn bind(address: &str) -> Result<(TcpListener, String), Box<dyn Error>> {
     Ok((listener, format!("{host}:{port}")))
 }
 
-/// The address for clients if the options name none.
+/// Returns the URL to advertise without `--advertise`. If we listen for clients on a wildcard
+/// address, the host comes from the peer address instead.
 fn default_client_url(client_address: &str, peer_address: &str) -> String {
     let is_wildcard =
         |address: &str| address.starts_with("0.0.0.0:") || address.starts_with("[::]:");

@@ -1,30 +1,30 @@
-//! [`EtcdNode`]: one member, as a deterministic node. Provided.
+//! One member of the cluster, as a deterministic node. Provided.
 //!
-//! **Idea.** A member is the store with a [`Raft`] inside, run through `cx.scope`. A write becomes a
-//! command in the log and is answered when this member applies it; a read asks the leader how far
-//! it must look, waits until this member has applied that much, and is answered here. So each
-//! member serves all clients, and the leader does no more of a read than name an index.
+//! [`EtcdNode`] combines the store with a [`Raft`], which it runs through `cx.scope`. A write
+//! becomes a command in the log, and gets its response when this member applies it. For a read, the
+//! member asks the leader for a read index, waits until it has applied that index, and responds
+//! from its own store. Any member can therefore serve any client, and a read costs the leader very
+//! little.
 //!
-//! **Trade-offs.** What comes in one turn of the process shares one entry, one `AppendEntries` and
-//! one fsync ([`Timer::Flush`]); while some entries are under way the next one grows. A lone
-//! request pays one pass through the timers for it.
+//! Requests that arrive together share one entry, one `AppendEntries` and one fsync
+//! ([`Timer::Flush`]), and the next batch grows while earlier entries are being committed. The
+//! price is that a lone request has to wait for one pass through the timers.
 //!
-//! | file | what is there |
+//! | file in `member/` | contents |
 //! |---|---|
-//! | `member.rs` | [`EtcdNode`], and what Raft tells it |
-//! | `member/turn.rs` | one handler: Raft's answers in order |
-//! | `member/requests.rs` | a client's request: what it becomes |
-//! | `member/writes.rs` | commands on their way into the log, repeated until they are seen there |
-//! | `member/gathered.rs` | the leader's queue of forwarded commands, without copies |
-//! | `member/founding.rs` | the cluster's number |
-//! | `member/asks.rs` | what only the leader knows: reads, leases, members |
-//! | `member/serve.rs` | the leader's side of it |
-//! | `member/lessor.rs` | when leases run out |
-//! | `member/watchers.rs` | which watcher is notified of which change |
-//! | `member/members.rs` | the members, as clients see them |
+//! | `turn.rs` | one handler call, and the events from Raft |
+//! | `requests.rs` | validating and dispatching clients' requests |
+//! | `writes.rs` | getting commands into the log |
+//! | `gathered.rs` | the leader's queue of forwarded commands |
+//! | `founding.rs` | the cluster's number |
+//! | `asks.rs` | queries to the leader, for reads, leases and membership changes |
+//! | `serve.rs` | the leader's side of those queries |
+//! | `lessor.rs` | lease expiry |
+//! | `watchers.rs` | sending changes to watches |
+//! | `members.rs` | listing and changing the members |
 //!
-//! Architecture invariant: nothing here reads a clock, a socket or a random number but through
-//! `cx`, so a whole cluster runs in the simulator.
+//! Architecture invariant: time, messages and randomness all go through `cx`, so a whole cluster
+//! can run in the simulator.
 
 mod asks;
 mod founding;
@@ -58,11 +58,11 @@ use turn::Turn;
 use watchers::Watchers;
 use writes::Writes;
 
-/// How often a member looks for what waits too long.
+/// How often a member checks for retries, timeouts and expired leases.
 const TICK: Duration = Duration::from_millis(250);
-/// The number of this member's last start.
+/// The file that stores the last boot number.
 pub(super) const BOOT_FILE: &str = "boot";
-/// The voters of this member's first start.
+/// The file that stores the voters from this member's first start.
 pub(super) const VOTERS_FILE: &str = "voters";
 /// The files that a member of any release keeps in its data directory.
 pub(super) const FILES: &[&str] = &[
@@ -80,24 +80,23 @@ const RAFT: Role<EtcdNode, Raft> = Role {
     timer: Timer::Raft,
 };
 
-/// One member.
+/// One member of the cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct EtcdNode {
     raft: Raft,
     store: Store,
     /// What this member knows about its cluster's number.
     number: ClusterNumber,
-    /// The number of this start: larger than that of each earlier one.
+    /// The boot number, which increases with every start.
     boot: u64,
-    /// The last entry that is in the store.
+    /// The last entry that has been applied to the store.
     applied: Index,
     term: Term,
     leader: Option<Addr>,
-    /// Whether this member leads.
     is_leader: bool,
-    /// What Raft was asked and has not answered.
+    /// The operations that Raft hasn't answered yet, by number.
     raft_ops: BTreeMap<u64, Purpose>,
-    /// The questions in `asked` that wait for a round of heartbeats.
+    /// The queries in `raft_ops` that are waiting for a round of heartbeats.
     confirming: BTreeSet<Requester>,
     last_raft_op: u64,
     writes: Writes,
@@ -105,17 +104,18 @@ pub struct EtcdNode {
     lessor: Lessor,
     watchers: Watchers,
     cluster: ClusterWatch,
-    /// Bytes of commands after the last image, and the bytes of that image.
+    /// Roughly how large the entries applied since the last snapshot are.
     log_bytes: u64,
+    /// The size of the last snapshot.
     image_bytes: u64,
-    /// Whether this member's name and addresses are on their way to the others.
+    /// Whether we've submitted the command that records this member's name and addresses.
     published: bool,
 }
 
 /// What checkers and traces see of a member.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct EtcdView {
-    /// The Raft inside.
+    /// The inner Raft's view.
     pub raft: View,
     /// The store's revision.
     pub revision: i64,
@@ -139,8 +139,8 @@ impl Node for EtcdNode {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let last_boot = load::<Self, u64>(&cx.disk(), BOOT_FILE).unwrap_or(0);
-        // The clock is for a member whose folder was lost or restored from a copy: with a number that the others know, its new
-        // commands would be taken for old ones.
+        // The clock covers a data directory that was lost or restored from a copy. If the member
+        // reused a boot number, the others would mistake its new commands for old ones.
         let clock = u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
         let boot = clock.max(last_boot + 1);
         save(&mut cx.disk(), BOOT_FILE, &boot);
@@ -230,7 +230,7 @@ impl Node for EtcdNode {
     }
 
     fn on_cancel(&mut self, _cx: &mut Ctx<'_, Self>, id: OpId) {
-        // A write goes on without its client; its answer goes to nobody.
+        // Only watches are canceled. A write carries on without its client.
         self.watchers.close(id);
         self.cluster.watchers.remove(&id);
     }
@@ -247,10 +247,12 @@ impl Node for EtcdNode {
 }
 
 impl EtcdNode {
-    /// The voters of the first start count until the log names others.
+    /// Saves the voters on the first start. On later starts, checks `--peers` against them, because
+    /// they stay in effect until the log has a membership entry.
     ///
     /// # Panics
-    /// If this start names other voters: the shell shows this.
+    ///
+    /// Panics if they differ. The shell stops the node and shows the message.
     fn check_voters(&self, cx: &mut Ctx<'_, Self>) {
         let cfg = cx.cfg();
         let Some(initial_voters) = load::<Self, BTreeSet<Addr>>(&cx.disk(), VOTERS_FILE) else {
@@ -266,7 +268,7 @@ impl EtcdNode {
             .filter_map(serve::address)
             .collect();
         let log_has_membership = self.raft.view(cx.now()).membership_index > Index(0);
-        // A member that joined began with none.
+        // A member that joined an existing cluster started without any voters.
         assert!(
             log_has_membership || initial_voters.is_empty() || peers.is_subset(&initial_voters),
             "--peers names members that this member does not know: start it with its earlier \

@@ -1,4 +1,5 @@
-//! What members send each other beside Raft's own messages, and their timers.
+//! The messages between members, and a member's timers. Besides Raft's own traffic, members forward
+//! writes and queries to the leader.
 
 use super::api::{LeaseId, MemberId};
 use super::command::Envelope;
@@ -11,92 +12,93 @@ use serde::{Deserialize, Serialize};
 /// A message between members.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Msg {
-    /// Raft's.
+    /// A message for the inner Raft.
     Raft(<Raft as Node>::Msg),
-    /// To the leader: put these into the log. There is no answer; the sender sees it in the log,
-    /// and repeats it if it does not.
+    /// Asks the leader to append commands to the log. There's no reply: the sender resends them
+    /// until it sees them applied.
     Propose(Envelope),
-    /// To the leader: what only a leader knows or may do.
+    /// Sends the leader a query.
     Ask {
-        /// Which boot of the sender, so that an answer to an earlier one is not taken for its own.
+        /// The sender's boot number, which lets it ignore replies from before a restart.
         boot: u64,
-        /// The number of the question.
+        /// Identifies the query within that boot.
         number: u64,
-        /// The question.
+        /// The query.
         query: Query,
     },
-    /// The answer to it.
+    /// The reply to a [`Msg::Ask`].
     Told {
-        /// The question's.
+        /// Copied from the query.
         boot: u64,
-        /// The question's.
+        /// Copied from the query.
         number: u64,
-        /// The answer.
+        /// The result.
         told: Told,
     },
 }
 
-/// What is asked of the leader.
+/// A request that only the leader can handle.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Query {
-    /// At which index may a read look?
+    /// Asks which index a member has to apply before it can serve a linearizable read.
     ReadIndex,
-    /// Let the lease live on.
+    /// Renews a lease.
     KeepAlive(LeaseId),
-    /// How long will the lease live?
+    /// Asks how long a lease has left.
     TimeToLive(LeaseId),
-    /// Change the members.
+    /// Changes the membership.
     Change(Change),
-    /// Hand leadership to this member.
+    /// Transfers leadership to this member.
     MoveLeader(MemberId),
 }
 
-/// A change of the members.
+/// A membership change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Change {
-    /// A new member without a vote.
+    /// Adds a member that doesn't vote.
     AddLearner(MemberId),
-    /// A new member with a vote.
+    /// Adds a voting member.
     AddVoter(MemberId),
-    /// A learner gets a vote.
+    /// Turns a learner into a voter.
     Promote(MemberId),
-    /// A member leaves.
+    /// Removes a member.
     Remove(MemberId),
 }
 
-/// What the leader answers.
+/// The leader's reply to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Told {
-    /// To [`Query::ReadIndex`].
+    /// The read index.
     ReadAt(u64),
-    /// To [`Query::KeepAlive`]: seconds to live; 0 if there is no such lease.
+    /// The renewed lease's TTL in seconds, or 0 if it has expired or doesn't exist.
     KeptAlive(i64),
-    /// To [`Query::TimeToLive`].
+    /// The lease's state, or `None` if it doesn't exist.
     TimeToLive(Option<LeaseLife>),
-    /// To [`Query::Change`] and [`Query::MoveLeader`].
+    /// The membership change or the leadership transfer succeeded.
     Done,
-    /// It cannot be done.
+    /// The membership change or the leadership transfer was rejected.
     Refused(Refused),
-    /// Ask again: this is not the leader, or it is not ready.
+    /// Try again later, because this member isn't the leader or isn't ready.
     NotNow,
 }
 
-/// Why the leader refused.
+/// The reason that the leader rejected a query.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Refused {
-    /// There is no such member, or none any more.
+    /// The member doesn't exist, or has been removed.
     NoMember,
-    /// It is no learner.
+    /// The member to promote isn't a learner.
     NoLearner,
-    /// It lacks too much of the log. To [`Change::AddVoter`]: too many other voters do.
+    /// The learner is too far behind. For [`Change::AddVoter`], too many of the existing voters
+    /// are.
     NotReady,
-    /// There is a learner already.
+    /// The cluster already has a learner.
     TooManyLearners,
-    /// It is the last one that votes.
+    /// The member to remove is the last voter.
     LastVoter,
-    /// It cannot lead.
+    /// The target of the transfer can't become the leader.
     BadTransferee,
-    /// It did not take over in time.
+    /// The target of the transfer didn't take over in time.
     Timeout,
 }
 
@@ -117,10 +119,10 @@ impl From<Refused> for EtcdError {
 /// A member's timers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
-    /// Raft's.
+    /// One of the inner Raft's timers.
     Raft(<Raft as Node>::Timer),
-    /// What came in this turn goes on its way together.
+    /// Sends the writes and reads that arrived together as one batch.
     Flush,
-    /// What waits too long is asked again or given up; leases run out.
+    /// Fires periodically, for retries, timeouts and lease expiry.
     Tick,
 }

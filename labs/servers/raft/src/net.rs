@@ -1,18 +1,18 @@
-//! The server on its sockets: one for clients, one for the other members.
+//! Runs a member on its two sockets, one for clients and one for the other members.
 //!
-//! **How it works.** One thread. gRPC connections, the node, its timers and its peers' connections
-//! take turns on it; only the disk has a thread of its own. What clients send in one turn reaches
-//! the node together ([`Bridge`]).
+//! The gRPC connections, the node, its timers and its connections to peers all share one thread.
+//! Only the disk has a thread of its own. Requests that arrive together reach the node together,
+//! through the [`Bridge`].
 //!
-//! **Bounds.** Connections, requests under way on one connection, the size of a message, jobs for
-//! the node, requests that wait in it, bytes of keys ([`Limits`]), messages
-//! that wait for a peer, answers that wait for a client.
+//! This module limits the number of connections, the requests on each, and the size of a message.
+//! The queues to the node, to peers and to clients are bounded too, and the node has its own
+//! [`Limits`].
 //!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `net.rs` | [`run`]: start, serve, stop |
-//! | `net/incoming.rs` | clients' connections, as many as may be |
-//! | `net/door.rs` | gRPC, or a page over HTTP |
+//! | `net.rs` | [`run`]: startup, serving and shutdown |
+//! | `net/incoming.rs` | accepting a limited number of clients |
+//! | `net/door.rs` | telling gRPC from plain HTTP |
 
 mod door;
 mod incoming;
@@ -43,37 +43,37 @@ use tokio::time::timeout;
 use tonic::service::Routes;
 use tonic::transport::Server;
 
-/// How a member is run.
+/// The configuration of a member's process.
 #[derive(Clone, Debug)]
 pub struct NetConfig {
-    /// Its id.
+    /// This member's ID.
     pub id: u32,
-    /// What clients and other members call it.
+    /// This member's name in the member list.
     pub name: String,
-    /// The members of the cluster's first start, this one among them, by id: `host:port` for
-    /// Raft's messages. Of a member that joins: those that are there, and itself.
+    /// The `host:port` for Raft's messages to each initial member, including this one, by ID. With
+    /// `join`, it lists the current members and this one.
     pub peers: BTreeMap<u32, String>,
-    /// Whether it joins a cluster that was started without it.
+    /// Whether this member joins a cluster that's already running.
     pub join: bool,
-    /// Where clients reach it, as it tells them: `http://host:port`.
+    /// The URLs that it advertises to clients, as `http://host:port`.
     pub client_urls: Vec<String>,
-    /// The folder of its files; `None` keeps everything in memory, for tests.
+    /// The data directory. Tests use `None` to keep everything in memory.
     pub data: Option<PathBuf>,
-    /// The time without a leader after which an election begins; drawn between this and its double.
+    /// The minimum election timeout. The actual one is random, and up to twice as long.
     pub election_timeout: Duration,
-    /// How often a leader says that it leads.
+    /// The time between a leader's heartbeats.
     pub heartbeat: Duration,
-    /// Whether a leader answers reads on its lease, without asking the others: faster, and right
-    /// only while clocks run at the same rate.
+    /// Whether a leader with a lease confirms reads without contacting the others. That's faster,
+    /// but it's only correct while the clocks run at nearly the same rate.
     pub lease_reads: bool,
-    /// Clients' connections at one time.
+    /// The maximum number of open client connections.
     pub max_clients: usize,
-    /// Bounds of the node.
+    /// The node's limits.
     pub limits: Limits,
 }
 
 impl NetConfig {
-    /// A member of a new cluster, with etcd's timing.
+    /// Configures a member of a new cluster, with etcd's default timing.
     pub fn new(id: u32, peers: BTreeMap<u32, String>) -> Self {
         NetConfig {
             id,
@@ -90,15 +90,16 @@ impl NetConfig {
         }
     }
 
-    /// The voters of this member's first start, if the folder has them. If the file is broken, the
-    /// node's start fails and reports it.
+    /// Reads the voters from this member's first start. We can ignore a corrupt file here, because
+    /// the node reports it when it boots.
     fn stored_voters(&self) -> Option<BTreeSet<Addr>> {
         let bytes = std::fs::read(self.data.as_ref()?.join(VOTERS_FILE)).ok()?;
         postcard::from_bytes(&bytes).ok()
     }
 
     fn node_config(&self) -> EtcdConfig {
-        // Raft falls back on these when a change is overwritten, so no restart may replace them.
+        // Raft falls back on the initial voters if a membership change is overwritten, so they must
+        // not change across restarts.
         let voters = self.stored_voters().unwrap_or_else(|| {
             let ids = self.peers.keys().copied().filter(|_| !self.join);
             ids.map(Addr).collect()
@@ -131,14 +132,14 @@ impl NetConfig {
     }
 }
 
-/// Why a server ended, other than by being asked to.
+/// The reason that a server stopped without being asked to.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum NetError {
     /// The node could not start, or had to stop.
     Node(ShellError),
     /// This member was removed from the cluster.
     Removed,
-    /// Clients can no longer be served.
+    /// The gRPC server has stopped.
     Clients(String),
 }
 
@@ -164,18 +165,18 @@ impl From<ShellError> for NetError {
     }
 }
 
-/// How long a stop waits for clients that are being answered.
+/// How long the requests in progress get to finish when we shut down.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a leader that stops waits for another to take over.
+/// How long a leader that's shutting down waits for another member to take over.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(1);
-/// Requests under way on one connection.
+/// The maximum number of concurrent requests on one connection.
 const MAX_STREAMS: u32 = 4096;
-/// How often a client that says nothing is asked whether it is still there: one whose machine is
-/// gone would keep its connection, and its watches, forever.
+/// How often we ping an idle client. Otherwise a client whose machine has disappeared would keep
+/// its connection and its watches forever.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(600);
 
-/// Serves clients on one listener and the other members on the other, until `shutdown` is ready;
-/// then hands over leadership and finishes what was begun.
+/// Serves clients and the other members until `shutdown` completes. Then transfers leadership if
+/// this member has it, and finishes the requests in progress.
 pub async fn run(
     clients: TcpListener,
     members: TcpListener,
@@ -244,7 +245,7 @@ async fn serve(
     if result.is_ok() {
         transfer_leadership(&bridge, config.id, &leader).await;
     }
-    // Streams end now; requests under way are answered.
+    // This ends the streams, but lets other requests finish.
     let _ = close.send(true);
     let _ = timeout(DRAIN_TIMEOUT, &mut grpc).await;
     grpc.abort();
@@ -276,12 +277,13 @@ async fn serve_clients(listener: TcpListener, service: Service, max_clients: usi
         .serve_with_incoming_shutdown(incoming::connections(listener, max_clients), async move {
             closing.closed().await
         });
-    // It ends when it is asked to; its own error would be one of the listener.
+    // Any error would come from the listener, and the caller notices that this task has ended.
     let _ = server.await;
 }
 
-/// Reaches the members as they come and go: at the addresses that this one was started with, or
-/// else at those that they have told. Ends when this one was removed.
+/// Keeps the shell's peers and `leader` up to date as the cluster changes. An address in
+/// `configured` takes precedence over the one in the member list. Only returns if this member is
+/// removed.
 async fn track_cluster(
     shell: &Shell<EtcdNode>,
     configured: &BTreeMap<u32, String>,
@@ -330,7 +332,8 @@ async fn track_cluster(
     std::future::pending().await
 }
 
-/// A leader that stops hands over, so that the others need not miss it first.
+/// Transfers leadership to another voter if we have it, so that the cluster doesn't have to wait
+/// for an election timeout.
 async fn transfer_leadership(bridge: &Bridge, id: u32, leader: &watch::Sender<u64>) {
     let me = MemberId::from(id);
     if *leader.borrow() != me {

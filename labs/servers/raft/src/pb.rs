@@ -1,5 +1,6 @@
-//! The protobuf messages and service traits, generated from `proto/*.proto` and committed: building
-//! needs no `protoc`. `cargo run -p real -- raft proto --write` writes them again.
+//! The protobuf messages and service traits. They're generated from `proto/*.proto` and committed,
+//! so building doesn't need `protoc`. To regenerate them, run
+//! `cargo run -p real -- raft proto --write`.
 #![allow(missing_docs, rustdoc::all, clippy::all, clippy::too_many_lines)]
 
 #[macro_use]
@@ -15,12 +16,12 @@ pub mod etcdserverpb {
     include!("pb/etcdserverpb.in");
 }
 
-/// Locks that the server takes for its client.
+/// The service that acquires locks on a client's behalf.
 pub mod v3lockpb {
     include!("pb/v3lockpb.in");
 }
 
-/// Elections that the server holds for its client.
+/// The service that runs elections on a client's behalf.
 pub mod v3electionpb {
     include!("pb/v3electionpb.in");
 }

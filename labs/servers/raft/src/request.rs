@@ -1,4 +1,5 @@
-//! What the services ask of the node, and what it answers.
+//! The interface between the gRPC services and the node. A service submits an [`Op`], and gets back
+//! one or more [`Ret`]s.
 
 use super::api::{
     Alarm, AlarmKind, DeleteRange, Event, KeyRange, LeaseId, Member, MemberId, Put, Range, Ranged,
@@ -7,7 +8,7 @@ use super::api::{
 use super::error::EtcdError;
 use super::store::Done;
 
-/// What a client asks of a member.
+/// A client's request that has a single response.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Request {
     /// Reads keys.
@@ -16,174 +17,174 @@ pub enum Request {
     Put(Put),
     /// Deletes keys.
     DeleteRange(DeleteRange),
-    /// Does one branch of a transaction.
+    /// Runs a transaction.
     Txn(Txn),
-    /// Forgets what is older than this revision.
+    /// Discards the history before this revision.
     Compact(Revision),
-    /// Makes a lease; 0 leaves the choice of its name to the member.
+    /// Creates a lease.
     LeaseGrant {
-        /// Its name, or 0.
+        /// The lease's ID, or 0 to let the member choose one.
         id: LeaseId,
-        /// Seconds to live.
+        /// The time to live, in seconds.
         ttl: i64,
     },
-    /// Ends a lease, with its keys.
+    /// Deletes a lease and its keys.
     LeaseRevoke(LeaseId),
-    /// Lets a lease live for its whole time from now on.
+    /// Renews a lease for its full TTL.
     LeaseKeepAlive(LeaseId),
-    /// How long a lease has yet to live.
+    /// Asks how long a lease has left.
     LeaseTimeToLive(LeaseId),
-    /// All leases.
+    /// Lists all the leases.
     Leases,
-    /// How this member is.
+    /// Asks for this member's [`Status`].
     Status,
-    /// A checksum of what can be read at this revision; 0 is now.
+    /// Computes a checksum of the history up to this revision. 0 means the latest.
     HashKv(Revision),
-    /// The whole store, as the database file that etcd would keep.
+    /// Makes a backup of the store, in etcd's database format.
     Snapshot,
-    /// Lists, raises or ends alarms.
+    /// Lists, raises or clears alarms.
     Alarm(AlarmAsk),
-    /// Frees what this member keeps on its disk and does not need.
+    /// Frees disk space by replacing this member's log with a snapshot.
     Defragment,
-    /// Hands leadership to this member.
+    /// Transfers leadership to this member.
     MoveLeader(MemberId),
-    /// The members.
+    /// Lists the members.
     MemberList {
-        /// Whether this member may answer from what it has, be it old.
+        /// Whether this member may respond from its own state, which may be stale.
         serializable: bool,
     },
     /// Adds a member.
     MemberAdd {
         /// Where the others will reach it.
         peer_urls: Vec<String>,
-        /// Whether it has no vote at first.
+        /// Whether it starts as a learner, without a vote.
         learner: bool,
     },
     /// Changes a member's addresses.
     MemberUpdate {
-        /// Which member.
+        /// The member's ID.
         id: MemberId,
         /// Where the others will reach it.
         peer_urls: Vec<String>,
     },
-    /// Gives a learner a vote.
+    /// Turns a learner into a voter.
     MemberPromote(MemberId),
-    /// Removes a member for good.
+    /// Removes a member permanently.
     MemberRemove(MemberId),
 }
 
-/// What a client asks about alarms.
+/// The action of a [`Request::Alarm`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum AlarmAsk {
-    /// Those of a kind, or all.
+    /// Lists the alarms of one kind, or all of them.
     List(Option<AlarmKind>),
-    /// Raises one.
+    /// Raises an alarm.
     Raise(Alarm),
-    /// Ends one.
+    /// Clears an alarm.
     End(Alarm),
 }
 
-/// What a client watches.
+/// The parameters of a watch.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct WatchSpec {
-    /// Which keys.
+    /// The keys to watch.
     pub keys: KeyRange,
-    /// From which revision on; 0 is from the next change on.
+    /// The first revision to report. With 0, the watch starts at the next change.
     pub from: Revision,
-    /// Whether to tell what was there before.
+    /// Whether each event includes the key's previous state.
     pub prev_kv: bool,
 }
 
-/// How a member is.
+/// A member's state, for `etcdctl endpoint status`, `/health` and `/metrics`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Status {
-    /// Bytes that the keys take, about.
+    /// The approximate size of the store, in bytes.
     pub size: u64,
-    /// Bytes that they may take.
+    /// The limit on `size`.
     pub quota: u64,
-    /// How many keys there are, with deleted ones that are not compacted.
+    /// The number of keys, including deleted ones that haven't been compacted.
     pub keys: u64,
-    /// Reads below this revision are refused.
+    /// Reads below this revision are rejected.
     pub compacted: Revision,
-    /// What is wrong.
+    /// The active alarms.
     pub alarms: Vec<Alarm>,
-    /// The leader; 0 if it is unknown.
+    /// The leader, or 0 if it's unknown.
     pub leader: MemberId,
     /// The last entry that is known to be committed.
     pub committed: u64,
     /// The last entry that is applied.
     pub applied: u64,
-    /// Whether it has no vote.
+    /// Whether this member is a learner.
     pub is_learner: bool,
 }
 
-/// What a member answers to a [`Request`].
+/// The successful result of a [`Request`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Answer {
-    /// To a request that changed the store, or a transaction that only reads.
+    /// The store's result for a write, or for a read-only transaction.
     Done(Done),
-    /// To [`Request::Range`].
+    /// The keys that were read.
     Range(Ranged),
-    /// To [`Request::LeaseGrant`].
+    /// A new lease.
     Granted {
-        /// The lease.
+        /// The lease's ID.
         id: LeaseId,
-        /// Seconds to live.
+        /// Its TTL in seconds, which may be more than the client asked for.
         ttl: i64,
     },
-    /// To [`Request::LeaseKeepAlive`]: seconds to live; 0 if there is no such lease.
+    /// The renewed lease's TTL in seconds, or 0 if it has expired or doesn't exist.
     KeptAlive(i64),
-    /// To [`Request::LeaseTimeToLive`]; `None` if there is no such lease.
+    /// A lease's state, or `None` if it doesn't exist.
     TimeToLive(Option<LeaseLife>),
-    /// To [`Request::Leases`].
+    /// The IDs of all the leases.
     Leases(Vec<LeaseId>),
-    /// To [`Request::Status`].
+    /// This member's state.
     Status(Status),
-    /// To [`Request::HashKv`].
+    /// The result of [`Request::HashKv`].
     Hash {
         /// The checksum.
         hash: u32,
-        /// Of which revision.
+        /// The last revision that it covers.
         revision: Revision,
-        /// Reads below are refused.
+        /// The revision of the last compaction.
         compacted: Revision,
     },
-    /// To [`Request::Snapshot`].
+    /// The contents of a backup file, without its checksum.
     Snapshot(Vec<u8>),
-    /// To [`Request::Alarm`]: those that it was about.
+    /// The alarms that were listed, raised or cleared.
     Alarms(Vec<Alarm>),
-    /// To [`Request::Defragment`].
+    /// The log has been replaced with a snapshot.
     Defragmented,
-    /// To [`Request::MoveLeader`].
+    /// Leadership has been transferred.
     Moved,
-    /// To the requests about members: the one that it was about, and all.
+    /// The result of listing or changing the members.
     Members {
-        /// The one.
+        /// The member that was added, updated or promoted.
         about: Option<Member>,
-        /// All.
+        /// All the current members.
         all: Vec<Member>,
     },
 }
 
-/// How long a lease lives, and what ends with it.
+/// A lease's remaining time and its keys.
 #[derive(
     Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize,
 )]
 pub struct LeaseLife {
-    /// Seconds that it was given.
+    /// The full TTL, in seconds.
     pub granted: i64,
-    /// Seconds that are left.
+    /// The remaining time, in seconds.
     pub left: i64,
-    /// The keys that end with it.
+    /// The keys that are attached to the lease.
     pub keys: Vec<Vec<u8>>,
 }
 
-/// What stands at the head of every answer.
+/// The metadata that comes with every response.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Header {
     /// The cluster's number.
     pub cluster: u64,
-    /// Who answers.
+    /// The member that's responding.
     pub member: MemberId,
     /// The store's revision.
     pub revision: Revision,
@@ -191,49 +192,48 @@ pub struct Header {
     pub term: u64,
 }
 
-/// What is asked of an [`super::member::EtcdNode`].
+/// An operation on an [`EtcdNode`](super::member::EtcdNode).
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Op {
-    /// One request, one answer.
+    /// Runs a request, and returns [`Ret::Answer`] or [`Ret::Failed`].
     Ask(Box<Request>),
-    /// Answered with [`Ret::Watching`] or [`Ret::Failed`], then with [`Ret::Events`] as often as
-    /// there are any.
+    /// Opens a watch. Returns [`Ret::Watching`], and then [`Ret::Events`] whenever there are any.
     Watch(WatchSpec),
-    /// Answered with [`Ret::Cluster`] now, and whenever the members or the leader change.
+    /// Returns [`Ret::Cluster`] right away, and again whenever the members or the leader change.
     Cluster,
 }
 
-/// What an [`super::member::EtcdNode`] answers.
+/// A response to an [`Op`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Ret {
-    /// To [`Op::Ask`].
+    /// The request succeeded.
     Answer(Header, Box<Answer>),
-    /// To [`Op::Ask`] and [`Op::Watch`]: refused, and why.
+    /// The request failed.
     Failed(Header, EtcdError),
-    /// To [`Op::Watch`]: it stands.
+    /// The watch has been opened.
     Watching(Header),
-    /// To [`Op::Watch`]: changes, in order; whole revisions.
+    /// A watch's events, in order. A revision is never split across responses.
     Events {
-        /// The head; its revision is that of the last change that the member knows of.
+        /// Its revision is the latest one that the member has applied.
         header: Header,
         /// The changes.
         events: Vec<Event>,
-        /// Set if this is the last answer of a lagging watch: ask again from there.
+        /// If this is set, the watch is lagging and has ended. Reopen it from this revision.
         resume: Option<Revision>,
     },
-    /// To [`Op::Watch`], the last: the changes that come next have been compacted.
+    /// The watch has ended, because its next events were lost in the compaction at this revision.
     Compacted(Header, Revision),
-    /// To [`Op::Cluster`].
+    /// The current peers and leader.
     Cluster(Cluster),
 }
 
-/// What the process around the node must know.
+/// What the network layer needs to know about the cluster.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Cluster {
-    /// Where the other members are reached.
+    /// The other members, with their addresses.
     pub peers: Vec<Member>,
-    /// Whether this member was removed: it has nothing to do any more.
+    /// Whether this member has been removed, and should stop.
     pub removed: bool,
-    /// The leader; 0 if it is unknown.
+    /// The leader, or 0 if it's unknown.
     pub leader: MemberId,
 }

@@ -1,12 +1,14 @@
-//! A new cluster from the file that `etcdctl snapshot save` wrote, of this server or of etcd. Provided.
+//! Starts a new cluster from a backup that `etcdctl snapshot save` took of this server or of etcd.
+//! Provided.
 //!
-//! **How it works.** Each member is given the same file before its first start. [`restore`] puts the file's keys and
-//! leases into the member's folder as Raft's snapshot of entry 1, so all members begin with the same log, and nothing is
-//! sent between them. Members, alarms and the numbers of old commands are left out.
+//! Every member gets the same file before its first start. [`restore`] saves the file's keys and
+//! leases in the data directory as Raft's snapshot at entry 1, so all the members start with the
+//! same log without exchanging anything. The old cluster's members, alarms and sequence numbers are
+//! dropped.
 //!
-//! A member that was given another file would silently differ from the others, so the upper half of
-//! the cluster's number comes from the file ([`Store::fits_backup`]). The first leader draws the
-//! lower half, because two restores from the same file are still two different clusters.
+//! A member that got a different file would silently disagree with the others, so the upper half of
+//! the cluster's number comes from the file ([`Store::fits_backup`]). The first leader picks the
+//! lower half at random, because two restores from the same file are still two different clusters.
 
 use super::member::inner_raft::{SNAPSHOT, VOTE};
 use super::member::{BOOT_FILE, FILES};
@@ -21,16 +23,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::task::LocalSet;
 
-/// Why nothing was restored.
+/// The reason that a restore failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum RestoreError {
-    /// The file cannot be read.
+    /// The backup file can't be read.
     Read(PathBuf, String),
-    /// It is no snapshot, or not a whole one.
+    /// The file isn't a backup, or is damaged.
     Broken(PathBuf, String),
-    /// The folder is a member's already.
+    /// The data directory already belongs to a member.
     Taken(PathBuf),
-    /// The folder cannot be written.
+    /// The data directory can't be written.
     Folder(ShellError),
 }
 
@@ -57,7 +59,7 @@ impl fmt::Display for RestoreError {
 
 impl std::error::Error for RestoreError {}
 
-/// Writes a member's first files from a snapshot.
+/// Initializes the directory `data` from the backup in `file`.
 pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(), RestoreError> {
     if data.join(BOOT_FILE).exists() {
         return Err(RestoreError::Taken(data.into()));
@@ -90,10 +92,10 @@ pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(),
         .map_err(RestoreError::Folder)
 }
 
-/// The store in a snapshot, as these members begin with it.
+/// Verifies a backup, and returns the initial store for a cluster of `members`.
 fn decode_backup(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
     const CHECKSUM_LEN: usize = 32;
-    // Whole pages, followed by the checksum.
+    // A backup consists of whole pages, followed by their SHA-256.
     if bytes.len() % 512 != CHECKSUM_LEN {
         return Err("it does not end with a checksum".into());
     }
@@ -102,6 +104,7 @@ fn decode_backup(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
         return Err("its checksum is wrong: it is damaged or incomplete".into());
     }
 
+    // Earlier versions of this server made backups in the format of Raft's snapshots.
     let mut store = if Store::is_image(body) {
         Store::from_image(body).map_err(|err| err.to_string())?
     } else {
@@ -118,7 +121,7 @@ fn decode_backup(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
     Ok(store)
 }
 
-/// A node that writes a member's first files at its start, and does nothing else.
+/// A node that only writes Raft's initial files when it boots.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct InitialFiles;
 

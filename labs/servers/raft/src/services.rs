@@ -1,16 +1,17 @@
-//! The gRPC services: messages to requests, answers to messages.
+//! etcd's gRPC services, all implemented on [`Service`]. They turn protobuf messages into requests
+//! for the node, and its results back into messages.
 //!
-//! | file | service |
+//! | file in `services/` | contents |
 //! |---|---|
-//! | `services/kv.rs` | `KV` |
-//! | `services/watch.rs` | `Watch`: many watches on one stream |
-//! | `services/lease.rs` | `Lease` |
-//! | `services/cluster.rs` | `Cluster` |
-//! | `services/maintenance.rs` | `Maintenance` |
-//! | `services/lock.rs`, `services/election.rs` | `v3lock`, `v3election`: waits that the server does for its client |
-//! | `services/queue.rs` | what those two have in common: first come, first served |
-//! | `services/refused.rs` | what this server does not do |
-//! | `services/pages.rs` | health, version and metrics over HTTP |
+//! | `kv.rs` | `KV` |
+//! | `watch.rs` | `Watch` |
+//! | `lease.rs` | `Lease` |
+//! | `cluster.rs` | `Cluster` |
+//! | `maintenance.rs` | `Maintenance` |
+//! | `lock.rs`, `election.rs` | `v3lock` and `v3election` |
+//! | `queue.rs` | the waiting queue behind locks and elections |
+//! | `refused.rs` | the error for unsupported methods |
+//! | `pages.rs` | health, version and metrics over plain HTTP |
 
 pub mod cluster;
 pub mod election;
@@ -35,28 +36,28 @@ use tokio::sync::{Semaphore, mpsc, watch as signal};
 use tokio::time::timeout;
 use tonic::{Response, Status};
 
-/// The time without a leader after which a watch ends, if its client needs one: three of etcd's elections.
+/// A watch that requires a leader ends after this long without one. It's three of etcd's election
+/// timeouts.
 const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Copies of the store that clients take at one time: each has the size of the store.
+/// How many backups clients can download at the same time. Each is a full copy of the store.
 const MAX_SNAPSHOTS: usize = 4;
 
-/// What all services share.
+/// The state that all the services share.
 #[derive(Clone)]
 pub struct Service {
     bridge: Bridge,
-    /// The leader; 0 if it is unknown.
+    /// The leader, or 0 if it's unknown.
     leader: signal::Receiver<u64>,
-    /// Turns true when the server stops.
+    /// Becomes true when the server starts to shut down.
     closing: signal::Receiver<bool>,
-    /// Room for copies of the store.
     snapshot_permits: Arc<Semaphore>,
-    /// Whether this member has known all that was committed, since its start.
+    /// Whether this member has caught up with the log at least once since it started.
     caught_up: Arc<AtomicBool>,
 }
 
 impl Service {
-    /// Services over a node.
+    /// Creates the services for the node behind `bridge`.
     pub fn new(
         bridge: Bridge,
         leader: signal::Receiver<u64>,
@@ -71,15 +72,15 @@ impl Service {
         }
     }
 
-    /// Asks the node. A request larger than `size` bytes allow is refused before that.
     async fn ask(&self, request: Request) -> Result<(Header, Answer), Status> {
         Ok(self.bridge.ask(request).await?)
     }
 
-    /// Waits until this member has once known all that was committed. Right after its start it knows its last image only, so
-    /// old changes would look like new ones.
+    /// Waits until this member has caught up for the first time. Right after it starts, it only has
+    /// its last snapshot, so old changes would look like new ones.
     async fn wait_until_caught_up(&self) -> Result<(), Status> {
         if !self.caught_up.load(Ordering::Relaxed) {
+            // Any linearizable read will do.
             let read = Range {
                 keys: KeyRange::one("caught up"),
                 count_only: true,
@@ -91,14 +92,14 @@ impl Service {
         Ok(())
     }
 
-    /// Ready when the server stops.
+    /// Completes when the server starts to shut down.
     pub(super) async fn closed(&self) {
         let mut closing = self.closing.clone();
-        // An error says that the sender is gone: that is a stop, too.
+        // An error means that the sender was dropped, which counts as a shutdown too.
         let _ = closing.wait_for(|closing| *closing).await;
     }
 
-    /// Ready when no leader has been known for a while.
+    /// Completes once there has been no leader for [`LEADERLESS_TIMEOUT`].
     async fn leaderless(&self) {
         let mut leader = self.leader.clone();
         while leader.wait_for(|leader| *leader == 0).await.is_ok() {
@@ -109,11 +110,12 @@ impl Service {
                 Err(_) => return,
             }
         }
-        // The server stops, which is reported elsewhere.
+        // The server is stopping, which `closed` reports.
         std::future::pending().await
     }
 
-    /// A client may ask to be refused by a member that knows no leader, and not to wait there.
+    /// Fails if there's no leader and the client sent `hasleader`, which asks for an error instead
+    /// of a wait.
     fn require_leader<T>(&self, request: &tonic::Request<T>) -> Result<(), Status> {
         if request.metadata().contains_key("hasleader") && *self.leader.borrow() == 0 {
             return Err(EtcdError::NoLeader.into());
@@ -122,7 +124,7 @@ impl Service {
     }
 }
 
-/// The largest request, in bytes: etcd's own bound.
+/// The maximum size of a request in bytes, the same as etcd's.
 pub const MAX_REQUEST: usize = 1_572_864;
 
 fn check_size(message: &impl prost::Message) -> Result<(), Status> {
@@ -136,7 +138,7 @@ fn check_size(message: &impl prost::Message) -> Result<(), Status> {
 type Responses<T> = mpsc::Sender<Result<T, Status>>;
 
 /// Queues a response, and returns false if the client is gone. A large response waits until the
-/// queue is empty, which limits the bytes that wait for a client that doesn't read.
+/// queue is empty, which limits the memory that a client can tie up by not reading.
 async fn respond<T: prost::Message>(queue: &Responses<T>, response: T) -> bool {
     const LARGE_RESPONSE_BYTES: usize = 64 << 10;
     if response.encoded_len() > LARGE_RESPONSE_BYTES
@@ -147,7 +149,7 @@ async fn respond<T: prost::Message>(queue: &Responses<T>, response: T) -> bool {
     queue.send(Ok(response)).await.is_ok()
 }
 
-/// An answer of a kind that the request does not have: a fault of this program.
+/// Reports that the node's response doesn't match the request, which would be a bug.
 fn unexpected<T>() -> Result<Response<T>, Status> {
     Err(EtcdError::Internal(
         "an answer of another kind: this is a fault of the server, please report it".into(),

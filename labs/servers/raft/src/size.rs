@@ -1,14 +1,14 @@
-//! About how many bytes of memory things take, for the limits on queues.
+//! Estimates how much memory requests, commands and events take, so that queues can be limited by
+//! size. We count the keys and values, plus a fixed overhead for each item.
 
 use super::api::{Compare, Event, KeyRange, KeyValue, Member, Put, Target, Txn, TxnOp};
 use super::command::{Command, Envelope};
 use super::request::{Request, Ret};
 
-/// What we count for each item, in addition to its keys and values.
 const OVERHEAD: usize = 64;
 
 impl Command {
-    /// About how many bytes it takes, in memory or in the log.
+    /// Returns the approximate size in bytes, in memory or in the log.
     pub fn size(&self) -> usize {
         let payload = match self {
             Command::Put(put) => put_size(put),
@@ -23,7 +23,7 @@ impl Command {
 }
 
 impl Envelope {
-    /// The size of all its commands.
+    /// Returns the total size of the commands.
     pub fn size(&self) -> usize {
         self.commands
             .iter()
@@ -33,7 +33,7 @@ impl Envelope {
 }
 
 impl Request {
-    /// About how many bytes it takes.
+    /// Returns the approximate size in bytes.
     pub fn size(&self) -> usize {
         let payload = match self {
             Request::Range(range) => range_size(&range.keys),
@@ -50,7 +50,7 @@ impl Request {
 }
 
 impl Event {
-    /// About how many bytes it takes.
+    /// Returns the approximate size in bytes, including the previous value.
     pub fn size(&self) -> usize {
         let kv_size = |kv: &KeyValue| OVERHEAD + kv.key.len() + kv.value.len();
         kv_size(&self.kv) + self.prev_kv.as_ref().map_or(0, kv_size)
@@ -58,7 +58,7 @@ impl Event {
 }
 
 impl Ret {
-    /// The size of the events in a response to a watch.
+    /// Returns the total size of a watch's events, or 0 for any other response.
     pub fn size_of_events(&self) -> usize {
         match self {
             Ret::Events { events, .. } => events.iter().map(Event::size).sum(),

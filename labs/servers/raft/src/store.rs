@@ -1,20 +1,20 @@
-//! [`Store`]: the replicated state machine. Provided.
+//! The replicated state machine. Provided.
 //!
-//! **Idea.** Every member applies the same commands in the same order, so everything here is a pure
-//! function of them: no clock, no random number, no map whose order depends on the process. What a
-//! member knows of its own (who waits for an answer, when a lease runs out) is in `member.rs`.
+//! Every member applies the same commands in the same order, and has to end up with the same
+//! [`Store`]. Nothing here can use a clock, randomness, or a map whose order varies between
+//! processes. State that's local to a member, such as waiting clients and lease deadlines, is in
+//! `member.rs`.
 //!
-//! | file | what is there |
+//! | file in `store/` | contents |
 //! |---|---|
-//! | `store.rs` | [`Store`]: one command, what it answers |
-//! | `store/mvcc.rs` | every key at every revision, events from a revision on |
-//! | `store/range.rs` | reads |
-//! | `store/txn.rs` | writes and transactions, and what is refused before the log |
-//! | `store/lease.rs` | leases and their keys |
-//! | `store/alarm.rs` | what is wrong, and what is refused for it |
-//! | `store/sessions.rs` | commands that stand in the log twice |
-//! | `store/image.rs` | the whole store as bytes: Raft's snapshot |
-//! | `store/backup.rs` | the whole store as etcd's database file: a copy that people keep |
+//! | `mvcc.rs` | the keys and their history |
+//! | `range.rs` | reads |
+//! | `txn.rs` | writes, transactions, and their validation |
+//! | `lease.rs` | leases and their keys |
+//! | `alarm.rs` | alarms, and the commands that they block |
+//! | `sessions.rs` | detecting duplicate commands |
+//! | `image.rs` | the format of Raft's snapshots |
+//! | `backup.rs` | backups, in etcd's database format |
 
 mod alarm;
 mod backup;
@@ -41,22 +41,22 @@ use mvcc::Mvcc;
 use sessions::Sessions;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a command answers.
+/// The result of a successful [`Command`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Done {
-    /// To [`Command::Put`]: what was there before, if asked for.
+    /// The key's previous state, if the put asked for it.
     Put(Option<KeyValue>),
-    /// To [`Command::DeleteRange`].
+    /// The keys that were deleted.
     DeleteRange(Deleted),
-    /// To [`Command::Txn`].
+    /// The result of a transaction.
     Txn(TxnDone),
-    /// To [`Command::LeaseGrant`]: the seconds that it was given.
+    /// The new lease's TTL, in seconds.
     Granted(i64),
-    /// To [`Command::RaiseAlarm`] and [`Command::EndAlarm`]: the alarm, if there is or was one.
+    /// The alarm that was raised or cleared, or `None` if there wasn't one to clear.
     Alarm(Option<Alarm>),
-    /// To [`Command::NameMember`]: the id.
+    /// The ID that [`Command::NameMember`] assigned.
     Named(MemberId),
-    /// To commands that have no more to say.
+    /// The command has no result.
     Empty,
 }
 
@@ -67,7 +67,7 @@ pub struct Store {
     leases: Leases,
     sessions: Sessions,
     members: BTreeMap<MemberId, Member>,
-    /// The greatest id that a member ever had: one that left must not come back under its old name.
+    /// The highest ID that a member has ever had, so that a removed member's ID is never reused.
     last_member: MemberId,
     cluster: u64,
     alarms: BTreeSet<Alarm>,
@@ -80,7 +80,7 @@ impl Default for Store {
 }
 
 impl Store {
-    /// An empty store, at revision 1.
+    /// Creates an empty store at revision 1.
     pub fn new() -> Self {
         Store {
             mvcc: Mvcc::new(),
@@ -93,13 +93,16 @@ impl Store {
         }
     }
 
-    /// Does the commands of an entry that are to be done; `on_result` is told each one's answer with
-    /// its number and the store's revision after it.
+    /// Applies an envelope's commands, skipping duplicates and those that their sender gave up on.
+    /// Calls `on_result` with each applied command's sequence number, its result, and the store's
+    /// revision after it.
     pub fn apply(
         &mut self,
         envelope: Envelope,
         mut on_result: impl FnMut(u64, Result<Done, EtcdError>, Revision),
     ) {
+        // After a restore, the number from the backup is provisional, and the first leader's
+        // replaces it.
         if let Some((_, Command::Found(number))) = envelope.commands.first()
             && self.is_restored()
             && !self.is_founded()
@@ -120,7 +123,8 @@ impl Store {
         }
     }
 
-    /// Does one command. One that fails changes nothing.
+    /// Runs one command, without checking for duplicates. A command that fails doesn't change
+    /// anything.
     pub fn run(&mut self, command: Command) -> Result<Done, EtcdError> {
         self.check_alarms(&command)?;
         let result = match command {
@@ -189,33 +193,33 @@ impl Store {
         id
     }
 
-    /// Answers a read from what is here.
+    /// Reads keys. It's up to the caller to make sure that this store is recent enough.
     pub fn range(&self, range: &Range) -> Result<Ranged, EtcdError> {
         self.mvcc.query(range)
     }
 
-    /// The revision of the last change.
+    /// Returns the revision of the last change.
     pub fn revision(&self) -> Revision {
         self.mvcc.revision
     }
 
-    /// Reads below this revision are refused.
+    /// Returns the revision of the last compaction. Reads below it are rejected.
     pub fn compacted(&self) -> Revision {
         self.mvcc.compacted
     }
 
-    /// About how many bytes of memory the keys take.
+    /// Returns roughly how many bytes of memory the keys and their history take.
     pub fn size(&self) -> u64 {
         self.mvcc.size()
     }
 
-    /// How many keys there are, with deleted ones that are not compacted.
+    /// Returns the number of keys, including deleted ones that haven't been compacted.
     pub fn keys(&self) -> u64 {
         self.mvcc.keys()
     }
 
-    /// The changes of a range's keys from revision `from` on, of `limit` revisions at most, and
-    /// the revision from which to ask on.
+    /// Returns the changes to `keys` in up to `limit` revisions starting at `from`, and the
+    /// revision to continue from.
     pub fn events(
         &self,
         keys: &KeyRange,
@@ -226,51 +230,53 @@ impl Store {
         self.mvcc.events(keys, from, limit, prev_kv)
     }
 
-    /// A checksum of all that can be read at `at`; 0 is now. Answers it with the revision.
+    /// Returns a checksum of the history up to revision `at`, where 0 means the latest, and the
+    /// revision that was used.
     pub fn hash(&self, at: Revision) -> Result<(u32, Revision), EtcdError> {
         self.mvcc.check_revision(at)?;
         let at = if at > 0 { at } else { self.mvcc.revision };
         Ok((self.mvcc.hash(at), at))
     }
 
-    /// A lease's seconds to live and its keys.
+    /// Returns a lease's full TTL in seconds, and its keys.
     pub fn lease(&self, id: LeaseId) -> Option<(i64, Vec<Vec<u8>>)> {
         let lease = self.leases.get(id)?;
         let keys = lease.keys.iter().map(|key| key.to_vec()).collect();
         Some((lease.ttl, keys))
     }
 
-    /// A lease's seconds to live.
+    /// Returns a lease's full TTL in seconds.
     pub fn lease_ttl(&self, id: LeaseId) -> Option<i64> {
         self.leases.get(id).map(|lease| lease.ttl)
     }
 
-    /// All leases, with their seconds to live.
+    /// Iterates over the leases, with their full TTLs in seconds.
     pub fn leases(&self) -> impl Iterator<Item = (LeaseId, i64)> {
         self.leases.iter().map(|(id, lease)| (id, lease.ttl))
     }
 
-    /// What is known of a member beside its vote.
+    /// Returns a member's name and addresses. Only Raft knows whether it votes.
     pub fn member(&self, id: MemberId) -> Option<&Member> {
         self.members.get(&id)
     }
 
-    /// What is known of all members, beside their votes.
+    /// Iterates over the members whose addresses are recorded.
     pub fn members(&self) -> impl Iterator<Item = &Member> {
         self.members.values()
     }
 
-    /// The cluster's number; 0 until it has one.
+    /// Returns the cluster's number, or 0 if it doesn't have one yet.
     pub fn cluster(&self) -> u64 {
         self.cluster
     }
 
-    /// Whether the cluster's number is final. After a restore, the first command completes it.
+    /// Returns true if the cluster's number is final. After a restore, the first command completes
+    /// it.
     pub fn is_founded(&self) -> bool {
         self.cluster != 0 && !self.sessions.members.is_empty()
     }
 
-    /// Whether a member's command has been done, or must not be done any more.
+    /// Returns true if a member's command has been applied, or never will be.
     pub fn is_done(&self, origin: MemberId, boot: u64, sequence: u64) -> bool {
         self.sessions.is_done(origin, boot, sequence)
     }

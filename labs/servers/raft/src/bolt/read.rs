@@ -1,11 +1,12 @@
-//! [`Reader`]: a file of any origin, so nothing in it is believed.
+//! Reads a bbolt file from memory. The file could come from anywhere, so every offset is checked
+//! before it's used.
 
 use super::{
     BRANCH, BUCKET_FLAG, ELEMENT_LEN, HEADER_LEN, LEAF, MAGIC, META_LEN, VERSION, checksum,
 };
 use std::fmt;
 
-/// Why a file was refused.
+/// The error for a file that isn't a valid bbolt database.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Broken(&'static str);
 
@@ -22,16 +23,15 @@ const BAD_PAGE: Broken = Broken("a page of it is missing or damaged");
 /// A key and its value.
 pub type Pair<'b> = (&'b [u8], &'b [u8]);
 
-/// Reads a file.
+/// A bbolt file that's open for reading.
 pub struct Reader<'b> {
     bytes: &'b [u8],
-    /// Bytes of a page.
     page_len: usize,
-    /// Where the tree of the buckets begins.
+    /// The ID of the root page of the tree that lists the buckets.
     root: u64,
 }
 
-/// A key of a leaf.
+/// An entry of a leaf page.
 struct Row<'b> {
     key: &'b [u8],
     value: &'b [u8],
@@ -39,9 +39,10 @@ struct Row<'b> {
 }
 
 impl<'b> Reader<'b> {
-    /// Finds the newer one of the two meta pages that is whole.
+    /// Opens a file, using the newer of its intact meta pages.
     pub fn open(bytes: &'b [u8]) -> Result<Self, Broken> {
-        // The second one stands at the second page, whose place depends on the size of the first.
+        // The second meta page's offset is the page size, which we don't know yet, so try every
+        // size from 512 bytes to 64 KiB.
         let offsets = std::iter::once(0).chain((9..=16).map(|power| 1 << power));
         let metas = offsets.filter_map(|offset| Meta::read(bytes, offset));
         match metas.max_by_key(|meta| meta.transaction) {
@@ -54,7 +55,7 @@ impl<'b> Reader<'b> {
         }
     }
 
-    /// The keys and values of a bucket, in order; none if there is no such bucket.
+    /// Returns a bucket's keys and values, in order. A missing bucket is empty.
     pub fn bucket(&self, name: &str) -> Result<Vec<Pair<'b>>, Broken> {
         let buckets = self.rows(self.page(self.root)?)?;
         let bucket = buckets
@@ -64,7 +65,7 @@ impl<'b> Reader<'b> {
             return Ok(Vec::new());
         };
 
-        // A small bucket has no page of its own: it follows its head.
+        // A small bucket has root 0, and stores its only page inline, after the bucket's header.
         let root_page = match read_u64(bucket.value, 0)? {
             0 => bucket.value.get(HEADER_LEN..).ok_or(BAD_PAGE)?,
             root => self.page(root)?,
@@ -73,6 +74,8 @@ impl<'b> Reader<'b> {
         Ok(rows.iter().map(|row| (row.key, row.value)).collect())
     }
 
+    /// Returns the file from the start of page `id` on, since a page can overflow into the next
+    /// ones.
     fn page(&self, id: u64) -> Result<&'b [u8], Broken> {
         let start = usize::try_from(id)
             .ok()
@@ -87,11 +90,11 @@ impl<'b> Reader<'b> {
         }
     }
 
-    /// The rows of a tree.
+    /// Returns all the rows of a tree, in order.
     fn rows(&self, root_page: &'b [u8]) -> Result<Vec<Row<'b>>, Broken> {
         let mut rows = Vec::new();
         let mut pages = vec![root_page];
-        // No tree has more pages than the file, unless it goes in a circle.
+        // A tree can't have more pages than the file does, unless it has a cycle.
         let mut pages_left = self.bytes.len() / self.page_len;
         while let Some(page) = pages.pop() {
             pages_left = pages_left.checked_sub(1).ok_or(BAD_PAGE)?;
@@ -117,6 +120,8 @@ impl<'b> Reader<'b> {
     }
 }
 
+/// Reads the leaf element at `offset`. Its four `u32`s are the flags, the distance from the element
+/// to its key, the key's length and the value's length.
 fn leaf_row(page: &[u8], offset: usize) -> Result<Row<'_>, Broken> {
     let word = |n: usize| read_array(page, offset + 4 * n).map(u32::from_le_bytes);
     let key = offset.checked_add(word(1)? as usize).ok_or(BAD_PAGE)?;
@@ -144,11 +149,12 @@ fn read_u64(bytes: &[u8], offset: usize) -> Result<u64, Broken> {
 struct Meta {
     page_len: usize,
     root: u64,
+    /// The ID of the transaction that wrote this page. A higher one is newer.
     transaction: u64,
 }
 
 impl Meta {
-    /// The meta page at this place, if there is one and it is whole.
+    /// Returns the meta page at `offset`, if there's an intact one.
     fn read(bytes: &[u8], offset: usize) -> Option<Meta> {
         let content = bytes.get(offset.checked_add(HEADER_LEN)?..)?;
         let word = |n: usize| read_array(content, 4 * n).map(u32::from_le_bytes).ok();

@@ -1,15 +1,16 @@
-//! [`Writer`]: a new file, written from the leaves up.
+//! Builds a bbolt file in memory. Each tree is written bottom-up: first its leaves, and then one
+//! level of branches at a time, until a level fits on a single page.
 
 use super::{
     BRANCH, BUCKET_FLAG, ELEMENT_LEN, FREELIST, HEADER_LEN, LEAF, MAGIC, META, META_LEN, PAGE_LEN,
     VERSION,
 };
 
-/// Writes a new file.
+/// A builder for a bbolt file.
 pub struct Writer {
-    /// The pages so far. The first three are written last.
+    /// The pages so far. The first three are placeholders until [`Self::finish`].
     bytes: Vec<u8>,
-    /// The buckets' names, and where their trees begin.
+    /// Each bucket's name and root page.
     buckets: Vec<(Vec<u8>, u64)>,
 }
 
@@ -20,7 +21,7 @@ impl Default for Writer {
 }
 
 impl Writer {
-    /// A file without buckets.
+    /// Starts a file without any buckets.
     pub fn new() -> Self {
         Writer {
             bytes: vec![0; 3 * PAGE_LEN],
@@ -28,7 +29,7 @@ impl Writer {
         }
     }
 
-    /// Adds a bucket. Its keys come in order, each once.
+    /// Adds a bucket. `rows` must be sorted by key, without duplicates.
     pub fn bucket<K, V>(&mut self, name: &str, rows: impl IntoIterator<Item = (K, V)>)
     where
         K: Into<Vec<u8>>,
@@ -43,13 +44,13 @@ impl Writer {
         self.buckets.push((name.into(), root));
     }
 
-    /// The whole file.
+    /// Writes the list of buckets and the meta pages, and returns the file.
     pub fn finish(mut self) -> Vec<u8> {
         let mut buckets = std::mem::take(&mut self.buckets);
         buckets.sort();
         let items = buckets.into_iter().map(|(key, root)| Item {
             key,
-            // The tree's first page, and a counter that etcd does not use.
+            // A bucket's header: its root page, and a counter that etcd doesn't use.
             value: [root.to_le_bytes(), [0; 8]].concat(),
             flags_or_child: BUCKET_FLAG.into(),
         });
@@ -64,7 +65,7 @@ impl Writer {
         self.bytes
     }
 
-    /// Writes the pages of a tree; answers the id of the first one.
+    /// Writes a tree, and returns the ID of its root page.
     fn write_tree(&mut self, rows: impl Iterator<Item = Item>) -> u64 {
         let mut level = self.write_level(LEAF, rows);
         while level.len() > 1 {
@@ -73,7 +74,8 @@ impl Writer {
         level.pop().map_or(0, |root| root.flags_or_child)
     }
 
-    /// Writes the pages of one level, at least one; answers what the level above says of them.
+    /// Packs `items` into pages, and returns an item for each page to go in the level above. Even
+    /// an empty level gets one page.
     fn write_level(&mut self, kind: u16, items: impl Iterator<Item = Item>) -> Vec<Item> {
         let mut parents = Vec::new();
         let mut page: Vec<Item> = Vec::new();
@@ -93,12 +95,12 @@ impl Writer {
         parents
     }
 
-    /// Writes a page after the others; answers what the level above says of it.
+    /// Appends a page with `items`, and returns the item that points to it.
     fn append_page(&mut self, kind: u16, items: &[Item]) -> Item {
         let mut elements = Vec::with_capacity(items.len() * ELEMENT_LEN);
         let mut data = Vec::new();
         for (index, item) in items.iter().enumerate() {
-            // Counted from the element itself.
+            // The offset is relative to the element itself.
             let key_offset = ((items.len() - index) * ELEMENT_LEN + data.len()) as u32;
             let key_len = item.key.len() as u32;
             if kind == LEAF {
@@ -133,6 +135,7 @@ impl Writer {
         }
     }
 
+    /// Fills in page `id`, which has to be allocated already.
     fn write_page(&mut self, id: u64, kind: u16, count: u16, content: &[u8]) {
         let start = id as usize * PAGE_LEN;
         let overflow = (HEADER_LEN + content.len()).div_ceil(PAGE_LEN) as u32 - 1;
@@ -147,11 +150,11 @@ impl Writer {
     }
 }
 
-/// One key of a page.
+/// An entry of a leaf or a branch.
 struct Item {
     key: Vec<u8>,
     value: Vec<u8>,
-    /// In a leaf: what the value is. In a branch: the page below.
+    /// The flags in a leaf, or the child's page ID in a branch.
     flags_or_child: u64,
 }
 
@@ -166,7 +169,7 @@ fn meta_content(root: u64, page_count: u64, transaction: u64) -> Vec<u8> {
     for number in [MAGIC, VERSION, PAGE_LEN as u32, 0] {
         meta.extend(number.to_le_bytes());
     }
-    // The buckets' tree and its counter; the list of free pages; how many pages there are.
+    // The 0 is the root bucket's counter, and 2 is the page with the free list.
     for number in [root, 0, 2, page_count, transaction] {
         meta.extend(number.to_le_bytes());
     }

@@ -1,5 +1,10 @@
-//! What only the leader knows, or may do: how far a read must look, how long a lease lives, who the
-//! members are. A member that does not lead asks the leader, and retries.
+//! Sends queries to the leader, and resends them until they're answered or time out. Only the
+//! leader can give a read index, renew a lease or change the members. `serve.rs` is its side of the
+//! exchange, and a leader's own queries take the same path.
+//!
+//! Linearizable reads share a query. A read waits in `next_reads` until a *round* starts, which
+//! asks for one read index for all of them. It then waits in `awaiting_apply` until this member has
+//! applied that index, and finally runs on the local store.
 
 use super::super::api::MemberId;
 use super::super::error::EtcdError;
@@ -12,10 +17,9 @@ use node::{LocalTime, OpId};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The time after which a question without an answer is repeated.
 const RESEND_AFTER: Duration = Duration::from_millis(500);
 
-/// A read that waits.
+/// A linearizable read that hasn't run yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Read {
     pub op: OpId,
@@ -23,12 +27,10 @@ pub(super) struct Read {
     pub deadline: LocalTime,
 }
 
-/// What is read.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) enum ReadTarget {
-    /// What the client asked for.
     Request(Box<Request>),
-    /// The members, after a change of them.
+    /// The member list for the response to a membership change, and the member that changed.
     Members(Option<MemberId>),
 }
 
@@ -41,11 +43,14 @@ impl ReadTarget {
     }
 }
 
-/// What is done with the leader's answer.
+/// What to do with the leader's reply.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum OnReply {
+    /// Run these reads at the index in the reply.
     Reads(Vec<Read>),
+    /// Pass the reply on to this client.
     Client(OpId),
+    /// Finish this client's membership change.
     Changed { op: OpId, change: Change },
 }
 
@@ -55,9 +60,8 @@ struct PendingQuery {
     on_reply: OnReply,
     deadline: LocalTime,
     sent_at: LocalTime,
-    /// Whether it was sent more than once: then it may have been done already.
+    /// If this is true, an earlier copy may already have taken effect.
     was_resent: bool,
-    /// How often it was sent without an answer to that.
     unanswered_copies: u32,
 }
 
@@ -65,11 +69,11 @@ struct PendingQuery {
 pub(super) struct Queries {
     next_number: u64,
     pending: BTreeMap<u64, PendingQuery>,
-    /// Reads that came after the last round was begun: they need a later one.
+    /// The reads that arrived after the last round started. Its index may be too old for them.
     next_reads: Vec<Read>,
-    /// The question about the reads' index that is under way.
+    /// The number of the pending `ReadIndex` query. There's at most one at a time.
     read_round: Option<u64>,
-    /// Reads that wait until this member has applied so much.
+    /// The reads that have their index, and are waiting for this member to apply it.
     awaiting_apply: BTreeMap<Index, Vec<Read>>,
     /// How many reads are waiting in any of these places, and their total size.
     read_count: usize,
@@ -77,35 +81,35 @@ pub(super) struct Queries {
 }
 
 impl Queries {
-    /// Requests that wait here.
+    /// Returns the number of client requests that are waiting here.
     pub fn len(&self) -> usize {
         self.non_reads() + self.read_count
     }
 
-    /// How many of them aren't reads.
     pub fn non_reads(&self) -> usize {
         self.pending
             .len()
             .saturating_sub(self.read_round.iter().len())
     }
 
-    /// About how many bytes they take.
+    /// Returns the approximate size of the waiting reads.
     pub fn bytes(&self) -> usize {
         self.read_bytes
     }
 
-    /// Whether reads wait for a round that can begin.
+    /// Returns true if reads are waiting for a round, and none is in progress.
     pub fn wants_round(&self) -> bool {
         self.read_round.is_none() && !self.next_reads.is_empty()
     }
 }
 
 impl Turn<'_, '_> {
+    /// Returns the deadline for a request that starts now.
     pub fn deadline(&self) -> LocalTime {
         self.cx.now() + self.cx.cfg().limits.request_timeout
     }
 
-    /// Reads when this member knows all that was committed before now.
+    /// Starts a linearizable read, which will see everything that's committed by now.
     pub fn read(&mut self, op: OpId, target: ReadTarget) {
         let deadline = self.deadline();
         self.node.queries.read_count += 1;
@@ -119,7 +123,7 @@ impl Turn<'_, '_> {
         self.schedule_flush();
     }
 
-    /// Begins a round for all reads that wait, if none is under way.
+    /// Asks for a read index for all the new reads, unless a round is in progress.
     pub fn start_read_round(&mut self) {
         if !self.node.queries.wants_round() {
             return;
@@ -131,7 +135,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Asks for a client what the answer to is the leader's own.
+    /// Sends `query` to the leader, whose reply becomes the response to `op`.
     pub fn ask_leader(&mut self, op: OpId, query: Query) {
         self.start_query(query, OnReply::Client(op));
     }
@@ -156,6 +160,7 @@ impl Turn<'_, '_> {
         number
     }
 
+    /// Sends a pending query. If no leader is known, it waits to be resent.
     fn send_query(&mut self, number: u64) {
         let now = self.cx.now();
         let boot = self.node.boot;
@@ -178,8 +183,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Whether a new voter was refused because of others that do not have the whole log, and there is time for them to get it:
-    /// one that runs lacks it for a moment only.
+    /// Returns true if the leader rejected a new voter because other voters are behind, and there's
+    /// still time to retry. A voter that's running is only behind for a moment.
     fn may_catch_up(&self, number: u64, reply: &Told) -> bool {
         let min_time_left = self.cx.cfg().limits.request_timeout / 2;
         self.node
@@ -193,9 +198,8 @@ impl Turn<'_, '_> {
             })
     }
 
-    /// The leader has answered.
     pub fn on_leader_reply(&mut self, number: u64, reply: Told) {
-        // It is asked again by the clock, or when another leads.
+        // The query stays pending, and is resent on a later tick or to the next leader.
         if reply == Told::NotNow || self.may_catch_up(number, &reply) {
             if let Some(pending) = self.node.queries.pending.get_mut(&number) {
                 pending.unanswered_copies = pending.unanswered_copies.saturating_sub(1);
@@ -220,7 +224,8 @@ impl Turn<'_, '_> {
                 self.respond(op, Ok(Answer::TimeToLive(life)));
             }
             (OnReply::Client(op), Told::Done) => self.respond(op, Ok(Answer::Moved)),
-            // Another copy may still be on its way, and find the learner ready.
+            // Another copy may still be in flight and find the learner ready, so the result is
+            // unknown.
             (OnReply::Changed { op, .. }, Told::Refused(Refused::NotReady))
                 if pending.unanswered_copies > 1 =>
             {
@@ -230,7 +235,7 @@ impl Turn<'_, '_> {
                 self.on_change_reply(op, change, reply, pending.was_resent)
             }
             (OnReply::Client(op), Told::Refused(reason)) => self.respond(op, Err(reason.into())),
-            // An answer to another question: the sender is not of this program.
+            // The reply doesn't match the query, which our own leader would never send.
             (OnReply::Client(op), _) => self.respond(op, Err(EtcdError::LeaderChanged)),
             (OnReply::Reads(reads), _) => self.node.queries.next_reads.extend(reads),
         }
@@ -251,7 +256,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// This member has applied everything up to here.
+    /// Runs the reads that were waiting for this member to apply `index` or less.
     pub fn run_reads_up_to(&mut self, index: Index) {
         while let Some(first) = self.node.queries.awaiting_apply.first_entry() {
             if *first.key() > index {
@@ -273,7 +278,7 @@ impl Turn<'_, '_> {
         self.respond(read.op, answer);
     }
 
-    /// Another leads: what the last one was asked may be lost.
+    /// Resends all the pending queries after a change of leader, which may have lost them.
     pub fn resend_queries(&mut self) {
         let numbers: Vec<u64> = self.node.queries.pending.keys().copied().collect();
         for number in numbers {
@@ -288,7 +293,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Repeats questions without an answer, and gives up what has waited too long.
+    /// Fails the reads and queries that have timed out, and resends the queries that are overdue.
     pub fn tick_queries(&mut self) {
         let now = self.cx.now();
         let mut timed_out = Vec::new();

@@ -33,12 +33,12 @@ impl ClusterMember for EtcdNode {
 }
 
 impl Turn<'_, '_> {
-    /// Whether the cluster's number is known to be committed.
+    /// Returns true if the cluster's number is known to be committed.
     pub fn is_founded(&self) -> bool {
         matches!(self.node.number, ClusterNumber::Committed(_))
     }
 
-    /// Updates what this member knows about the number.
+    /// Reads the number from the store if it's final there, and otherwise from the log.
     pub fn update_cluster_number(&mut self) {
         if self.node.store.is_founded() {
             self.node.number = ClusterNumber::Committed(self.node.store.cluster());
@@ -47,8 +47,9 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// A leader proposes a number if its log doesn't have one. Raft rejects the proposal during a
-    /// leadership transfer, which may then fail, so the leader tries again on every tick.
+    /// Proposes a number if we're the leader and our log doesn't have one. Raft rejects the
+    /// proposal during a leadership transfer, which may then fail, so this runs again on every
+    /// tick.
     pub fn propose_cluster_number(&mut self) {
         self.update_cluster_number();
         if self.node.is_leader && self.node.number == ClusterNumber::Unknown {
@@ -63,7 +64,9 @@ impl Turn<'_, '_> {
     /// earlier cluster's first entry, Raft takes that entry for the backup, and never sends it.
     ///
     /// # Panics
-    /// If the cluster started from something else. The shell stops the node and shows this.
+    ///
+    /// Panics if the cluster didn't start from that backup. The shell stops the node and shows the
+    /// message.
     pub fn check_origin(&self, number: u64) {
         assert!(
             self.node.store.has_backup_of(number),
@@ -74,7 +77,7 @@ impl Turn<'_, '_> {
     }
 }
 
-/// What a log says about the number, without knowing the commit index.
+/// Works out the cluster's number from a log alone, without knowing the commit index.
 fn number_in(log: &[Entry]) -> ClusterNumber {
     let mut proposed = None;
     for entry in log {

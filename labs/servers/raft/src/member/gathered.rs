@@ -1,6 +1,6 @@
-//! [`ForwardedQueue`]: the commands that other members have forwarded to the leader.
+//! The leader's queue of commands that other members have forwarded to it, without duplicates.
 //!
-//! A follower repeats a command until it's applied. If the leader logged every copy, a slow disk
+//! A follower resends a command until it's applied. If the leader logged every copy, a slow disk
 //! would cause more copies, and the copies would make the disk slower still.
 
 use super::super::api::MemberId;
@@ -8,14 +8,16 @@ use super::super::command::Envelope;
 use node::LocalTime;
 use std::collections::{BTreeSet, VecDeque};
 
-/// What a leader has taken from its followers in its current term.
+/// The commands that a leader has accepted from its followers in its current term.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct ForwardedQueue {
-    /// The envelopes that wait for the next entry, each with the time when its sender gives up.
+    /// The envelopes that are waiting for a log entry, each with the time by which its sender will
+    /// have given up.
     queue: VecDeque<(Envelope, LocalTime)>,
-    /// Their total size.
+    /// The total size of `queue`.
     bytes: usize,
-    /// The commands that are in the queue, or in the log but not applied yet.
+    /// The origin, boot and sequence number of each command that's in the queue, or in the log but
+    /// not applied yet.
     accepted: BTreeSet<(MemberId, u64, u64)>,
 }
 
@@ -28,7 +30,7 @@ impl ForwardedQueue {
         self.bytes
     }
 
-    /// Queues those commands of `envelope` that aren't copies.
+    /// Queues the commands in `envelope` that aren't duplicates.
     pub fn push(&mut self, mut envelope: Envelope, deadline: LocalTime) {
         let origin = envelope.origin;
         let boot = envelope.boot;
@@ -40,7 +42,8 @@ impl ForwardedQueue {
         }
     }
 
-    /// The next envelope for the log. Skips those that no client is waiting for anymore.
+    /// Takes the next envelope for the log, and drops any that have passed their deadline. Its
+    /// commands still block duplicates until the caller passes it to [`Self::forget`].
     pub fn pop(&mut self, now: LocalTime) -> Option<Envelope> {
         loop {
             let (envelope, deadline) = self.queue.pop_front()?;
@@ -52,7 +55,7 @@ impl ForwardedQueue {
         }
     }
 
-    /// These commands were applied, or didn't make it into the log.
+    /// Stops tracking commands that were applied, or that didn't make it into the log.
     pub fn forget(&mut self, envelope: &Envelope) {
         for (sequence, _) in &envelope.commands {
             self.accepted

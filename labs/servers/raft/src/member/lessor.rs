@@ -1,5 +1,8 @@
-//! When leases run out. Only the leader counts; a new one lets every lease live for its whole time
-//! again, because it does not know when its holder last renewed it.
+//! Decides when leases expire. The store has no clock, so the leader tracks the deadlines, and
+//! proposes a `LeaseRevoke` when one passes.
+//!
+//! Renewals aren't logged. A new leader can't know when a lease was last renewed, so it gives every
+//! lease its full TTL again.
 
 use super::super::api::LeaseId;
 use super::super::command::Command;
@@ -13,20 +16,21 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Deadline {
     at: LocalTime,
-    /// When its end was proposed; from then on it cannot be kept alive.
+    /// Once this is set, the lease can't be renewed anymore.
     revoke_proposed_at: Option<LocalTime>,
 }
 
+/// The deadlines of the leases. There are none unless this member is the leader.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Lessor {
     deadlines: BTreeMap<LeaseId, Deadline>,
-    /// Leases that the entry which is being applied makes or ends.
+    /// The leases that are granted or revoked by the entry that's being applied.
     pub touched: Vec<LeaseId>,
 }
 
 impl Lessor {
-    /// The entry that is being applied ends this lease. If it also makes a new one of that name, the
-    /// new one has its own time.
+    /// Records that the entry being applied revokes a lease. We drop the deadline right away, so
+    /// that if the same entry grants the ID again, the new lease gets a new deadline.
     pub fn revoked(&mut self, id: LeaseId) {
         self.deadlines.remove(&id);
         self.touched.push(id);
@@ -38,19 +42,19 @@ fn seconds(ttl: i64) -> Duration {
 }
 
 impl Turn<'_, '_> {
-    /// This member leads from now on, or does not any more, or has another store.
+    /// Restarts all the deadlines after a change of leader or after installing a snapshot.
     pub fn reset_lease_deadlines(&mut self) {
         let lessor = &mut self.node.lessor;
         lessor.touched.clear();
         lessor.deadlines.clear();
-        // An end that is not in the log yet would reach the next leader, which may have told the
-        // lease's holder meanwhile that it lives.
+        // An expiry that isn't in the log yet would be resent to the next leader, which may have
+        // renewed the lease in the meantime.
         self.node.writes.cancel_lease_expiries();
         if !self.node.is_leader {
             return;
         }
 
-        // Its holder could not renew it while there was no leader.
+        // Allow extra time, because nobody could renew a lease while there was no leader.
         let start = self.cx.now() + self.cx.cfg().raft.election_timeout.end;
         for (id, ttl) in self.node.store.leases() {
             let at = start + seconds(ttl);
@@ -64,7 +68,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// An entry that may have made or ended leases is applied.
+    /// Adds or removes the deadlines of the leases in [`Lessor::touched`], after their entry has
+    /// been applied.
     pub fn update_lease_deadlines(&mut self) {
         let now = self.cx.now();
         for id in std::mem::take(&mut self.node.lessor.touched) {
@@ -86,7 +91,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Lets a lease live on; answers its seconds, or 0 if it has ended.
+    /// Renews a lease and returns its TTL in seconds, or returns 0 if it has expired or doesn't
+    /// exist.
     pub fn renew(&mut self, id: LeaseId) -> i64 {
         let now = self.cx.now();
         let Some(ttl) = self.node.store.lease_ttl(id) else {
@@ -112,10 +118,10 @@ impl Turn<'_, '_> {
         })
     }
 
-    /// Proposes the end of leases that have run out.
+    /// Proposes to revoke the leases that have expired.
     pub fn expire_leases(&mut self) {
         let now = self.cx.now();
-        // Until then, the first command is still on its way.
+        // An earlier revocation stays pending until it times out.
         let retry_after = self.cx.cfg().limits.request_timeout;
         let mut expired = Vec::new();
         for (id, deadline) in &mut self.node.lessor.deadlines {

@@ -1,8 +1,8 @@
-//! The members, as clients see them: who votes is Raft's to say, names and addresses are in the
-//! store.
+//! Lists and changes the members of the cluster. Raft decides who's a voter or a learner, while the
+//! store has their names and addresses.
 //!
-//! A new member's id and addresses are a command of the log before Raft is asked to add it, so that
-//! every member can reach it when it counts.
+//! Adding a member takes two log entries. The first records its ID and addresses, and only then do
+//! we ask Raft to add it. That way, every member can reach it by the time it counts.
 
 use super::super::api::{Member, MemberId};
 use super::super::command::Command;
@@ -16,17 +16,20 @@ use super::writes::Waiter;
 use node::{Addr, OpId};
 use std::collections::BTreeSet;
 
-/// Two voters need each other, so the first could not even commit that there is a second one.
+/// A majority of two voters is both of them, so a single member couldn't even commit the entry that
+/// adds a second voter.
 const SECOND_VOTER_ERROR: EtcdError = EtcdError::Unimplemented(
     "raft-server does not add a voter to a single member, because the member would have to wait \
      for it: run `etcdctl member add --learner`, start the new member with --join, then run \
      `etcdctl member promote`",
 );
 
+/// The subscribers to `Op::Cluster`, through which the network layer learns about the peers and the
+/// leader.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct ClusterWatch {
     pub watchers: BTreeSet<OpId>,
-    /// Whether there may be something new to tell.
+    /// Whether the members or the leader may have changed since the last notification.
     pub dirty: bool,
     last_sent: Option<Cluster>,
 }
@@ -36,8 +39,8 @@ fn id_of(addr: Addr) -> MemberId {
 }
 
 impl Turn<'_, '_> {
-    /// Tells the others this member's name and addresses, once in each boot, as soon as somebody
-    /// leads.
+    /// Writes this member's name and addresses to the log, once per boot, as soon as there's a
+    /// leader.
     pub fn publish(&mut self) {
         if self.node.published || self.node.leader.is_none() {
             return;
@@ -67,22 +70,23 @@ impl Turn<'_, '_> {
         servers.into_iter().map(|addr| self.member(addr)).collect()
     }
 
-    /// The members, for a client.
+    /// Builds a response that lists all the members, and singles out the one with the ID `about`.
     pub fn members(&self, about: Option<MemberId>) -> Answer {
         let all = self.all_members();
         let about = about.and_then(|id| all.iter().find(|member| member.id == id).cloned());
         Answer::Members { about, all }
     }
 
-    /// Whether this member takes the log but has no vote.
     pub fn is_learner(&self) -> bool {
         self.node.raft.membership().learners.contains(&self.cx.me())
     }
 
+    /// Responds with the member list, once this member has applied everything that's committed.
     pub fn respond_with_members(&mut self, op: OpId, about: Option<MemberId>) {
         self.read(op, ReadTarget::Members(about));
     }
 
+    /// Takes the first step of adding a member, which gets it an ID.
     pub fn add_member(&mut self, op: OpId, peer_urls: Vec<String>, learner: bool) {
         if peer_urls.is_empty() || !peer_urls.iter().all(|url| is_peer_url(url)) {
             return self.respond(op, Err(EtcdError::BadMemberUrls));
@@ -108,7 +112,7 @@ impl Turn<'_, '_> {
         self.write(Waiter::NewMember { op, learner }, command);
     }
 
-    /// A new member has its id; now Raft may count it.
+    /// Takes the second step of adding a member, once the store has given it an ID.
     pub fn add_to_raft(&mut self, op: OpId, id: MemberId, learner: bool) {
         let change = if learner {
             Change::AddLearner(id)
@@ -132,13 +136,14 @@ impl Turn<'_, '_> {
         self.write(Waiter::Members { op, about }, Command::SetMember(member));
     }
 
-    /// The leader has answered to a change.
+    /// Finishes a membership change after the leader has replied.
     pub fn on_change_reply(&mut self, op: OpId, change: Change, reply: Told, was_resent: bool) {
         let reply = match (change, reply) {
-            // It was asked before, so it may have been done before.
+            // An earlier copy of the query may have made the change already.
             (Change::Remove(_), Told::Refused(Refused::NoMember)) if was_resent => Told::Done,
             (Change::Promote(_), Told::Refused(Refused::NoLearner)) if was_resent => Told::Done,
-            // The other voters are not ready for it.
+            // Here it's the other voters that are behind, so `LearnerNotReady` would be the wrong
+            // error.
             (Change::AddVoter(_), Told::Refused(Refused::NotReady)) => Told::NotNow,
             (_, reply) => reply,
         };
@@ -153,6 +158,7 @@ impl Turn<'_, '_> {
                 self.respond_with_members(op, None);
             }
             (change, reply) => {
+                // Undo the first step of a failed addition.
                 if let Change::AddLearner(id) | Change::AddVoter(id) = change {
                     self.write(Waiter::Nobody, Command::ForgetMember(id));
                 }
@@ -171,7 +177,7 @@ impl Turn<'_, '_> {
         self.cx.ret_more(id, Ret::Cluster(cluster));
     }
 
-    /// Tells the process around this node whom to reach, if that has changed.
+    /// Sends the subscribers the current peers and leader, if they've changed.
     pub fn notify_cluster_watchers(&mut self) {
         if !std::mem::take(&mut self.node.cluster.dirty) {
             return;
@@ -201,14 +207,14 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Whether this member was removed, and that is committed: before, it could be taken back.
+    /// Returns true if this member's removal is committed. Until then, it could still be undone.
     fn was_removed(&self) -> bool {
         let committed = self.node.raft.membership_at(self.node.applied);
         committed.removed.contains(&self.cx.me())
     }
 }
 
-/// Whether it is `http://HOST:PORT`: the only form in which members reach each other here.
+/// Returns true if `url` is `http://HOST:PORT`, the only form that we support between members.
 fn is_peer_url(url: &str) -> bool {
     let rest = url.strip_prefix("http://").unwrap_or_default();
     let (host, port) = rest.rsplit_once(':').unwrap_or_default();

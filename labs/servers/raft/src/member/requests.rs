@@ -1,4 +1,5 @@
-//! A client's request: what it becomes.
+//! Validates a client's request and dispatches it. A request becomes a write to the log, a query to
+//! the leader, a linearizable read, or a read of this member's own state.
 
 use super::super::api::{Alarm, AlarmKind, LeaseId, MemberId, Revision};
 use super::super::command::Command;
@@ -13,7 +14,7 @@ use super::writes::Waiter;
 use node::OpId;
 
 impl Turn<'_, '_> {
-    /// Takes a request: answers it, or puts it on its way.
+    /// Starts handling a request. The response may come in a later step.
     pub fn request(&mut self, op: OpId, request: Request) {
         if let Err(err) = self.admit(&request) {
             return self.respond(op, Err(err));
@@ -58,7 +59,8 @@ impl Turn<'_, '_> {
         self.write(Waiter::Client(op), command);
     }
 
-    /// Refuses what must not go further.
+    /// Rejects a request if it's invalid, if this member can't serve it, or if the store or the
+    /// queues are full.
     fn admit(&mut self, request: &Request) -> Result<(), EtcdError> {
         match request {
             Request::Range(range) => check_key(&range.keys.key)?,
@@ -73,7 +75,8 @@ impl Turn<'_, '_> {
         let limits = &self.cx.cfg().limits;
         let may_grow = match request {
             Request::Put(_) | Request::LeaseGrant { .. } => true,
-            // Others may make room: a client that deletes under a condition needs a transaction.
+            // Transactions without a put stay allowed, so that conditional deletes can free up
+            // space.
             Request::Txn(txn) => txn.may_put(),
             _ => false,
         };
@@ -102,7 +105,8 @@ impl Turn<'_, '_> {
         Ok(())
     }
 
-    /// Has all members refuse what grows, until an operator has made room and ended the alarm.
+    /// Proposes the `NOSPACE` alarm, which makes every member reject writes that grow the store
+    /// until an operator clears it.
     fn raise_no_space_alarm(&mut self) {
         let alarm = Alarm {
             kind: AlarmKind::NoSpace,
@@ -118,20 +122,20 @@ impl Turn<'_, '_> {
     fn check_member(&self, id: MemberId) -> Result<(), EtcdError> {
         let membership = self.node.raft.membership();
         match address(id) {
-            // One that is not known here yet is the leader's to judge.
+            // We may not have heard of the member yet, so let the leader decide.
             Some(addr) if !membership.removed.contains(&addr) => Ok(()),
             _ => Err(EtcdError::MemberNotFound),
         }
     }
 
-    /// A name that no other lease has, as good as certain.
+    /// Returns a positive ID that's almost certainly unused.
     fn random_lease_id(&mut self) -> LeaseId {
         let high = i64::from(self.cx.choose(1 << 30));
         let low = i64::from(self.cx.choose(u32::MAX));
         (high << 32 | low).max(1)
     }
 
-    /// Answers from what this member has.
+    /// Runs a read on this member's own store, without checking that it's up to date.
     pub fn local_read(&self, request: &Request) -> Result<Answer, EtcdError> {
         let store = &self.node.store;
         match request {
@@ -180,7 +184,7 @@ impl Turn<'_, '_> {
     }
 }
 
-/// Whether this member answers it alone, from what it has.
+/// Returns true if this member can respond to `request` without contacting the leader.
 fn is_local(request: &Request) -> bool {
     match request {
         Request::Range(range) => range.serializable,

@@ -1,4 +1,5 @@
-//! The leader's side of the questions in asks.rs.
+//! The leader's side of the queries in `asks.rs`. [`Turn::serve`] turns a query into an operation
+//! for Raft, and [`Turn::on_raft_reply`] turns Raft's result into the reply.
 
 use super::super::api::MemberId;
 use super::super::message::{Change, Msg, Query, Refused, Told};
@@ -6,22 +7,22 @@ use super::turn::Turn;
 use dist_raft::{self as raft, Refusal};
 use node::{Addr, Node};
 
-/// Who asks the leader.
+/// Identifies a query, and where its reply goes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(super) enum Requester {
-    /// This member itself; the number of its question.
+    /// The leader's own query with this number.
     Me(u64),
-    /// Another member.
+    /// Another member's query.
     Member { from: Addr, boot: u64, number: u64 },
 }
 
-/// What Raft's answer is for.
+/// The reason that we started one of Raft's operations.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Purpose {
     Query(Requester, Query),
 }
 
-/// A member's address in Raft; `None` for an id that no member can have.
+/// Returns a member's address in Raft, or `None` if `id` is out of range.
 pub(super) fn address(id: MemberId) -> Option<Addr> {
     u32::try_from(id).ok().map(Addr)
 }
@@ -38,7 +39,7 @@ impl Turn<'_, '_> {
         }
 
         let op = match &query {
-            // Only the one that still leads knows when a lease ends.
+            // A lease's deadline is only valid if we're still the leader, which a read confirms.
             Query::ReadIndex | Query::KeepAlive(_) | Query::TimeToLive(_) => {
                 if !self.node.confirming.insert(requester) {
                     return; // The response to the first copy will do.
@@ -80,8 +81,9 @@ impl Turn<'_, '_> {
         })
     }
 
-    /// Whether the voters that have all committed entries are still a majority when this one, which does not run yet, counts
-    /// as well. If not, nothing could be committed before it runs.
+    /// Returns true if the voters that have every committed entry would still be a majority after
+    /// adding `new_voter`. It isn't running yet, so otherwise nothing could be committed until it
+    /// starts.
     fn has_quorum_without(&self, new_voter: Addr) -> bool {
         let view = self.node.raft.view(self.cx.now());
         let voters = &view.membership.voters;
@@ -92,7 +94,6 @@ impl Turn<'_, '_> {
         voters.contains(&new_voter) || caught_up.count() > voters.len().div_ceil(2)
     }
 
-    /// Raft has answered.
     pub fn on_raft_reply(&mut self, purpose: Purpose, ret: raft::Ret) {
         let Purpose::Query(requester, query) = purpose;
         self.node.confirming.remove(&requester);
@@ -106,8 +107,8 @@ impl Turn<'_, '_> {
             }
             (_, raft::Ret::ReadAt { index }) => Told::ReadAt(index.0),
             (_, raft::Ret::Changed { .. }) => Told::Done,
-            // The target can still lose its election. The asker repeats its question to the next
-            // leader, which confirms the move if it is the target.
+            // The target can still lose its election. The requester resends its query to the next
+            // leader, which confirms the transfer if it's the target.
             (_, raft::Ret::Transferred) => Told::NotNow,
             (query, raft::Ret::Refused(reason)) => refusal_reply(query, reason),
             _ => Told::NotNow,
@@ -135,7 +136,8 @@ impl Turn<'_, '_> {
 fn refusal_reply(query: &Query, reason: Refusal) -> Told {
     let refused = match (query, reason) {
         (_, Refusal::ChangePending | Refusal::NoCommitInTerm) => return Told::NotNow,
-        // Ids are used once: one that is there already was added by this very question.
+        // IDs aren't reused, so if the member is already there, an earlier copy of this query added
+        // it.
         (Query::Change(Change::AddLearner(_) | Change::AddVoter(_)), Refusal::AlreadyThere)
         | (Query::MoveLeader(_), Refusal::AlreadyThere) => return Told::Done,
         (Query::MoveLeader(_), Refusal::TransferTimedOut) => Refused::Timeout,

@@ -1,4 +1,6 @@
-//! One handler: what it does to Raft, and what Raft tells in turn, in order.
+//! One step of a member. Each of the node's handlers creates a [`Turn`], and ends with
+//! [`Turn::finish`]. Raft's responses are queued until then, and processed in order. That's where
+//! committed entries get applied to the store.
 
 use super::super::command::decode;
 use super::super::request::{Answer, Ret};
@@ -10,14 +12,15 @@ use dist_raft::{self as raft, Command as Bytes, Index, Raft, Term};
 use node::{Addr, Ctx, Node, OpId};
 use std::collections::VecDeque;
 
-/// The inner operation that Raft keeps answering.
+/// The number of the long-running operation through which Raft reports commits, snapshots and
+/// changes of leader.
 const WATCH_OP: u64 = u64::MAX;
 
-/// One step of a member.
+/// The context of one handler call. The neighboring modules add methods to it.
 pub(super) struct Turn<'t, 'c> {
     pub node: &'t mut EtcdNode,
     pub cx: &'t mut Ctx<'c, EtcdNode>,
-    /// Answers of Raft that are not delivered yet.
+    /// The responses from Raft that we haven't processed yet.
     inbox: VecDeque<node::Answer<raft::Ret>>,
 }
 
@@ -30,7 +33,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         }
     }
 
-    /// Runs a handler of Raft. Its answers are delivered later in this turn.
+    /// Runs one of Raft's handlers, and queues its responses.
     pub fn with_raft(&mut self, run: impl FnOnce(&mut Raft, &mut Ctx<'_, Raft>)) {
         let raft = &mut self.node.raft;
         let answers = self.cx.scope(&RAFT, |cx| run(raft, cx));
@@ -41,14 +44,14 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.with_raft(|raft, cx| raft.on_op(cx, OpId::inner(WATCH_OP), raft::Op::Watch));
     }
 
-    /// Asks Raft for what it answers when it can.
+    /// Starts an operation whose result will go to [`Self::on_raft_reply`].
     pub fn ask_raft(&mut self, op: raft::Op, purpose: Purpose) {
         let id = self.next_raft_op();
         self.node.raft_ops.insert(id, purpose);
         self.with_raft(|raft, cx| raft.on_op(cx, OpId::inner(id), op));
     }
 
-    /// Asks Raft for what it answers at once.
+    /// Runs an operation that Raft answers immediately, and returns its result.
     pub fn ask_raft_now(&mut self, op: raft::Op) -> Option<raft::Ret> {
         let id = OpId::inner(self.next_raft_op());
         self.with_raft(|raft, cx| raft.on_op(cx, id, op));
@@ -61,7 +64,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.node.last_raft_op
     }
 
-    /// Hears all that Raft told; every handler ends with it.
+    /// Processes all of Raft's responses, and then notifies the watchers.
     pub fn finish(mut self) {
         while let Some(answer) = self.inbox.pop_front() {
             if answer.id == OpId::inner(WATCH_OP) {
@@ -78,8 +81,9 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.notify_cluster_watchers();
     }
 
-    /// Whether this confirms a read at an index whose entries are still in the inbox. Raft reports committed entries last, and one
-    /// of them can revoke the lease that the read is about to renew.
+    /// Returns true if `ret` confirms a read at an index whose entries are still in the inbox. Raft
+    /// reports committed entries last, and one of them could revoke the lease that the read is
+    /// about to renew.
     fn is_before_its_entries(&self, ret: &raft::Ret) -> bool {
         matches!(ret, raft::Ret::ReadAt { index } if *index > self.node.applied)
             && self
@@ -101,7 +105,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.node.applied = index;
         match command {
             Some(command) => self.apply(index, command.bytes()),
-            // An entry of Raft's own: the members may be others now.
+            // This is one of Raft's own entries, which may have changed the members.
             None => self.node.cluster.dirty = true,
         }
 
@@ -113,7 +117,7 @@ impl<'t, 'c> Turn<'t, 'c> {
 
     fn apply(&mut self, index: Index, entry: &[u8]) {
         self.node.log_bytes += entry.len() as u64 + 64;
-        // What the log holds was written by a member, and its checksum was right.
+        // The entry passed its checksum, so if it doesn't decode, another program wrote it.
         let envelopes = decode(entry).unwrap_or_else(|| {
             panic!(
                 "entry {index} of the log wasn't written by this server: is --data another \
@@ -143,7 +147,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.update_lease_deadlines();
     }
 
-    /// What else a command concerns, beside the store.
+    /// Handles a command's effects outside the store.
     fn before_apply(&mut self, command: &Command) {
         match command {
             Command::LeaseGrant { id, .. } => self.node.lessor.touched.push(*id),
@@ -152,7 +156,7 @@ impl<'t, 'c> Turn<'t, 'c> {
                 self.node.cluster.dirty = true;
             }
             Command::Found(number) => self.check_origin(*number),
-            // Its watchers hear of a change before it can be forgotten.
+            // Watchers have to get their events before the compaction discards them.
             Command::Compact(_) => self.notify_watchers(),
             _ => {}
         }
@@ -192,9 +196,10 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.publish();
     }
 
-    /// Writes the store as an image when the log after the last one is long enough to pay for it.
+    /// Takes a snapshot once the log has grown enough to be worth the cost.
     ///
-    /// A member sends nothing while it writes one, so the members must not all do it at the same entry: some do it earlier.
+    /// A member can't send anything while it writes a snapshot, so the threshold depends on its ID,
+    /// which keeps the members from all pausing at the same entry.
     fn compact_log_if_due(&mut self) {
         let limits = &self.cx.cfg().limits;
         let threshold = limits.log_bytes.max(2 * self.node.image_bytes);
@@ -204,7 +209,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         }
     }
 
-    /// Writes the store as an image; the log before it goes.
+    /// Saves the store as Raft's snapshot, which replaces the applied part of the log.
     pub fn write_image(&mut self) {
         let image = self.node.store.to_image();
         self.node.image_bytes = image.len() as u64;
@@ -216,7 +221,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         let _ = self.ask_raft_now(op);
     }
 
-    /// Answers a client.
+    /// Sends a client its response.
     pub fn respond(&mut self, id: OpId, result: Result<Answer, EtcdError>) {
         let header = self.node.header(self.cx.me());
         let ret = match result {

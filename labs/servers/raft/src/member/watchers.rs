@@ -1,4 +1,8 @@
-//! Which watcher is notified of which change.
+//! Sends the store's changes to the open watches.
+//!
+//! A watch that starts in the past first catches up from the store's history, one limited batch at
+//! a time. Once it's up to date, it joins [`Watchers`], and gets the new events at the end of each
+//! step.
 
 use super::super::api::{Event, KeyRange, Revision};
 use super::super::request::{Ret, WatchSpec};
@@ -6,17 +10,18 @@ use super::turn::Turn;
 use node::OpId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// About how many bytes of changes a lagging watch receives at once.
+/// Roughly how many bytes of events a lagging watch gets in one response.
 const MAX_CATCH_UP_BYTES: usize = 1 << 20;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Watchers {
     open: BTreeMap<OpId, WatchSpec>,
-    /// Of those, the ones of a single key, by that key: most watches are such, and a change then
-    /// costs no look at all the others.
+    /// The watches on a single key. Most watches are like that, and indexing them saves checking
+    /// each one for every change.
     by_key: BTreeMap<Vec<u8>, BTreeSet<OpId>>,
+    /// The watches on a range of keys.
     ranges: BTreeSet<OpId>,
-    /// All open watches have been told everything up to here.
+    /// Every open watch has been sent its events up to this revision.
     pub notified_revision: Revision,
 }
 
@@ -31,7 +36,6 @@ impl Watchers {
         self.open.insert(id, spec);
     }
 
-    /// Nobody listens any more.
     pub fn close(&mut self, id: OpId) {
         let Some(spec) = self.open.remove(&id) else {
             return;
@@ -45,7 +49,7 @@ impl Watchers {
         }
     }
 
-    /// The watches that a change is for.
+    /// Iterates over the watches that should get `event`.
     fn matching(&self, event: &Event) -> impl Iterator<Item = (OpId, &WatchSpec)> {
         let key = &*event.kv.key;
         let ids = self.by_key.get(key).into_iter().flatten();
@@ -56,7 +60,8 @@ impl Watchers {
 }
 
 impl Turn<'_, '_> {
-    /// Opens a watch: tells what it missed, then what comes.
+    /// Opens a watch, and sends it any past events. If they don't fit in one response, the
+    /// operation ends, and the caller has to open it again from `resume`.
     pub fn watch(&mut self, id: OpId, mut spec: WatchSpec) {
         let header = self.node.header(self.cx.me());
         let store = &self.node.store;
@@ -88,7 +93,7 @@ impl Turn<'_, '_> {
         self.node.watchers.add(id, spec);
     }
 
-    /// Tells open watches what is new in the store.
+    /// Sends the open watches the changes since the last call.
     pub fn notify_watchers(&mut self) {
         let revision = self.node.store.revision();
         let from = std::mem::replace(&mut self.node.watchers.notified_revision, revision) + 1;
@@ -124,7 +129,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// A snapshot skipped changes that can no longer be read.
+    /// Ends all the watches, because we installed a snapshot in which their next events are already
+    /// compacted.
     fn end_watches(&mut self) {
         let header = self.node.header(self.cx.me());
         let compacted = self.node.store.compacted();

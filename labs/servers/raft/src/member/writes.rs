@@ -1,8 +1,8 @@
-//! Commands on their way into the log.
+//! Gets this member's commands into the log, and responds to their clients.
 //!
-//! A member numbers its commands and repeats them until it sees them applied, to whoever leads; the
-//! store does each number once. A command is given up when its time is over: `floor` then tells all
-//! members, in the log, that it must not be done any more.
+//! A member gives each command a sequence number, and resends it to the current leader until it
+//! sees it applied. The store applies each number only once. If a command times out, the member
+//! gives up, and the `floor` of its later envelopes tells all members not to apply it anymore.
 
 use super::super::api::{MemberId, Revision};
 use super::super::command::{Command, Envelope, encode};
@@ -17,21 +17,21 @@ use node::{LocalTime, OpId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The time after which a command that was sent to the leader is sent again. It doubles each time.
+/// How long a follower waits before it resends a command. The delay doubles each time.
 const FIRST_RESEND_AFTER: Duration = Duration::from_secs(1);
-/// Commands in one message or entry.
+/// The maximum number of commands in one envelope.
 const MAX_COMMANDS: usize = 4096;
 
-/// Who waits for a command.
+/// Who's waiting for a command to be applied.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Waiter {
-    /// A client, for the answer.
+    /// A client that gets the command's result.
     Client(OpId),
-    /// A client, for a member that gets its id by this command.
+    /// A client that's adding a member, which gets its ID from this command.
     NewMember { op: OpId, learner: bool },
-    /// A client, for the members after this command.
+    /// A client that gets the member list afterward.
     Members { op: OpId, about: Option<MemberId> },
-    /// This member itself.
+    /// The member submitted the command for itself.
     Nobody,
 }
 
@@ -41,21 +41,21 @@ pub(super) struct Write {
     command: Command,
     deadline: LocalTime,
     sent_at: LocalTime,
-    /// How long after `sent` it's sent again.
     resend_after: Duration,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Writes {
     next_sequence: u64,
+    /// This member's commands that haven't been applied yet, by sequence number.
     pending: BTreeMap<u64, Write>,
-    /// Those of them that are to be sent.
+    /// The pending commands that the next flush should send or resend.
     unsent: BTreeSet<u64>,
-    /// About how many bytes they take.
+    /// The approximate size of the pending commands.
     bytes: usize,
-    /// Of a leader: what others ask for.
+    /// Leader only: the commands from other members.
     pub forwarded: ForwardedQueue,
-    /// Of a leader: its entries that are not committed.
+    /// Leader only: the entries that we've proposed, and that aren't committed yet.
     pub uncommitted: BTreeSet<Index>,
     /// Whether [`Timer::Flush`] is set.
     pub flush_scheduled: bool,
@@ -66,12 +66,11 @@ impl Writes {
         self.pending.len()
     }
 
-    /// About how many bytes of commands wait.
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Whether such a command is on its way.
+    /// Returns true if any pending command matches `predicate`.
     pub fn any(&self, predicate: impl Fn(&Command) -> bool) -> bool {
         self.pending.values().any(|write| predicate(&write.command))
     }
@@ -83,7 +82,8 @@ impl Writes {
         Some(write)
     }
 
-    /// Forgets the ends of leases that this member has asked for as the leader.
+    /// Drops the revocations that this member proposed for expired leases, but not those from
+    /// clients.
     pub fn cancel_lease_expiries(&mut self) {
         let expiries: Vec<u64> = self
             .pending
@@ -99,8 +99,8 @@ impl Writes {
         }
     }
 
-    /// Adds to an entry what others ask for, as much as goes together: an entry must fit into a
-    /// frame between members.
+    /// Adds forwarded envelopes to an entry until it reaches `max_bytes`. There's a limit because
+    /// an entry has to fit in one frame between members.
     fn fill_with_forwarded(
         &mut self,
         envelopes: &mut Vec<Envelope>,
@@ -119,7 +119,7 @@ impl Writes {
 }
 
 impl Turn<'_, '_> {
-    /// Puts a command on its way.
+    /// Queues a command for the next flush.
     pub fn write(&mut self, waiter: Waiter, command: Command) {
         let now = self.cx.now();
         let writes = &mut self.node.writes;
@@ -139,8 +139,8 @@ impl Turn<'_, '_> {
         self.schedule_flush();
     }
 
-    /// Has [`Turn::flush`] run when the other inputs of this moment have been taken, if there is
-    /// something to send.
+    /// Schedules [`Timer::Flush`] if there's anything to send. Its delay is zero, so it fires after
+    /// the other input that has already arrived, and all of that is sent together.
     pub fn schedule_flush(&mut self) {
         let writes = &mut self.node.writes;
         let has_commands = !writes.unsent.is_empty() || !writes.forwarded.is_empty();
@@ -150,8 +150,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Another member asks this leader to put commands into the log. If the queue is full, they're
-    /// dropped, and their sender repeats them.
+    /// Queues another member's commands for the log. If we aren't the leader or the queue is full,
+    /// we drop them, and the sender will resend them.
     pub fn accept_forwarded(&mut self, mut envelope: Envelope) {
         let deadline = self.deadline();
         let node = &mut *self.node;
@@ -165,7 +165,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Sends what is to be sent.
+    /// Proposes the unsent commands if we're the leader, and otherwise forwards them.
     pub fn flush(&mut self) {
         if self.node.is_leader {
             self.propose();
@@ -176,6 +176,8 @@ impl Turn<'_, '_> {
         }
     }
 
+    /// Packs our own and the forwarded commands into entries, up to the limit on uncommitted
+    /// entries.
     fn propose(&mut self) {
         let max_entries = self.cx.cfg().limits.max_entries;
         while self.is_founded() && self.node.writes.uncommitted.len() < max_entries {
@@ -195,8 +197,8 @@ impl Turn<'_, '_> {
                     self.node.writes.uncommitted.insert(index);
                 }
                 _ => {
-                    // Handing over, or just deposed: what is ours waits for the next tick or leader,
-                    // what is others' is repeated by them.
+                    // We're transferring leadership, or have just lost it. Our own commands wait
+                    // for the next tick or leader, and the other members will resend theirs.
                     for theirs in &envelopes[own_count..] {
                         self.node.writes.forwarded.forget(theirs);
                     }
@@ -214,7 +216,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Appends an entry with only this command to the leader's log, ahead of all that wait.
+    /// Appends an entry with only this command to the leader's log, ahead of all the queued ones.
     pub fn propose_alone(&mut self, command: Command) {
         let sequence = self.node.writes.next_sequence;
         let envelope = self.envelope(vec![(sequence, command)]);
@@ -223,7 +225,7 @@ impl Turn<'_, '_> {
         let _ = self.ask_raft_now(raft::Op::Propose(encode(&[envelope]).into()));
     }
 
-    /// The next of this member's own commands, as many as go together.
+    /// Takes as many of this member's unsent commands as fit in one envelope.
     fn next_envelope(&mut self) -> Option<Envelope> {
         let now = self.cx.now();
         let writes = &mut self.node.writes;
@@ -254,7 +256,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// One of this member's commands has been applied.
+    /// Passes the result of one of this member's commands to its waiter.
     pub fn on_write_applied(
         &mut self,
         sequence: u64,
@@ -276,6 +278,7 @@ impl Turn<'_, '_> {
                     (done, _) => Answer::Done(done),
                 });
 
+                // Later commands in the same envelope may have advanced the store already.
                 let mut header = self.node.header(self.cx.me());
                 header.revision = revision;
                 let ret = match answer {
@@ -295,7 +298,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// A snapshot may hold commands that this member waits for: done, but their answers are unknown.
+    /// Fails the pending commands that a newly installed snapshot already covers, because it
+    /// doesn't have their results.
     pub fn fail_writes_in_snapshot(&mut self) {
         let me = MemberId::from(self.cx.me().0);
         let node = &mut *self.node;
@@ -312,7 +316,7 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Another leader, or another term: what was sent may be lost.
+    /// Resends all the pending commands after a change of leader or term, which may have lost them.
     pub fn resend_writes(&mut self) {
         let writes = &mut self.node.writes;
         writes.uncommitted.clear();
@@ -321,7 +325,7 @@ impl Turn<'_, '_> {
         self.schedule_flush();
     }
 
-    /// Repeats what was not seen in the log for a while, and gives up what no client waits for any longer.
+    /// Resends the commands that are overdue, and fails those that have timed out.
     pub fn tick_writes(&mut self) {
         let now = self.cx.now();
         let is_leader = self.node.is_leader;
@@ -334,7 +338,8 @@ impl Turn<'_, '_> {
             .collect();
 
         for (sequence, write) in &mut writes.pending {
-            // What a leader has proposed stands in its log: it is committed, or the leader falls.
+            // A leader doesn't resend. What it proposed is in its log, and will be committed unless
+            // it loses its leadership.
             if !is_leader
                 && now.since(write.sent_at) >= write.resend_after
                 && writes.unsent.insert(*sequence)
@@ -349,6 +354,8 @@ impl Turn<'_, '_> {
         self.schedule_flush();
     }
 
+    /// Drops a pending command, and reports a timeout to its client. If the command was publishing
+    /// this member's addresses, starts that over.
     fn give_up(&mut self, sequence: u64) {
         let Some(write) = self.node.writes.take(sequence) else {
             return;

@@ -1,4 +1,4 @@
-//! [`Dispatcher`]: one port for gRPC and for people's browsers and tools.
+//! Lets gRPC and plain HTTP share the client port.
 
 use super::super::services::pages::Pages;
 use std::convert::Infallible;
@@ -9,10 +9,11 @@ use tonic::codegen::http::{Request, Response, Version, header::CONTENT_TYPE};
 use tonic::codegen::{BoxFuture, Service};
 use tonic::service::Routes;
 
-/// Hands a request to the gRPC services or to the pages.
+/// Sends a request to the gRPC services if it's HTTP/2 with gRPC's content type, and otherwise to
+/// the read-only [`Pages`].
 ///
-/// A web page can have a reader's browser send any bytes to this port, but not in HTTP/2 under gRPC's content type.
-/// So whatever comes otherwise reaches no service that could change a key.
+/// Checking both protects the keys from web pages. A page can make a browser send almost anything
+/// to this port, but not with that combination.
 #[derive(Clone)]
 pub(super) struct Dispatcher {
     grpc: Routes,
@@ -24,7 +25,7 @@ impl Dispatcher {
         Dispatcher { grpc, pages }
     }
 
-    /// The door as the server takes it.
+    /// Wraps the dispatcher in the type that tonic's server accepts.
     pub fn into_routes(self) -> Routes {
         let router = Routes::default().into_axum_router();
         Routes::from(router.fallback_service(self))
@@ -58,7 +59,7 @@ where
     }
 }
 
-/// The answer of either side, to come.
+/// The pending response from whichever side got the request.
 pub(super) enum ResponseFuture<F> {
     Grpc(F),
     Page(BoxFuture<Response<Body>, Infallible>),

@@ -1,4 +1,4 @@
-//! Clients' connections, as many as may be.
+//! Accepts client connections for tonic's server, and limits how many are open at a time.
 
 use node::shell::SpareFiles;
 use std::io;
@@ -11,13 +11,14 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::{Connected, TcpConnectInfo};
 
-/// A connection that counts until it is dropped.
+/// A TCP stream that counts against the limit until it's dropped.
 pub(super) struct Connection {
     stream: TcpStream,
     _permit: OwnedSemaphorePermit,
 }
 
-/// The connections of a listener; while `max_connections` are open, the next ones wait in the listener.
+/// Returns a stream of the connections that `listener` accepts. While `max_connections` are open,
+/// new ones wait in the listener's backlog.
 pub(super) fn connections(
     listener: TcpListener,
     max_connections: usize,
@@ -36,6 +37,7 @@ pub(super) fn connections(
                 accepted = node::shell::accept(&listener) => accepted,
             };
 
+            // Turn the client away if we're about to run out of file descriptors.
             if !spare_files.allow(&stream) {
                 continue;
             }

@@ -1,7 +1,7 @@
-//! Connects the methods of a gRPC service with tonic's server and client.
+//! Macros that connect a gRPC service's methods to tonic's server and client.
 //!
-//! tonic's generator writes about a hundred lines for each method, for compression, interceptors
-//! and transports that this server does not use. Here a method is one line of `service!`.
+//! tonic's own generator writes about a hundred lines per method, for compression, interceptors and
+//! transports that we don't use. With `service!`, a method takes one line.
 
 use std::pin::Pin;
 use tonic::Status;
@@ -10,8 +10,9 @@ use tonic::codegen::tokio_stream::Stream;
 /// The responses of a method that streams them.
 pub type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
-// Each kind of method has a module with the name of tonic's function for that kind. `Argument` is
-// what the client passes, `Request` and `Response` are the server's, and the client gets `Reply`.
+// Each kind of method has a module that's named after tonic's function for that kind, so the macros
+// can use `$kind` for both. The client passes an `Argument` and gets a `Reply`, while the server's
+// method takes a `Request` and returns a `Response`.
 
 /// One request, and one response.
 pub mod unary {
@@ -41,7 +42,7 @@ pub mod streaming {
     pub type Reply<T> = tonic::Streaming<T>;
 }
 
-/// The server's side of a service: the trait to implement, and a route for tonic's router.
+/// Defines the server side of a service: a trait to implement, and a route for tonic's router.
 macro_rules! server {
     (
         $name:literal, $module:ident, $methods:ident, $server:ident;
@@ -76,7 +77,7 @@ macro_rules! server {
                     Self { methods, max_request: None }
                 }
 
-                /// The largest request in bytes. Without this call, it is tonic's 4 MiB.
+                /// Sets the maximum size of a request in bytes. The default is tonic's 4 MiB.
                 pub fn max_decoding_message_size(self, limit: usize) -> Self {
                     Self { max_request: Some(limit), ..self }
                 }
@@ -112,7 +113,7 @@ macro_rules! server {
     };
 }
 
-/// The client's side of a service: a function for each method.
+/// Defines a service's client, with a function for each method.
 macro_rules! client {
     (
         $name:literal, $module:ident, $client:ident;
@@ -134,7 +135,7 @@ macro_rules! client {
                     Self(Grpc::new(channel))
                 }
 
-                /// The largest response in bytes. Without this call, it is tonic's 4 MiB.
+                /// Sets the maximum size of a response in bytes. The default is tonic's 4 MiB.
                 pub fn max_decoding_message_size(self, limit: usize) -> Self {
                     Self(self.0.max_decoding_message_size(limit))
                 }
@@ -154,7 +155,8 @@ macro_rules! client {
     };
 }
 
-/// Both sides of a service. The generated files call this with the methods of a `.proto` file.
+/// Defines both sides of a service. The generated files call this with the methods from a `.proto`
+/// file.
 macro_rules! service {
     (
         $name:literal,

@@ -1,10 +1,12 @@
-//! `Cluster`: the members.
+//! etcd's `Cluster` service, which lists and changes the members (`etcdctl member …`). The logic is
+//! in `member/members.rs`.
 
 use super::super::pb::etcdserverpb::{self as pb, cluster_server::Cluster};
 use super::super::request::{Answer, Header, Request};
 use super::{Service, check_size, unexpected};
 use tonic::{Response, Status};
 
+/// The header, the member that the request changed if it's still there, and all the members.
 type MemberReply = (pb::ResponseHeader, Option<pb::Member>, Vec<pb::Member>);
 
 impl Service {
@@ -12,7 +14,7 @@ impl Service {
         match self.ask(request).await? {
             (header, Answer::Members { about, all }) => {
                 let all = all.into_iter().map(Into::into).collect();
-                // The members are no part of what a revision counts.
+                // Revisions don't cover membership changes.
                 let header = Header {
                     revision: 0,
                     ..header

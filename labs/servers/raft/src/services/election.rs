@@ -1,4 +1,8 @@
-//! `v3election`: the server campaigns for its client.
+//! etcd's `v3election` service, in which the server campaigns on a client's behalf.
+//!
+//! Candidates wait in a queue (see `queue.rs`), and the first one is the election's leader, which
+//! has nothing to do with Raft's. The leader *proclaims* a value by writing it to its key, and
+//! resigns by deleting the key.
 
 use super::super::api::{
     Bytes, DeleteRange, KeyRange, KeyValue, Put, Range, Revision, SortOrder, SortTarget, Txn, TxnOp,
@@ -11,7 +15,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Response, Status};
 
-/// Answers that may wait for an observer; while they do, changes are not looked at.
+/// When this many responses are waiting for an observer, we stop reading changes for it.
 const MAX_QUEUED_RESPONSES: usize = 16;
 
 fn missing_leader_key<T>() -> Result<T, Status> {
@@ -33,6 +37,7 @@ impl Election for Service {
         check_size(request.get_ref())?;
         let pb::CampaignRequest { name, lease, value } = request.into_inner();
         let (ticket, existing) = self.join_queue(&name, lease, value.clone()).await?;
+        // A candidate that's already in the queue keeps its position, but gets the new value.
         if existing.is_some_and(|existing| *existing.value != *value) {
             self.proclaim_value(ticket.key.clone(), ticket.revision, ticket.lease, value)
                 .await?;
@@ -125,6 +130,7 @@ impl Election for Service {
 }
 
 impl Service {
+    /// Writes `value` to a candidate's key, as long as it's still the key that `revision` created.
     async fn proclaim_value(
         &self,
         key: Vec<u8>,
@@ -150,7 +156,7 @@ impl Service {
         }
     }
 
-    /// Who is first in line at this revision, or now if it's 0.
+    /// Returns the first candidate in the queue at `revision`, where 0 means the latest.
     async fn leader_at(
         &self,
         name: &[u8],
@@ -181,6 +187,7 @@ impl Service {
         let mut seen = 0;
         loop {
             let (mut header, leader) = match self.leader_at(name, seen).await {
+                // That revision has been compacted.
                 Err(status) if status.code() == Code::OutOfRange => {
                     seen = 0;
                     continue;
@@ -201,8 +208,8 @@ impl Service {
         }
     }
 
-    /// Passes on what the leader with this key proclaims after `header`. Returns the revision at
-    /// which to look for the leader again.
+    /// Forwards the values that `leader` proclaims after `header`, until the leader may have
+    /// changed. Returns the revision at which to look up the leader again, or 0 for the latest.
     async fn forward_proclamations(
         &self,
         name: &[u8],
@@ -228,6 +235,7 @@ impl Service {
                 match &leader {
                     Some(key) if *key != event.kv.key => {}
                     Some(_) if !event.deleted => observer.send_if_new(header, event.kv).await,
+                    // The leader's key was deleted, or the first candidate has arrived.
                     _ => return Ok(header.revision),
                 }
             }
@@ -239,7 +247,7 @@ impl Service {
 /// A client of `Observe`.
 struct Observer<'q> {
     queue: &'q Responses<pb::LeaderResponse>,
-    /// The key and the revision of the last value that it was sent.
+    /// The key and the revision of the last value that we sent.
     last_sent: Option<(Bytes, Revision)>,
 }
 

@@ -1,4 +1,5 @@
-//! `KV`: reads, writes, transactions, compaction.
+//! etcd's `KV` service: reads, writes, transactions and compaction. Each method only converts its
+//! request for the node, and converts the result back.
 
 use super::super::convert;
 use super::super::pb::etcdserverpb::{self as pb, kv_server::Kv};
@@ -76,7 +77,7 @@ impl Kv for Service {
         &self,
         request: tonic::Request<pb::CompactionRequest>,
     ) -> Result<Response<pb::CompactionResponse>, Status> {
-        // What it frees is freed at once, so `physical` asks for nothing more.
+        // We can ignore `physical`, because a compaction always finishes before we respond.
         let request = Request::Compact(request.into_inner().revision);
         let (header, _done) = self.ask(request).await?;
         let header = Some(header.into());

@@ -1,4 +1,4 @@
-//! `Lease`: grant, revoke, keep alive.
+//! etcd's `Lease` service, which grants, revokes, renews and lists leases.
 
 use super::super::api::LeaseId;
 use super::super::bridge::Pending;
@@ -10,9 +10,10 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
-/// Answers that may wait for a client that does not take them; then it is not read from.
+/// The number of responses that can wait for a client to read them.
 const MAX_QUEUED_RESPONSES: usize = 16;
-/// Renewals on one stream that may wait for the cluster at the same time.
+/// The number of renewals on one stream that can be in progress. Beyond that, we stop reading the
+/// stream.
 const MAX_PENDING_RENEWALS: usize = 1024;
 
 #[tonic::async_trait]
@@ -66,6 +67,7 @@ impl Lease for Service {
             return unexpected();
         };
 
+        // A TTL of -1 means that the lease doesn't exist.
         let mut response = pb::LeaseTimeToLiveResponse {
             header: Some(header.into()),
             id,
@@ -106,6 +108,7 @@ async fn keep_alive(
     let (started, pending) = mpsc::channel(MAX_PENDING_RENEWALS);
     let start = async {
         start_renewals(&service, requests, started).await;
+        // The client has stopped sending, but the pending renewals still need their responses.
         std::future::pending().await
     };
 
@@ -119,6 +122,7 @@ async fn keep_alive(
     }
 }
 
+/// Submits each renewal as it arrives, and passes it to [`finish_renewals`] through `started`.
 async fn start_renewals(
     service: &Service,
     mut requests: Streaming<pb::LeaseKeepAliveRequest>,

@@ -1,4 +1,6 @@
-//! `v3lock`: the server waits for its client.
+//! etcd's `v3lock` service, in which the server waits for a lock on a client's behalf. The client
+//! holds the lock once its key is first in the queue (see `queue.rs`), and releases it by deleting
+//! that key.
 
 use super::super::pb::v3lockpb::{self as pb, lock_server::Lock};
 use super::{Service, check_size};

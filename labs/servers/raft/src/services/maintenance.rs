@@ -1,5 +1,5 @@
-//! `Maintenance`: how this member is, its checksum, a copy of its store, another leader. Some answers have no header, as
-//! etcd's have none.
+//! etcd's `Maintenance` service: alarms, status, checksums, backups and leadership transfers. Where
+//! a response has no header, etcd's doesn't either.
 
 use super::super::config::VERSION;
 use super::super::error::EtcdError;
@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use std::sync::Arc;
 use tonic::{Response, Status};
 
-/// Bytes of a copy in one message.
+/// How much of a backup goes into one message.
 const CHUNK_BYTES: usize = 64 << 10;
 
 #[tonic::async_trait]
@@ -29,7 +29,7 @@ impl Maintenance for Service {
         }
     }
 
-    /// Writes the store as an image and takes the log away that stood before it.
+    /// Frees disk space by replacing the log with a snapshot.
     async fn defragment(
         &self,
         _request: tonic::Request<pb::DefragmentRequest>,
@@ -90,7 +90,8 @@ impl Maintenance for Service {
         }
     }
 
-    /// A copy of the store in pieces, then its SHA-256, for which the client looks.
+    /// Streams a backup in chunks. One extra message at the end has its SHA-256, which clients
+    /// expect.
     async fn snapshot(
         &self,
         _request: tonic::Request<pb::SnapshotRequest>,
@@ -106,7 +107,7 @@ impl Maintenance for Service {
         let header: pb::ResponseHeader = header.into();
         let chunk_count = backup.len().div_ceil(CHUNK_BYTES);
         let chunk = move |index: usize| {
-            // It is taken until the last piece is, or the client goes away.
+            // Capture the permit, so that it's held until the stream is dropped.
             let _permit = &permit;
             let start = index * CHUNK_BYTES;
             let end = backup.len().min(start + CHUNK_BYTES);

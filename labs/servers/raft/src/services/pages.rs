@@ -1,4 +1,5 @@
-//! What the clients' port says over plain HTTP: `/health`, `/version` and `/metrics`, as etcd says it.
+//! The plain HTTP endpoints on the client port: `/health`, `/version` and `/metrics`, in etcd's
+//! formats.
 
 use super::super::api::{KeyRange, Range};
 use super::super::config::VERSION;
@@ -12,11 +13,11 @@ use tonic::body::Body;
 use tonic::codegen::http::{Method, Response, StatusCode, Version, header, request::Parts};
 use tonic::service::AxumBody;
 
-/// How long a healthy cluster takes for a read at most.
+/// A member is unhealthy if a read takes longer than this.
 const HEALTH_READ_TIMEOUT: Duration = Duration::from_secs(1);
 const TEXT: &str = "text/plain; charset=utf-8";
 
-/// The pages, and how often the member was asked for its health.
+/// Serves the HTTP endpoints, and counts the results of `/health` for `/metrics`.
 #[derive(Clone)]
 pub struct Pages {
     service: Service,
@@ -25,7 +26,7 @@ pub struct Pages {
 }
 
 impl Pages {
-    /// Pages about this member.
+    /// Creates the endpoints for the member behind `service`.
     pub fn new(service: Service) -> Self {
         Pages {
             service,
@@ -34,7 +35,7 @@ impl Pages {
         }
     }
 
-    /// Answers a request that is not gRPC.
+    /// Responds to a request that isn't gRPC.
     pub async fn answer(&self, head: &Parts) -> Response<Body> {
         let is_missing_host =
             head.version == Version::HTTP_11 && !head.headers.contains_key(header::HOST);
@@ -86,14 +87,14 @@ impl Pages {
         )
     }
 
-    /// Whether nothing is wrong, somebody leads, and a read is answered.
+    /// Returns true if there are no alarms, a leader is known, and a read succeeds in time.
     async fn is_healthy(&self) -> bool {
         let Some((_, status)) = self.status().await else {
             return false;
         };
         let read = Range {
             keys: KeyRange::one("health"),
-            // A learner answers no other.
+            // A learner rejects linearizable reads.
             serializable: status.is_learner,
             ..Range::default()
         };
@@ -127,7 +128,8 @@ impl Pages {
     }
 }
 
-/// What Prometheus reads of this moment, under etcd's names: name, meaning, value.
+/// Returns each gauge's name, help text and value. The names are etcd's, without the prefix
+/// `etcd_`.
 fn gauges(header: Header, status: &Status) -> [(&'static str, &'static str, u64); 11] {
     let is_leader = status.leader == header.member;
     let revision = header.revision as u64;
@@ -191,7 +193,7 @@ fn gauges(header: Header, status: &Status) -> [(&'static str, &'static str, u64)
     ]
 }
 
-/// All that Prometheus reads.
+/// Renders all the metrics in Prometheus's text format.
 fn render_metrics(
     header: Header,
     status: &Status,
@@ -223,6 +225,7 @@ fn render_metrics(
         add("counter", name, help, "", value);
     }
 
+    // These two carry their information in a label, and always have the value 1.
     let version = format!("{{server_version=\"{VERSION}\"}}");
     add(
         "gauge",
@@ -244,7 +247,7 @@ fn render_metrics(
 
 fn not_found_text(path: &str) -> String {
     let mut text = String::from("404 page not found\n");
-    // etcd has pages there.
+    // etcd does serve these paths, so explain why we don't.
     if ["/v3", "/debug/", "/config/"]
         .iter()
         .any(|prefix| path.starts_with(prefix))

@@ -1,5 +1,8 @@
-//! First come, first served: a key for each who waits, ordered by the revision that made it. The
-//! keys have the names that etcd's own clients give them, so both kinds may wait in one queue.
+//! The first-come, first-served queue behind locks and elections.
+//!
+//! Each waiter creates a key `NAME/LEASE`, with its lease ID in hex, and the keys are ordered by
+//! the revision that created them. A waiter only watches the key right before its own. etcd's
+//! client libraries name their keys the same way, so they can share a queue with us.
 
 use super::super::api::{
     Compare, Comparison, DeleteRange, KeyRange, KeyValue, LeaseId, Put, Range, Revision, SortOrder,
@@ -11,26 +14,27 @@ use super::super::store::Done;
 use super::Service;
 use tonic::Status;
 
-/// The lease of one who brought none, in seconds.
+/// The TTL of the lease that we create for a client that doesn't have one.
 const DEFAULT_TTL_SECS: i64 = 60;
 
-/// A place in a queue.
+/// A waiter's position in a queue.
 #[derive(Clone, Debug)]
 pub(super) struct Ticket {
     pub key: Vec<u8>,
-    /// The revision that made the key.
+    /// The revision that created the key.
     pub revision: Revision,
     pub lease: LeaseId,
-    /// Whether its client stood there before: then it may be first already, and hold what it asks for.
+    /// True if an earlier call created the key, in which case the client may already hold the lock.
     pub already_queued: bool,
 }
 
-/// The keys of a queue.
+/// Returns the prefix of all the keys in the queue `name`.
 pub(super) fn prefix(name: &[u8]) -> Vec<u8> {
     [name, b"/"].concat()
 }
 
-/// Takes a waiter's key away if it is dropped before its turn came: its client went away.
+/// Deletes `key` when it's dropped, so that a client that disconnects while waiting leaves the
+/// queue.
 struct LeaveOnDrop {
     service: Service,
     key: Option<Vec<u8>>,
@@ -48,7 +52,8 @@ impl Drop for LeaveOnDrop {
 }
 
 impl Service {
-    /// Stands in the queue, or finds that this lease stands there already.
+    /// Adds `lease` to the queue, or a new lease if it's 0. If the lease is already queued, it
+    /// keeps its position and its value, and we also return its existing entry.
     pub(super) async fn join_queue(
         &self,
         name: &[u8],
@@ -105,8 +110,8 @@ impl Service {
         }
     }
 
-    /// Waits until this place is the first one. If it is dropped before, the place is given up, unless its client may hold it
-    /// by an earlier call.
+    /// Waits until `ticket` is first in the queue. If the future fails or is dropped, the client
+    /// leaves the queue, unless it may already hold the lock from an earlier call.
     pub(super) async fn wait_until_first(
         &self,
         name: &[u8],
@@ -131,7 +136,7 @@ impl Service {
                 break self.check_still_queued(ticket, header, &mut guard).await;
             };
 
-            // Another is first, so nobody holds this place.
+            // Someone is ahead of us, so the client can't be holding the lock.
             guard.key = Some(ticket.key.clone());
             let key = predecessor.key.to_vec();
             tokio::select! {
@@ -141,7 +146,7 @@ impl Service {
         }
     }
 
-    /// The lease may have run out while its holder waited.
+    /// Checks that the lease didn't expire during the wait, and disarms `guard`.
     async fn check_still_queued(
         &self,
         ticket: &Ticket,
@@ -160,7 +165,7 @@ impl Service {
         }
     }
 
-    /// Ready when the key, which there was at `revision`, has been deleted.
+    /// Waits until `key`, which existed at `revision`, may have been deleted.
     async fn wait_for_deletion(&self, key: Vec<u8>, revision: Revision) -> Result<(), Status> {
         let mut from = revision + 1;
         loop {
@@ -181,7 +186,7 @@ impl Service {
                         from = resume.unwrap_or(header.revision + 1);
                     }
                     Some(Ret::Watching(_)) => {}
-                    // It is looked up again.
+                    // We may have missed the deletion, so let the caller check again.
                     Some(Ret::Compacted(..)) => return Ok(()),
                     Some(Ret::Failed(_, err)) => return Err(err.into()),
                     _ => break,
@@ -221,7 +226,7 @@ impl Service {
     }
 }
 
-/// The condition that a key was made by this revision; 0: that there is no such key.
+/// Builds the condition that `key` was created at `revision`. With 0, the key must not exist.
 pub(super) fn created_at(key: &[u8], revision: Revision) -> Compare {
     Compare {
         keys: KeyRange::one(key),

@@ -1,4 +1,4 @@
-//! What this server does not do: an answer in a sentence, instead of silence.
+//! Responds to the gRPC methods that we don't support, with a message that says why.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -6,12 +6,12 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::{Service, http};
 
-/// Answers every call that no service has.
+/// The fallback service, which fails every call with `UNIMPLEMENTED`.
 #[derive(Clone, Copy, Debug)]
 pub struct Refused;
 
 impl Refused {
-    /// What is said of a method.
+    /// Returns the error message for a path such as `/etcdserverpb.Auth/UserAdd`.
     fn message(path: &str) -> String {
         let method = path.trim_start_matches('/');
         let (service, name) = method.rsplit_once('/').unwrap_or((method, ""));

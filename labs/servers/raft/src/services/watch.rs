@@ -1,8 +1,8 @@
-//! `Watch`: many watches of one client on one stream.
+//! etcd's `Watch` service, which multiplexes a client's watches over one stream.
 //!
 //! One task on the node's thread serves the stream. If a client falls 4,096 responses or 16 MiB
-//! behind, the node cuts its watch off. We then reopen the watch at the first change that the client
-//! doesn't have, so a slow client takes a limited amount of memory and still misses nothing.
+//! behind, the node cuts its watch off. We then reopen the watch at the first change that the
+//! client doesn't have, so a slow client takes a limited amount of memory and still misses nothing.
 
 use super::super::api::{Event, Revision};
 use super::super::convert::fragments;
@@ -23,13 +23,12 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Response, Status, Streaming};
 
-/// Responses that may wait for a client.
 const MAX_QUEUED_RESPONSES: usize = 16;
-/// Watches on one stream.
+/// The maximum number of watches on one stream.
 const MAX_WATCHES: usize = 10_000;
-/// How often a watch that asked for it receives the revision while nothing else happens.
+/// How often a watch with `progress_notify` is sent the current revision.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
-/// The id that stands for no watch, or for all of them.
+/// The ID in a response that's about no watch, or about all of them.
 const NO_WATCH: i64 = -1;
 
 #[tonic::async_trait]
@@ -48,6 +47,8 @@ impl Watch for Service {
             .watch_stream(request.into_inner(), sender)
             .await?;
 
+        // End the stream with an error if the server stops, or loses a leader that the client
+        // requires.
         let service = self.clone();
         tokio::spawn(async move {
             let err = tokio::select! {
@@ -63,14 +64,16 @@ impl Watch for Service {
 
 struct OpenWatch {
     answers: Answers<EtcdNode>,
+    /// `spec.from` advances as we send events, so that the watch can be reopened from there.
     spec: WatchSpec,
     /// The revision from which the client asked to watch.
     start: Revision,
     no_put: bool,
     no_delete: bool,
+    /// Whether the client allows large responses to be split.
     fragment: bool,
     wants_progress: bool,
-    /// Whether the client has been told that it stands.
+    /// Whether we've confirmed the watch to the client. Reopening it mustn't do that again.
     created: bool,
 }
 
@@ -83,10 +86,10 @@ struct WatchStream {
     responses: Sender,
 }
 
-/// The stream is over.
+/// The client is gone, or has been sent a fatal error.
 struct StreamClosed;
 
-/// Serves one stream to its end.
+/// Serves one client's stream until it closes.
 pub async fn serve(
     shell: Shell<EtcdNode>,
     mut requests: Streaming<pb::WatchRequest>,
@@ -100,6 +103,7 @@ pub async fn serve(
         responses,
     };
     let mut progress = tokio::time::interval(PROGRESS_INTERVAL);
+    // An interval's first tick is immediate.
     progress.tick().await;
 
     let mut requests_open = true;
@@ -109,7 +113,7 @@ pub async fn serve(
             () = client.closed() => return,
             request = requests.message(), if requests_open => match request {
                 Ok(Some(request)) => stream.handle_request(request).await,
-                // It has no more to ask, and listens on.
+                // The client has finished sending, but its watches stay open.
                 Ok(None) => {
                     requests_open = false;
                     Ok(())
@@ -126,7 +130,8 @@ pub async fn serve(
 }
 
 impl WatchStream {
-    /// The next answer to any of the watches.
+    /// Waits for the node's next response to any of the watches, and returns it with the watch's
+    /// ID.
     async fn next(&mut self) -> (i64, Result<Option<Ret>, ShellError>) {
         poll_fn(|cx| {
             for (id, watch) in &mut self.open {
@@ -269,7 +274,7 @@ impl WatchStream {
             return Ok(());
         };
         if watch.spec.from <= 0 {
-            // If it must be opened again, it continues from here.
+            // Pin down "now", in case the watch has to be reopened.
             watch.spec.from = header.revision + 1;
         }
         if std::mem::replace(&mut watch.created, true) {
@@ -285,6 +290,8 @@ impl WatchStream {
         .await
     }
 
+    /// Sends the events that pass the watch's filters. `next` is the first revision that they don't
+    /// cover.
     async fn send_events(
         &mut self,
         id: i64,
@@ -338,14 +345,16 @@ impl WatchStream {
         Ok(())
     }
 
-    /// Tells the revision up to which everything has been told: for all watches at once if the
-    /// client asked, else for those that wanted it from time to time.
+    /// Tells the client the revision up to which it has all its events. If the client requested
+    /// this, one response covers all the watches. Otherwise each watch with `wants_progress` gets
+    /// its own.
     async fn send_progress(&mut self, is_requested: bool) -> Result<(), StreamClosed> {
         if !is_requested && !self.open.values().any(|watch| watch.wants_progress) {
             return Ok(());
         }
 
-        // The node answers in order: what it told before this header is in the queues by now.
+        // The node responds in order, so all the events up to this header are queued by now. Send
+        // those first.
         let mut header = self.header().await?;
         loop {
             let next = tokio::select! {
@@ -368,13 +377,13 @@ impl WatchStream {
             };
             self.handle_answer(id, answer).await?;
             if is_behind {
-                // It has been opened again. What it missed is in its queue when this is answered.
+                // The watch was reopened. After another round trip, what it missed is in its queue.
                 self.header().await?;
             }
         }
 
-        // A client that reconnects resumes from the last revision that it heard, so it must not
-        // hear one from before its watch starts.
+        // A client that reconnects resumes from the last revision that it received, so we must not
+        // send one from before its watch starts.
         let has_started = |watch: &OpenWatch| watch.start <= header.revision;
         let ids: Vec<i64> = if !is_requested {
             self.open
@@ -398,6 +407,7 @@ impl WatchStream {
         Ok(())
     }
 
+    /// Gets a current header from the node.
     async fn header(&self) -> Result<Header, StreamClosed> {
         let status = Op::Ask(Box::new(Request::Status));
         match self.shell.call(status).await {

@@ -1,5 +1,5 @@
-//! Alarms: what is wrong, and what is refused until an operator has seen to it. Like everything in the store they are
-//! changed by commands of the log, so all members refuse the same.
+//! Alarms, which block writes until an operator clears them. They're raised and cleared through the
+//! log, so every member rejects the same commands.
 
 use super::super::api::{Alarm, AlarmKind};
 use super::super::command::Command;
@@ -7,7 +7,7 @@ use super::super::error::EtcdError;
 use super::Store;
 
 impl Store {
-    /// The alarms of a kind, or all.
+    /// Iterates over the active alarms of one kind, or over all of them.
     pub fn alarms(&self, kind: Option<AlarmKind>) -> impl Iterator<Item = Alarm> {
         self.alarms
             .iter()
@@ -15,7 +15,7 @@ impl Store {
             .copied()
     }
 
-    /// Whether this alarm was raised and has not been ended.
+    /// Returns true if this alarm is active.
     pub fn has_alarm(&self, alarm: Alarm) -> bool {
         self.alarms.contains(&alarm)
     }
@@ -24,13 +24,15 @@ impl Store {
         self.alarms(Some(kind)).next().is_some()
     }
 
-    /// Refuses a client's command that an alarm forbids. Reads go on.
+    /// Fails if an alarm blocks `command`. `Corrupt` blocks all writes to keys and leases, while
+    /// `NoSpace` only blocks those that could grow the store.
     pub(super) fn check_alarms(&self, command: &Command) -> Result<(), EtcdError> {
         let may_grow = match command {
             Command::Put(_) | Command::LeaseGrant { .. } => true,
             Command::Txn(txn) => txn.may_put(),
             Command::DeleteRange(_) | Command::Compact(_) | Command::LeaseRevoke(_) => false,
-            // The members' own.
+            // Commands that manage the cluster are always allowed, including the one that clears an
+            // alarm.
             _ => return Ok(()),
         };
 

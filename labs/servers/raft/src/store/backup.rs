@@ -1,8 +1,13 @@
-//! The whole store as the database file that etcd would keep: what `etcdctl snapshot save` is given, and what a new
-//! cluster is made from. A file of etcd's own is read as well.
+//! Converts a [`Store`] to and from etcd's database format. `etcdctl snapshot save` downloads such
+//! a backup, and `restore.rs` starts a new cluster from one, even if a real etcd made it.
 //!
-//! A row of the bucket `key` is one version of one key, under its revision; so the keys stand in the order in which
-//! they were changed.
+//! The file is a bbolt database, and a restore reads three of its buckets:
+//!
+//! | bucket | key | value |
+//! |---|---|---|
+//! | `key` | a revision, so the rows are in the order of the changes | one version of one key |
+//! | `lease` | a lease ID | the ID and the TTL |
+//! | `meta` | a name | for example, the revision of the last compaction |
 
 use super::super::api::{Bytes, MemberId, Revision};
 use super::super::bolt::{Broken, Reader, Writer};
@@ -14,7 +19,7 @@ use prost::Message;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Why a file was refused.
+/// The error for a file that isn't a valid backup.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BrokenBackup(String);
 
@@ -47,15 +52,16 @@ const EMPTY_BUCKETS: [&str; 5] = [
 
 /// The length of the output of [`encode_revision`].
 const REVISION_LEN: usize = 17;
-/// Ends the place of a deletion.
+/// Follows the revision in a row's key if that version is a deletion.
 const TOMBSTONE: u8 = b't';
-/// The bucket's name for the revision below which reads are refused.
+/// The `meta` key for the last compaction that finished.
 const FINISHED_COMPACTION: &str = "finishedCompactRev";
-/// The same of a compaction that was not through with all keys.
+/// The `meta` key for the last compaction that started. Only etcd writes it.
 const SCHEDULED_COMPACTION: &str = "scheduledCompactRev";
 
-/// Stands in the number of each cluster that began with a snapshot, and of no other.
+/// Set in a cluster's number if, and only if, the cluster was restored from a backup.
 const RESTORED_BIT: u64 = 1 << 63;
+/// The bits of a cluster's number that identify the backup.
 const BACKUP_MASK: u64 = u64::MAX << 32;
 
 /// A row of the bucket `lease`.
@@ -68,7 +74,8 @@ struct LeaseRow {
 }
 
 impl Store {
-    /// The store as a database file. The members are not in it: who restores it says who they are.
+    /// Encodes the store as a database file. The members are left out, because a restored cluster
+    /// gets new ones.
     pub fn to_backup(&self) -> Vec<u8> {
         let mut versions: Vec<(&Bytes, &Version)> = self.mvcc.versions().collect();
         versions.sort_unstable_by_key(|(_, version)| (version.revision, version.sub));
@@ -88,6 +95,7 @@ impl Store {
                 (id.to_be_bytes(), row.encode_to_vec())
             })
             .collect();
+        // As bytes, negative IDs sort after the positive ones.
         leases.sort();
 
         let mut meta = vec![("consistent_index", 0u64.to_be_bytes().to_vec())];
@@ -112,7 +120,7 @@ impl Store {
         file.finish()
     }
 
-    /// The store that a database file holds, for a new cluster: keys with their history, and leases.
+    /// Reads the keys, their history and the leases from a database file.
     pub fn from_backup(file: &[u8]) -> Result<Store, BrokenBackup> {
         let file = Reader::open(file)?;
         let mut store = Store::new();
@@ -151,16 +159,17 @@ impl Store {
             store.restore_key(&key, versions);
         }
 
+        // Finish a compaction that was still running when the backup was taken.
         if scheduled > compacted && scheduled <= store.mvcc.revision {
             store.mvcc.compact(scheduled);
         }
         Ok(store)
     }
 
-    /// Puts back a key's versions, oldest first.
+    /// Inserts a key's versions, which come oldest first, and attaches the key to its lease.
     fn restore_key(&mut self, key: &[u8], mut versions: Vec<Version>) {
         if let Some(last) = versions.last_mut().filter(|last| last.value.is_some()) {
-            // One that was being revoked has perhaps gone before its keys.
+            // A lease that was being revoked may have been deleted before its keys.
             if !self.leases.contains(last.lease) {
                 last.lease = 0;
             }
@@ -171,7 +180,7 @@ impl Store {
         }
     }
 
-    /// Makes it the store of a cluster that begins with it: what was true of the old members is forgotten.
+    /// Prepares the store for a new cluster, keeping only the keys and the leases.
     pub fn begin_cluster(&mut self, number: u64, last_member: MemberId) {
         let old = std::mem::take(self);
         *self = Store {
@@ -183,13 +192,13 @@ impl Store {
         };
     }
 
-    /// Whether the cluster began with a snapshot.
+    /// Returns true if the cluster started from a backup.
     pub fn is_restored(&self) -> bool {
         self.cluster & RESTORED_BIT != 0
     }
 
-    /// The upper half of the cluster's number, which comes from the backup that it started from.
-    /// It's 0 without a backup.
+    /// Returns the upper half of the cluster's number, which identifies the backup that it started
+    /// from. It's 0 without a backup.
     pub fn backup(&self) -> u64 {
         self.cluster & BACKUP_MASK
     }
@@ -200,19 +209,19 @@ impl Store {
         !self.is_restored() || self.has_backup_of(cluster)
     }
 
-    /// Whether this store and the cluster with this number started from the same backup, or both
-    /// from none.
+    /// Returns true if this store and the cluster with this number started from the same backup, or
+    /// both without one.
     pub fn has_backup_of(&self, cluster: u64) -> bool {
         self.backup() == cluster & BACKUP_MASK
     }
 }
 
+/// Encodes a revision and a position within it as two big-endian 64-bit numbers, separated by `_`.
 fn encode_revision(revision: Revision, sub: u32) -> Vec<u8> {
     let sub = u64::from(sub).to_be_bytes();
     [&revision.to_be_bytes()[..], b"_", &sub].concat()
 }
 
-/// The revision and the place in it that [`encoded`] wrote.
 fn decode_revision(encoded: &[u8]) -> Result<(Revision, u32), BrokenBackup> {
     let i64_at = |offset: usize| {
         let bytes = encoded.get(offset..).and_then(|rest| rest.first_chunk());
@@ -225,6 +234,7 @@ fn decode_revision(encoded: &[u8]) -> Result<(Revision, u32), BrokenBackup> {
     }
 }
 
+/// Returns the key and the value of a row in the `key` bucket.
 fn encode_version(key: &Bytes, version: &Version) -> (Vec<u8>, Vec<u8>) {
     let mut row_key = encode_revision(version.revision, version.sub);
     let mut row = mvccpb::KeyValue {
@@ -244,6 +254,7 @@ fn encode_version(key: &Bytes, version: &Version) -> (Vec<u8>, Vec<u8>) {
     (row_key, row.encode_to_vec())
 }
 
+/// Decodes a row of the `key` bucket into the client's key and one of its versions.
 fn decode_version(row_key: &[u8], row: &[u8]) -> Result<(Vec<u8>, Version), BrokenBackup> {
     let (revision, sub) = decode_revision(row_key)?;
     let Ok(row) = mvccpb::KeyValue::decode(row) else {

@@ -1,8 +1,14 @@
-//! The whole store as bytes: Raft's snapshot.
+//! Encodes the whole store as an *image*, which is the data of a Raft snapshot.
 //!
-//! Eight bytes that name the format, the body's length and its CRC-32, then the body in postcard, and after it the
-//! alarms, if there are any. Copies that `etcdctl snapshot save` took of earlier servers have this form, too, filled up
-//! with zeros.
+//! | bytes | contents |
+//! |---|---|
+//! | 8 | `raftkv1\n` |
+//! | 8 | the length of the rest after this header, little-endian |
+//! | 4 | the CRC-32 of the same bytes, little-endian |
+//! | varies | a [`Body`], in postcard |
+//! | varies | the alarms, in postcard, only if there are any |
+//!
+//! Earlier versions of this server used the same format for backups, padded with zeros.
 
 use super::super::api::{LeaseId, Member, MemberId, Revision};
 use super::Store;
@@ -14,10 +20,10 @@ use std::fmt;
 
 const MAGIC: &[u8; 8] = b"raftkv1\n";
 const HEADER_LEN: usize = MAGIC.len() + 8 + 4;
-/// An earlier server's copy is filled up with zeros to a multiple of this.
+/// Those old backups are padded to a multiple of this.
 const PADDING_UNIT: usize = 512;
 
-/// Why an image was refused.
+/// The error for an image that's corrupt or has another format.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BrokenImage(&'static str);
 
@@ -40,16 +46,18 @@ struct Body<'b> {
     cluster: u64,
     last_member: MemberId,
     members: Vec<Member>,
+    /// Each lease's ID and TTL. Its keys are recovered from `versions`.
     leases: Vec<(LeaseId, i64)>,
-    /// Member, boot, floor, what is done above it.
+    /// Each member's ID, followed by the `boot`, `floor` and `above` of its [`Session`].
     sessions: Vec<(MemberId, u64, u64, Vec<u64>)>,
     #[serde(borrow)]
     versions: Vec<VersionRow<'b>>,
 }
 
-/// By key and age; a row without a key has the key of the row before it.
+/// One [`Version`] of a key. The rows are sorted by key, and then from oldest to newest.
 #[derive(Serialize, Deserialize)]
 struct VersionRow<'b> {
+    /// `None` if it's the same as in the previous row.
     key: Option<&'b [u8]>,
     revision: Revision,
     sub: u32,
@@ -60,7 +68,7 @@ struct VersionRow<'b> {
 }
 
 impl Store {
-    /// The whole store as bytes.
+    /// Encodes the store as an image.
     pub fn to_image(&self) -> Vec<u8> {
         let mut previous_key: Option<&[u8]> = None;
         let mut versions = Vec::new();
@@ -92,7 +100,7 @@ impl Store {
             versions,
         };
 
-        // Fails only for types that postcard cannot hold; these are none.
+        // postcard only fails on types that it doesn't support.
         let mut image = postcard::to_extend(&body, vec![0; HEADER_LEN])
             .expect("the store's body has a postcard encoding");
         if !self.alarms.is_empty() {
@@ -108,7 +116,7 @@ impl Store {
         image
     }
 
-    /// The store that [`Store::to_image`] wrote; zeros after it are ignored.
+    /// Decodes and validates the output of [`Store::to_image`], which may be padded with zeros.
     pub fn from_image(image: &[u8]) -> Result<Store, BrokenImage> {
         let broken = |reason| Err(BrokenImage(reason));
         let Some((header, rest)) = image.split_at_checked(HEADER_LEN) else {
@@ -147,7 +155,7 @@ impl Store {
         Ok(store)
     }
 
-    /// Whether these bytes begin as an image does.
+    /// Returns true if `bytes` starts with an image's magic number.
     pub fn is_image(bytes: &[u8]) -> bool {
         bytes.starts_with(MAGIC)
     }
@@ -202,6 +210,7 @@ fn build_store(body: Body<'_>) -> Result<Store, BrokenImage> {
     Ok(store)
 }
 
+/// Adds `rows` to `mvcc`, and checks that they're in order and that no two have the same position.
 fn insert_versions(mut mvcc: Mvcc, rows: &[VersionRow<'_>]) -> Result<Mvcc, BrokenImage> {
     let mut key: &[u8] = &[];
     let mut previous = (0, 0);

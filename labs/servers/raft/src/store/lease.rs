@@ -1,22 +1,22 @@
-//! [`Leases`]: which leases there are, and which keys end with them.
+//! The store's leases, and the keys that are attached to them.
 //!
-//! Architecture invariant: there is no time here. When a lease ends is decided by the leader, which
-//! proposes its revocation like any other command; so all members delete its keys at the same
+//! Architecture invariant: there's no clock here. The leader decides when a lease has expired, and
+//! proposes its revocation like any other command, so every member deletes its keys at the same
 //! revision.
 
 use super::super::api::{Bytes, LeaseId};
 use super::super::error::EtcdError;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The longest time to live, in seconds.
+/// The maximum TTL, in seconds.
 pub const MAX_TTL: i64 = 9_000_000_000;
-/// The shortest one: below it an election alone would end a lease that is kept alive.
+/// The minimum TTL, in seconds. With less, an election alone could expire a lease that's being
+/// renewed.
 pub const MIN_TTL: i64 = 2;
 
-/// One lease.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Lease {
-    /// Seconds that it lives after it was granted or kept alive.
+    /// How many seconds the lease lasts after it's granted or renewed.
     pub ttl: i64,
     pub keys: BTreeSet<Bytes>,
 }
@@ -27,6 +27,7 @@ pub(super) struct Leases {
 }
 
 impl Leases {
+    /// Creates a lease, and returns its TTL after raising it to at least [`MIN_TTL`].
     pub fn grant(&mut self, id: LeaseId, ttl: i64) -> Result<i64, EtcdError> {
         if id == 0 {
             return Err(EtcdError::LeaseNotFound);
@@ -47,7 +48,7 @@ impl Leases {
         Ok(ttl)
     }
 
-    /// Takes the lease away; its keys are left to the caller, in order.
+    /// Removes a lease and returns its keys, which the caller has to delete.
     pub fn revoke(&mut self, id: LeaseId) -> Result<BTreeSet<Bytes>, EtcdError> {
         let lease = self.table.remove(&id).ok_or(EtcdError::LeaseNotFound)?;
         Ok(lease.keys)
@@ -65,6 +66,7 @@ impl Leases {
         self.table.iter().map(|(id, lease)| (*id, lease))
     }
 
+    /// Adds `key` to a lease. Does nothing if there's no such lease, as with ID 0.
     pub fn attach(&mut self, id: LeaseId, key: &[u8]) {
         if let Some(lease) = self.table.get_mut(&id) {
             lease.keys.insert(key.into());
@@ -77,7 +79,7 @@ impl Leases {
         }
     }
 
-    /// Puts back a lease from an image.
+    /// Adds a lease from a snapshot or a backup, without validating it.
     pub fn restore(&mut self, id: LeaseId, ttl: i64) {
         self.table.entry(id).or_default().ttl = ttl;
     }

@@ -1,27 +1,32 @@
-//! [`Mvcc`]: every key at every revision that is not compacted.
+//! The multi-version key-value map, which can be read at any revision that hasn't been compacted.
 //!
-//! Two maps hold the same versions: by key, for reads, and by revision, for watches. A version is
-//! written once; a compaction takes versions away and changes none.
+//! Versions are indexed twice: by key for reads, and by revision for watches. A version never
+//! changes once it's written, and only a compaction removes it.
+//!
+//! [`Mvcc::put`] and [`Mvcc::delete`] add changes to the next revision, and [`Mvcc::commit`]
+//! completes it. That's how all the changes of one command share a revision.
 
 use super::super::api::{Bytes, Event, KeyRange, KeyValue, LeaseId, Revision};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
-/// A key's state since `revision`.
+/// A key's state from `revision` until its next version.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Version {
     pub revision: Revision,
-    /// Its place among the changes of that revision.
+    /// The position of this change within its revision.
     pub sub: u32,
+    /// The revision that created the key.
     pub create: Revision,
+    /// The number of puts since the key was created.
     pub version: i64,
     pub lease: LeaseId,
-    /// `None`: deleted.
+    /// `None` if this version is a deletion.
     pub value: Option<Bytes>,
 }
 
-/// What one version takes in memory beside its bytes; only an estimate.
+/// An estimate of the memory that a version takes, apart from its key and its value.
 const OVERHEAD: u64 = 96;
 
 impl Version {
@@ -45,14 +50,15 @@ impl Version {
 /// The multi-version map. A new store is at revision 1, as etcd's is.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Mvcc {
+    /// The last completed revision.
     pub revision: Revision,
-    /// Reads below it are refused.
+    /// Reads below this revision are rejected.
     pub compacted: Revision,
-    /// A key's versions, oldest first.
+    /// Each key's versions, oldest first.
     keys: BTreeMap<Bytes, Vec<Version>>,
-    /// Which keys a revision changed; see [`Version::sub`]. From `compacted` on.
+    /// The key that changed at each `(revision, sub)`, from `compacted` on.
     changes: BTreeMap<(Revision, u32), Bytes>,
-    /// How many changes the revision after `revision` has so far.
+    /// The number of changes in the next revision so far.
     pending_changes: u32,
     size: u64,
 }
@@ -69,35 +75,35 @@ impl Mvcc {
         }
     }
 
-    /// About how many bytes of memory it takes.
+    /// Returns the approximate memory use, in bytes.
     pub fn size(&self) -> u64 {
         self.size
     }
 
-    /// How many keys there are, with deleted ones that are not compacted.
+    /// Returns the number of keys, including deleted ones that haven't been compacted.
     pub fn keys(&self) -> u64 {
         self.keys.len() as u64
     }
 
-    /// The revision that reads inside the step see: with its own changes.
+    /// Returns the revision to read at, so that a command sees its own changes.
     pub fn read_revision(&self) -> Revision {
         self.revision + Revision::from(self.pending_changes > 0)
     }
 
-    /// Ends the step: its changes, if there are any, become one revision.
+    /// Turns the pending changes, if there are any, into one revision.
     pub fn commit(&mut self) {
         self.revision = self.read_revision();
         self.pending_changes = 0;
     }
 
-    /// The key now.
+    /// Returns a key's latest state, including pending changes.
     pub fn get(&self, key: &[u8]) -> Option<KeyValue> {
         let (key, versions) = self.keys.get_key_value(key)?;
         let last = versions.last().filter(|last| last.value.is_some())?;
         Some(last.key_value(key))
     }
 
-    /// The keys of a range as of `at`, in order.
+    /// Iterates over the keys that existed in the range at revision `at`, in order.
     pub fn range(&self, keys: &KeyRange, at: Revision) -> impl Iterator<Item = Found<'_>> {
         self.histories(keys).filter_map(move |(key, versions)| {
             let end = versions.partition_point(|version| version.revision <= at);
@@ -115,14 +121,14 @@ impl Mvcc {
             Bound::Excluded(keys.end.as_slice())
         };
 
-        // An end that is not after the start is an empty range; BTreeMap would panic.
+        // `BTreeMap::range` panics if the end is before the start.
         let is_empty = matches!(to, Bound::Excluded(end) if end <= keys.key.as_slice());
         let from = Bound::Included(keys.key.as_slice());
         let found = (!is_empty).then(|| self.keys.range::<[u8], _>((from, to)));
         found.into_iter().flatten()
     }
 
-    /// Sets a key in the revision that is being made; answers the lease that it had.
+    /// Sets a key, and returns its previous lease, or 0.
     pub fn put(&mut self, key: &[u8], value: Bytes, lease: LeaseId) -> LeaseId {
         let last = self.keys.get(key).and_then(|versions| versions.last());
         let previous = last.filter(|last| last.value.is_some());
@@ -140,8 +146,7 @@ impl Mvcc {
         old_lease
     }
 
-    /// Deletes a key in the revision that is being made; answers its lease, or `None` if there is
-    /// no such key.
+    /// Deletes a key and returns its lease, or returns `None` if the key doesn't exist.
     pub fn delete(&mut self, key: &[u8]) -> Option<LeaseId> {
         let last = self
             .keys
@@ -166,7 +171,8 @@ impl Mvcc {
         self.insert(key, version);
     }
 
-    /// Adds a key's newest version; image.rs puts them back with it.
+    /// Appends a key's newest version without counting it as a pending change, which is what
+    /// restoring a store needs.
     pub fn insert(&mut self, key: &[u8], version: Version) {
         self.size += version.size(key);
         let key = match self.keys.get_key_value(key) {
@@ -180,8 +186,8 @@ impl Mvcc {
         self.keys.entry(key).or_default().push(version);
     }
 
-    /// Forgets what can no longer be read: versions older than the last one at `at`. A deletion
-    /// at `at` itself stays until the next compaction, for watches that begin there.
+    /// Discards the versions that a read at `at` or later can't see. A deletion at exactly `at`
+    /// stays until the next compaction, for watches that start there.
     pub fn compact(&mut self, at: Revision) {
         let mut changes = std::mem::take(&mut self.changes);
         let mut kept = changes.split_off(&(at + 1, 0));
@@ -225,8 +231,8 @@ impl Mvcc {
         }
     }
 
-    /// The changes of the keys in a range, from revision `from` on: those of the next `limit`
-    /// revisions that have any. Answers them with the revision from which to go on.
+    /// Returns the changes to `keys` from revision `from` on, and the revision to continue from.
+    /// Stops after `limit` revisions that have a matching change.
     pub fn events(
         &self,
         keys: &KeyRange,
@@ -255,7 +261,7 @@ impl Mvcc {
 
     fn event(&self, key: &Bytes, position: (Revision, u32), prev_kv: bool) -> Option<Event> {
         let version = self.version(key, position)?;
-        // What was there before is readable only above the compaction.
+        // The previous state is only available for changes after the last compaction.
         let wants_previous = prev_kv && position.0 > self.compacted;
         let versions = self.keys.get(key).filter(|_| wants_previous);
         let previous = versions.and_then(|versions| {
@@ -272,14 +278,14 @@ impl Mvcc {
         })
     }
 
-    /// All versions, by key and age, for the image and the hash.
+    /// Iterates over all the versions, by key and then from oldest to newest.
     pub fn versions(&self) -> impl Iterator<Item = (&Bytes, &Version)> {
         self.keys
             .iter()
             .flat_map(|(key, versions)| versions.iter().map(move |version| (key, version)))
     }
 
-    /// A checksum of everything that can be read at `at`, and of how it came about.
+    /// Returns a checksum of all the versions up to revision `at`.
     pub fn hash(&self, at: Revision) -> u32 {
         let mut hasher = crc32fast::Hasher::new();
         for (key, version) in self
@@ -307,7 +313,7 @@ impl Mvcc {
     }
 }
 
-/// A key that a range has.
+/// A key and its version, borrowed from [`Mvcc::range`].
 #[derive(Clone, Copy)]
 pub(super) struct Found<'s> {
     pub key: &'s Bytes,

@@ -1,4 +1,5 @@
-//! Reads: which keys, as of when, in what order, how many.
+//! Runs a [`Range`] request: finds the keys at the requested revision, and then filters, sorts and
+//! limits them.
 
 use super::super::api::{KeyValue, Range, Ranged, Revision, SortOrder, SortTarget};
 use super::super::error::EtcdError;
@@ -6,7 +7,7 @@ use super::mvcc::{Found, Mvcc};
 use std::cmp::Ordering;
 
 impl Mvcc {
-    /// Whether a read at `revision` can be answered.
+    /// Fails if `revision` is in the future or has been compacted. 0 or less means the latest.
     pub fn check_revision(&self, revision: Revision) -> Result<(), EtcdError> {
         if revision > self.read_revision() {
             Err(EtcdError::FutureRevision)
@@ -17,7 +18,6 @@ impl Mvcc {
         }
     }
 
-    /// Answers a read.
     pub fn query(&self, range: &Range) -> Result<Ranged, EtcdError> {
         self.check_revision(range.revision)?;
         let at = match range.revision {
@@ -41,7 +41,7 @@ impl Mvcc {
             if !is_within_revision_bounds(range, entry) {
                 continue;
             }
-            // One more than asked for tells that there is more; the rest is only counted.
+            // Unless we have to sort, one key beyond the limit is enough to set `more`.
             if needs_sort || limit == 0 || matches.len() <= limit {
                 matches.push(entry);
             }

@@ -1,18 +1,20 @@
-//! [`Sessions`]: which commands have been done, so that one that stands in the log twice is done
-//! once.
+//! Detects duplicate commands, so that a command that's in the log twice is only applied once.
+//!
+//! For example, if a member's commands 0, 1 and 3 have been applied, its session has `floor` 2 and
+//! `above` `{3}`. Applying command 2 then moves `floor` to 4.
 
 use super::super::api::MemberId;
 use super::super::command::Envelope;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What is known of one member's commands.
+/// The sequence numbers that one member has used up in its latest boot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Session {
     pub boot: u64,
-    /// All below are done, or must not be done any more.
+    /// Every command below this has been applied, or must never be.
     pub floor: u64,
-    /// Done ones that are not below. As many as the member has under way at most, for `floor`
-    /// comes with each of its commands.
+    /// The applied commands from `floor` on. This stays small, because each of the member's
+    /// envelopes raises `floor` to its oldest pending command.
     pub above: BTreeSet<u64>,
 }
 
@@ -22,7 +24,8 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    /// Takes note of what an envelope says of its origin.
+    /// Updates the sender's session from an envelope's `boot` and `floor`. Call this before
+    /// [`Self::admit`].
     pub fn open(&mut self, envelope: &Envelope) {
         let session = self.members.entry(envelope.origin).or_default();
         if envelope.boot > session.boot {
@@ -37,7 +40,8 @@ impl Sessions {
         }
     }
 
-    /// Whether a command of an opened envelope is to be done: it is new, and somebody waits for it.
+    /// Marks a command as applied and returns true, unless it's a duplicate or its sender has given
+    /// up on it.
     pub fn admit(&mut self, envelope: &Envelope, sequence: u64) -> bool {
         let Some(session) = self.members.get_mut(&envelope.origin) else {
             return false;
@@ -55,7 +59,7 @@ impl Sessions {
         true
     }
 
-    /// Whether a member's command has been done, or must not be done any more.
+    /// Returns true if a member's command has been applied, or never will be.
     pub fn is_done(&self, origin: MemberId, boot: u64, sequence: u64) -> bool {
         self.members.get(&origin).is_some_and(|session| {
             session.boot > boot

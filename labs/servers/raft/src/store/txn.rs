@@ -1,4 +1,9 @@
-//! Writes and transactions: all of one or nothing of it.
+//! Runs puts, deletes and transactions, each of which either succeeds completely or changes
+//! nothing.
+//!
+//! There are two rounds of validation. The free `check_*` functions only look at the request, so a
+//! member calls them before it logs anything. The checks that depend on the store's contents run
+//! when the command is applied.
 
 use super::super::api::{
     Compare, Comparison, DeleteRange, Deleted, KeyRange, KeyValue, Put, Target, Txn, TxnAnswer,
@@ -24,8 +29,8 @@ impl Store {
         Ok(())
     }
 
-    /// What [`Store::check_put`] let through. Inside a transaction an earlier operation may have
-    /// deleted the key after the check; then there is nothing to keep.
+    /// Runs a put that passed [`Store::check_put_applies`]. In a transaction, an earlier operation
+    /// may have deleted the key since that check, and then there's no value or lease to keep.
     fn apply_put(&mut self, put: Put) -> Option<KeyValue> {
         let needs_previous = put.prev_kv || put.ignore_value || put.ignore_lease;
         let previous = needs_previous.then(|| self.mvcc.get(&put.key)).flatten();
@@ -70,15 +75,15 @@ impl Store {
         }
     }
 
-    /// Decides every branch and checks every operation before the first one is done, so that a
-    /// transaction that fails has changed nothing.
+    /// Runs a transaction. All branches are chosen and all operations are checked before the first
+    /// one runs, so a failed transaction doesn't change anything.
     pub(super) fn txn(&mut self, txn: &Txn) -> Result<TxnDone, EtcdError> {
         let plan = self.plan(txn);
         self.check_ops(&plan)?;
         Ok(self.execute(&plan))
     }
 
-    /// Does a transaction that only reads.
+    /// Runs a transaction for which [`Txn::is_read_only`] is true.
     pub fn read_only_txn(&self, txn: &Txn) -> Result<TxnDone, EtcdError> {
         let plan = self.plan(txn);
         self.check_ops(&plan)?;
@@ -128,7 +133,7 @@ impl Store {
         };
         for step in &plan.steps {
             let answer = match step {
-                // Its revision has been checked.
+                // This can't fail, because `check_ops` has checked the revision.
                 Step::Op(TxnOp::Range(range)) => {
                     TxnAnswer::Range(self.mvcc.query(range).unwrap_or_default())
                 }
@@ -136,6 +141,7 @@ impl Store {
                 Step::Op(TxnOp::DeleteRange(delete)) => {
                     TxnAnswer::DeleteRange(self.delete_range(delete))
                 }
+                // `plan` has turned these into `Step::Txn`.
                 Step::Op(TxnOp::Txn(_)) => continue,
                 Step::Txn(inner) => TxnAnswer::Txn(self.execute(inner)),
             };
@@ -145,8 +151,9 @@ impl Store {
         done
     }
 
-    /// Of a range the condition must hold for each key. A key that does not exist has zeros, but
-    /// no value: an empty value would be one.
+    /// Returns true if the condition holds for every key in its range. If there are none, it's
+    /// tested against zeros, except that a comparison of values always fails, because a missing
+    /// value isn't an empty one.
     fn evaluate(&self, compare: &Compare) -> bool {
         let revision = self.mvcc.read_revision();
         let mut found_any = false;
@@ -162,7 +169,7 @@ impl Store {
     }
 }
 
-/// A transaction whose branches are decided.
+/// The operations that a transaction will run, after its conditions have been evaluated.
 struct Plan<'t> {
     succeeded: bool,
     steps: Vec<Step<'t>>,
@@ -189,13 +196,14 @@ fn evaluate_for_key(compare: &Compare, kv: &KeyValue) -> bool {
     }
 }
 
-/// The operations of a transaction, with those inside it along one way down: etcd's bound.
+/// etcd's limit on a transaction's conditions and on each of its branches. A nested transaction
+/// only gets what its parent leaves over.
 pub const MAX_TXN_OPS: usize = 128;
-/// All of them together, whichever way: each put is compared with each deletion, while all wait.
+/// Our limit on the operations in all branches together. Checking for duplicate keys compares every
+/// put with every delete, and all other clients have to wait for that.
 const MAX_TOTAL_OPS: usize = 4096;
 
-/// Refuses what no store should see: a request without a key, a key that a transaction changes
-/// twice, too many operations.
+/// Rejects a transaction that has too many operations, has an invalid one, or changes a key twice.
 pub fn check_txn(txn: &Txn) -> Result<(), EtcdError> {
     if count_ops(txn) > MAX_TOTAL_OPS {
         return Err(EtcdError::TooManyOps);
@@ -240,7 +248,7 @@ fn check_parts(txn: &Txn, budget: usize) -> Result<(), EtcdError> {
         })
 }
 
-/// Refuses an empty key: it cannot be stored.
+/// Rejects an empty key, which can't be stored.
 pub fn check_key(key: &[u8]) -> Result<(), EtcdError> {
     if key.is_empty() {
         return Err(EtcdError::EmptyKey);
@@ -248,7 +256,7 @@ pub fn check_key(key: &[u8]) -> Result<(), EtcdError> {
     Ok(())
 }
 
-/// Refuses a put that says two things at once.
+/// Rejects a put with an empty key, or with a value or a lease that it also says to ignore.
 pub fn check_put(put: &Put) -> Result<(), EtcdError> {
     check_key(&put.key)?;
     if put.ignore_value && !put.value.is_empty() {
@@ -260,7 +268,7 @@ pub fn check_put(put: &Put) -> Result<(), EtcdError> {
     Ok(())
 }
 
-/// What a list of operations changes, whichever branches are taken.
+/// The keys that a list of operations may change, whichever branches are taken.
 #[derive(Default)]
 struct WriteSet<'t> {
     puts: std::collections::BTreeSet<&'t [u8]>,
@@ -268,6 +276,8 @@ struct WriteSet<'t> {
 }
 
 impl<'t> WriteSet<'t> {
+    /// Collects the writes in `ops`, and fails if a put's key is among those collected before it.
+    /// The order is deletes, nested transactions, and then puts.
     fn from_ops(ops: &'t [TxnOp]) -> Result<Self, EtcdError> {
         let mut writes = WriteSet::default();
         for op in ops {
@@ -280,7 +290,7 @@ impl<'t> WriteSet<'t> {
             if let TxnOp::Txn(inner) = op {
                 let mut success = WriteSet::from_ops(&inner.success)?;
                 let failure = WriteSet::from_ops(&inner.failure)?;
-                // The two exclude each other, so they may change the same key.
+                // Only one of the branches runs, so both may put the same key.
                 success.puts.extend(failure.puts);
                 for key in success.puts {
                     writes.add_put(key)?;
