@@ -62,15 +62,20 @@ pub(super) fn config(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
         let pattern = cmd
             .from(2)
             .find(|pattern| glob_matches(pattern, name.as_bytes()))?;
-        // An exact name is echoed in the case that the client used.
-        let name = if pattern.len() == name.len() && !pattern.contains(&b'?') {
-            pattern
-        } else {
-            name.as_bytes()
-        };
+        let name = reply_name(pattern, name.as_bytes());
         Some((Frame::bulk(name), Frame::bulk(value)))
     });
     Response::Frame(Frame::Map(pairs.collect()))
+}
+
+/// Returns the name to report for a setting that matched `pattern`. An exact name is echoed in the
+/// case that the client used.
+fn reply_name<'a>(pattern: &'a [u8], name: &'a [u8]) -> &'a [u8] {
+    if pattern.eq_ignore_ascii_case(name) {
+        pattern
+    } else {
+        name
+    }
 }
 
 /// Returns true if `name` matches `pattern`, which may contain `*` and `?`. Ignores case.
@@ -147,4 +152,17 @@ pub(super) fn info(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
     Response::Frame(Frame::Verbatim(
         format!("txt:{}", texts.join("\r\n")).into_bytes(),
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::reply_name;
+
+    #[test]
+    fn config_get_echoes_an_exact_name_but_not_a_pattern() {
+        assert_eq!(reply_name(b"SAVE", b"save"), b"SAVE");
+        assert_eq!(reply_name(b"sav*", b"save"), b"save");
+        assert_eq!(reply_name(b"sav?", b"save"), b"save");
+        assert_eq!(reply_name(b"*", b"save"), b"save");
+    }
 }
