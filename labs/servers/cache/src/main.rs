@@ -36,24 +36,24 @@ const POLICIES: [(&str, PolicyKind); 6] = [
 ];
 
 fn main() -> ExitCode {
-    program("cache-server", USAGE, arguments, serve)
+    program("cache-server", USAGE, parse_arguments, serve)
 }
 
-fn arguments(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
-    let (mut at, mut config) = ("127.0.0.1:11211".to_string(), NetConfig::default());
+fn parse_arguments(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
+    let (mut address, mut config) = ("127.0.0.1:11211".to_string(), NetConfig::default());
     while let Some(option) = options.next()? {
         match option.as_str() {
-            "--listen" => at = options.text()?,
+            "--listen" => address = options.text()?,
             "--memory" => {
-                let memory = size(&options.text()?);
+                let memory = parse_size(&options.text()?);
                 config.store.memory = memory
                     .ok_or_else(|| options.needs("a size of at least 1m, such as 64m or 2g"))?;
             }
             "--threads" => {
-                let wanted = "a number from 1 to 256";
-                config.threads = options.parse(wanted)?;
+                let expected = "a number from 1 to 256";
+                config.threads = options.parse(expected)?;
                 if !(1..=256).contains(&config.threads) {
-                    return Err(options.needs(wanted));
+                    return Err(options.needs(expected));
                 }
             }
             "--policy" => {
@@ -66,11 +66,11 @@ fn arguments(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
             _ => return Err(options.unknown()),
         }
     }
-    Ok((at, config))
+    Ok((address, config))
 }
 
 /// Reads a size such as `64m` or `2g`. The letter is required, because a number alone is ambiguous.
-fn size(text: &str) -> Option<usize> {
+fn parse_size(text: &str) -> Option<usize> {
     let (number, shift) = match text.as_bytes().last()? {
         b'm' | b'M' => (&text[..text.len() - 1], 20),
         b'g' | b'G' => (&text[..text.len() - 1], 30),
@@ -80,8 +80,8 @@ fn size(text: &str) -> Option<usize> {
     bytes.filter(|bytes| *bytes > 0)
 }
 
-async fn serve((at, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
-    let listener = listen(&at).await?;
+async fn serve((address, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
+    let listener = listen(&address).await?;
     println!(
         "cache-server: listening on {}, {} MiB for items, {} threads",
         listener.local_addr()?,

@@ -64,7 +64,7 @@ impl Default for NetConfig {
 }
 
 /// How long a shutdown waits for answers that are being written.
-const LAST_WORDS: Duration = Duration::from_secs(1);
+const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Serves clients of `listener` until `shutdown` is ready. Then it sends the answers that were
 /// already started. Fails if the system cannot create the threads.
 pub async fn run(
@@ -88,7 +88,7 @@ pub async fn run(
     let threads: Vec<_> = workers.into_iter().map(Worker::stop).collect();
     for thread in threads {
         // A thread that has panicked has ended too.
-        let _ended = thread.join();
+        let _ = thread.join();
     }
     Ok(())
 }
@@ -104,7 +104,7 @@ async fn accept(listener: &TcpListener, server: &Arc<Server>, workers: &[Worker]
         worker.handle.spawn(async move {
             // From now on, the socket belongs to this thread's event loop.
             if let Ok(stream) = TcpStream::from_std(stream) {
-                server.welcome(stream).await;
+                server.admit(stream).await;
             }
         });
     }
@@ -126,9 +126,9 @@ impl Worker {
         let thread = std::thread::Builder::new().name("cache-worker".into());
         let thread = thread.spawn(move || {
             runtime.block_on(async {
-                let _told = stopped.await;
+                let _ = stopped.await;
                 // Clients that still have not read their answers lose them.
-                let _ = timeout(LAST_WORDS, server.all_taken()).await;
+                let _ = timeout(FINAL_WRITE_TIMEOUT, server.wait_for_writers()).await;
             });
         })?;
         Ok(Worker {
@@ -140,7 +140,7 @@ impl Worker {
 
     fn stop(self) -> JoinHandle<()> {
         // An error means that the thread has ended already.
-        let _ended = self.stop.send(());
+        let _ = self.stop.send(());
         self.thread
     }
 }
@@ -152,13 +152,13 @@ pub struct Server {
     /// The current [`Tick`].
     now: AtomicU32,
     /// The date at tick 0, in seconds since 1970.
-    began: i64,
-    connected: AtomicUsize,
-    connected_ever: AtomicU64,
+    start_time: i64,
+    open_connections: AtomicUsize,
+    total_connections: AtomicU64,
     /// The bytes that [`NetConfig::buffers_max`] limits.
     buffered: AtomicUsize,
     /// The number of connections with an unread answer.
-    untaken: AtomicUsize,
+    blocked_writers: AtomicUsize,
 }
 
 impl Server {
@@ -168,26 +168,26 @@ impl Server {
             store: SharedStore::new(config.store, config.threads),
             config,
             now: AtomicU32::new(0),
-            began: date(),
-            connected: AtomicUsize::new(0),
-            connected_ever: AtomicU64::new(0),
+            start_time: unix_time(),
+            open_connections: AtomicUsize::new(0),
+            total_connections: AtomicU64::new(0),
             buffered: AtomicUsize::new(0),
-            untaken: AtomicUsize::new(0),
+            blocked_writers: AtomicUsize::new(0),
         }
     }
 
     /// Serves one client until it leaves or is disconnected.
     pub async fn talk(&self, stream: impl AsyncRead + AsyncWrite + Unpin) {
-        self.connected_ever.fetch_add(1, Relaxed);
+        self.total_connections.fetch_add(1, Relaxed);
         Connection::new(stream, self).run().await;
     }
 
     /// Serves one client, unless there are too many.
-    async fn welcome(&self, mut stream: TcpStream) {
-        let _here = Held::new(&self.connected, 1);
-        if self.connected.load(Relaxed) > self.config.clients_max {
-            let text = b"ERROR Too many open connections\r\n";
-            let _ = timeout(LAST_WORDS, stream.write_all(text)).await;
+    async fn admit(&self, mut stream: TcpStream) {
+        let _open = CounterGuard::new(&self.open_connections, 1);
+        if self.open_connections.load(Relaxed) > self.config.clients_max {
+            let error = b"ERROR Too many open connections\r\n";
+            let _ = timeout(FINAL_WRITE_TIMEOUT, stream.write_all(error)).await;
         } else {
             self.talk(stream).await;
         }
@@ -196,23 +196,23 @@ impl Server {
     fn clock(&self) -> Clock {
         Clock {
             now: Tick(self.now.load(Relaxed)),
-            began: self.began,
+            began: self.start_time,
         }
     }
 
     /// Counts the seconds. Each request needs the time, and a system call for it would take longer
     /// than finding a key. [`run`] calls this; without it, the store's time stands still.
     pub async fn keep_time(&self) {
-        let (started, mut seconds) = (Instant::now(), interval(Duration::from_secs(1)));
+        let (started, mut ticker) = (Instant::now(), interval(Duration::from_secs(1)));
         loop {
-            seconds.tick().await;
+            ticker.tick().await;
             self.now.store(started.elapsed().as_secs() as u32, Relaxed);
         }
     }
 
     /// Waits until all clients have read their answers.
-    async fn all_taken(&self) {
-        while self.untaken.load(Relaxed) > 0 {
+    async fn wait_for_writers(&self) {
+        while self.blocked_writers.load(Relaxed) > 0 {
             sleep(Duration::from_millis(1)).await;
         }
     }
@@ -233,10 +233,13 @@ impl Shelf for &Server {
             ("pid", std::process::id().to_string()),
             ("threads", self.config.threads.to_string()),
             ("max_connections", self.config.clients_max.to_string()),
-            ("curr_connections", self.connected.load(Relaxed).to_string()),
+            (
+                "curr_connections",
+                self.open_connections.load(Relaxed).to_string(),
+            ),
             (
                 "total_connections",
-                self.connected_ever.load(Relaxed).to_string(),
+                self.total_connections.load(Relaxed).to_string(),
             ),
         ]
     }
@@ -244,33 +247,33 @@ impl Shelf for &Server {
 
 /// The date, in seconds since 1970.
 #[allow(clippy::disallowed_types)] // a server has no simulator whose date it could ask for
-fn date() -> i64 {
+fn unix_time() -> i64 {
     let date = std::time::UNIX_EPOCH.elapsed();
     date.map_or(0, |date| date.as_secs() as i64)
 }
 
 /// Adds to a counter as long as this value exists, however the task that owns it ends.
-struct Held<'c> {
+struct CounterGuard<'c> {
     counter: &'c AtomicUsize,
     count: usize,
 }
 
-impl<'c> Held<'c> {
-    fn new(counter: &'c AtomicUsize, count: usize) -> Held<'c> {
+impl<'c> CounterGuard<'c> {
+    fn new(counter: &'c AtomicUsize, count: usize) -> CounterGuard<'c> {
         counter.fetch_add(count, Relaxed);
-        Held { counter, count }
+        CounterGuard { counter, count }
     }
 
     /// Changes the amount. Returns the new total.
     fn set(&mut self, count: usize) -> usize {
-        let before = std::mem::replace(&mut self.count, count);
+        let previous = std::mem::replace(&mut self.count, count);
         // This wraps around if the amount becomes smaller, and the total is still right.
-        let change = count.wrapping_sub(before);
+        let change = count.wrapping_sub(previous);
         self.counter.fetch_add(change, Relaxed).wrapping_add(change)
     }
 }
 
-impl Drop for Held<'_> {
+impl Drop for CounterGuard<'_> {
     fn drop(&mut self) {
         self.counter.fetch_sub(self.count, Relaxed);
     }

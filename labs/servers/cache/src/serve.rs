@@ -12,7 +12,7 @@ use cache::{Clock, Expiry, Tick, expiry};
 use cache::{Counted, Delta, Item, Mode, Stats, Stored};
 
 /// An answer that reaches this length in bytes is sent before it continues.
-const PIECE: usize = 64 << 10;
+const CHUNK_BYTES: usize = 64 << 10;
 
 /// The answer to `version`. Clients use the first numbers to find out what a server supports.
 const VERSION: &str = "VERSION 1.6.18-workbook";
@@ -72,15 +72,15 @@ pub fn serve(
     clock: Clock,
     out: &mut Vec<u8>,
 ) -> Then {
-    let before = out.len();
-    let then = answer(&mut request.command, shelf, clock, out);
+    let start = out.len();
+    let then = execute(&mut request.command, shelf, clock, out);
     if request.noreply {
-        out.truncate(before);
+        out.truncate(start);
     }
     then
 }
 
-fn answer(
+fn execute(
     command: &mut Command<'_>,
     shelf: &mut impl Shelf,
     clock: Clock,
@@ -133,9 +133,9 @@ fn answer(
         Command::FlushAll { exptime } => flush(*exptime, shelf, clock),
         Command::Version => VERSION,
         Command::Verbosity => "OK",
-        Command::Stats(of) => stats(of, shelf, clock, out),
+        Command::Stats(group) => stats(group, shelf, clock, out),
         Command::Quit => return Then::Close,
-        Command::Refused(why) => why.as_str(),
+        Command::Refused(err) => err.as_str(),
     };
     put_line(line, out);
     match command {
@@ -162,7 +162,7 @@ fn get(
                 }
             }
         });
-        if out.len() >= PIECE {
+        if out.len() >= CHUNK_BYTES {
             return Then::Again;
         }
     }
@@ -214,7 +214,7 @@ fn flush(exptime: i64, shelf: &mut impl Shelf, clock: Clock) -> &'static str {
 
 /// `stats` returns the counters, and `stats settings` the settings that clients look for. There are
 /// no slabs here, so their lists are empty.
-fn stats(of: &[u8], shelf: &mut impl Shelf, clock: Clock, out: &mut Vec<u8>) -> &'static str {
+fn stats(group: &[u8], shelf: &mut impl Shelf, clock: Clock, out: &mut Vec<u8>) -> &'static str {
     let stats = shelf.stats();
     let now = clock.began + i64::from(clock.now.0);
     let mut put = |name: &str, value: &str| {
@@ -222,7 +222,7 @@ fn stats(of: &[u8], shelf: &mut impl Shelf, clock: Clock, out: &mut Vec<u8>) -> 
             out.extend_from_slice(part.as_bytes());
         }
     };
-    match of {
+    match group {
         b"" => {
             put("version", &VERSION["VERSION ".len()..]);
             put("uptime", &clock.now.0.to_string());
@@ -256,7 +256,7 @@ fn put_line(line: &str, out: &mut Vec<u8>) {
     out.extend_from_slice(b"\r\n");
 }
 
-fn put_number(before: &str, number: impl itoa::Integer, out: &mut Vec<u8>) {
-    out.extend_from_slice(before.as_bytes());
+fn put_number(prefix: &str, number: impl itoa::Integer, out: &mut Vec<u8>) {
+    out.extend_from_slice(prefix.as_bytes());
     out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
 }

@@ -14,11 +14,11 @@ use crate::sync::{Mutex, MutexGuard};
 
 /// A part with less memory would often have no room for a large item, although all parts together
 /// have enough.
-const PART_MIN: usize = 16 << 20;
+const MIN_SHARD_BYTES: usize = 16 << 20;
 
 /// Several [`Store`]s that divide the keys.
 pub struct SharedStore {
-    parts: Vec<Mutex<Store>>,
+    shards: Vec<Mutex<Store>>,
     /// The configuration of each part.
     config: StoreConfig,
 }
@@ -26,27 +26,29 @@ pub struct SharedStore {
 impl SharedStore {
     /// An empty store for this number of threads. All parts together use `config.memory` bytes.
     pub fn new(config: StoreConfig, threads: usize) -> SharedStore {
-        let parts = (2 * threads).min(config.memory / PART_MIN).max(1);
-        SharedStore::with_parts(config, parts)
+        let shards = (2 * threads).min(config.memory / MIN_SHARD_BYTES).max(1);
+        SharedStore::with_parts(config, shards)
     }
 
     /// An empty store with this number of parts, at least one.
-    pub fn with_parts(config: StoreConfig, parts: usize) -> SharedStore {
-        let memory = config.memory / parts;
+    pub fn with_parts(config: StoreConfig, shards: usize) -> SharedStore {
+        let memory = config.memory / shards;
         let config = StoreConfig { memory, ..config };
         SharedStore {
-            parts: (0..parts).map(|_| Mutex::new(Store::new(config))).collect(),
+            shards: (0..shards)
+                .map(|_| Mutex::new(Store::new(config)))
+                .collect(),
             config,
         }
     }
 
-    fn lock<'s>(&'s self, part: &'s Mutex<Store>) -> MutexGuard<'s, Store> {
-        part.lock().unwrap_or_else(|poisoned| {
+    fn lock<'s>(&'s self, shard: &'s Mutex<Store>) -> MutexGuard<'s, Store> {
+        shard.lock().unwrap_or_else(|poisoned| {
             // A thread panicked in the middle of a step. A cache may lose its items, but it must
             // not return a damaged one.
             let mut store = poisoned.into_inner();
             *store = Store::new(self.config);
-            part.clear_poison();
+            shard.clear_poison();
             store
         })
     }
@@ -54,28 +56,28 @@ impl SharedStore {
 
 impl Shelf for &SharedStore {
     fn with<R>(&mut self, key: &Key, work: impl FnOnce(&mut Store) -> R) -> R {
-        let part = hash_key(key.as_bytes()) % self.parts.len() as u64;
-        work(&mut self.lock(&self.parts[part as usize]))
+        let shard = hash_key(key.as_bytes()) % self.shards.len() as u64;
+        work(&mut self.lock(&self.shards[shard as usize]))
     }
 
     fn flush(&mut self, at: Tick, clock: Clock) {
-        for part in &self.parts {
-            self.lock(part).flush(at, clock);
+        for shard in &self.shards {
+            self.lock(shard).flush(at, clock);
         }
     }
 
     fn stats(&mut self) -> Stats {
-        let mut all = Stats::default();
-        for part in &self.parts {
-            let stats = self.lock(part).stats();
-            all.items += stats.items;
-            all.bytes += stats.bytes;
-            all.bytes_max += stats.bytes_max;
-            all.stored += stats.stored;
-            all.evictions += stats.evictions;
-            all.hits += stats.hits;
-            all.misses += stats.misses;
+        let mut total = Stats::default();
+        for shard in &self.shards {
+            let stats = self.lock(shard).stats();
+            total.items += stats.items;
+            total.bytes += stats.bytes;
+            total.bytes_max += stats.bytes_max;
+            total.stored += stats.stored;
+            total.evictions += stats.evictions;
+            total.hits += stats.hits;
+            total.misses += stats.misses;
         }
-        all
+        total
     }
 }

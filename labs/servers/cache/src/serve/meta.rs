@@ -17,16 +17,16 @@ pub(super) fn serve(
     clock: Clock,
     out: &mut Vec<u8>,
 ) -> Then {
-    let before = out.len();
-    let expected = shelf.with(&meta.key, |store| match meta.verb {
+    let start = out.len();
+    let can_omit = shelf.with(&meta.key, |store| match meta.verb {
         Verb::Get => get(meta, store, clock, out),
         Verb::Set(value) => set(meta, value, store, clock, out),
         Verb::Delete => delete(meta, store, clock, out),
         Verb::Count => count(meta, store, clock, out),
         Verb::Debug => debug(meta, store, clock, out),
     });
-    if expected && meta.options.quiet {
-        out.truncate(before);
+    if can_omit && meta.options.quiet {
+        out.truncate(start);
     }
     Then::Continue
 }
@@ -36,8 +36,8 @@ pub(super) fn serve(
 /// with the flag `q` wants no answer.
 fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let (key, options) = (&meta.key, &meta.options);
-    let missing = options.vivify.filter(|_| store.peek(key, clock).is_none());
-    if let Some(exptime) = missing {
+    let create_with = options.vivify.filter(|_| store.peek(key, clock).is_none());
+    if let Some(exptime) = create_with {
         store.put(Mode::Add, key, b"", 0, expiry(exptime, clock), clock);
     }
     let item = match options.no_use {
@@ -51,15 +51,18 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
         return true;
     };
     let marks = item.marks;
-    let ends_soon = || match (item.expiry, options.recache.map(|r| expiry(r, clock))) {
-        (Expiry::At(end), Some(Expiry::At(soon))) => end < soon,
+    let expires_soon = || match (
+        item.expiry,
+        options.recache.map(|exptime| expiry(exptime, clock)),
+    ) {
+        (Expiry::At(end), Some(Expiry::At(threshold))) => end < threshold,
         _ => false,
     };
-    let wins = !marks.won && (missing.is_some() || marks.stale || ends_soon());
+    let wins = !marks.won && (create_with.is_some() || marks.stale || expires_soon());
     put_code(options.value.then_some(item.value.len()), out);
     put_flags(meta, b"stcflh", Some(&item), clock, out);
-    for (told, letter) in [(marks.won, b" Z"), (marks.stale, b" X"), (wins, b" W")] {
-        if told {
+    for (is_set, letter) in [(marks.won, b" Z"), (marks.stale, b" X"), (wins, b" W")] {
+        if is_set {
             out.extend_from_slice(letter);
         }
     }
@@ -93,29 +96,35 @@ fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut
             return false;
         }
     };
-    let until = options.ttl.map_or(Expiry::Never, |t| expiry(t, clock));
+    let expires = options
+        .ttl
+        .map_or(Expiry::Never, |exptime| expiry(exptime, clock));
     let flags = options.client_flags;
-    let old = options.cas.and_then(|mine| {
+    let old = options.cas.and_then(|expected| {
         let old = store.peek(key, clock)?;
-        Some((mine, old.cas, old.expiry, old.marks))
+        Some((expected, old.cas, old.expiry, old.marks))
     });
     let stored = match (mode, old) {
-        (Mode::Append | Mode::Prepend, Some((mine, cas, ..))) if mine != cas => Stored::Exists,
-        (Mode::Cas(_), Some((mine, cas, until, marks))) if options.invalidate && mine < cas => {
-            let stored = store.put(Mode::Set, key, value, flags, until, clock);
+        (Mode::Append | Mode::Prepend, Some((expected, cas, ..))) if expected != cas => {
+            Stored::Exists
+        }
+        (Mode::Cas(_), Some((expected, cas, expires, marks)))
+            if options.invalidate && expected < cas =>
+        {
+            let stored = store.put(Mode::Set, key, value, flags, expires, clock);
             let stale = true;
             store.mark(key, Marks { stale, ..marks });
             stored
         }
-        _ => store.put(mode, key, value, flags, until, clock),
+        _ => store.put(mode, key, value, flags, expires, clock),
     };
     let code = match stored {
         Stored::Stored => "HD",
         Stored::NotStored => "NS",
         Stored::Exists => "EX",
         Stored::NotFound => "NF",
-        Stored::TooLarge => return tell(TOO_LARGE, out),
-        Stored::OutOfMemory => return tell(OUT_OF_MEMORY, out),
+        Stored::TooLarge => return fail(TOO_LARGE, out),
+        Stored::OutOfMemory => return fail(OUT_OF_MEMORY, out),
     };
     out.extend_from_slice(code.as_bytes());
     let item = (stored == Stored::Stored).then(|| store.peek(key, clock));
@@ -129,7 +138,7 @@ fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -
     let (key, options) = (&meta.key, &meta.options);
     let code = match (store.peek(key, clock).map(|item| item.cas), options.cas) {
         (None, _) => "NF",
-        (Some(cas), Some(mine)) if cas != mine => "EX",
+        (Some(cas), Some(expected)) if cas != expected => "EX",
         _ if options.invalidate => {
             if let Some(exptime) = options.ttl {
                 store.touch(key, expiry(exptime, clock), clock);
@@ -152,15 +161,15 @@ fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -
 /// `ma`
 fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let (key, options) = (&meta.key, &meta.options);
-    let by = options.delta.unwrap_or(1);
+    let amount = options.delta.unwrap_or(1);
     let delta = match options.mode {
-        None | Some(b'I' | b'+') => Delta::Up(by),
-        Some(b'D' | b'-') => Delta::Down(by),
-        _ => return tell("CLIENT_ERROR invalid mode for ma M token", out),
+        None | Some(b'I' | b'+') => Delta::Up(amount),
+        Some(b'D' | b'-') => Delta::Down(amount),
+        _ => return fail("CLIENT_ERROR invalid mode for ma M token", out),
     };
     let cas = store.peek(key, clock).map(|item| item.cas);
-    let changed = cas.is_some() && options.cas.is_some() && cas != options.cas;
-    let counted = match changed {
+    let cas_mismatch = cas.is_some() && options.cas.is_some() && cas != options.cas;
+    let counted = match cas_mismatch {
         true => None,
         false => Some(store.count(key, delta, clock)),
     };
@@ -168,15 +177,15 @@ fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
         (Some(Counted::Now(number)), _) => Ok(number),
         (Some(Counted::NotFound), Some(exptime)) => {
             let text = options.initial.to_string();
-            let until = expiry(exptime, clock);
-            match store.put(Mode::Add, key, text.as_bytes(), 0, until, clock) {
+            let expires = expiry(exptime, clock);
+            match store.put(Mode::Add, key, text.as_bytes(), 0, expires, clock) {
                 Stored::Stored => Ok(options.initial),
-                _ => return tell(OUT_OF_MEMORY, out),
+                _ => return fail(OUT_OF_MEMORY, out),
             }
         }
         (Some(Counted::NotFound), None) => Err("NF"),
-        (Some(Counted::NotANumber), _) => return tell(NOT_A_NUMBER, out),
-        (Some(Counted::OutOfMemory), _) => return tell(OUT_OF_MEMORY, out),
+        (Some(Counted::NotANumber), _) => return fail(NOT_A_NUMBER, out),
+        (Some(Counted::OutOfMemory), _) => return fail(OUT_OF_MEMORY, out),
         (None, _) => Err("EX"),
     };
     let text = number.map(|number| number.to_string());
@@ -202,13 +211,13 @@ fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
 /// `me`: for debugging. There are no slabs here, so there is no `cls`.
 fn debug(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let Some(item) = store.peek(&meta.key, clock) else {
-        return tell("EN", out);
+        return fail("EN", out);
     };
     out.extend_from_slice(b"ME ");
     put_key(meta, out);
     let left = seconds_left(item.expiry, clock);
     put_number(" exp=", left, out);
-    put_number(" la=", idle(&item, clock), out);
+    put_number(" la=", idle_seconds(&item, clock), out);
     put_number(" cas=", item.cas.0, out);
     let fetched = if item.fetched {
         " fetch=yes"
@@ -222,7 +231,7 @@ fn debug(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
 }
 
 /// Answers with a line that is also sent to a client with the flag `q`.
-fn tell(line: &str, out: &mut Vec<u8>) -> bool {
+fn fail(line: &str, out: &mut Vec<u8>) -> bool {
     put_line(line, out);
     false
 }
@@ -235,39 +244,39 @@ fn put_code(length: Option<usize>, out: &mut Vec<u8>) {
     }
 }
 
-/// Answers the flags of the request in their order. Only the information in `known` is returned of
+/// Answers the flags of the request in their order. Only the information in `supported` is returned of
 /// an item.
 fn put_flags(
     meta: &Meta<'_>,
-    known: &[u8],
+    supported: &[u8],
     item: Option<&Item<'_>>,
     clock: Clock,
     out: &mut Vec<u8>,
 ) {
-    let mut until = item.map(|item| item.expiry);
-    for (letter, word) in meta.flags() {
+    let mut expires = item.map(|item| item.expiry);
+    for (letter, token) in meta.flags() {
         match (letter, item) {
             (b'O', _) => {
                 out.extend_from_slice(b" O");
-                out.extend_from_slice(word);
+                out.extend_from_slice(token);
             }
             (b'k', _) => {
                 out.extend_from_slice(b" k");
                 put_key(meta, out);
             }
             // For a value that `ms` has not stored.
-            (b'c', None) if known == b"c" => put_number(" c", 0, out),
+            (b'c', None) if supported == b"c" => put_number(" c", 0, out),
             // The flags after this one refer to the new time.
-            (b'T', Some(_)) => until = meta.options.ttl.map(|exptime| expiry(exptime, clock)),
-            (_, Some(item)) if known.contains(&letter) => match letter {
+            (b'T', Some(_)) => expires = meta.options.ttl.map(|exptime| expiry(exptime, clock)),
+            (_, Some(item)) if supported.contains(&letter) => match letter {
                 b's' => put_number(" s", item.value.len(), out),
                 b'c' => put_number(" c", item.cas.0, out),
                 b'f' => put_number(" f", item.flags, out),
                 b'h' => put_number(" h", u8::from(item.fetched), out),
-                b'l' => put_number(" l", idle(item, clock), out),
+                b'l' => put_number(" l", idle_seconds(item, clock), out),
                 _ => put_number(
                     " t",
-                    until.map_or(-1, |until| seconds_left(until, clock)),
+                    expires.map_or(-1, |expires| seconds_left(expires, clock)),
                     out,
                 ),
             },
@@ -278,12 +287,12 @@ fn put_flags(
 
 /// For how many seconds the item has not been used. Another thread may have used it a second after
 /// this one read the clock.
-fn idle(item: &Item<'_>, clock: Clock) -> u32 {
+fn idle_seconds(item: &Item<'_>, clock: Clock) -> u32 {
     clock.now.0.saturating_sub(item.used.0)
 }
 
-fn seconds_left(until: Expiry, clock: Clock) -> i64 {
-    match until {
+fn seconds_left(expires: Expiry, clock: Clock) -> i64 {
+    match expires {
         Expiry::Never => -1,
         Expiry::At(end) => i64::from(end.0) - i64::from(clock.now.0),
     }
