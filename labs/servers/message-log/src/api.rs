@@ -1,6 +1,6 @@
 //! Kafka's requests. Provided.
 //!
-//! **How it works.** `SERVED` lists the requests with the versions that are served, and the shape of each. A request is
+//! **How it works.** `SUPPORTED` lists the requests with the versions that are served, and the shape of each. A request is
 //! checked against its shape first (`api/shape.rs`), because the decoder of `kafka-protocol` trusts the counts in it. Then
 //! the module of its family translates it into an operation of the [`Broker`], and the answer back.
 //!
@@ -77,10 +77,10 @@ pub struct Ends {
 pub struct Unanswerable;
 
 /// The result of a step that can end the connection.
-type Answered<T> = Result<T, Unanswerable>;
+type ApiResult<T> = Result<T, Unanswerable>;
 
 /// The requests that are served, with their versions and shapes. Clients choose from this list.
-const SERVED: [(ApiKey, RangeInclusive<i16>, &str); 25] = [
+const SUPPORTED: [(ApiKey, RangeInclusive<i16>, &str); 25] = [
     (ApiKey::Metadata, 1..=3, "[s]"),
     (ApiKey::Metadata, 4..=5, "[s]1"),
     (ApiKey::Produce, 3..=7, "s24[s[4b]]"),
@@ -115,21 +115,23 @@ pub fn has_records(kind: i16) -> bool {
 }
 
 /// Answers a request; `None` if it wants no answer. The request comes without its length, and the answer has its own.
-pub async fn answer(host: Rc<Host>, ends: Ends, bytes: Bytes) -> Answered<Option<BytesMut>> {
-    let request = Request::new(host, ends, &bytes).ok_or(Unanswerable)?;
+pub async fn answer(host: Rc<Host>, ends: Ends, bytes: Bytes) -> ApiResult<Option<BytesMut>> {
+    let request = RequestCtx::new(host, ends, &bytes).ok_or(Unanswerable)?;
     let (kind, version) = (request.kind, request.version);
     if kind == ApiKey::ApiVersions {
         return metadata::versions(&request).map(Some);
     }
-    let mut served = SERVED.iter();
-    match served.find(|(key, versions, _)| *key == kind && versions.contains(&version)) {
-        Some((.., shape)) => request.check(shape)?,
-        None => return refused::answer(&request).map(Some),
+    let mut supported = SUPPORTED.iter();
+    match supported.find(|(key, versions, _)| *key == kind && versions.contains(&version)) {
+        Some((.., shape)) => request.check_shape(shape)?,
+        None => return refused::reject(&request).map(Some),
     }
-    let answer = match kind {
+    let response = match kind {
         ApiKey::Produce => {
-            let answer = produce::produce(&request, request.decode()?).await?;
-            return answer.map(|answer| request.reply(&answer)).transpose();
+            let response = produce::produce(&request, request.decode()?).await?;
+            return response
+                .map(|response| request.reply(&response))
+                .transpose();
         }
         ApiKey::InitProducerId => request.serve(produce::new_producer).await,
         ApiKey::Fetch => request.serve(fetch::fetch).await,
@@ -151,86 +153,88 @@ pub async fn answer(host: Rc<Host>, ends: Ends, bytes: Bytes) -> Answered<Option
         ApiKey::OffsetFetch => request.serve(offsets::fetch).await,
         _ => Err(Unanswerable),
     };
-    answer.map(Some)
+    response.map(Some)
 }
 
 /// One request, decoded as far as all have it in common.
-struct Request {
+struct RequestCtx {
     host: Rc<Host>,
     ends: Ends,
     kind: ApiKey,
     version: i16,
-    correlation: [u8; 4],
+    correlation_id: [u8; 4],
     /// What the client calls itself.
-    client: Bytes,
+    client_id: Bytes,
     body: Bytes,
 }
 
-impl Request {
+impl RequestCtx {
     fn new(host: Rc<Host>, ends: Ends, bytes: &Bytes) -> Option<Self> {
         let [k0, k1, v0, v1, correlation @ ..] = *bytes.first_chunk::<8>()?;
-        let client = shape::text(&bytes[8..])?;
-        Some(Request {
+        let client = shape::peek_string(&bytes[8..])?;
+        Some(RequestCtx {
             host,
             ends,
             kind: ApiKey::try_from(i16::from_be_bytes([k0, k1])).ok()?,
             version: i16::from_be_bytes([v0, v1]),
-            correlation,
-            client: bytes.slice_ref(client),
+            correlation_id: correlation,
+            client_id: bytes.slice_ref(client),
             body: bytes.slice(8 + 2 + client.len()..),
         })
     }
 
     /// Checks the body against its shape.
-    fn check(&self, shape: &str) -> Answered<()> {
-        let fits = shape::fits(shape, &self.body);
+    fn check_shape(&self, shape: &str) -> ApiResult<()> {
+        let fits = shape::matches(shape, &self.body);
         fits.then_some(()).ok_or(Unanswerable)
     }
 
     /// The body, which was checked.
-    fn decode<Q: Decodable>(&self) -> Answered<Q> {
+    fn decode<Q: Decodable>(&self) -> ApiResult<Q> {
         Q::decode(&mut self.body.clone(), self.version).map_err(|_| Unanswerable)
     }
 
     /// Decodes the body for `handler`, and encodes its answer.
     async fn serve<Q: Decodable, A: Encodable>(
         &self,
-        handler: impl AsyncFnOnce(&Self, Q) -> Answered<A>,
-    ) -> Answered<BytesMut> {
+        handler: impl AsyncFnOnce(&Self, Q) -> ApiResult<A>,
+    ) -> ApiResult<BytesMut> {
         self.reply(&handler(self, self.decode()?).await?)
     }
 
     /// The bytes of an answer to this request.
-    fn reply(&self, answer: &impl Encodable) -> Answered<BytesMut> {
-        self.reply_in(self.version, answer)
+    fn reply(&self, response: &impl Encodable) -> ApiResult<BytesMut> {
+        self.reply_with_version(self.version, response)
     }
 
-    fn reply_in(&self, version: i16, answer: &impl Encodable) -> Answered<BytesMut> {
+    fn reply_with_version(&self, version: i16, response: &impl Encodable) -> ApiResult<BytesMut> {
         let mut out = BytesMut::with_capacity(128);
         out.put_i32(0);
-        out.put_slice(&self.correlation);
+        out.put_slice(&self.correlation_id);
         if self.kind.response_header_version(version) > 0 {
             out.put_u8(0); // No tagged fields.
         }
-        answer.encode(&mut out, version).map_err(|_| Unanswerable)?;
+        response
+            .encode(&mut out, version)
+            .map_err(|_| Unanswerable)?;
         let len = i32::try_from(out.len() - 4).map_err(|_| Unanswerable)?;
         out[..4].copy_from_slice(&len.to_be_bytes());
         Ok(out)
     }
 
     /// Asks the broker.
-    async fn ask(&self, ask: Ask) -> Answered<Answer> {
+    async fn ask(&self, ask: Ask) -> ApiResult<Answer> {
         self.host.broker.call(ask).await.map_err(|_| Unanswerable)
     }
 
     /// Asks the broker for something that needs the other brokers, and waits for [`MAX_WAIT`].
-    async fn ask_all(&self, ask: Ask) -> Answered<Answer> {
+    async fn ask_cluster(&self, ask: Ask) -> ApiResult<Answer> {
         let answer = timeout(MAX_WAIT, self.ask(ask)).await;
         answer.unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))
     }
 
     /// What all brokers agree on. Drop it before you wait for anything: the next change would have to copy it.
-    async fn state(&self) -> Answered<Arc<State>> {
+    async fn state(&self) -> ApiResult<Arc<State>> {
         match self.ask(Ask::State).await? {
             Answer::State(_, state) => Ok(state),
             _ => Err(Unanswerable),
@@ -238,8 +242,8 @@ impl Request {
     }
 
     /// Changes what all brokers agree on.
-    async fn change(&self, command: Command) -> Answered<Outcome> {
-        match self.ask_all(Ask::Change(command)).await? {
+    async fn change(&self, command: Command) -> ApiResult<Outcome> {
+        match self.ask_cluster(Ask::Change(command)).await? {
             Answer::Changed(outcome) => Ok(outcome),
             _ => Err(Unanswerable),
         }
@@ -247,11 +251,11 @@ impl Request {
 }
 
 /// Kafka's error for a partition's answer that is not the wanted one; `None` stands for a missing partition.
-fn error_of(reply: Option<&Reply>) -> ResponseError {
-    let Some(Reply::Refused(why)) = reply else {
+fn partition_error(reply: Option<&Reply>) -> ResponseError {
+    let Some(Reply::Refused(reason)) = reply else {
         return ResponseError::UnknownTopicOrPartition;
     };
-    match why {
+    match reason {
         Refusal::NotLeader { .. } => ResponseError::NotLeaderOrFollower,
         Refusal::NotEnoughReplicas => ResponseError::NotEnoughReplicas,
         Refusal::OffsetNotAvailable => ResponseError::LeaderNotAvailable,
@@ -263,14 +267,14 @@ fn error_of(reply: Option<&Reply>) -> ResponseError {
 }
 
 /// A broker's number in answers.
-fn number(broker: Addr) -> BrokerId {
+fn broker_id(broker: Addr) -> BrokerId {
     BrokerId(broker.0.cast_signed())
 }
 
 /// A negative index becomes one that no topic has. So does a name that's too long, because a
 /// request holds one copy of it for each partition.
-fn partition(topic: &TopicName, index: i32) -> TopicPartition {
-    let name = if topic.len() <= topics::MAX_NAME {
+fn topic_partition(topic: &TopicName, index: i32) -> TopicPartition {
+    let name = if topic.len() <= topics::MAX_NAME_LEN {
         topic.as_str()
     } else {
         ""
@@ -288,7 +292,7 @@ fn distinct<T, K: Ord>(
     items.into_iter().filter(move |item| seen.insert(key(item)))
 }
 
-fn text(text: &str) -> StrBytes {
+fn str_bytes(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 

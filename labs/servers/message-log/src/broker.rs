@@ -26,16 +26,16 @@ mod waiting;
 pub use asks::{Answer, Ask, Clock, Msg};
 
 use crate::cluster::{Command, Outcome, Place, State};
-use commands::UnderWay;
+use commands::InFlight;
 use dist_message_log::{Msg as ReplicaMsg, PartitionEpoch, TopicPartition};
 use dist_raft::{Index, Op, Raft, Ret};
-use groups::{CONSUMER, Entry};
+use groups::{CONSUMER, GroupEntry};
 use node::shell::ClusterNumber;
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
-use waiting::Waiting;
+use waiting::CommandQueue;
 
 /// Where the broker sends what concerns the partitions: see [`crate::logs::Logs`].
 pub const LOGS: Addr = Addr(0);
@@ -78,36 +78,36 @@ pub struct Broker {
     /// What Raft has reported, and was not handled yet.
     inbox: VecDeque<Ret>,
     /// The controller, if it is known, and whether it is this broker.
-    leader: Option<Addr>,
-    mine: bool,
+    controller: Option<Addr>,
+    is_controller: bool,
     state: Arc<State>,
     /// What this broker knows about its cluster's ID.
-    id: ClusterNumber,
+    cluster_id: ClusterNumber,
     applied: Index,
     /// Bytes of commands behind the last image, and the bytes of that image.
     log_bytes: usize,
-    image_bytes: usize,
+    snapshot_bytes: usize,
     life: u64,
-    number: u64,
+    envelope_number: u64,
     /// Commands that have not left, with the clients that wait for them.
-    waiting: Waiting,
-    under_way: Option<UnderWay>,
+    queue: CommandQueue,
+    in_flight: Option<InFlight>,
     /// On the controller: the life and number of each broker's last envelope in this term.
     appended: BTreeMap<Addr, (u64, u64)>,
     /// On the controller: when a broker has sent its last heartbeat.
-    heard: BTreeMap<Addr, LocalTime>,
+    last_heartbeat: BTreeMap<Addr, LocalTime>,
     /// What [`LOGS`] knows: the id of the topic, and the version of the partition.
-    told: BTreeMap<TopicPartition, (u64, PartitionEpoch)>,
+    announced: BTreeMap<TopicPartition, (u64, PartitionEpoch)>,
     /// Whether [`LOGS`] has deleted what was deleted while this broker was away.
-    cleaned: bool,
+    has_pruned: bool,
     /// The replicas here that have lost records while this broker ran, with the ids of their topics.
     damaged: BTreeMap<TopicPartition, u64>,
     /// Whether the controller has to learn of one of them.
-    reports: bool,
+    must_report_loss: bool,
     /// Whoever waits until this broker is registered.
-    ready: Vec<OpId>,
+    ready_waiters: Vec<OpId>,
     /// The groups that this broker coordinates and that have had members, by name.
-    groups: BTreeMap<String, Entry>,
+    groups: BTreeMap<String, GroupEntry>,
     /// The number in the next member's id: no earlier run of this broker has used it.
     next_member: u64,
 }
@@ -124,30 +124,30 @@ impl Node for Broker {
         let mut broker = Broker {
             raft: cx.scope_boot(&RAFT),
             inbox: VecDeque::new(),
-            leader: None,
-            mine: false,
+            controller: None,
+            is_controller: false,
             state: Arc::default(),
-            id: ClusterNumber::Unknown,
+            cluster_id: ClusterNumber::Unknown,
             applied: Index(0),
             log_bytes: 0,
-            image_bytes: 0,
+            snapshot_bytes: 0,
             life: 0,
-            number: 0,
-            waiting: Waiting::default(),
-            under_way: None,
+            envelope_number: 0,
+            queue: CommandQueue::default(),
+            in_flight: None,
             appended: BTreeMap::new(),
-            heard: BTreeMap::new(),
-            told: BTreeMap::new(),
-            cleaned: false,
+            last_heartbeat: BTreeMap::new(),
+            announced: BTreeMap::new(),
+            has_pruned: false,
             damaged: BTreeMap::new(),
-            reports: false,
-            ready: Vec::new(),
+            must_report_loss: false,
+            ready_waiters: Vec::new(),
             groups: BTreeMap::new(),
             next_member: cx.wall().as_unix_micros().unsigned_abs(),
         };
-        broker.raft(cx, |raft, cx| raft.on_op(cx, WATCH, Op::Watch));
+        broker.with_raft(cx, |raft, cx| raft.on_op(cx, WATCH, Op::Watch));
         cx.set_timer(Clock::Tick, TICK);
-        broker.finish(cx);
+        broker.finish_step(cx);
         broker
     }
 
@@ -157,51 +157,56 @@ impl Node for Broker {
                 if self.has_lost_entries(cx, from, &msg) {
                     self.hand_over(cx, from);
                 }
-                self.raft(cx, |raft, cx| raft.on_message(cx, from, msg));
+                self.with_raft(cx, |raft, cx| raft.on_message(cx, from, msg));
             }
-            Msg::Propose(envelope) if self.mine => {
+            Msg::Propose(envelope) if self.is_controller => {
                 // A broker that registers again has sent no heartbeat for a session, and must not be lost at once.
-                self.heard.insert(from, cx.now());
+                self.last_heartbeat.insert(from, cx.now());
                 self.append(cx, &envelope);
             }
             Msg::Heartbeat => {
-                self.heard.insert(from, cx.now());
+                self.last_heartbeat.insert(from, cx.now());
             }
             Msg::Replica(partition, msg) => cx.send(LOGS, Msg::From(from, partition, msg)),
             _ => {}
         }
-        self.finish(cx);
+        self.finish_step(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Clock) {
         match timer {
-            Clock::Raft(timer) => self.raft(cx, |raft, cx| raft.on_timer(cx, timer)),
+            Clock::Raft(timer) => self.with_raft(cx, |raft, cx| raft.on_timer(cx, timer)),
             Clock::Group(name) => {
-                let answers = self.groups.get_mut(&name).map(|e| e.group.tick(cx.now()));
-                self.answer_members(cx, &name, answers.unwrap_or_default());
+                let answers = self
+                    .groups
+                    .get_mut(&name)
+                    .map(|entry| entry.group.tick(cx.now()));
+                self.finish_group_step(cx, &name, answers.unwrap_or_default());
             }
             Clock::Tick => {
                 cx.set_timer(Clock::Tick, TICK);
-                match self.leader {
-                    _ if self.mine => self.find_lost(cx),
+                match self.controller {
+                    _ if self.is_controller => self.expire_sessions(cx),
                     Some(leader) => cx.send(leader, Msg::Heartbeat),
                     None => {}
                 }
-                self.repeat(cx);
+                self.retry_if_overdue(cx);
             }
         }
-        self.finish(cx);
+        self.finish_step(cx);
     }
 
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Ask) {
         match op {
-            Ask::Ready => self.ready.push(id),
-            Ask::State => cx.ret(id, Answer::State(self.leader, Arc::clone(&self.state))),
+            Ask::Ready => self.ready_waiters.push(id),
+            Ask::State => cx.ret(id, Answer::State(self.controller, Arc::clone(&self.state))),
             Ask::Change(command) => self.submit(cx, command, id),
             Ask::Tell(partition, to, msg) => {
                 match msg {
-                    ReplicaMsg::AlterPartition(proposal) => self.alter(partition, proposal),
-                    ReplicaMsg::Register { .. } => self.lose_records(partition),
+                    ReplicaMsg::AlterPartition(proposal) => {
+                        self.queue_isr_change(partition, proposal)
+                    }
+                    ReplicaMsg::Register { .. } => self.on_records_lost(partition),
                     msg => cx.send(to, Msg::Replica(partition, msg)),
                 }
                 cx.ret(id, Answer::Done);
@@ -213,7 +218,7 @@ impl Node for Broker {
                 let joined = self
                     .groups
                     .iter()
-                    .map(|(name, e)| (name.clone(), e.kind.clone()));
+                    .map(|(name, entry)| (name.clone(), entry.kind.clone()));
                 cx.ret(id, Answer::Groups(stored.chain(joined).collect()));
             }
             Ask::Join(name, ..)
@@ -227,16 +232,16 @@ impl Node for Broker {
             }
             Ask::Join(name, kind, client, join) => self.join(cx, id, &name, (kind, client), join),
             Ask::Group(name, request) => self.serve_member(cx, id, &name, request),
-            Ask::Commit(name, by, offsets) => self.commit(cx, id, name, by, offsets),
+            Ask::Commit(name, committer, offsets) => self.commit(cx, id, name, committer, offsets),
             Ask::Describe(name) => cx.ret(id, self.describe(&name)),
             Ask::Delete(name) => self.delete_group(cx, id, name),
         }
-        self.finish(cx);
+        self.finish_step(cx);
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
         // A command goes on without its client: an answer that nobody waits for is dropped.
-        self.ready.retain(|waits| *waits != id);
+        self.ready_waiters.retain(|waiter| *waiter != id);
         self.cancel_member(cx, id);
     }
 
@@ -245,20 +250,24 @@ impl Node for Broker {
 
 impl Broker {
     /// Runs a handler of Raft. What it reports is handled by [`Broker::finish`].
-    fn raft(&mut self, cx: &mut Ctx<'_, Self>, run: impl FnOnce(&mut Raft, &mut Ctx<'_, Raft>)) {
+    fn with_raft(
+        &mut self,
+        cx: &mut Ctx<'_, Self>,
+        run: impl FnOnce(&mut Raft, &mut Ctx<'_, Raft>),
+    ) {
         let raft = &mut self.raft;
-        let answers = cx.scope(&RAFT, |cx| run(raft, cx));
-        let reports = answers.into_iter().filter(|answer| answer.id == WATCH);
-        self.inbox.extend(reports.map(|answer| answer.ret));
+        let results = cx.scope(&RAFT, |cx| run(raft, cx));
+        let events = results.into_iter().filter(|result| result.id == WATCH);
+        self.inbox.extend(events.map(|result| result.ret));
     }
 
     /// Asks Raft to append an entry, and returns whether it did.
     fn append_entry(&mut self, cx: &mut Ctx<'_, Self>, bytes: Vec<u8>) -> bool {
         let (raft, propose) = (&mut self.raft, Op::Propose(bytes.into()));
         let mut is_accepted = false;
-        for answer in cx.scope(&RAFT, |cx| raft.on_op(cx, OTHER, propose)) {
-            match answer.ret {
-                report if answer.id == WATCH => self.inbox.push_back(report),
+        for result in cx.scope(&RAFT, |cx| raft.on_op(cx, OTHER, propose)) {
+            match result.ret {
+                event if result.id == WATCH => self.inbox.push_back(event),
                 ret => is_accepted |= matches!(ret, Ret::Accepted { .. }),
             }
         }
@@ -267,10 +276,10 @@ impl Broker {
 
     /// Brings a command into the log. The client is answered when it is applied here.
     fn submit(&mut self, cx: &mut Ctx<'_, Self>, command: Command, id: OpId) {
-        if self.waiting.is_full() {
+        if self.queue.is_full() {
             return cx.ret(id, Answer::Changed(Outcome::TimedOut));
         }
-        self.waiting.push_back((command, Some(id)));
+        self.queue.push_back((command, Some(id)));
     }
 
     /// Whether this broker is the group's coordinator, as far as it knows.

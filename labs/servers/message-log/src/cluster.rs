@@ -213,7 +213,11 @@ impl State {
         }
         member.number = envelope.number;
         let commands = envelope.commands.iter();
-        Some(commands.map(|command| self.change(from, command)).collect())
+        Some(
+            commands
+                .map(|command| self.apply_command(from, command))
+                .collect(),
+        )
     }
 
     fn register(
@@ -240,9 +244,9 @@ impl State {
                 if !partition.replicas.contains(&broker) {
                     continue;
                 }
-                let has = complete.get(&TopicPartition::new(name, index));
+                let complete_topic = complete.get(&TopicPartition::new(name, index));
                 let other_leader = partition.leader.filter(|leader| *leader != broker);
-                partition.started(broker, has == Some(&topic.id), &alive);
+                partition.started(broker, complete_topic == Some(&topic.id), &alive);
                 // The leader remembers fetches for records that this broker may have lost, and
                 // answers to its last run can be under way. Neither counts in a new epoch.
                 if new_epochs && let Some(leader) = other_leader {
@@ -253,10 +257,10 @@ impl State {
         true
     }
 
-    fn change(&mut self, from: Addr, command: &Command) -> Outcome {
+    fn apply_command(&mut self, from: Addr, command: &Command) -> Outcome {
         match command {
             Command::Start(_) | Command::Register(_) => return Outcome::Missing,
-            Command::Lost(broker, life) => self.lose(*broker, *life),
+            Command::Lost(broker, life) => self.mark_lost(*broker, *life),
             Command::Create(name, ..) if self.topics.contains_key(name) => return Outcome::Exists,
             Command::Create(name, topic, partitions) => {
                 self.next_topic += 1;
@@ -274,20 +278,28 @@ impl State {
                 }
             }
             Command::Delete(name) => {
-                let Some(gone) = self.topics.remove(name) else {
+                let Some(deleted) = self.topics.remove(name) else {
                     return Outcome::Missing;
                 };
-                let later = gone.partitions.iter().map(|p| p.leader_epoch.next());
-                self.first_epoch = later.fold(self.first_epoch, Ord::max);
+                let next_epochs = deleted
+                    .partitions
+                    .iter()
+                    .map(|partition| partition.leader_epoch.next());
+                self.first_epoch = next_epochs.fold(self.first_epoch, Ord::max);
                 for offsets in self.offsets.values_mut() {
                     offsets.retain(|partition, _| partition.topic != *name);
                 }
-                self.metadata.retain(|(_, of), _| of.topic != *name);
+                self.metadata
+                    .retain(|(_, partition), _| partition.topic != *name);
             }
-            Command::Alter(of, proposal) => {
+            Command::Alter(target, proposal) => {
                 let alive = self.alive();
-                let partitions = self.topics.get_mut(&of.topic).map(|t| &mut t.partitions);
-                let partition = partitions.and_then(|all| all.get_mut(of.partition as usize));
+                let partitions = self
+                    .topics
+                    .get_mut(&target.topic)
+                    .map(|topic| &mut topic.partitions);
+                let partition =
+                    partitions.and_then(|partitions| partitions.get_mut(target.partition as usize));
                 if let Some(partition) = partition {
                     partition.propose(from, proposal, &alive);
                 }
@@ -303,8 +315,8 @@ impl State {
                 return Outcome::NotCoordinator;
             }
             Command::BareCommit(group, offsets) => {
-                let known = self.offsets.entry(group.clone()).or_default();
-                known.extend(offsets.iter().cloned());
+                let committed = self.offsets.entry(group.clone()).or_default();
+                committed.extend(offsets.iter().cloned());
             }
             Command::Commit(group, offsets) => return self.commit(group, offsets),
             Command::Roster(group, roster) => {
@@ -313,7 +325,7 @@ impl State {
             Command::Forget(group) => {
                 self.offsets.remove(group);
                 self.rosters.remove(group);
-                self.metadata.retain(|(of, _), _| of != group);
+                self.metadata.retain(|(owner, _), _| owner != group);
             }
         }
         Outcome::Done
@@ -321,31 +333,36 @@ impl State {
 
     fn commit(&mut self, group: &str, offsets: &Commits) -> Outcome {
         let mut unknown = BTreeSet::new();
-        for (of, offset, metadata) in offsets.iter().cloned() {
-            let topic = self.topics.get(&of.topic);
-            if topic.is_none_or(|topic| topic.partitions.len() <= of.partition as usize) {
-                unknown.insert(of);
+        for (partition, offset, metadata) in offsets.iter().cloned() {
+            let topic = self.topics.get(&partition.topic);
+            if topic.is_none_or(|topic| topic.partitions.len() <= partition.partition as usize) {
+                unknown.insert(partition);
                 continue;
             }
-            let known = self.offsets.entry(group.to_owned()).or_default();
-            known.insert(of.clone(), offset);
+            let committed = self.offsets.entry(group.to_owned()).or_default();
+            committed.insert(partition.clone(), offset);
             match metadata.is_empty() {
-                true => self.metadata.remove(&(group.to_owned(), of)),
-                false => self.metadata.insert((group.to_owned(), of), metadata),
+                true => self.metadata.remove(&(group.to_owned(), partition)),
+                false => self
+                    .metadata
+                    .insert((group.to_owned(), partition), metadata),
             };
         }
         Outcome::Committed { unknown }
     }
 
-    fn lose(&mut self, broker: Addr, life: u64) {
+    fn mark_lost(&mut self, broker: Addr, life: u64) {
         let member = self.members.get_mut(&broker);
         let Some(member) = member.filter(|member| member.alive && member.life == life) else {
             return;
         };
         member.alive = false;
         let alive = self.alive();
-        let partitions = self.topics.values_mut().flat_map(|t| &mut t.partitions);
-        for partition in partitions.filter(|p| p.replicas.contains(&broker)) {
+        let partitions = self
+            .topics
+            .values_mut()
+            .flat_map(|topic| &mut topic.partitions);
+        for partition in partitions.filter(|partition| partition.replicas.contains(&broker)) {
             partition.lost(broker, &alive);
         }
     }

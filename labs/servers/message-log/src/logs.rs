@@ -41,7 +41,7 @@ pub use asked::Asked;
 pub use found::{BROKER_FOLDER, claim, is_intact, note_boot};
 pub use settings::{Served, Settings};
 
-use asked::Open;
+use asked::PendingOp;
 use dist_message_log::{Msg, Offset, Op, ReplicaConfig, Request, Timer, TopicPartition};
 use files::Files;
 use hosted::Hosted;
@@ -86,12 +86,12 @@ struct Inner {
 
 #[derive(Default)]
 struct State {
-    all: BTreeMap<TopicPartition, Hosted>,
+    partitions: BTreeMap<TopicPartition, Hosted>,
     next_op: u64,
     /// Each partition's timers, and all of them in order.
     timers: BTreeMap<(TopicPartition, Timer), Instant>,
-    due: BTreeSet<(Instant, (TopicPartition, Timer))>,
-    failed: Option<ShellError>,
+    deadlines: BTreeSet<(Instant, (TopicPartition, Timer))>,
+    failure: Option<ShellError>,
     /// Held while this process uses the folder.
     lock: Option<FolderLock>,
 }
@@ -103,8 +103,8 @@ pub type Outgoing = (TopicPartition, Addr, Msg);
 struct Links {
     outgoing: mpsc::UnboundedSender<Outgoing>,
     unsynced: RefCell<BTreeSet<TopicPartition>>,
-    disk: Notify,
-    clock: Notify,
+    sync_requested: Notify,
+    timers_changed: Notify,
     failed: Notify,
 }
 
@@ -114,12 +114,12 @@ impl Links {
         if to == CONTROLLER && !matches!(msg, Msg::AlterPartition(_)) {
             return;
         }
-        let _alone = self.outgoing.send((partition.clone(), to, msg));
+        let _ = self.outgoing.send((partition.clone(), to, msg));
     }
 
-    fn wants_sync(&self, partition: &TopicPartition) {
+    fn request_sync(&self, partition: &TopicPartition) {
         self.unsynced.borrow_mut().insert(partition.clone());
-        self.disk.notify_one();
+        self.sync_requested.notify_one();
     }
 }
 
@@ -130,8 +130,8 @@ impl Logs {
         let links = Links {
             outgoing,
             unsynced: RefCell::default(),
-            disk: Notify::new(),
-            clock: Notify::new(),
+            sync_requested: Notify::new(),
+            timers_changed: Notify::new(),
             failed: Notify::new(),
         };
         let logs = Logs {
@@ -152,40 +152,51 @@ impl Logs {
         let Some(data) = &self.inner.config.data else {
             return Ok(BTreeMap::new());
         };
-        let (lock, found) = found::look(data)?;
+        let (lock, found) = found::scan(data)?;
         found::prepare(data, &found, self.inner.config.replica.log.flush)?;
         self.inner.state.borrow_mut().lock = Some(lock);
-        for one in found {
-            self.open(&one.partition, one.topic, Some(one.folder));
+        for entry in found {
+            self.open(&entry.partition, entry.topic, Some(entry.dir));
         }
         self.failure().map_or(Ok(()), Err)?;
         let state = self.inner.state.borrow();
-        let complete = state.all.iter().filter(|(_, one)| one.complete);
-        Ok(complete.map(|(of, one)| (of.clone(), one.topic)).collect())
+        let complete = state
+            .partitions
+            .iter()
+            .filter(|(_, hosted)| hosted.complete);
+        Ok(complete
+            .map(|(partition, hosted)| (partition.clone(), hosted.topic))
+            .collect())
     }
 
     /// All brokers agree on this state of a partition: serves it accordingly.
-    pub fn serve(&self, partition: &TopicPartition, is: Served) {
+    pub fn serve(&self, partition: &TopicPartition, served: Served) {
         let state = &self.inner.state;
-        let known = state.borrow().all.get(partition).map(|one| one.topic);
-        if known.is_some_and(|known| known != is.topic) {
+        let known = state
+            .borrow()
+            .partitions
+            .get(partition)
+            .map(|hosted| hosted.topic);
+        if known.is_some_and(|known| known != served.topic) {
             self.delete(partition);
         }
-        self.open(partition, is.topic, None);
-        let tell = |one: &mut Hosted| one.told(is);
-        let told = state.borrow_mut().all.get_mut(partition).map(tell);
-        if let Some(msg) = told {
+        self.open(partition, served.topic, None);
+        let tell = |hosted: &mut Hosted| hosted.update(served);
+        let msg = state.borrow_mut().partitions.get_mut(partition).map(tell);
+        if let Some(msg) = msg {
             self.deliver(partition, CONTROLLER, msg);
         }
     }
 
     /// Deletes all partitions but these: their topics were deleted.
     pub fn keep(&self, partitions: &BTreeSet<TopicPartition>) {
-        let topic = |of: &TopicPartition| Some(self.inner.state.borrow().all.get(of)?.topic);
-        let kept: BTreeSet<u64> = partitions.iter().filter_map(topic).collect();
+        let topic_id = |partition: &TopicPartition| {
+            Some(self.inner.state.borrow().partitions.get(partition)?.topic)
+        };
+        let live_topics: BTreeSet<u64> = partitions.iter().filter_map(topic_id).collect();
         for partition in self.partitions().difference(partitions) {
             // If its topic still exists, somebody has copied a directory to this name.
-            match topic(partition).is_some_and(|topic| kept.contains(&topic)) {
+            match topic_id(partition).is_some_and(|topic_id| live_topics.contains(&topic_id)) {
                 true => drop(self.close(partition)),
                 false => self.delete(partition),
             }
@@ -193,46 +204,59 @@ impl Logs {
     }
 
     fn partitions(&self) -> BTreeSet<TopicPartition> {
-        self.inner.state.borrow().all.keys().cloned().collect()
+        self.inner
+            .state
+            .borrow()
+            .partitions
+            .keys()
+            .cloned()
+            .collect()
     }
 
     /// Opens a partition that was found in a folder, or makes it. What is there of an earlier topic of this name goes first: `topic`
     /// is its id.
-    fn open(&self, partition: &TopicPartition, topic: u64, folder: Option<PathBuf>) {
+    fn open(&self, partition: &TopicPartition, topic: u64, dir: Option<PathBuf>) {
         let state = &mut *self.inner.state.borrow_mut();
-        if state.failed.is_some() || state.all.contains_key(partition) {
+        if state.failure.is_some() || state.partitions.contains_key(partition) {
             return;
         }
         let data = self.inner.config.data.as_ref();
-        let new = || Some(found::folder_for(data?, partition, topic, state.all.keys()));
-        let opened = Files::open(folder.or_else(new), topic).and_then(|files| {
+        let new_dir = || {
+            Some(found::choose_dir(
+                data?,
+                partition,
+                topic,
+                state.partitions.keys(),
+            ))
+        };
+        let opened = Files::open(dir.or_else(new_dir), topic).and_then(|files| {
             let config = self.inner.config.replica.clone();
             let hosted = Hosted::new(partition.clone(), topic, files, config);
             hosted.open(self.moment(), &self.inner.links)
         });
         match opened {
             Ok(hosted) => {
-                state.all.insert(partition.clone(), hosted);
-                self.after_step(state, partition);
+                state.partitions.insert(partition.clone(), hosted);
+                self.update_timers(state, partition);
             }
-            Err(why) => self.fail(state, why),
+            Err(err) => self.fail(state, err),
         }
     }
 
     /// Deletes a partition and its files. Whoever waits for a record of it is told that it is gone.
     fn delete(&self, partition: &TopicPartition) {
-        if let Some(Err(why)) = self.close(partition).map(found::delete) {
-            self.fail(&mut self.inner.state.borrow_mut(), why);
+        if let Some(Err(err)) = self.close(partition).map(found::delete) {
+            self.fail(&mut self.inner.state.borrow_mut(), err);
         }
     }
 
     /// Stops serving a partition, and returns its directory if it has one.
     fn close(&self, partition: &TopicPartition) -> Option<PathBuf> {
         let state = &mut *self.inner.state.borrow_mut();
-        let gone = state.all.remove(partition)?;
-        state.timers.retain(|(of, _), _| of != partition);
-        state.due.retain(|(_, (of, _))| of != partition);
-        gone.files.folder().map(Path::to_path_buf)
+        let hosted = state.partitions.remove(partition)?;
+        state.timers.retain(|(owner, _), _| owner != partition);
+        state.deadlines.retain(|(_, (owner, _))| owner != partition);
+        hosted.files.dir().map(Path::to_path_buf)
     }
 
     /// Asks a partition's replica, now.
@@ -240,26 +264,30 @@ impl Logs {
         Asked {
             logs: self.clone(),
             partition: partition.clone(),
-            open: self.operate(partition, Op::Ask(request)),
+            pending: self.start_op(partition, Op::Ask(request)),
         }
     }
 
-    fn operate(&self, partition: &TopicPartition, op: Op) -> Option<Open> {
-        let (sender, answer) = oneshot::channel();
+    fn start_op(&self, partition: &TopicPartition, op: Op) -> Option<PendingOp> {
+        let (sender, receiver) = oneshot::channel();
         let id = {
             let state = &mut *self.inner.state.borrow_mut();
             state.next_op += 1;
             let id = OpId::external(state.next_op);
-            state.all.get_mut(partition)?.clients.insert(id, sender);
+            state
+                .partitions
+                .get_mut(partition)?
+                .clients
+                .insert(id, sender);
             id
         };
         self.step(partition, Input::Op(id, op));
-        Some((id, answer))
+        Some((id, receiver))
     }
 
     /// The client of an open request went away.
     fn cancel(&self, partition: &TopicPartition, id: OpId) {
-        if let Some(hosted) = self.inner.state.borrow_mut().all.get_mut(partition) {
+        if let Some(hosted) = self.inner.state.borrow_mut().partitions.get_mut(partition) {
             hosted.clients.remove(&id);
         }
         self.step(partition, Input::Cancel(id));
@@ -273,14 +301,14 @@ impl Logs {
     /// A partition's records from the first one to the high watermark; `None` if it is not served here.
     pub fn readable(&self, partition: &TopicPartition) -> Option<Range<Offset>> {
         let state = self.inner.state.borrow();
-        let log = state.all.get(partition)?.log()?;
+        let log = state.partitions.get(partition)?.log()?;
         Some(log.start()..log.high_watermark())
     }
 
     /// An offset before which no record of a partition has this timestamp or a later one; `None` if it is not served here.
     pub fn first_since(&self, partition: &TopicPartition, time: i64) -> Option<Offset> {
         let state = self.inner.state.borrow();
-        let log = state.all.get(partition)?.log()?;
+        let log = state.partitions.get(partition)?.log()?;
         let segment = log.segments().iter().find(|segment| segment.newest >= time);
         Some(segment.map_or(log.end(), |segment| segment.base_offset))
     }
@@ -288,18 +316,22 @@ impl Logs {
     /// Bytes that were read from the disk since the partitions were opened.
     pub fn bytes_read(&self) -> u64 {
         let state = self.inner.state.borrow();
-        state.all.values().map(|one| one.files.bytes_read()).sum()
+        state
+            .partitions
+            .values()
+            .map(|hosted| hosted.files.bytes_read())
+            .sum()
     }
 
     /// Runs a handler, if the partition is here.
     fn step(&self, partition: &TopicPartition, input: Input<Msg, Timer, Op>) {
         let state = &mut *self.inner.state.borrow_mut();
-        let (Some(hosted), None) = (state.all.get_mut(partition), &state.failed) else {
+        let (Some(hosted), None) = (state.partitions.get_mut(partition), &state.failure) else {
             return;
         };
         match hosted.step(self.moment(), input, &self.inner.links) {
-            Ok(()) => self.after_step(state, partition),
-            Err(why) => self.fail(state, why),
+            Ok(()) => self.update_timers(state, partition),
+            Err(err) => self.fail(state, err),
         }
     }
 
@@ -319,34 +351,36 @@ impl Logs {
     /// stop it would count as complete, and could lead without the records that it has lost.
     pub async fn stop(&self) {
         let mut partitions = self.partitions();
-        partitions.retain(|of| !self.inner.state.borrow().all[of].has_unreported_crash());
-        let stop = |partition| self.operate(&partition, Op::Stop);
+        partitions.retain(|partition| {
+            !self.inner.state.borrow().partitions[partition].has_unreported_crash()
+        });
+        let stop = |partition| self.start_op(&partition, Op::Stop);
         let stops: Vec<_> = partitions.into_iter().filter_map(stop).collect();
         for (_, stopped) in stops {
             // An error means that a disk has failed: `stopped` says it.
-            let _stopped = stopped.await;
+            let _ = stopped.await;
         }
     }
 
     /// Why no partition is served any more, if it is so: a broken or a full disk, a file that cannot be opened, or a panic.
     pub fn failure(&self) -> Option<ShellError> {
-        self.inner.state.borrow().failed.clone()
+        self.inner.state.borrow().failure.clone()
     }
 
     /// Waits for [`Logs::failure`].
     pub async fn failed(&self) -> ShellError {
         loop {
             let failed = self.inner.links.failed.notified();
-            if let Some(why) = self.failure() {
-                return why;
+            if let Some(err) = self.failure() {
+                return err;
             }
             failed.await;
         }
     }
 
-    fn fail(&self, state: &mut State, why: ShellError) {
-        state.failed.get_or_insert(why);
-        for hosted in state.all.values_mut() {
+    fn fail(&self, state: &mut State, err: ShellError) {
+        state.failure.get_or_insert(err);
+        for hosted in state.partitions.values_mut() {
             hosted.clients.clear();
         }
         self.inner.links.failed.notify_waiters();

@@ -46,10 +46,10 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    program("log-server", USAGE, arguments, serve)
+    program("log-server", USAGE, parse_arguments, serve)
 }
 
-fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
+fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     let mut config = NetConfig::default();
     let (mut listen, mut id) = ("127.0.0.1:9092".to_string(), None);
     while let Some(option) = options.next()? {
@@ -58,15 +58,15 @@ fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
             "--data" => config.data = Some(options.value()?.into()),
             "--fsync" => config.flush = Flush::Synced,
             "--id" => id = Some(options.parse("a number")?),
-            "--peers" => config.peers = peers(&options.text()?)?,
+            "--peers" => config.peers = parse_peers(&options.text()?)?,
             _ => return Err(options.unknown()),
         }
     }
     match id {
         Some(id) if config.peers.contains_key(&id) => config.id = id,
         Some(id) => {
-            let why = format!("--id is {id}, but --peers doesn't list that broker");
-            return Err(why.into());
+            let message = format!("--id is {id}, but --peers doesn't list that broker");
+            return Err(message.into());
         }
         None if config.peers.is_empty() => {}
         None => return Err("--id is missing: pass this broker's number in --peers".into()),
@@ -77,17 +77,22 @@ fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     Ok(Arguments { listen, config })
 }
 
-fn peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
+fn parse_peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
     let mut peers = BTreeMap::new();
-    for part in text.split(',') {
-        let form = || format!("--peers needs 1=HOST:PORT,2=HOST:PORT and so on, not {part:?}");
-        let (id, socket) = part.split_once('=').ok_or_else(form)?;
-        let id = id.parse().ok().filter(|id| *id > 0).ok_or_else(form)?;
-        let (host, port) = socket.rsplit_once(':').ok_or_else(form)?;
+    for entry in text.split(',') {
+        let bad_format =
+            || format!("--peers needs 1=HOST:PORT,2=HOST:PORT and so on, not {entry:?}");
+        let (id, address) = entry.split_once('=').ok_or_else(bad_format)?;
+        let id = id
+            .parse()
+            .ok()
+            .filter(|id| *id > 0)
+            .ok_or_else(bad_format)?;
+        let (host, port) = address.rsplit_once(':').ok_or_else(bad_format)?;
         if host.is_empty() || port.parse::<u16>().unwrap_or(0) == 0 {
-            return Err(form());
+            return Err(bad_format());
         }
-        if peers.insert(id, socket.to_string()).is_some() {
+        if peers.insert(id, address.to_string()).is_some() {
             return Err(format!("--peers names broker {id} twice"));
         }
     }
@@ -95,25 +100,28 @@ fn peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
 }
 
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
-    let Arguments { listen: at, config } = arguments;
-    let clients = listen(&at).await?;
+    let Arguments {
+        listen: address,
+        config,
+    } = arguments;
+    let clients = listen(&address).await?;
     let members = match config.peers.get(&config.id) {
-        Some(own) => Some(listen(own).await?),
+        Some(peer_address) => Some(listen(peer_address).await?),
         None => None,
     };
-    let kept = match &config.data {
+    let storage = match &config.data {
         Some(dir) => format!("in {}", dir.display()),
         None => "in memory".into(),
     };
-    let all = config.peers.len();
-    let waits = match all {
+    let brokers = config.peers.len();
+    let quorum_note = match brokers {
         0 | 1 => String::new(),
         _ => format!(
-            "; it responds once {} of {all} brokers are running",
-            all / 2 + 1
+            "; it responds once {} of {brokers} brokers are running",
+            brokers / 2 + 1
         ),
     };
-    let at = clients.local_addr()?;
-    println!("log-server: listening on {at}, {kept}{waits}");
+    let address = clients.local_addr()?;
+    println!("log-server: listening on {address}, {storage}{quorum_note}");
     Ok(run(clients, members, config, stop).await?)
 }

@@ -91,12 +91,12 @@ impl NetConfig {
     }
 
     /// This broker and all of its cluster, as in `broker 1 of [1, 2, 3]`.
-    fn broker(&self) -> String {
+    fn describe_broker(&self) -> String {
         let members: Vec<u32> = self.members().iter().map(|member| member.0).collect();
         format!("broker {} of {members:?}", self.id)
     }
 
-    fn replica(&self) -> ReplicaConfig {
+    fn replica_config(&self) -> ReplicaConfig {
         let mut replica = ReplicaConfig::of_stage(6, Some(CONTROLLER));
         replica.log.flush = self.flush;
         replica.log.shown = false;
@@ -111,14 +111,14 @@ impl NetConfig {
         replica
     }
 
-    fn raft(&self) -> dist_raft::Config {
+    fn raft_config(&self) -> dist_raft::Config {
         let members = self.members();
-        let alone = members.len() == 1;
+        let is_alone = members.len() == 1;
         let mut raft = dist_raft::Config::new(members);
         raft.election_timeout = self.election..self.election * 2;
         raft.heartbeat = self.election / 10;
         raft.lease = false;
-        if alone {
+        if is_alone {
             let millis = Duration::from_millis;
             raft.election_timeout = millis(1)..millis(2);
             (raft.pre_vote, raft.check_quorum) = (false, false);
@@ -128,10 +128,10 @@ impl NetConfig {
 }
 
 /// Bytes that one read takes at most.
-const READ: usize = 64 << 10;
+const SCRATCH_BYTES: usize = 64 << 10;
 
 /// The longest message between brokers: the longest batch, and more.
-const MAX_FRAME: usize = 64 << 20;
+const MAX_FRAME_BYTES: usize = 64 << 20;
 
 /// What all connections share.
 struct Shared {
@@ -151,24 +151,25 @@ pub async fn run(
     config: NetConfig,
     shutdown: impl Future + 'static,
 ) -> Result<(), ShellError> {
-    keep_memory();
-    let served = async move {
+    prime_allocator();
+    let server = async move {
         // A task of its own: what waits here would be looked at again after every event of a client.
-        let served = tokio::task::spawn_local(serve(clients, members, config, shutdown));
-        served
-            .await
-            .unwrap_or_else(|why| Err(ShellError::Panicked(why.to_string())))
+        let task = tokio::task::spawn_local(serve(clients, members, config, shutdown));
+        task.await
+            .unwrap_or_else(|err| Err(ShellError::Panicked(err.to_string())))
     };
-    LocalSet::new().run_until(served).await
+    LocalSet::new().run_until(server).await
 }
 
 /// Freed memory that the process keeps for the next long requests.
-const KEPT: usize = 16 << 20;
+const ALLOCATOR_BLOCK_BYTES: usize = 16 << 20;
 
 /// The C library of Linux returns free memory to the system as soon as there is twice as much as its largest block was. Each batch of
 /// 200 kB would have to fetch its pages again, which takes longer than everything else. So one larger block comes first.
-fn keep_memory() {
-    drop(std::hint::black_box(Vec::<u8>::with_capacity(KEPT)));
+fn prime_allocator() {
+    drop(std::hint::black_box(Vec::<u8>::with_capacity(
+        ALLOCATOR_BLOCK_BYTES,
+    )));
 }
 
 async fn serve(
@@ -177,9 +178,9 @@ async fn serve(
     config: NetConfig,
     shutdown: impl Future,
 ) -> Result<(), ShellError> {
-    let place = listener.local_addr().map(|at| Place {
-        host: at.ip().to_string(),
-        port: at.port(),
+    let place = listener.local_addr().map(|address| Place {
+        host: address.ip().to_string(),
+        port: address.port(),
     });
     let server = Server::start(config, place.unwrap_or_default())?;
     if let Some(members) = members {
@@ -189,8 +190,8 @@ async fn serve(
     let mut connections = JoinSet::new();
     tokio::select! {
         biased;
-        why = host.broker.stopped() => return Err(why),
-        why = host.logs.failed() => return Err(why),
+        err = host.broker.stopped() => return Err(err),
+        err = host.logs.failed() => return Err(err),
         _ = shutdown => {}
         () = async {
             server.ready().await;
@@ -198,9 +199,9 @@ async fn serve(
         } => {}
     }
     drop(listener);
-    let ended = server.stop().await;
+    let result = server.stop().await;
     connections.shutdown().await;
-    ended
+    result
 }
 
 /// A server without a socket: [`run`] brings it streams, and so do tests. It lives inside a [`LocalSet`].
@@ -216,27 +217,29 @@ impl Server {
         let (logs, outgoing) = Logs::new(LogsConfig {
             me,
             data: config.data.clone(),
-            replica: config.replica(),
+            replica: config.replica_config(),
         });
         let node = Arc::new(BrokerConfig {
-            raft: config.raft(),
+            raft: config.raft_config(),
             place,
             session: config.session,
             complete: logs.find()?,
         });
         if let Some(data) = &config.data {
-            claim(data, &config.broker())?;
+            claim(data, &config.describe_broker())?;
         }
         let mut shell = ShellConfig::new(me);
         shell.data = config.data.as_ref().map(|data| data.join(BROKER_FOLDER));
         let peers = config.peers.iter();
-        shell.peers = peers.map(|(id, at)| (Addr(*id), at.clone())).collect();
+        shell.peers = peers
+            .map(|(id, address)| (Addr(*id), address.clone()))
+            .collect();
         let partitions = logs.clone();
         let fetches = Rc::new(Fetches::default());
-        let fetching = Rc::clone(&fetches);
+        let queued_fetches = Rc::clone(&fetches);
         let route: Route<Broker> = Box::new(move |msg| match msg {
-            Msg::Serve(partition, is) => partitions.serve(&partition, *is),
-            Msg::Keep(all) => partitions.keep(&all),
+            Msg::Serve(partition, served) => partitions.serve(&partition, *served),
+            Msg::Keep(live) => partitions.keep(&live),
             Msg::From(from, partition, ReplicaMsg::Fetch(fetch)) => {
                 fetches.push((partition, from), fetch);
             }
@@ -245,7 +248,12 @@ impl Server {
         });
         let broker = Shell::boot_with_files(shell, node, [(LOGS, route)], FILES)?;
         broker.refuse_strangers("log-server", config.data.as_deref());
-        tokio::task::spawn_local(carry(outgoing, fetching, logs.clone(), broker.clone()));
+        tokio::task::spawn_local(carry(
+            outgoing,
+            queued_fetches,
+            logs.clone(),
+            broker.clone(),
+        ));
         let shared = Rc::new(Shared {
             host: Rc::new(Host {
                 me,
@@ -256,7 +264,7 @@ impl Server {
                 gathered: Cell::new(0),
             }),
             config,
-            scratch: RefCell::new(vec![0; READ]),
+            scratch: RefCell::new(vec![0; SCRATCH_BYTES]),
             buffered: Cell::new(0),
         });
         Ok(Server { shared })
@@ -265,7 +273,7 @@ impl Server {
     /// Takes messages of the other brokers on this listener.
     pub fn listen(&self, members: TcpListener) {
         let broker = self.shared.host.broker.clone();
-        tokio::task::spawn_local(async move { broker.listen(members, MAX_FRAME).await });
+        tokio::task::spawn_local(async move { broker.listen(members, MAX_FRAME_BYTES).await });
     }
 
     /// Waits until this broker is registered: it knows all topics, and the others know it.

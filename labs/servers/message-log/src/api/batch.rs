@@ -12,21 +12,21 @@ use std::io::Read;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// The most bytes of a batch, and of its records without compression.
-const MAX_BATCH: usize = 16 << 20;
-const MAX_PLAIN: usize = 64 << 20;
+const MAX_BATCH_BYTES: usize = 16 << 20;
+const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
 /// How far a record may be in the future: `message.timestamp.after.max.ms` of Kafka. A later one would block retention.
-const MAX_AHEAD: Duration = Duration::from_secs(60 * 60);
+const MAX_TIMESTAMP_AHEAD: Duration = Duration::from_secs(60 * 60);
 
 /// The header's byte with the attributes, and its bits.
 const ATTRIBUTES: usize = 22;
-const CODEC: u8 = 0b111;
+const CODEC_MASK: u8 = 0b111;
 const LOG_APPEND_TIME: u8 = 0b1000;
 const TRANSACTIONAL: u8 = 0b11_0000;
 
 /// The one batch that a request may have for a partition. Its records stay as they are, compressed or not.
-pub fn accept(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
+pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
     let bytes = bytes.ok_or(InvalidRecord)?;
-    if bytes.len() > MAX_BATCH {
+    if bytes.len() > MAX_BATCH_BYTES {
         return Err(MessageTooLarge);
     }
     // The format of before 2017 has another number here.
@@ -39,26 +39,26 @@ pub fn accept(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
     if bytes[ATTRIBUTES] & TRANSACTIONAL != 0 {
         return Err(NO_TRANSACTIONS);
     }
-    let is_negative = batch.stamp().is_some_and(|stamp| {
+    let has_negative_stamp = batch.stamp().is_some_and(|stamp| {
         stamp.id.0.cast_signed() < 0
             || stamp.epoch.0.cast_signed() < 0
             || stamp.sequence > Sequence::MAX
     });
-    if is_negative || batch.bytes().len() != bytes.len() {
+    if has_negative_stamp || batch.bytes().len() != bytes.len() {
         return Err(InvalidRecord);
     }
-    let largest = timestamps(&batch)?.into_iter().max().ok_or(InvalidRecord)?;
-    let limit = UNIX_EPOCH.elapsed().unwrap_or_default() + MAX_AHEAD;
-    if u128::try_from(largest).is_ok_and(|largest| largest > limit.as_millis()) {
+    let max_timestamp = timestamps(&batch)?.into_iter().max().ok_or(InvalidRecord)?;
+    let limit = UNIX_EPOCH.elapsed().unwrap_or_default() + MAX_TIMESTAMP_AHEAD;
+    if u128::try_from(max_timestamp).is_ok_and(|max_timestamp| max_timestamp > limit.as_millis()) {
         return Err(ResponseError::InvalidTimestamp);
     }
-    if largest == batch.max_timestamp() && bytes[ATTRIBUTES] & LOG_APPEND_TIME == 0 {
+    if max_timestamp == batch.max_timestamp() && bytes[ATTRIBUTES] & LOG_APPEND_TIME == 0 {
         return Ok(batch);
     }
     // Retention and the search by time rely on the header, so it is corrected, as Kafka does it.
     let mut bytes = bytes.to_vec();
     bytes[ATTRIBUTES] &= !LOG_APPEND_TIME;
-    bytes[35..43].copy_from_slice(&largest.to_be_bytes());
+    bytes[35..43].copy_from_slice(&max_timestamp.to_be_bytes());
     let checksum = crc32c::crc32c(&bytes[21..]);
     bytes[17..21].copy_from_slice(&checksum.to_be_bytes());
     Ok(Batch::from_whole(&bytes))
@@ -67,36 +67,36 @@ pub fn accept(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
 /// The timestamp of each record. An error unless the batch has exactly the records that its header says.
 pub fn timestamps(batch: &Batch) -> Result<Vec<i64>, ResponseError> {
     let (header, records) = batch.bytes().split_at(HEADER);
-    let first = i64::from_be_bytes(header[27..35].try_into().expect("eight bytes"));
-    let plain = decompress(header[ATTRIBUTES] & CODEC, records)?;
-    let mut rest = &plain[..];
+    let base_timestamp = i64::from_be_bytes(header[27..35].try_into().expect("eight bytes"));
+    let decompressed = decompress(header[ATTRIBUTES] & CODEC_MASK, records)?;
+    let mut rest = &decompressed[..];
     let places = 0..i64::from(batch.record_count());
-    let times = places.map(|place| first.checked_add(record(&mut rest, place)?));
+    let times = places.map(|index| base_timestamp.checked_add(read_record(&mut rest, index)?));
     let times: Option<Vec<i64>> = times.collect();
     times.filter(|_| rest.is_empty()).ok_or(InvalidRecord)
 }
 
 /// Takes the record with this place in its batch, and returns its timestamp delta. `Batch::records` would copy the content.
-fn record(rest: &mut &[u8], place: i64) -> Option<i64> {
-    let body = &mut field(rest)??;
+fn read_record(rest: &mut &[u8], index: i64) -> Option<i64> {
+    let body = &mut read_field(rest)??;
     body.split_off_first()?;
-    let (delta, found) = (varint(body)?, varint(body)?);
-    let (_key, _value) = (field(body)?, field(body)?);
-    for _header in 0..u32::try_from(varint(body)?).ok()? {
-        let (_name, _value) = (field(body)??, field(body)?);
+    let (timestamp_delta, offset_delta) = (read_varint(body)?, read_varint(body)?);
+    let (_key, _value) = (read_field(body)?, read_field(body)?);
+    for _header in 0..u32::try_from(read_varint(body)?).ok()? {
+        let (_name, _value) = (read_field(body)??, read_field(body)?);
     }
-    (found == place && body.is_empty()).then_some(delta)
+    (offset_delta == index && body.is_empty()).then_some(timestamp_delta)
 }
 
 /// Takes a length and that many bytes. The inner `None` is a field that is absent.
-fn field<'b>(rest: &mut &'b [u8]) -> Option<Option<&'b [u8]>> {
-    match varint(rest)? {
+fn read_field<'b>(rest: &mut &'b [u8]) -> Option<Option<&'b [u8]>> {
+    match read_varint(rest)? {
         -1 => Some(None),
         len => rest.split_off(..usize::try_from(len).ok()?).map(Some),
     }
 }
 
-fn varint(rest: &mut &[u8]) -> Option<i64> {
+fn read_varint(rest: &mut &[u8]) -> Option<i64> {
     let mut number = 0u64;
     for shift in (0..64).step_by(7) {
         let byte = *rest.split_off_first()?;
@@ -108,45 +108,47 @@ fn varint(rest: &mut &[u8]) -> Option<i64> {
     None
 }
 
-fn decompress(codec: u8, mut packed: &[u8]) -> Result<Cow<'_, [u8]>, ResponseError> {
-    let mut plain = Vec::new();
+fn decompress(codec: u8, mut compressed: &[u8]) -> Result<Cow<'_, [u8]>, ResponseError> {
+    let mut decompressed = Vec::new();
     // A stream can have several frames.
-    while !packed.is_empty() {
+    while !compressed.is_empty() {
         let frame: Box<dyn Read> = match codec {
-            0 => return Ok(packed.into()),
-            1 => Box::new(flate2::bufread::GzDecoder::new(&mut packed)),
-            2 => return snappy(packed).map(Cow::Owned),
-            3 => Box::new(lz4_flex::frame::FrameDecoder::new(&mut packed)),
-            4 => Box::new(StreamingDecoder::new(&mut packed).map_err(|_| InvalidRecord)?),
+            0 => return Ok(compressed.into()),
+            1 => Box::new(flate2::bufread::GzDecoder::new(&mut compressed)),
+            2 => return decompress_snappy(compressed).map(Cow::Owned),
+            3 => Box::new(lz4_flex::frame::FrameDecoder::new(&mut compressed)),
+            4 => Box::new(StreamingDecoder::new(&mut compressed).map_err(|_| InvalidRecord)?),
             _ => return Err(ResponseError::UnsupportedCompressionType),
         };
-        let room = (MAX_PLAIN + 1 - plain.len()) as u64;
-        let read = Read::take(frame, room).read_to_end(&mut plain);
-        if read.map_err(|_| InvalidRecord)? as u64 == room {
+        let limit = (MAX_DECOMPRESSED_BYTES + 1 - decompressed.len()) as u64;
+        let read = Read::take(frame, limit).read_to_end(&mut decompressed);
+        if read.map_err(|_| InvalidRecord)? as u64 == limit {
             return Err(MessageTooLarge);
         }
     }
-    Ok(plain.into())
+    Ok(decompressed.into())
 }
 
 /// Snappy comes as one block, or in Java's framing: a header of 16 bytes, then blocks with their lengths.
-fn snappy(packed: &[u8]) -> Result<Vec<u8>, ResponseError> {
-    let is_framed = packed.starts_with(b"\x82SNAPPY\0");
-    let mut rest = packed
+fn decompress_snappy(compressed: &[u8]) -> Result<Vec<u8>, ResponseError> {
+    let is_framed = compressed.starts_with(b"\x82SNAPPY\0");
+    let mut rest = compressed
         .get(if is_framed { 16.. } else { 0.. })
         .ok_or(InvalidRecord)?;
-    let mut plain = Vec::new();
+    let mut decompressed = Vec::new();
     while !rest.is_empty() {
         let len = match is_framed {
             true => rest.try_get_u32().map_err(|_| InvalidRecord)? as usize,
             false => rest.len(),
         };
         let block = rest.split_off(..len).ok_or(InvalidRecord)?;
-        if snap::raw::decompress_len(block).is_ok_and(|len| len > MAX_PLAIN - plain.len()) {
+        if snap::raw::decompress_len(block)
+            .is_ok_and(|len| len > MAX_DECOMPRESSED_BYTES - decompressed.len())
+        {
             return Err(MessageTooLarge);
         }
         let block = snap::raw::Decoder::new().decompress_vec(block);
-        plain.append(&mut block.map_err(|_| InvalidRecord)?);
+        decompressed.append(&mut block.map_err(|_| InvalidRecord)?);
     }
-    Ok(plain)
+    Ok(decompressed)
 }

@@ -1,6 +1,6 @@
 //! Consumer groups: members and administration.
 
-use super::{Answered, MAX_WAIT, Request, Unanswerable, distinct, millis, text};
+use super::{ApiResult, MAX_WAIT, RequestCtx, Unanswerable, distinct, millis, str_bytes};
 use crate::broker::{Answer, Ask};
 use crate::cluster::{Client, Outcome, Roster};
 use bytes::Bytes;
@@ -18,13 +18,13 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
 /// The longest session that a member may have.
-const MAX_SESSION: Duration = Duration::from_secs(30 * 60);
+const MAX_SESSION_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-pub async fn join(cx: &Request, asked: JoinGroupRequest) -> Answered<JoinGroupResponse> {
-    let answer = JoinGroupResponse::default().with_member_id(asked.member_id.clone());
-    let joined = match joining(cx, asked) {
+pub async fn join(cx: &RequestCtx, request: JoinGroupRequest) -> ApiResult<JoinGroupResponse> {
+    let response = JoinGroupResponse::default().with_member_id(request.member_id.clone());
+    let joined = match parse_join(cx, request) {
         Ok(ask) => cx.ask(ask).await?,
-        Err(why) => return Ok(answer.with_error_code(why.code())),
+        Err(err) => return Ok(response.with_error_code(err.code())),
     };
     let Answer::Group(GroupReply::Joined {
         member,
@@ -34,135 +34,141 @@ pub async fn join(cx: &Request, asked: JoinGroupRequest) -> Answered<JoinGroupRe
         members,
     }) = joined
     else {
-        return Ok(answer.with_error_code(code(&joined)));
+        return Ok(response.with_error_code(error_code(&joined)));
     };
     let members = members.into_iter().map(|(id, metadata)| {
         JoinGroupResponseMember::default()
-            .with_member_id(text(&id.0))
-            .with_metadata(bytes(&metadata))
+            .with_member_id(str_bytes(&id.0))
+            .with_metadata(to_bytes(&metadata))
     });
-    Ok(answer
+    Ok(response
         .with_generation_id(generation.0.cast_signed())
-        .with_protocol_name(Some(text(&protocol)))
-        .with_leader(text(&leader.0))
-        .with_member_id(text(&member.0))
+        .with_protocol_name(Some(str_bytes(&protocol)))
+        .with_leader(str_bytes(&leader.0))
+        .with_member_id(str_bytes(&member.0))
         .with_members(members.collect()))
 }
 
-fn joining(cx: &Request, asked: JoinGroupRequest) -> Result<Ask, ResponseError> {
-    let session = millis(asked.session_timeout_ms);
-    if asked.group_id.is_empty() {
+fn parse_join(cx: &RequestCtx, request: JoinGroupRequest) -> Result<Ask, ResponseError> {
+    let session = millis(request.session_timeout_ms);
+    if request.group_id.is_empty() {
         return Err(ResponseError::InvalidGroupId);
     }
-    if session.is_zero() || session > MAX_SESSION {
+    if session.is_zero() || session > MAX_SESSION_TIMEOUT {
         return Err(ResponseError::InvalidSessionTimeout);
     }
-    if asked.protocol_type.is_empty() || asked.protocols.is_empty() {
+    if request.protocol_type.is_empty() || request.protocols.is_empty() {
         return Err(ResponseError::InconsistentGroupProtocol);
     }
     // A static member stops without leaving. Served as an ordinary one, it would wait for its own session after each restart.
-    if asked.group_instance_id.is_some_and(|id| !id.is_empty()) {
+    if request.group_instance_id.is_some_and(|id| !id.is_empty()) {
         return Err(ResponseError::UnsupportedVersion);
     }
-    let protocols = asked.protocols.iter();
+    let protocols = request.protocols.iter();
     let join = Join {
-        member: (!asked.member_id.is_empty()).then(|| member(&asked.member_id)),
+        member: (!request.member_id.is_empty()).then(|| member_id(&request.member_id)),
         session,
-        rebalance: millis(asked.rebalance_timeout_ms),
+        rebalance: millis(request.rebalance_timeout_ms),
         protocols: protocols
-            .map(|p| (p.name.to_string(), Opaque::new(&p.metadata)))
+            .map(|protocol| (protocol.name.to_string(), Opaque::new(&protocol.metadata)))
             .collect(),
     };
     let client = Client {
-        id: String::from_utf8_lossy(&cx.client).into_owned(),
+        id: String::from_utf8_lossy(&cx.client_id).into_owned(),
         host: format!("/{}", cx.ends.client),
     };
-    let (group, kind) = (asked.group_id.to_string(), asked.protocol_type.to_string());
+    let (group, kind) = (
+        request.group_id.to_string(),
+        request.protocol_type.to_string(),
+    );
     Ok(Ask::Join(group, kind, client, join))
 }
 
-pub async fn sync(cx: &Request, asked: SyncGroupRequest) -> Answered<SyncGroupResponse> {
-    let assignments = asked.assignments.iter();
+pub async fn sync(cx: &RequestCtx, request: SyncGroupRequest) -> ApiResult<SyncGroupResponse> {
+    let assignments = request.assignments.iter();
     let sync = GroupRequest::Sync {
-        member: member(&asked.member_id),
-        generation: generation(asked.generation_id),
+        member: member_id(&request.member_id),
+        generation: generation(request.generation_id),
         assignments: assignments
-            .map(|a| (member(&a.member_id), Opaque::new(&a.assignment)))
+            .map(|entry| (member_id(&entry.member_id), Opaque::new(&entry.assignment)))
             .collect(),
     };
-    let answer = SyncGroupResponse::default();
+    let response = SyncGroupResponse::default();
     Ok(
-        match cx.ask(Ask::Group(asked.group_id.to_string(), sync)).await? {
+        match cx
+            .ask(Ask::Group(request.group_id.to_string(), sync))
+            .await?
+        {
             Answer::Group(GroupReply::Synced { assignment }) => {
-                answer.with_assignment(bytes(&assignment))
+                response.with_assignment(to_bytes(&assignment))
             }
-            other => answer.with_error_code(code(&other)),
+            other => response.with_error_code(error_code(&other)),
         },
     )
 }
 
-pub async fn heartbeat(cx: &Request, asked: HeartbeatRequest) -> Answered<HeartbeatResponse> {
+pub async fn heartbeat(cx: &RequestCtx, request: HeartbeatRequest) -> ApiResult<HeartbeatResponse> {
     let heartbeat = GroupRequest::Heartbeat {
-        member: member(&asked.member_id),
-        generation: generation(asked.generation_id),
+        member: member_id(&request.member_id),
+        generation: generation(request.generation_id),
     };
-    let answer = cx.ask(Ask::Group(asked.group_id.to_string(), heartbeat));
-    Ok(HeartbeatResponse::default().with_error_code(code(&answer.await?)))
+    let reply = cx.ask(Ask::Group(request.group_id.to_string(), heartbeat));
+    Ok(HeartbeatResponse::default().with_error_code(error_code(&reply.await?)))
 }
 
-pub async fn leave(cx: &Request, asked: LeaveGroupRequest) -> Answered<LeaveGroupResponse> {
-    let member = member(&asked.member_id);
-    let answer = cx.ask(Ask::Group(
-        asked.group_id.to_string(),
+pub async fn leave(cx: &RequestCtx, request: LeaveGroupRequest) -> ApiResult<LeaveGroupResponse> {
+    let member = member_id(&request.member_id);
+    let reply = cx.ask(Ask::Group(
+        request.group_id.to_string(),
         GroupRequest::Leave { member },
     ));
-    Ok(LeaveGroupResponse::default().with_error_code(code(&answer.await?)))
+    Ok(LeaveGroupResponse::default().with_error_code(error_code(&reply.await?)))
 }
 
-pub async fn list(cx: &Request, _: ListGroupsRequest) -> Answered<ListGroupsResponse> {
-    let Answer::Groups(all) = cx.ask(Ask::Groups).await? else {
+pub async fn list(cx: &RequestCtx, _: ListGroupsRequest) -> ApiResult<ListGroupsResponse> {
+    let Answer::Groups(kinds) = cx.ask(Ask::Groups).await? else {
         return Err(Unanswerable);
     };
-    let groups = all.iter().map(|(name, kind)| {
+    let groups = kinds.iter().map(|(name, kind)| {
         ListedGroup::default()
-            .with_group_id(GroupId(text(name)))
-            .with_protocol_type(text(kind))
+            .with_group_id(GroupId(str_bytes(name)))
+            .with_protocol_type(str_bytes(kind))
     });
     Ok(ListGroupsResponse::default().with_groups(groups.collect()))
 }
 
 pub async fn describe(
-    cx: &Request,
-    asked: DescribeGroupsRequest,
-) -> Answered<DescribeGroupsResponse> {
+    cx: &RequestCtx,
+    request: DescribeGroupsRequest,
+) -> ApiResult<DescribeGroupsResponse> {
     let mut groups = Vec::new();
-    for name in distinct(asked.groups, GroupId::clone) {
-        let answer = match cx.ask(Ask::Describe(name.to_string())).await? {
-            Answer::Described(phase, protocol, roster) => described(phase, &protocol, &roster),
+    for name in distinct(request.groups, GroupId::clone) {
+        let group = match cx.ask(Ask::Describe(name.to_string())).await? {
+            Answer::Described(phase, protocol, roster) => describe_group(phase, &protocol, &roster),
             // Kafka calls a group that it does not know dead, and no error.
             Answer::Changed(Outcome::Missing) => {
-                DescribedGroup::default().with_group_state(text("Dead"))
+                DescribedGroup::default().with_group_state(str_bytes("Dead"))
             }
-            other => DescribedGroup::default().with_error_code(code(&other)),
+            other => DescribedGroup::default().with_error_code(error_code(&other)),
         };
-        groups.push(answer.with_group_id(name));
+        groups.push(group.with_group_id(name));
     }
     Ok(DescribeGroupsResponse::default().with_groups(groups))
 }
 
-fn described(phase: Phase, protocol: &str, roster: &Roster) -> DescribedGroup {
+fn describe_group(phase: Phase, protocol: &str, roster: &Roster) -> DescribedGroup {
     let members = roster.members.iter().map(|(id, seat)| {
         let chosen = seat.protocols.iter().find(|(name, _)| name == protocol);
         DescribedGroupMember::default()
-            .with_member_id(text(&id.0))
-            .with_client_id(text(&seat.client.id))
-            .with_client_host(text(&seat.client.host))
+            .with_member_id(str_bytes(&id.0))
+            .with_client_id(str_bytes(&seat.client.id))
+            .with_client_host(str_bytes(&seat.client.host))
             .with_member_metadata(
                 chosen
-                    .map(|(_, metadata)| bytes(metadata))
+                    .map(|(_, metadata)| to_bytes(metadata))
                     .unwrap_or_default(),
             )
-            .with_member_assignment(bytes(&seat.assignment))
+            .with_member_assignment(to_bytes(&seat.assignment))
     });
     let state = match phase {
         Phase::Empty => "Empty",
@@ -171,27 +177,30 @@ fn described(phase: Phase, protocol: &str, roster: &Roster) -> DescribedGroup {
         Phase::Stable => "Stable",
     };
     DescribedGroup::default()
-        .with_group_state(text(state))
-        .with_protocol_type(text(&roster.kind))
-        .with_protocol_data(text(protocol))
+        .with_group_state(str_bytes(state))
+        .with_protocol_type(str_bytes(&roster.kind))
+        .with_protocol_data(str_bytes(protocol))
         .with_members(members.collect())
 }
 
-pub async fn delete(cx: &Request, asked: DeleteGroupsRequest) -> Answered<DeleteGroupsResponse> {
-    let (until, mut results) = (Instant::now() + MAX_WAIT, Vec::new());
-    for name in asked.groups_names {
-        let answer = timeout_at(until, cx.ask(Ask::Delete(name.to_string()))).await;
-        let answer = answer.unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))?;
-        let result = DeletableGroupResult::default().with_error_code(code(&answer));
+pub async fn delete(
+    cx: &RequestCtx,
+    request: DeleteGroupsRequest,
+) -> ApiResult<DeleteGroupsResponse> {
+    let (deadline, mut results) = (Instant::now() + MAX_WAIT, Vec::new());
+    for name in request.groups_names {
+        let reply = timeout_at(deadline, cx.ask(Ask::Delete(name.to_string()))).await;
+        let reply = reply.unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))?;
+        let result = DeletableGroupResult::default().with_error_code(error_code(&reply));
         results.push(result.with_group_id(name));
     }
     Ok(DeleteGroupsResponse::default().with_results(results))
 }
 
 /// Kafka's number for the reason of a coordinator's refusal; 0 for all other answers.
-pub fn code(answer: &Answer) -> i16 {
-    let error = match answer {
-        Answer::Group(GroupReply::Refused(why)) => match why {
+pub fn error_code(reply: &Answer) -> i16 {
+    let error = match reply {
+        Answer::Group(GroupReply::Refused(err)) => match err {
             GroupError::UnknownMember => ResponseError::UnknownMemberId,
             GroupError::IllegalGeneration => ResponseError::IllegalGeneration,
             GroupError::RebalanceInProgress => ResponseError::RebalanceInProgress,
@@ -206,7 +215,7 @@ pub fn code(answer: &Answer) -> i16 {
     error.code()
 }
 
-pub fn member(id: &StrBytes) -> MemberId {
+pub fn member_id(id: &StrBytes) -> MemberId {
     MemberId(id.to_string())
 }
 
@@ -215,6 +224,6 @@ pub fn generation(generation: i32) -> Generation {
     Generation(generation.cast_unsigned())
 }
 
-fn bytes(opaque: &Opaque) -> Bytes {
+fn to_bytes(opaque: &Opaque) -> Bytes {
     Bytes::copy_from_slice(opaque.as_bytes())
 }

@@ -1,6 +1,8 @@
 //! What a client asks first: which requests are served, and by which brokers.
 
-use super::{Answered, Request, SERVED, Unanswerable, distinct, number, text, topics};
+use super::{
+    ApiResult, RequestCtx, SUPPORTED, Unanswerable, broker_id, distinct, str_bytes, topics,
+};
 use crate::broker::{Answer, Ask};
 use crate::cluster::{Place, State};
 use bytes::BytesMut;
@@ -15,34 +17,34 @@ use node::Addr;
 use std::net::IpAddr;
 
 /// Which requests are served. A client that asks in a newer version learns this in the oldest one, and asks again.
-pub fn versions(cx: &Request) -> Answered<BytesMut> {
+pub fn versions(cx: &RequestCtx) -> ApiResult<BytesMut> {
     // A consumer of the new group protocol (KIP-848) waits in silence unless it can send its request and is refused.
-    let mut all = vec![(ApiVersions, 0, 3), (ConsumerGroupHeartbeat, 0, 1)];
-    for (kind, versions, _) in SERVED {
-        match all.last_mut() {
-            Some((known, _, most)) if *known == kind => *most = *versions.end(),
+    let mut apis = vec![(ApiVersions, 0, 3), (ConsumerGroupHeartbeat, 0, 1)];
+    for (kind, versions, _) in SUPPORTED {
+        match apis.last_mut() {
+            Some((known, _, max)) if *known == kind => *max = *versions.end(),
             // Versions before 3 are never sent, but some clients compress nothing if they miss them.
-            _ if kind == Produce => all.push((kind, 0, *versions.end())),
-            _ => all.push((kind, *versions.start(), *versions.end())),
+            _ if kind == Produce => apis.push((kind, 0, *versions.end())),
+            _ => apis.push((kind, *versions.start(), *versions.end())),
         }
     }
-    let all = all.into_iter().map(|(kind, least, most)| {
+    let apis = apis.into_iter().map(|(kind, min, max)| {
         let api = ApiVersion::default().with_api_key(kind as i16);
-        api.with_min_version(least).with_max_version(most)
+        api.with_min_version(min).with_max_version(max)
     });
-    let answer = ApiVersionsResponse::default().with_api_keys(all.collect());
+    let response = ApiVersionsResponse::default().with_api_keys(apis.collect());
     match cx.version {
-        0..=3 => cx.reply(&answer),
-        _ => cx.reply_in(0, &answer.with_error_code(UnsupportedVersion.code())),
+        0..=3 => cx.reply(&response),
+        _ => cx.reply_with_version(0, &response.with_error_code(UnsupportedVersion.code())),
     }
 }
 
 /// The brokers, and the topics that the client names, or all. A topic that is not there is created if the client allows it.
-pub async fn metadata(cx: &Request, asked: MetadataRequest) -> Answered<MetadataResponse> {
-    let named = asked.topics.iter().flatten();
+pub async fn metadata(cx: &RequestCtx, request: MetadataRequest) -> ApiResult<MetadataResponse> {
+    let named = request.topics.iter().flatten();
     let names = named.filter_map(|topic| topic.name.clone());
     let mut names: Vec<TopicName> = distinct(names, TopicName::clone).collect();
-    if asked.allow_auto_topic_creation {
+    if request.allow_auto_topic_creation {
         topics::create_missing(cx, &names).await?;
     }
     let Answer::State(controller, state) = cx.ask(Ask::State).await? else {
@@ -53,74 +55,79 @@ pub async fn metadata(cx: &Request, asked: MetadataRequest) -> Answered<Metadata
     let brokers = alive.iter().map(|broker| {
         let place = &state.members[broker].place;
         MetadataResponseBroker::default()
-            .with_node_id(number(*broker))
-            .with_host(host(cx, *broker, place))
+            .with_node_id(broker_id(*broker))
+            .with_host(advertised_host(cx, *broker, place))
             .with_port(i32::from(place.port))
     });
-    if asked.topics.is_none() {
-        names.extend(state.topics.keys().map(|name| TopicName(text(name))));
+    if request.topics.is_none() {
+        names.extend(state.topics.keys().map(|name| TopicName(str_bytes(name))));
     }
     Ok(MetadataResponse::default()
-        .with_cluster_id(Some(text(&format!("log-server-{:x}", state.id))))
+        .with_cluster_id(Some(str_bytes(&format!("log-server-{:x}", state.id))))
         .with_brokers(brokers.collect())
-        .with_controller_id(number(controller.unwrap_or(cx.host.me)))
-        .with_topics(names.into_iter().map(|name| topic(&state, name)).collect()))
+        .with_controller_id(broker_id(controller.unwrap_or(cx.host.me)))
+        .with_topics(
+            names
+                .into_iter()
+                .map(|name| describe_topic(&state, name))
+                .collect(),
+        ))
 }
 
-fn topic(state: &State, name: TopicName) -> MetadataResponseTopic {
+fn describe_topic(state: &State, name: TopicName) -> MetadataResponseTopic {
     let known = state.topics.get(name.as_str());
-    let why = match known {
+    let code = match known {
         Some(_) => 0,
-        None if topics::is_name(&name) => ResponseError::UnknownTopicOrPartition.code(),
+        None if topics::is_valid_name(&name) => ResponseError::UnknownTopicOrPartition.code(),
         None => ResponseError::InvalidTopicException.code(),
     };
     let alive = state.alive();
     let partitions = known.into_iter().flat_map(|topic| &topic.partitions);
     let partitions = partitions.zip(0..).map(|(partition, index)| {
-        let why = match partition.leader {
+        let code = match partition.leader {
             Some(_) => 0,
             None => ResponseError::LeaderNotAvailable.code(),
         };
         let replicas = partition.replicas.iter().copied();
         let offline = replicas.clone().filter(|replica| !alive.contains(replica));
         MetadataResponsePartition::default()
-            .with_error_code(why)
+            .with_error_code(code)
             .with_partition_index(index)
-            .with_leader_id(partition.leader.map_or(BrokerId(-1), number))
-            .with_replica_nodes(replicas.map(number).collect())
-            .with_offline_replicas(offline.map(number).collect())
-            .with_isr_nodes(partition.isr.iter().copied().map(number).collect())
+            .with_leader_id(partition.leader.map_or(BrokerId(-1), broker_id))
+            .with_replica_nodes(replicas.map(broker_id).collect())
+            .with_offline_replicas(offline.map(broker_id).collect())
+            .with_isr_nodes(partition.isr.iter().copied().map(broker_id).collect())
     });
     MetadataResponseTopic::default()
-        .with_error_code(why)
+        .with_error_code(code)
         .with_partitions(partitions.collect())
         .with_name(Some(name))
 }
 
 /// The broker that coordinates a group.
 pub async fn coordinator(
-    cx: &Request,
-    asked: FindCoordinatorRequest,
-) -> Answered<FindCoordinatorResponse> {
-    let (state, answer) = (cx.state().await?, FindCoordinatorResponse::default());
-    let Some(broker) = state.coordinator(&asked.key) else {
-        let why = ResponseError::CoordinatorNotAvailable.code();
-        return Ok(answer.with_node_id(BrokerId(-1)).with_error_code(why));
+    cx: &RequestCtx,
+    request: FindCoordinatorRequest,
+) -> ApiResult<FindCoordinatorResponse> {
+    let (state, response) = (cx.state().await?, FindCoordinatorResponse::default());
+    let Some(broker) = state.coordinator(&request.key) else {
+        let code = ResponseError::CoordinatorNotAvailable.code();
+        return Ok(response.with_node_id(BrokerId(-1)).with_error_code(code));
     };
     let place = &state.members[&broker].place;
-    Ok(answer
-        .with_node_id(number(broker))
-        .with_host(host(cx, broker, place))
+    Ok(response
+        .with_node_id(broker_id(broker))
+        .with_host(advertised_host(cx, broker, place))
         .with_port(i32::from(place.port)))
 }
 
 /// Where this client reaches a broker. No client can connect to "every address" (0.0.0.0): for a broker that listens there,
 /// it gets the broker's host in `--peers`, or else the address by which it has reached this broker.
-fn host(cx: &Request, broker: Addr, place: &Place) -> StrBytes {
+fn advertised_host(cx: &RequestCtx, broker: Addr, place: &Place) -> StrBytes {
     let peer = cx.host.peers.get(&broker.0);
     let peer = peer.and_then(|socket| Some(socket.rsplit_once(':')?.0));
     let hosts = [Some(place.host.as_str()), peer].into_iter().flatten();
     let mut hosts = hosts.map(|host| host.trim_matches(['[', ']']));
     let found = hosts.find(|host| !host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()));
-    found.map_or_else(|| text(&cx.ends.server.to_string()), text)
+    found.map_or_else(|| str_bytes(&cx.ends.server.to_string()), str_bytes)
 }

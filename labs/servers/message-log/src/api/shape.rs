@@ -11,13 +11,13 @@
 const MAX_ELEMENTS: usize = 1 << 19;
 
 /// Whether `bytes` are one body of this shape, and nothing else.
-pub fn fits(shape: &str, bytes: &[u8]) -> bool {
-    let mut room = MAX_ELEMENTS;
-    walk(shape.as_bytes(), bytes, &mut room).is_some_and(<[u8]>::is_empty)
+pub fn matches(shape: &str, bytes: &[u8]) -> bool {
+    let mut elements_left = MAX_ELEMENTS;
+    skip(shape.as_bytes(), bytes, &mut elements_left).is_some_and(<[u8]>::is_empty)
 }
 
 /// The text at the beginning of `bytes`; empty if it is absent.
-pub fn text(bytes: &[u8]) -> Option<&[u8]> {
+pub fn peek_string(bytes: &[u8]) -> Option<&[u8]> {
     let (len, rest) = bytes.split_first_chunk::<2>()?;
     match i16::from_be_bytes(*len) {
         -1 => Some(&[]),
@@ -25,22 +25,22 @@ pub fn text(bytes: &[u8]) -> Option<&[u8]> {
     }
 }
 
-/// What is left of `bytes` behind this shape. `room` is the number of elements that may follow.
-fn walk<'b>(mut shape: &[u8], mut bytes: &'b [u8], room: &mut usize) -> Option<&'b [u8]> {
-    while let Some((first, rest)) = shape.split_first() {
+/// What is left of `bytes` behind this shape. `elements_left` is the number of elements that may follow.
+fn skip<'b>(mut shape: &[u8], mut bytes: &'b [u8], elements_left: &mut usize) -> Option<&'b [u8]> {
+    while let Some((symbol, rest)) = shape.split_first() {
         shape = rest;
-        bytes = match first {
-            b's' => bytes.get(2 + text(bytes)?.len()..)?,
+        bytes = match symbol {
+            b's' => bytes.get(2 + peek_string(bytes)?.len()..)?,
             b'b' => {
-                let (len, rest) = count(bytes)?;
+                let (len, rest) = split_count(bytes)?;
                 rest.get(len..)?
             }
             b'[' => {
-                let end = closing(shape)?;
-                let (count, mut left) = count(bytes)?;
-                *room = room.checked_sub(count)?;
+                let end = closing_bracket(shape)?;
+                let (count, mut left) = split_count(bytes)?;
+                *elements_left = elements_left.checked_sub(count)?;
                 for _ in 0..count {
-                    left = walk(&shape[..end], left, room)?;
+                    left = skip(&shape[..end], left, elements_left)?;
                 }
                 shape = &shape[end + 1..];
                 left
@@ -52,7 +52,7 @@ fn walk<'b>(mut shape: &[u8], mut bytes: &'b [u8], room: &mut usize) -> Option<&
 }
 
 /// A length or a count, and what stands behind it. Absent is 0.
-fn count(bytes: &[u8]) -> Option<(usize, &[u8])> {
+fn split_count(bytes: &[u8]) -> Option<(usize, &[u8])> {
     let (count, rest) = bytes.split_first_chunk::<4>()?;
     match i32::from_be_bytes(*count) {
         -1 => Some((0, rest)),
@@ -61,11 +61,11 @@ fn count(bytes: &[u8]) -> Option<(usize, &[u8])> {
 }
 
 /// Where the bracket closes that was opened before `shape`.
-fn closing(shape: &[u8]) -> Option<usize> {
-    let mut open = 1;
+fn closing_bracket(shape: &[u8]) -> Option<usize> {
+    let mut depth = 1;
     shape.iter().position(|c| {
-        open += i32::from(*c == b'[') - i32::from(*c == b']');
-        open == 0
+        depth += i32::from(*c == b'[') - i32::from(*c == b']');
+        depth == 0
     })
 }
 
@@ -75,23 +75,32 @@ mod tests {
 
     #[test]
     fn a_count_without_its_elements_is_refused() {
-        let one = [0, 0, 0, 1, 0, 2, b'a', b'b'];
-        assert!(fits("[s]", &one));
+        let one_string = [0, 0, 0, 1, 0, 2, b'a', b'b'];
+        assert!(matches("[s]", &one_string));
         for count in [2u8, 255] {
-            let mut lies = one;
-            lies[3] = count;
-            assert!(!fits("[s]", &lies), "{count} texts, and one is there");
+            let mut wrong_count = one_string;
+            wrong_count[3] = count;
+            assert!(
+                !matches("[s]", &wrong_count),
+                "{count} texts, and one is there"
+            );
         }
-        assert!(!fits("[s]", &[0x7f, 255, 255, 255]), "a huge count");
-        assert!(!fits("[s]", &one[..7]), "a text that ends too early");
-        assert!(!fits("s", &one), "bytes behind the request");
+        assert!(!matches("[s]", &[0x7f, 255, 255, 255]), "a huge count");
+        assert!(
+            !matches("[s]", &one_string[..7]),
+            "a text that ends too early"
+        );
+        assert!(!matches("s", &one_string), "bytes behind the request");
     }
 
     #[test]
     fn the_number_of_elements_is_limited() {
         let array = |len: usize| [&(len as u32).to_be_bytes()[..], &vec![0; len]].concat();
-        assert!(fits("[1]", &array(MAX_ELEMENTS)));
-        assert!(!fits("[1][1]", &[array(MAX_ELEMENTS), array(1)].concat()));
+        assert!(matches("[1]", &array(MAX_ELEMENTS)));
+        assert!(!matches(
+            "[1][1]",
+            &[array(MAX_ELEMENTS), array(1)].concat()
+        ));
     }
 
     #[test]
@@ -100,8 +109,8 @@ mod tests {
         let topics = [
             0, 0, 0, 2, 0, 1, b'a', 0, 0, 0, 1, 0, 0, 0, 9, 0, 1, b'b', 0, 0, 0, 0,
         ];
-        assert!(fits("[s[4]]", &topics));
-        assert!(!fits("[s[8]]", &topics));
-        assert!(fits("[s[4]]1", &[&topics[..], &[1]].concat()));
+        assert!(matches("[s[4]]", &topics));
+        assert!(!matches("[s[8]]", &topics));
+        assert!(matches("[s[4]]1", &[&topics[..], &[1]].concat()));
     }
 }

@@ -1,6 +1,6 @@
 //! Topics: create, grow and delete them.
 
-use super::{Answered, MAX_WAIT, Request, millis, number, settings, text};
+use super::{ApiResult, MAX_WAIT, RequestCtx, broker_id, millis, settings, str_bytes};
 use crate::cluster::{Command, Outcome, State, Topic};
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;
@@ -18,52 +18,62 @@ use tokio::time::{Instant, timeout_at};
 /// The most partitions of a topic.
 const MAX_PARTITIONS: u32 = 1_000;
 /// The longest name of a topic.
-pub const MAX_NAME: usize = 249;
+pub const MAX_NAME_LEN: usize = 249;
 /// A request waits at least this long for the other brokers. Many clients send the timeout 0.
-const LEAST_WAIT: Duration = Duration::from_secs(10);
-const TOO_LATE: &str = "too few brokers have answered in time; the change can still happen";
+const MIN_WAIT: Duration = Duration::from_secs(10);
+const TIMED_OUT: &str = "too few brokers have answered in time; the change can still happen";
 
 /// Why a request about a topic is refused, in Kafka's number and in a sentence.
-pub type Why = (ResponseError, String);
+pub type Rejection = (ResponseError, String);
 /// The brokers that a client wants for each partition.
-type Assignment<'a> = BTreeMap<i32, &'a [BrokerId]>;
+type Assignment<'entry> = BTreeMap<i32, &'entry [BrokerId]>;
 
 /// Whether a topic may have this name. It becomes the name of a folder.
-pub fn is_name(name: &str) -> bool {
-    let legal = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    (1..=MAX_NAME).contains(&name.len()) && name != "." && name != ".." && name.chars().all(legal)
+pub fn is_valid_name(name: &str) -> bool {
+    let is_legal = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    (1..=MAX_NAME_LEN).contains(&name.len())
+        && name != "."
+        && name != ".."
+        && name.chars().all(is_legal)
 }
 
 /// Creates the topics that a client only names: with one partition, and a replica on up to three brokers.
-pub async fn create_missing(cx: &Request, names: &[TopicName]) -> Answered<()> {
-    let (until, mut topic) = (deadline(0), CreatableTopic::default());
+pub async fn create_missing(cx: &RequestCtx, names: &[TopicName]) -> ApiResult<()> {
+    let (deadline, mut topic) = (deadline_after(0), CreatableTopic::default());
     (topic.num_partitions, topic.replication_factor) = (-1, -1);
     for name in names {
         topic.name = name.clone();
-        let command = creation(cx, &*cx.state().await?, &topic);
-        carry_out(cx, command, false, until).await?;
+        let command = create_command(cx, &*cx.state().await?, &topic);
+        submit(cx, command, false, deadline).await?;
     }
     Ok(())
 }
 
-pub async fn create(cx: &Request, asked: CreateTopicsRequest) -> Answered<CreateTopicsResponse> {
-    let (until, mut results) = (deadline(asked.timeout_ms), Vec::new());
-    for topic in asked.topics {
-        let command = creation(cx, &*cx.state().await?, &topic);
-        let (code, why) = carry_out(cx, command, asked.validate_only, until).await?;
-        let answer = CreatableTopicResult::default().with_name(topic.name);
-        results.push(answer.with_error_code(code).with_error_message(why));
+pub async fn create(
+    cx: &RequestCtx,
+    request: CreateTopicsRequest,
+) -> ApiResult<CreateTopicsResponse> {
+    let (deadline, mut results) = (deadline_after(request.timeout_ms), Vec::new());
+    for topic in request.topics {
+        let command = create_command(cx, &*cx.state().await?, &topic);
+        let (code, message) = submit(cx, command, request.validate_only, deadline).await?;
+        let response = CreatableTopicResult::default().with_name(topic.name);
+        results.push(response.with_error_code(code).with_error_message(message));
     }
     Ok(CreateTopicsResponse::default().with_topics(results))
 }
 
-fn creation(cx: &Request, state: &State, topic: &CreatableTopic) -> Result<Command, Why> {
+fn create_command(
+    cx: &RequestCtx,
+    state: &State,
+    topic: &CreatableTopic,
+) -> Result<Command, Rejection> {
     if state.topics.contains_key(topic.name.as_str()) {
-        return Err(exists());
+        return Err(already_exists());
     }
-    if !is_name(&topic.name) {
-        let text = "a name has 1 to 249 letters, digits, dots, dashes and underscores";
-        return Err((ResponseError::InvalidTopicException, text.into()));
+    if !is_valid_name(&topic.name) {
+        let message = "a name has 1 to 249 letters, digits, dots, dashes and underscores";
+        return Err((ResponseError::InvalidTopicException, message.into()));
     }
     let brokers = cx.host.members.clone();
     let replication = match topic.replication_factor {
@@ -71,121 +81,140 @@ fn creation(cx: &Request, state: &State, topic: &CreatableTopic) -> Result<Comma
         factor => usize::try_from(factor).unwrap_or(0),
     };
     if !(1..=brokers.len()).contains(&replication) {
-        let most = brokers.len();
-        let text = format!("a partition has 1 to {most} replicas here: one on each broker");
-        return Err((ResponseError::InvalidReplicationFactor, text));
+        let max = brokers.len();
+        let message = format!("a partition has 1 to {max} replicas here: one on each broker");
+        return Err((ResponseError::InvalidReplicationFactor, message));
     }
-    let partitions = count(match topic.num_partitions {
+    let partitions = check_partition_count(match topic.num_partitions {
         -1 => i32::try_from(topic.assignments.len().max(1)).unwrap_or(i32::MAX),
         partitions => partitions,
     })?;
-    let given = topic.assignments.iter();
-    let given = given.map(|a| (a.partition_index, &a.broker_ids[..]));
-    check_places(cx, 0..partitions.cast_signed(), given.collect())?;
-    let new = Topic {
+    let assignment = topic.assignments.iter();
+    let assignment = assignment.map(|entry| (entry.partition_index, &entry.broker_ids[..]));
+    check_assignment(cx, 0..partitions.cast_signed(), assignment.collect())?;
+    let new_topic = Topic {
         id: 0, // The brokers choose it.
-        settings: settings::wanted(&topic.configs)?,
+        settings: settings::parse(&topic.configs)?,
         brokers,
         replication,
         partitions: Vec::new(),
     };
-    Ok(Command::Create(topic.name.to_string(), new, partitions))
+    Ok(Command::Create(
+        topic.name.to_string(),
+        new_topic,
+        partitions,
+    ))
 }
 
-fn count(partitions: i32) -> Result<u32, Why> {
-    let text = format!("a topic has 1 to {MAX_PARTITIONS} partitions, and not {partitions}");
+fn check_partition_count(partitions: i32) -> Result<u32, Rejection> {
+    let message = format!("a topic has 1 to {MAX_PARTITIONS} partitions, and not {partitions}");
     u32::try_from(partitions)
         .ok()
         .filter(|partitions| (1..=MAX_PARTITIONS).contains(partitions))
-        .ok_or((ResponseError::InvalidPartitions, text))
+        .ok_or((ResponseError::InvalidPartitions, message))
 }
 
 /// The brokers place the replicas. So an assignment of the `new` partitions is accepted only if no other is possible.
-fn check_places(cx: &Request, new: Range<i32>, given: Assignment) -> Result<(), Why> {
-    let is_here = given.values().all(|ids| *ids == [number(cx.host.me)]);
-    if given.is_empty() || (cx.host.members.len() == 1 && is_here && given.into_keys().eq(new)) {
+fn check_assignment(
+    cx: &RequestCtx,
+    new: Range<i32>,
+    assignment: Assignment,
+) -> Result<(), Rejection> {
+    let names_only_us = assignment
+        .values()
+        .all(|ids| *ids == [broker_id(cx.host.me)]);
+    if assignment.is_empty()
+        || (cx.host.members.len() == 1 && names_only_us && assignment.into_keys().eq(new))
+    {
         return Ok(());
     }
-    let text = "log-server places the replicas itself: leave out the replica assignment";
-    Err((ResponseError::InvalidReplicaAssignment, text.into()))
+    let message = "log-server places the replicas itself: leave out the replica assignment";
+    Err((ResponseError::InvalidReplicaAssignment, message.into()))
 }
 
 pub async fn grow(
-    cx: &Request,
-    asked: CreatePartitionsRequest,
-) -> Answered<CreatePartitionsResponse> {
-    let (until, mut results) = (deadline(asked.timeout_ms), Vec::new());
-    for topic in asked.topics {
+    cx: &RequestCtx,
+    request: CreatePartitionsRequest,
+) -> ApiResult<CreatePartitionsResponse> {
+    let (deadline, mut results) = (deadline_after(request.timeout_ms), Vec::new());
+    for topic in request.topics {
         let command = match cx.state().await?.topics.get(topic.name.as_str()) {
-            Some(known) => growth(cx, &topic, known.partitions.len()),
-            None => Err(missing()),
+            Some(known) => grow_command(cx, &topic, known.partitions.len()),
+            None => Err(unknown_topic()),
         };
-        let (code, why) = carry_out(cx, command, asked.validate_only, until).await?;
-        let answer = CreatePartitionsTopicResult::default().with_name(topic.name);
-        results.push(answer.with_error_code(code).with_error_message(why));
+        let (code, message) = submit(cx, command, request.validate_only, deadline).await?;
+        let response = CreatePartitionsTopicResult::default().with_name(topic.name);
+        results.push(response.with_error_code(code).with_error_message(message));
     }
     Ok(CreatePartitionsResponse::default().with_results(results))
 }
 
-fn growth(cx: &Request, topic: &CreatePartitionsTopic, size: usize) -> Result<Command, Why> {
-    let wanted = count(topic.count)?;
-    if wanted as usize <= size {
-        let text = format!("the topic has {size} partitions already");
-        return Err((ResponseError::InvalidPartitions, text));
+fn grow_command(
+    cx: &RequestCtx,
+    topic: &CreatePartitionsTopic,
+    current: usize,
+) -> Result<Command, Rejection> {
+    let wanted = check_partition_count(topic.count)?;
+    if wanted as usize <= current {
+        let message = format!("the topic has {current} partitions already");
+        return Err((ResponseError::InvalidPartitions, message));
     }
-    let given = topic
+    let assignment = topic
         .assignments
         .iter()
         .flatten()
-        .map(|a| &a.broker_ids[..]);
-    let first = size as i32;
-    check_places(cx, first..topic.count, (first..).zip(given).collect())?;
+        .map(|entry| &entry.broker_ids[..]);
+    let first = current as i32;
+    check_assignment(cx, first..topic.count, (first..).zip(assignment).collect())?;
     Ok(Command::Grow(topic.name.to_string(), wanted))
 }
 
-pub async fn delete(cx: &Request, asked: DeleteTopicsRequest) -> Answered<DeleteTopicsResponse> {
-    let (until, mut responses) = (deadline(asked.timeout_ms), Vec::new());
-    for name in asked.topic_names {
-        let (code, _) = carry_out(cx, Ok(Command::Delete(name.to_string())), false, until).await?;
-        let answer = DeletableTopicResult::default().with_error_code(code);
-        responses.push(answer.with_name(Some(name)));
+pub async fn delete(
+    cx: &RequestCtx,
+    request: DeleteTopicsRequest,
+) -> ApiResult<DeleteTopicsResponse> {
+    let (deadline, mut responses) = (deadline_after(request.timeout_ms), Vec::new());
+    for name in request.topic_names {
+        let (code, _) = submit(cx, Ok(Command::Delete(name.to_string())), false, deadline).await?;
+        let response = DeletableTopicResult::default().with_error_code(code);
+        responses.push(response.with_name(Some(name)));
     }
     Ok(DeleteTopicsResponse::default().with_responses(responses))
 }
 
-fn deadline(timeout_ms: i32) -> Instant {
-    Instant::now() + millis(timeout_ms).clamp(LEAST_WAIT, MAX_WAIT)
+fn deadline_after(timeout_ms: i32) -> Instant {
+    Instant::now() + millis(timeout_ms).clamp(MIN_WAIT, MAX_WAIT)
 }
 
 /// Carries out a command that was not refused. Returns the error and the message for the client.
-async fn carry_out(
-    cx: &Request,
-    command: Result<Command, Why>,
+async fn submit(
+    cx: &RequestCtx,
+    command: Result<Command, Rejection>,
     validate_only: bool,
-    until: Instant,
-) -> Answered<(i16, Option<StrBytes>)> {
-    let (error, why) = match command {
-        Err(why) => why,
+    deadline: Instant,
+) -> ApiResult<(i16, Option<StrBytes>)> {
+    let (error, message) = match command {
+        Err(rejection) => rejection,
         Ok(_) if validate_only => return Ok((0, None)),
-        Ok(command) => match timeout_at(until, cx.change(command)).await {
+        Ok(command) => match timeout_at(deadline, cx.change(command)).await {
             Ok(outcome) => match outcome? {
                 Outcome::Done => return Ok((0, None)),
-                Outcome::Exists => exists(),
-                Outcome::TimedOut => (ResponseError::RequestTimedOut, TOO_LATE.into()),
-                _ => missing(),
+                Outcome::Exists => already_exists(),
+                Outcome::TimedOut => (ResponseError::RequestTimedOut, TIMED_OUT.into()),
+                _ => unknown_topic(),
             },
-            Err(_) => (ResponseError::RequestTimedOut, TOO_LATE.into()),
+            Err(_) => (ResponseError::RequestTimedOut, TIMED_OUT.into()),
         },
     };
-    Ok((error.code(), Some(text(&why))))
+    Ok((error.code(), Some(str_bytes(&message))))
 }
 
-fn exists() -> Why {
-    let text = "there is a topic of this name already";
-    (ResponseError::TopicAlreadyExists, text.into())
+fn already_exists() -> Rejection {
+    let message = "there is a topic of this name already";
+    (ResponseError::TopicAlreadyExists, message.into())
 }
 
-pub fn missing() -> Why {
-    let text = "there is no topic of this name";
-    (ResponseError::UnknownTopicOrPartition, text.into())
+pub fn unknown_topic() -> Rejection {
+    let message = "there is no topic of this name";
+    (ResponseError::UnknownTopicOrPartition, message.into())
 }

@@ -11,13 +11,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// An envelope that was not applied for this long is sent again.
-const REPEAT: Duration = Duration::from_millis(500);
+const RETRY_AFTER: Duration = Duration::from_millis(500);
 /// Bytes of the log after which an image of the state takes its place.
-const LOG_BYTES: usize = 4 << 20;
+const MIN_COMPACTION_BYTES: usize = 4 << 20;
 
 /// An envelope that has left, and was not applied yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct UnderWay {
+pub(super) struct InFlight {
     envelope: Envelope,
     /// Who waits for each command.
     clients: Vec<Option<OpId>>,
@@ -26,23 +26,23 @@ pub(super) struct UnderWay {
 
 impl Broker {
     /// Every handler ends with this: handles what Raft has reported, and sends the commands that wait.
-    pub(super) fn finish(&mut self, cx: &mut Ctx<'_, Self>) {
+    pub(super) fn finish_step(&mut self, cx: &mut Ctx<'_, Self>) {
         loop {
-            while let Some(report) = self.inbox.pop_front() {
-                self.hear(cx, report);
+            while let Some(event) = self.inbox.pop_front() {
+                self.on_raft_event(cx, event);
             }
-            let was_held_back = matches!(self.id, ClusterNumber::Proposed(_));
-            self.review_id(cx);
-            if was_held_back && matches!(self.id, ClusterNumber::Committed(_)) {
+            let was_held_back = matches!(self.cluster_id, ClusterNumber::Proposed(_));
+            self.update_cluster_id(cx);
+            if was_held_back && matches!(self.cluster_id, ClusterNumber::Committed(_)) {
                 self.propose(cx);
             }
-            self.send(cx);
+            self.send_next_envelope(cx);
             if self.inbox.is_empty() {
                 break;
             }
         }
         if self.is_registered(cx.me()) && self.state.id != 0 {
-            for id in std::mem::take(&mut self.ready) {
+            for id in std::mem::take(&mut self.ready_waiters) {
                 cx.ret(id, Answer::Done);
             }
         }
@@ -53,8 +53,8 @@ impl Broker {
         member.is_some_and(|member| member.alive && member.life == self.life)
     }
 
-    fn hear(&mut self, cx: &mut Ctx<'_, Self>, report: Ret) {
-        match report {
+    fn on_raft_event(&mut self, cx: &mut Ctx<'_, Self>, event: Ret) {
+        match event {
             Ret::Committed { index, command, .. } => {
                 self.applied = index;
                 if let Some(command) = command {
@@ -64,19 +64,19 @@ impl Broker {
             }
             Ret::Install { index, image, .. } => {
                 self.applied = index;
-                self.image_bytes = image.bytes().len();
+                self.snapshot_bytes = image.bytes().len();
                 // The image of an earlier release lacks the last fields. A zero stands for an empty one.
                 self.state = Arc::new(decode(&[image.bytes(), &[0; 8]].concat()));
-                self.find_own(cx.me());
-                self.leave_groups(cx);
-                self.tell_logs(cx);
+                self.requeue_if_in_snapshot(cx.me());
+                self.reset_groups(cx);
+                self.announce_partitions(cx);
             }
             Ret::Role { leader, mine, .. } => {
-                if mine && !self.mine {
+                if mine && !self.is_controller {
                     let members = self.state.members.keys();
-                    self.heard = members.map(|broker| (*broker, cx.now())).collect();
+                    self.last_heartbeat = members.map(|broker| (*broker, cx.now())).collect();
                 }
-                (self.leader, self.mine) = (leader, mine);
+                (self.controller, self.is_controller) = (leader, mine);
                 self.appended.clear();
                 self.propose(cx);
             }
@@ -89,57 +89,59 @@ impl Broker {
         self.log_bytes += bytes.len();
         let outcomes = Arc::make_mut(&mut self.state).apply(&envelope);
         if let Some(outcomes) = outcomes {
-            let own = self.under_way.take_if(|own| own.envelope == envelope);
-            let clients = own.map(|own| own.clients).unwrap_or_default();
+            let sent = self.in_flight.take_if(|sent| sent.envelope == envelope);
+            let clients = sent.map(|sent| sent.clients).unwrap_or_default();
             for (client, outcome) in clients.into_iter().zip(outcomes) {
                 if let Some(id) = client {
                     cx.ret(id, Answer::Changed(outcome));
                 }
             }
         }
-        let only_stores = |c: &Command| c.group().is_some() && !matches!(c, Command::Forget(_));
-        if !envelope.commands.iter().all(only_stores) {
-            self.tell_logs(cx);
-            self.review_groups(cx, false);
+        let only_updates_group =
+            |command: &Command| command.group().is_some() && !matches!(command, Command::Forget(_));
+        if !envelope.commands.iter().all(only_updates_group) {
+            self.announce_partitions(cx);
+            self.reconcile_groups(cx, false);
         }
     }
 
     /// The state was replaced by an image, which can have the effect of the envelope that is under way. Its outcome is not
     /// known, so its commands leave again.
-    fn find_own(&mut self, me: Addr) {
+    fn requeue_if_in_snapshot(&mut self, me: Addr) {
         let member = self.state.members.get(&me);
         let Some((life, number)) = member.map(|member| (member.life, member.number)) else {
             return;
         };
-        let is_in = |own: &mut UnderWay| own.envelope.life == life && own.envelope.number <= number;
-        if let Some(own) = self.under_way.take_if(is_in) {
-            self.put_back(own);
+        let is_included =
+            |sent: &mut InFlight| sent.envelope.life == life && sent.envelope.number <= number;
+        if let Some(sent) = self.in_flight.take_if(is_included) {
+            self.requeue(sent);
         }
     }
 
-    fn put_back(&mut self, own: UnderWay) {
-        let commands = own.envelope.commands.into_iter().zip(own.clients);
+    fn requeue(&mut self, sent: InFlight) {
+        let commands = sent.envelope.commands.into_iter().zip(sent.clients);
         for (command, client) in commands.rev() {
             if !matches!(command, Command::Register(_)) {
-                self.waiting.push_front((command, client));
+                self.queue.push_front((command, client));
             }
         }
     }
 
     /// Sends the next envelope, if none is under way. A broker that is not registered registers first, and so does one that has
     /// lost records.
-    fn send(&mut self, cx: &mut Ctx<'_, Self>) {
+    fn send_next_envelope(&mut self, cx: &mut Ctx<'_, Self>) {
         let me = cx.me();
-        let reports = self.reports && self.under_way.is_none();
-        let commands: Vec<(Command, Option<OpId>)> = if reports || !self.is_registered(me) {
-            let past = self.state.members.get(&me).map_or(0, |member| member.life);
-            if self.under_way.is_some() && self.life > past {
+        let must_report = self.must_report_loss && self.in_flight.is_none();
+        let commands: Vec<(Command, Option<OpId>)> = if must_report || !self.is_registered(me) {
+            let last_life = self.state.members.get(&me).map_or(0, |member| member.life);
+            if self.in_flight.is_some() && self.life > last_life {
                 return;
             }
-            vec![(self.register(cx, past), None)]
-        } else if self.under_way.is_none() && !self.waiting.is_empty() {
-            self.number += 1;
-            self.waiting.take()
+            vec![(self.register(cx, last_life), None)]
+        } else if self.in_flight.is_none() && !self.queue.is_empty() {
+            self.envelope_number += 1;
+            self.queue.take_envelope()
         } else {
             return;
         };
@@ -147,10 +149,10 @@ impl Broker {
         let envelope = Envelope {
             from: me,
             life: self.life,
-            number: self.number,
+            number: self.envelope_number,
             commands,
         };
-        self.under_way = Some(UnderWay {
+        self.in_flight = Some(InFlight {
             envelope,
             clients,
             sent_at: cx.now(),
@@ -159,19 +161,19 @@ impl Broker {
     }
 
     /// Begins a life. Nothing of the last one counts any more.
-    fn register(&mut self, cx: &mut Ctx<'_, Self>, past: u64) -> Command {
-        if let Some(own) = self.under_way.take() {
-            self.put_back(own);
+    fn register(&mut self, cx: &mut Ctx<'_, Self>, last_life: u64) -> Command {
+        if let Some(sent) = self.in_flight.take() {
+            self.requeue(sent);
         }
-        let date = u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
-        (self.life, self.number) = (next_life(date, past), 0);
-        self.leave_groups(cx);
+        let now_micros = u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
+        (self.life, self.envelope_number) = (next_life(now_micros, last_life), 0);
+        self.reset_groups(cx);
         let mut complete = cx.cfg().complete.clone();
-        let served = self.told.iter();
+        let served = self.announced.iter();
         complete.extend(served.map(|(partition, (topic, _))| (partition.clone(), *topic)));
         complete.retain(|partition, topic| self.damaged.get(partition) != Some(&*topic));
-        self.reports = false;
-        self.waiting.push_back((Command::Identify(self.life), None));
+        self.must_report_loss = false;
+        self.queue.push_back((Command::Identify(self.life), None));
         Command::Register(Registration {
             place: cx.cfg().place.clone(),
             complete,
@@ -180,42 +182,46 @@ impl Broker {
 
     /// This broker has missed a part of the log, in which the groups can have had another coordinator. What their members
     /// have committed there must not be replaced by what waits here.
-    fn leave_groups(&mut self, cx: &mut Ctx<'_, Self>) {
-        self.review_groups(cx, true);
-        let of_groups = self.waiting.iter().filter(|(c, _)| c.group().is_some());
-        for id in of_groups.filter_map(|(_, client)| *client) {
+    fn reset_groups(&mut self, cx: &mut Ctx<'_, Self>) {
+        self.reconcile_groups(cx, true);
+        let group_commands = self
+            .queue
+            .iter()
+            .filter(|(command, _)| command.group().is_some());
+        for id in group_commands.filter_map(|(_, client)| *client) {
             cx.ret(id, Answer::Changed(Outcome::NotCoordinator));
         }
-        self.waiting.remove(|command| command.group().is_some());
+        self.queue.remove_if(|command| command.group().is_some());
     }
 
     /// A partition's leader proposes other in-sync replicas. It repeats the proposal until the partition's state changes, so
     /// only the latest one waits.
-    pub(super) fn alter(&mut self, partition: TopicPartition, proposal: AlterPartition) {
-        let is_older = |c: &Command| matches!(c, Command::Alter(of, _) if *of == partition);
-        self.waiting.remove(is_older);
-        self.waiting
+    pub(super) fn queue_isr_change(&mut self, partition: TopicPartition, proposal: AlterPartition) {
+        let is_older =
+            |command: &Command| matches!(command, Command::Alter(other, _) if *other == partition);
+        self.queue.remove_if(is_older);
+        self.queue
             .push_back((Command::Alter(partition, proposal), None));
     }
 
     /// A replica here has lost records. If there are others, one of them has to lead. So this broker registers again, and does not
     /// name the replica as complete.
-    pub(super) fn lose_records(&mut self, partition: TopicPartition) {
+    pub(super) fn on_records_lost(&mut self, partition: TopicPartition) {
         if let Some(topic) = self.state.topics.get(&partition.topic) {
-            self.reports |= topic.replication > 1;
+            self.must_report_loss |= topic.replication > 1;
             self.damaged.insert(partition, topic.id);
         }
     }
 
     /// Brings the envelope that is under way to the controller.
     fn propose(&mut self, cx: &mut Ctx<'_, Self>) {
-        let Some(own) = &mut self.under_way else {
+        let Some(sent) = &mut self.in_flight else {
             return;
         };
-        own.sent_at = cx.now();
-        let envelope = own.envelope.clone();
-        match self.leader {
-            _ if self.mine => self.append(cx, &envelope),
+        sent.sent_at = cx.now();
+        let envelope = sent.envelope.clone();
+        match self.controller {
+            _ if self.is_controller => self.append(cx, &envelope),
             Some(leader) => cx.send(leader, Msg::Propose(envelope)),
             None => {}
         }
@@ -224,51 +230,55 @@ impl Broker {
     /// On the controller: appends an envelope to the log, unless it's already there. A broker
     /// repeats its envelope until it's applied, so copies would make a slow disk slower still.
     pub(super) fn append(&mut self, cx: &mut Ctx<'_, Self>, envelope: &Envelope) {
-        let name = (envelope.life, envelope.number);
-        let is_copy = self.appended.get(&envelope.from) == Some(&name);
+        let envelope_id = (envelope.life, envelope.number);
+        let is_duplicate = self.appended.get(&envelope.from) == Some(&envelope_id);
         // See `founding.rs` for why nothing may follow an ID that isn't committed.
-        if is_copy || matches!(self.id, ClusterNumber::Proposed(_)) {
+        if is_duplicate || matches!(self.cluster_id, ClusterNumber::Proposed(_)) {
             return;
         }
         if self.append_entry(cx, encode(envelope)) {
-            self.appended.insert(envelope.from, name);
-            self.review_id(cx);
+            self.appended.insert(envelope.from, envelope_id);
+            self.update_cluster_id(cx);
         }
     }
 
     /// Sends the envelope that is under way again, if it was not applied in time.
-    pub(super) fn repeat(&mut self, cx: &mut Ctx<'_, Self>) {
-        let late = |own: &UnderWay| cx.now() - own.sent_at > REPEAT;
-        if self.under_way.as_ref().is_some_and(late) {
+    pub(super) fn retry_if_overdue(&mut self, cx: &mut Ctx<'_, Self>) {
+        let is_overdue = |sent: &InFlight| cx.now() - sent.sent_at > RETRY_AFTER;
+        if self.in_flight.as_ref().is_some_and(is_overdue) {
             self.propose(cx);
         }
     }
 
     /// On the controller: declares brokers lost whose session has expired.
-    pub(super) fn find_lost(&mut self, cx: &mut Ctx<'_, Self>) {
+    pub(super) fn expire_sessions(&mut self, cx: &mut Ctx<'_, Self>) {
         let (now, session) = (cx.now(), cx.cfg().session);
         for (broker, member) in &self.state.members {
-            let heard = *self.heard.entry(*broker).or_insert(now);
+            let last_heartbeat = *self.last_heartbeat.entry(*broker).or_insert(now);
             let lost = Command::Lost(*broker, member.life);
-            let asked = || {
-                let under_way = self.under_way.iter().flat_map(|own| &own.envelope.commands);
-                let waiting = self.waiting.iter().map(|(command, _)| command);
-                under_way.chain(waiting).any(|command| *command == lost)
+            let is_pending = || {
+                let in_flight = self
+                    .in_flight
+                    .iter()
+                    .flat_map(|sent| &sent.envelope.commands);
+                let waiting = self.queue.iter().map(|(command, _)| command);
+                in_flight.chain(waiting).any(|command| *command == lost)
             };
-            if *broker != cx.me() && member.alive && now - heard > session && !asked() {
-                self.waiting.push_back((lost, None));
+            if *broker != cx.me() && member.alive && now - last_heartbeat > session && !is_pending()
+            {
+                self.queue.push_back((lost, None));
             }
         }
     }
 
     /// Sends [`LOGS`] what is new about the partitions of this broker. While it is not registered, its copy of the state can be
     /// old.
-    fn tell_logs(&mut self, cx: &mut Ctx<'_, Self>) {
+    fn announce_partitions(&mut self, cx: &mut Ctx<'_, Self>) {
         let me = cx.me();
         if !self.is_registered(me) {
             return;
         }
-        let before = std::mem::take(&mut self.told);
+        let previous = std::mem::take(&mut self.announced);
         for (name, topic) in &self.state.topics {
             for (state, index) in topic.partitions.iter().zip(0..) {
                 if !state.replicas.contains(&me) {
@@ -276,7 +286,7 @@ impl Broker {
                 }
                 let partition = TopicPartition::new(name, index);
                 let version = (topic.id, state.partition_epoch);
-                if before.get(&partition) != Some(&version) {
+                if previous.get(&partition) != Some(&version) {
                     let served = Served {
                         topic: topic.id,
                         settings: topic.settings,
@@ -285,39 +295,41 @@ impl Broker {
                     };
                     cx.send(LOGS, Msg::Serve(partition.clone(), Box::new(served)));
                 }
-                self.told.insert(partition, version);
+                self.announced.insert(partition, version);
             }
         }
-        let has_lost = before.keys().any(|gone| !self.told.contains_key(gone));
-        if !std::mem::replace(&mut self.cleaned, true) || has_lost {
-            cx.send(LOGS, Msg::Keep(self.told.keys().cloned().collect()));
+        let any_removed = previous
+            .keys()
+            .any(|partition| !self.announced.contains_key(partition));
+        if !std::mem::replace(&mut self.has_pruned, true) || any_removed {
+            cx.send(LOGS, Msg::Keep(self.announced.keys().cloned().collect()));
         }
     }
 
     /// Puts an image of the state in place of a log that has become long.
     fn compact(&mut self, cx: &mut Ctx<'_, Self>) {
-        if self.log_bytes < LOG_BYTES.max(2 * self.image_bytes) {
+        if self.log_bytes < MIN_COMPACTION_BYTES.max(2 * self.snapshot_bytes) {
             return;
         }
         let image = encode(&*self.state);
-        (self.log_bytes, self.image_bytes) = (0, image.len());
+        (self.log_bytes, self.snapshot_bytes) = (0, image.len());
         let compact = Op::Compact {
             index: self.applied,
             image: image.into(),
         };
-        self.raft(cx, |raft, cx| raft.on_op(cx, OTHER, compact));
+        self.with_raft(cx, |raft, cx| raft.on_op(cx, OTHER, compact));
     }
 }
 
-/// The number of a registration at `date`, in microseconds, after the registration `past`.
-fn next_life(date: u64, past: u64) -> u64 {
-    if date > past {
-        return date;
+/// The number of a registration at `now_micros`, in microseconds, after the registration `last_life`.
+fn next_life(now_micros: u64, last_life: u64) -> u64 {
+    if now_micros > last_life {
+        return now_micros;
     }
     // The clock was set back. An earlier run can have registered as `past + 1`, in a part of the
     // log that is not applied yet. This run would take that registration for its own, and delete
     // the partitions of all later topics. The clock's microseconds serve as a random number.
-    past + 1 + date % 1_000_000
+    last_life + 1 + now_micros % 1_000_000
 }
 
 fn encode(value: &impl serde::Serialize) -> Vec<u8> {

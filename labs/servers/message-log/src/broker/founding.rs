@@ -16,7 +16,7 @@ use node::{Ctx, Node};
 
 impl ClusterMember for Broker {
     fn cluster(&self) -> ClusterNumber {
-        self.id
+        self.cluster_id
     }
 
     fn wants_to_lead(msg: &Msg) -> bool {
@@ -26,11 +26,11 @@ impl ClusterMember for Broker {
 
 impl Broker {
     /// Updates what this broker knows about the ID.
-    pub(super) fn review_id(&mut self, cx: &Ctx<'_, Self>) {
+    pub(super) fn update_cluster_id(&mut self, cx: &Ctx<'_, Self>) {
         if self.state.id != 0 {
-            self.id = ClusterNumber::Committed(self.state.id);
-        } else if !matches!(self.id, ClusterNumber::Committed(_)) {
-            self.id = self.id_in_log(cx);
+            self.cluster_id = ClusterNumber::Committed(self.state.id);
+        } else if !matches!(self.cluster_id, ClusterNumber::Committed(_)) {
+            self.cluster_id = self.id_in_log(cx);
         }
     }
 

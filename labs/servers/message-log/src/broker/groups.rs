@@ -1,7 +1,7 @@
 //! The members of consumer groups. The decisions are those of `dist_message_log::Group`. The committed offsets are in the
 //! state that all brokers agree on, and so is a [`Roster`] of each group: its members go on with the next coordinator.
 
-use super::waiting::size;
+use super::waiting::estimated_size;
 use super::{Answer, Broker, Clock};
 use crate::cluster::{Client, Command, Commits, Outcome, Roster, Seat};
 use dist_message_log::{
@@ -16,11 +16,11 @@ pub(super) const CONSUMER: &str = "consumer";
 
 /// The largest roster that's stored. It has to fit in one message between brokers. The members of a
 /// larger group have to join again when it gets another coordinator.
-const MAX_ROSTER: usize = 60 << 20;
+const MAX_ROSTER_BYTES: usize = 60 << 20;
 
 /// A group that this broker coordinates.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub(super) struct Entry {
+pub(super) struct GroupEntry {
     pub group: Group,
     pub kind: String,
     clients: BTreeMap<MemberId, Client>,
@@ -28,10 +28,10 @@ pub(super) struct Entry {
     stored: (Generation, Phase),
 }
 
-impl Entry {
+impl GroupEntry {
     /// The sessions of the members begin `now`.
-    fn of(roster: &Roster, now: LocalTime) -> Entry {
-        let mut entry = Entry::default();
+    fn from_roster(roster: &Roster, now: LocalTime) -> GroupEntry {
+        let mut entry = GroupEntry::default();
         for (id, seat) in &roster.members {
             let mut member = GroupMember::new(now, seat.session, seat.rebalance);
             member.protocols = seat.protocols.clone();
@@ -47,7 +47,7 @@ impl Entry {
         entry
     }
 
-    fn roster(&self) -> Roster {
+    fn to_roster(&self) -> Roster {
         let seats = self.group.members.iter().map(|(id, member)| {
             let seat = Seat {
                 client: self.clients.get(id).cloned().unwrap_or_default(),
@@ -81,14 +81,14 @@ impl Broker {
         if entry.group.members.is_empty() {
             entry.kind = kind;
         } else if entry.kind != kind {
-            return cx.ret(id, refusal(GroupError::InconsistentProtocol));
+            return cx.ret(id, rejection(GroupError::InconsistentProtocol));
         }
         self.next_member += 1;
         let new_id = MemberId(format!("{:.255}-{}", client.id, self.next_member));
         let member = join.member.clone().unwrap_or_else(|| new_id.clone());
         entry.clients.insert(member, client);
-        let answers = entry.group.join(cx.now(), Caller::Client(id), new_id, join);
-        self.answer_members(cx, name, answers);
+        let replies = entry.group.join(cx.now(), Caller::Client(id), new_id, join);
+        self.finish_group_step(cx, name, replies);
     }
 
     /// A member asks for its assignment, sends a heartbeat, or leaves.
@@ -101,7 +101,7 @@ impl Broker {
     ) {
         let (now, caller) = (cx.now(), Caller::Client(id));
         let group = &mut self.groups.entry(name.to_owned()).or_default().group;
-        let answers = match request {
+        let replies = match request {
             GroupRequest::Sync {
                 member,
                 generation,
@@ -111,13 +111,13 @@ impl Broker {
                 vec![(caller, group.heartbeat(now, &member, generation))]
             }
             GroupRequest::Leave { member } if group.members.contains_key(&member) => {
-                let mut answers = group.leave(now, &member);
-                answers.push((caller, GroupReply::Left));
-                answers
+                let mut replies = group.leave(now, &member);
+                replies.push((caller, GroupReply::Left));
+                replies
             }
             _ => vec![(caller, GroupReply::Refused(GroupError::UnknownMember))],
         };
-        self.answer_members(cx, name, answers);
+        self.finish_group_step(cx, name, replies);
     }
 
     /// See [`super::Ask::Commit`].
@@ -126,31 +126,43 @@ impl Broker {
         cx: &mut Ctx<'_, Self>,
         id: OpId,
         name: String,
-        by: Option<(MemberId, Generation)>,
+        committer: Option<(MemberId, Generation)>,
         offsets: Commits,
     ) {
-        let allowed = match (by, self.groups.get_mut(&name)) {
+        let allowed = match (committer, self.groups.get_mut(&name)) {
             // The group only decides. The offsets are stored for all brokers.
             (Some((member, generation)), Some(entry)) => {
                 entry.group.commit(&member, generation, Vec::new())
             }
-            (None, entry) if entry.as_ref().is_none_or(|e| e.group.members.is_empty()) => Ok(()),
+            (None, entry)
+                if entry
+                    .as_ref()
+                    .is_none_or(|entry| entry.group.members.is_empty()) =>
+            {
+                Ok(())
+            }
             _ => Err(GroupError::UnknownMember),
         };
         match allowed {
             Ok(()) => self.submit(cx, Command::Commit(name, offsets), id),
-            Err(why) => cx.ret(id, refusal(why)),
+            Err(err) => cx.ret(id, rejection(err)),
         }
     }
 
     pub(super) fn describe(&self, name: &str) -> Answer {
-        let bare = Entry {
+        let offsets_only = GroupEntry {
             kind: CONSUMER.to_owned(),
-            ..Entry::default()
+            ..GroupEntry::default()
         };
-        let bare = self.state.offsets.contains_key(name).then_some(&bare);
-        match self.groups.get(name).or(bare) {
-            Some(e) => Answer::Described(e.group.phase, e.group.protocol(), e.roster()),
+        let offsets_only = self
+            .state
+            .offsets
+            .contains_key(name)
+            .then_some(&offsets_only);
+        match self.groups.get(name).or(offsets_only) {
+            Some(entry) => {
+                Answer::Described(entry.group.phase, entry.group.protocol(), entry.to_roster())
+            }
             None => Answer::Changed(Outcome::Missing),
         }
     }
@@ -165,13 +177,13 @@ impl Broker {
         cx.ret(id, Answer::Changed(outcome));
     }
 
-    /// Gives up the groups that have another coordinator now, or `all` groups; their members look for the coordinator. Takes
+    /// Gives up the groups that have another coordinator now, or `drop_all` groups; their members look for the coordinator. Takes
     /// over the groups that this broker coordinates now.
-    pub(super) fn review_groups(&mut self, cx: &mut Ctx<'_, Self>, all: bool) {
+    pub(super) fn reconcile_groups(&mut self, cx: &mut Ctx<'_, Self>, drop_all: bool) {
         for (name, entry) in std::mem::take(&mut self.groups) {
             let is_deleted =
                 entry.group.members.is_empty() && !self.state.rosters.contains_key(&name);
-            if !all && !is_deleted && self.coordinates(cx.me(), &name) {
+            if !drop_all && !is_deleted && self.coordinates(cx.me(), &name) {
                 self.groups.insert(name, entry);
                 continue;
             }
@@ -187,20 +199,20 @@ impl Broker {
         for (name, roster) in &self.state.clone().rosters {
             if !self.groups.contains_key(name) && self.coordinates(cx.me(), name) {
                 self.groups
-                    .insert(name.clone(), Entry::of(roster, cx.now()));
-                self.answer_members(cx, name, Vec::new());
+                    .insert(name.clone(), GroupEntry::from_roster(roster, cx.now()));
+                self.finish_group_step(cx, name, Vec::new());
             }
         }
     }
 
     /// The client of a request went away. Its session goes on.
     pub(super) fn cancel_member(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        let gone = Caller::Client(id);
+        let canceled = Caller::Client(id);
         let mut changed = Vec::new();
         for (name, entry) in &mut self.groups {
             for member in entry.group.members.values_mut() {
-                let joining = member.joining.take_if(|caller| *caller == gone);
-                let syncing = member.syncing.take_if(|caller| *caller == gone);
+                let joining = member.joining.take_if(|caller| *caller == canceled);
+                let syncing = member.syncing.take_if(|caller| *caller == canceled);
                 if joining.or(syncing).is_some() {
                     member.deadline = cx.now() + member.session;
                     changed.push(name.clone());
@@ -208,13 +220,18 @@ impl Broker {
             }
         }
         for name in changed {
-            self.answer_members(cx, &name, Vec::new());
+            self.finish_group_step(cx, &name, Vec::new());
         }
     }
 
     /// Sends answers, sets the group's timer, and stores its roster if a rebalance has ended.
-    pub(super) fn answer_members(&mut self, cx: &mut Ctx<'_, Self>, name: &str, answers: Answers) {
-        for (caller, reply) in answers {
+    pub(super) fn finish_group_step(
+        &mut self,
+        cx: &mut Ctx<'_, Self>,
+        name: &str,
+        replies: Answers,
+    ) {
+        for (caller, reply) in replies {
             if let Caller::Client(id) = caller {
                 cx.ret(id, Answer::Group(reply));
             }
@@ -228,22 +245,22 @@ impl Broker {
             None => cx.cancel_timer(timer),
         }
         entry.clients.retain(|id, _| group.members.contains_key(id));
-        let now = (group.generation, group.phase);
-        if now == Default::default() {
+        let current = (group.generation, group.phase);
+        if current == Default::default() {
             // No member has ever joined.
             self.groups.remove(name);
-        } else if matches!(group.phase, Phase::Stable | Phase::Empty) && entry.stored != now {
-            entry.stored = now;
-            let store = Command::Roster(name.to_owned(), entry.roster());
-            self.waiting
-                .remove(|older| matches!(older, Command::Roster(of, _) if of == name));
-            if size(&store) <= MAX_ROSTER {
-                self.waiting.push_back((store, None));
+        } else if matches!(group.phase, Phase::Stable | Phase::Empty) && entry.stored != current {
+            entry.stored = current;
+            let command = Command::Roster(name.to_owned(), entry.to_roster());
+            self.queue
+                .remove_if(|older| matches!(older, Command::Roster(other, _) if other == name));
+            if estimated_size(&command) <= MAX_ROSTER_BYTES {
+                self.queue.push_back((command, None));
             }
         }
     }
 }
 
-fn refusal(why: GroupError) -> Answer {
-    Answer::Group(GroupReply::Refused(why))
+fn rejection(err: GroupError) -> Answer {
+    Answer::Group(GroupReply::Refused(err))
 }

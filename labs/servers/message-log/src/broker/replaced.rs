@@ -11,10 +11,10 @@ impl Broker {
     /// On the controller: whether `from` says that it lacks an entry that it has acknowledged. A
     /// late answer can look the same, which only costs a change of the controller.
     pub(super) fn has_lost_entries(&self, cx: &Ctx<'_, Self>, from: Addr, msg: &Msg) -> bool {
-        let Msg::Appended(answer) = msg else {
+        let Msg::Appended(response) = msg else {
             return false;
         };
-        let AppendResult::Conflict(conflict) = &answer.result else {
+        let AppendResult::Conflict(conflict) = &response.result else {
             return false;
         };
         let mut matches = self.raft.view(cx.now()).match_index.into_iter();
@@ -24,10 +24,10 @@ impl Broker {
 
     /// Makes another broker the controller: the one with the latest heartbeat, but not `replaced`.
     pub(super) fn hand_over(&mut self, cx: &mut Ctx<'_, Self>, replaced: Addr) {
-        let mut others = self.heard.clone();
-        others.retain(|broker, _| *broker != replaced && *broker != cx.me());
-        if let Some((next, _)) = others.into_iter().max_by_key(|(_, heard)| *heard) {
-            self.raft(cx, |raft, cx| raft.on_op(cx, OTHER, Op::Transfer(next)));
+        let mut candidates = self.last_heartbeat.clone();
+        candidates.retain(|broker, _| *broker != replaced && *broker != cx.me());
+        if let Some((next, _)) = candidates.into_iter().max_by_key(|(_, time)| *time) {
+            self.with_raft(cx, |raft, cx| raft.on_op(cx, OTHER, Op::Transfer(next)));
         }
     }
 }

@@ -8,14 +8,14 @@ use std::task::{Context, Poll, ready};
 use tokio::sync::oneshot;
 
 /// An operation of a replica, and where its answer arrives.
-pub(super) type Open = (OpId, oneshot::Receiver<Ret>);
+pub(super) type PendingOp = (OpId, oneshot::Receiver<Ret>);
 
 /// A request to a partition. Dropping it cancels it.
 pub struct Asked {
     pub(super) logs: Logs,
     pub(super) partition: TopicPartition,
     /// `None` if there is no such partition here, or after the answer.
-    pub(super) open: Option<Open>,
+    pub(super) pending: Option<PendingOp>,
 }
 
 /// `None` if there is no such partition here, or no longer, or if the server is about to stop.
@@ -23,15 +23,15 @@ impl Future for Asked {
     type Output = Option<Reply>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let Some((_, answer)) = &mut self.open else {
+        let Some((_, receiver)) = &mut self.pending else {
             return Poll::Ready(None);
         };
         // An answer that is there is taken, however many the task has taken in this turn.
-        let ret = match answer.is_empty() {
-            true => ready!(Pin::new(answer).poll(cx)).ok(),
-            false => answer.try_recv().ok(),
+        let ret = match receiver.is_empty() {
+            true => ready!(Pin::new(receiver).poll(cx)).ok(),
+            false => receiver.try_recv().ok(),
         };
-        self.open = None;
+        self.pending = None;
         Poll::Ready(ret.map(|ret| match ret {
             Ret::Reply(reply) => reply,
             _ => Reply::Refused(Refusal::Offline),
@@ -41,7 +41,7 @@ impl Future for Asked {
 
 impl Drop for Asked {
     fn drop(&mut self) {
-        if let Some((id, _)) = self.open.take() {
+        if let Some((id, _)) = self.pending.take() {
             self.logs.cancel(&self.partition, id);
         }
     }

@@ -12,27 +12,27 @@ use tokio::time::Instant;
 pub(super) const TOPIC_FILE: &str = "topic";
 
 /// The name of a folder that is being deleted. No partition has it.
-pub(super) const DELETED: &str = "deleted~";
+pub(super) const TRASH_DIR: &str = "deleted~";
 
 /// The moment that was this long ago. A file from the future was made now.
-pub(super) fn ago<E>(age: Result<Duration, E>) -> Instant {
+pub(super) fn instant_ago<E>(age: Result<Duration, E>) -> Instant {
     let now = Instant::now();
     now.checked_sub(age.unwrap_or_default()).unwrap_or(now)
 }
 
 /// The id of the topic whose partition is in this folder.
-pub(super) fn topic_of(folder: &Path) -> Option<u64> {
-    let id = fs::read_to_string(folder.join(TOPIC_FILE)).ok()?;
+pub(super) fn read_topic_id(dir: &Path) -> Option<u64> {
+    let id = fs::read_to_string(dir.join(TOPIC_FILE)).ok()?;
     id.parse().ok()
 }
 
 /// Deletes a partition's folder, which can be gone already. It gets the name [`DELETED`] first. So if this process is killed, the next
 /// start deletes the rest, and never takes it for a partition.
-pub(super) fn delete(folder: &Path) -> io::Result<()> {
-    let deleted = folder.with_file_name(DELETED);
-    match fs::rename(folder, &deleted) {
-        Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(()),
-        renamed => renamed.and_then(|()| fs::remove_dir_all(deleted)),
+pub(super) fn delete(dir: &Path) -> io::Result<()> {
+    let trash = dir.with_file_name(TRASH_DIR);
+    match fs::rename(dir, &trash) {
+        Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(()),
+        renamed => renamed.and_then(|()| fs::remove_dir_all(trash)),
     }
 }
 
@@ -43,13 +43,13 @@ pub(super) fn is_segment(name: &str) -> bool {
 }
 
 /// Whether a folder has records. It is an error if this cannot be read: a folder without records is deleted.
-pub(super) fn has_segments(folder: &Path) -> io::Result<bool> {
-    let files = match fs::read_dir(folder) {
-        Err(why) if why.kind() == io::ErrorKind::NotFound => return Ok(false),
-        files => files?,
+pub(super) fn has_segments(dir: &Path) -> io::Result<bool> {
+    let entries = match fs::read_dir(dir) {
+        Err(err) if err.kind() == io::ErrorKind::NotFound => return Ok(false),
+        entries => entries?,
     };
-    for file in files {
-        if is_segment(&file?.file_name().to_string_lossy()) {
+    for entry in entries {
+        if is_segment(&entry?.file_name().to_string_lossy()) {
             return Ok(true);
         }
     }
@@ -57,32 +57,32 @@ pub(super) fn has_segments(folder: &Path) -> io::Result<bool> {
 }
 
 /// This path with the first number behind it that no file or folder has.
-pub(super) fn unused(path: &Path) -> PathBuf {
-    let with = |number: u32| {
+pub(super) fn unused_path(path: &Path) -> PathBuf {
+    let numbered = |number: u32| {
         let mut path = path.as_os_str().to_owned();
         path.push(number.to_string());
         PathBuf::from(path)
     };
-    let mut paths = (1..).map(with);
+    let mut paths = (1..).map(numbered);
     paths.find(|path| !path.exists()).unwrap_or_default()
 }
 
 /// Gives another name to the folder of a partition with records of which nothing says whose they are.
-pub(super) fn set_aside(folder: &Path) -> io::Result<()> {
-    let aside = unused(&folder.with_file_name("unknown~"));
-    fs::rename(folder, &aside)?;
+pub(super) fn set_aside(dir: &Path) -> io::Result<()> {
+    let aside = unused_path(&dir.with_file_name("unknown~"));
+    fs::rename(dir, &aside)?;
     eprintln!(
         "log-server: {} had no readable file {TOPIC_FILE:?}, so the partition starts without those records. They were moved to \
          {}. To serve them again, stop the broker, copy the new file {TOPIC_FILE:?} into that directory, and put that \
          directory in place of the new one",
-        folder.display(),
+        dir.display(),
         aside.display()
     );
     Ok(())
 }
 
 /// Keeps the first `len` bytes. A file that has no more stays as it is.
-pub(super) fn shorten(path: &Path, len: u64) -> io::Result<()> {
+pub(super) fn truncate(path: &Path, len: u64) -> io::Result<()> {
     if !path.exists() || fs::metadata(path)?.len() <= len {
         return Ok(());
     }
@@ -90,9 +90,9 @@ pub(super) fn shorten(path: &Path, len: u64) -> io::Result<()> {
 }
 
 /// What stops the server: a full disk, or a broken one.
-pub(super) fn failed(path: PathBuf, why: &io::Error) -> ShellError {
-    match why.kind() {
+pub(super) fn disk_error(path: PathBuf, err: &io::Error) -> ShellError {
+    match err.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => ShellError::DiskFull(path),
-        _ => ShellError::Disk(path, why.to_string()),
+        _ => ShellError::Disk(path, err.to_string()),
     }
 }

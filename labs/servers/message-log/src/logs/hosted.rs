@@ -1,8 +1,8 @@
 //! [`Hosted`]: one partition's replica, and its effects in order.
 
 use super::files::{Files, Unsynced};
-use super::held::Held;
-use super::reads::{Readers, hides_segments, is_repeated};
+use super::held::HeldEffects;
+use super::reads::{Readers, can_hide_segments, is_duplicate_response};
 use super::{CONTROLLER, Links, Served, Settings, opened, producers, summary};
 use dist_message_log::{
     CLEAN_FILE, Damaged, Log, Msg, Offset, Op, Refusal, Replica, ReplicaConfig, Reply, Request,
@@ -31,20 +31,20 @@ pub(super) struct Hosted {
     /// Whether it had every record that it has acknowledged when it was opened.
     pub complete: bool,
     /// The replica's number, until it has received its first state.
-    registers: Option<u64>,
+    unregistered_life: Option<u64>,
     pub files: Files,
     readers: Readers,
     pub out: Output<Replica>,
-    held: Held,
+    held: HeldEffects,
     /// A file to sync, although nobody waits for it.
-    early: Option<FileName>,
+    early_sync: Option<FileName>,
     /// Whoever waits for an answer.
     pub clients: BTreeMap<OpId, oneshot::Sender<Ret>>,
     /// The segment that has been written to for long enough: the next batch begins another one.
-    leaves: Option<Offset>,
+    segment_to_roll: Option<Offset>,
     /// The leaders have deleted all records before this offset.
-    deleted: Offset,
-    opened: Instant,
+    leader_start: Offset,
+    opened_at: Instant,
 }
 
 impl Hosted {
@@ -52,8 +52,8 @@ impl Hosted {
     pub fn new(partition: TopicPartition, topic: u64, files: Files, config: ReplicaConfig) -> Self {
         Hosted {
             topic,
-            complete: config.intact || files.has(CLEAN_FILE),
-            registers: None,
+            complete: config.intact || files.contains(CLEAN_FILE),
+            unregistered_life: None,
             files,
             readers: Readers::default(),
             partition,
@@ -62,12 +62,12 @@ impl Hosted {
             settings: Settings::default(),
             first_new_producer: 0,
             out: Output::default(),
-            held: Held::default(),
-            early: None,
+            held: HeldEffects::default(),
+            early_sync: None,
             clients: BTreeMap::new(),
-            leaves: None,
-            deleted: Offset(0),
-            opened: Instant::now(),
+            segment_to_roll: None,
+            leader_start: Offset(0),
+            opened_at: Instant::now(),
         }
     }
 
@@ -75,69 +75,70 @@ impl Hosted {
     pub fn open(mut self, at: Moment, links: &Links) -> Result<Hosted, ShellError> {
         let booted = catch_unwind(AssertUnwindSafe(|| self.boot(at)));
         // A handler that was given less than the file can panic for that reason.
-        let damage = match self.files.damage()? {
-            Some(why) => Err(why),
-            None => booted.map_err(panicked)?,
+        let result = match self.files.damage()? {
+            Some(reason) => Err(reason),
+            None => booted.map_err(panic_error)?,
         };
-        self.registers = self.replica.as_ref().map(Replica::life);
-        if let Err(why) = damage {
+        self.unregistered_life = self.replica.as_ref().map(Replica::life);
+        if let Err(reason) = result {
             (self.complete, self.out, self.replica) = (false, Output::default(), None);
             let partition = &self.partition;
-            eprintln!("log-server: partition {partition} is not served: {why}");
+            eprintln!("log-server: partition {partition} is not served: {reason}");
         }
-        self.say_what_is_cut();
-        self.carry_out(links)?;
-        self.files.forget();
+        self.warn_about_torn_batches();
+        self.run_effects(links)?;
+        self.files.unload();
         Ok(self)
     }
 
     fn boot(&mut self, at: Moment) -> Result<(), String> {
-        let text = |damaged: Damaged| damaged.to_string();
-        let sealed = opened::sealed(&mut self.files, &self.config.log, at).map_err(text)?;
-        let mut replica = self.boot_last(at);
+        let describe = |damaged: Damaged| damaged.to_string();
+        let sealed =
+            opened::open_sealed(&mut self.files, &self.config.log, at).map_err(describe)?;
+        let mut replica = self.boot_last_segment(at);
         // The machine went down before all records were forced to the disk. What was written later can be there without them.
         if replica.view(at.now).offline.is_some()
             && !self.complete
-            && let Some(copy) = opened::cut_at_gap(&mut self.files)?
+            && let Some(backup) = opened::cut_at_gap(&mut self.files)?
         {
             eprintln!(
                 "log-server: partition {}: a power failure left a gap in the last segment. The records after the gap aren't \
                  served; {} has a copy of the whole segment",
                 self.partition,
-                copy.display()
+                backup.display()
             );
-            replica = self.boot_last(at);
+            replica = self.boot_last_segment(at);
         }
-        if let Some(why) = replica.view(at.now).offline {
-            return Err(why);
+        if let Some(reason) = replica.view(at.now).offline {
+            return Err(reason);
         }
         if let Some(sealed) = sealed {
             if sealed.end() != replica.log().start() {
                 let file = replica.log().segments()[0].file();
-                return Err(text(Damaged { file, at: 0 }));
+                return Err(describe(Damaged { file, at: 0 }));
             }
             replica.put_before(sealed);
-            summary::store_missing(&mut self.files, replica.log());
+            summary::store_if_missing(&mut self.files, replica.log());
         }
         self.replica = Some(replica);
         Ok(())
     }
 
     /// The replica with the last segment only.
-    fn boot_last(&mut self, at: Moment) -> Replica {
-        self.files.last_only = true;
+    fn boot_last_segment(&mut self, at: Moment) -> Replica {
+        self.files.hides_sealed = true;
         let replica = boot(at, &self.config, &mut self.files, &mut self.out);
-        self.files.last_only = false;
+        self.files.hides_sealed = false;
         replica
     }
 
     /// The message by which the replica learns the state that all brokers agree on.
-    pub fn told(&mut self, is: Served) -> Msg {
-        (self.settings, self.first_new_producer) = (is.settings, is.first_new_producer);
-        let mut partition = is.state;
+    pub fn update(&mut self, served: Served) -> Msg {
+        (self.settings, self.first_new_producer) = (served.settings, served.first_new_producer);
+        let mut partition = served.state;
         // As in Kafka, a leader never waits for more replicas than there are.
         partition.min_insync = partition.min_insync.min(partition.replicas.len());
-        match self.registers.take() {
+        match self.unregistered_life.take() {
             Some(life) => Msg::Registered { life, partition },
             None => Msg::Changed(partition),
         }
@@ -145,15 +146,15 @@ impl Hosted {
 
     /// Whether it can have lost records, and the controller has not confirmed that it knows.
     pub fn has_unreported_crash(&self) -> bool {
-        !self.complete && self.registers.is_some()
+        !self.complete && self.unregistered_life.is_some()
     }
 
     /// A crash can have torn the last batch.
-    fn say_what_is_cut(&self) {
+    fn warn_about_torn_batches(&self) {
         for effect in &self.out.effects {
             if let Effect::Disk { file, op, .. } = effect
                 && let DiskOp::Truncate(len) = op
-                && let torn @ 1.. = self.files.written(file).saturating_sub(*len)
+                && let torn @ 1.. = self.files.len_on_disk(file).saturating_sub(*len)
             {
                 eprintln!(
                     "log-server: partition {}: {file} ended in a torn batch: {torn} bytes have been cut off",
@@ -172,86 +173,92 @@ impl Hosted {
     ) -> Result<(), ShellError> {
         let Some(replica) = &mut self.replica else {
             if let Input::Op(id, _) = input {
-                self.answer(id, Ret::Reply(Reply::Refused(Refusal::Offline)));
+                self.respond(id, Ret::Reply(Reply::Refused(Refusal::Offline)));
             }
             return Ok(());
         };
-        if is_repeated(&input, replica.log()) {
+        if is_duplicate_response(&input, replica.log()) {
             return Ok(());
         }
         if let Input::Op(id, Op::Ask(Request::Produce { .. })) = &input
             && self.held.is_full()
         {
-            self.answer(*id, Ret::Reply(Reply::Refused(Refusal::Offline)));
+            self.respond(*id, Ret::Reply(Reply::Refused(Refusal::Offline)));
             return Ok(());
         }
         if let Input::Op(id, Op::Ask(Request::Produce { batch, .. })) = &input
             && !producers::admit(replica, at.now, batch, self.first_new_producer)
         {
-            self.answer(*id, Ret::Reply(Reply::Refused(Refusal::OutOfOrderSequence)));
+            self.respond(*id, Ret::Reply(Reply::Refused(Refusal::OutOfOrderSequence)));
             return Ok(());
         }
-        let mut begins = self.leaves.is_some() && matches!(input, Input::Op(..));
+        let mut should_roll = self.segment_to_roll.is_some() && matches!(input, Input::Op(..));
         if let Input::Message(_, Msg::Fetched(fetched)) = &mut input {
             // The late answer of a deleted topic of this name has an earlier epoch.
-            if fetched.start > self.deleted
+            if fetched.start > self.leader_start
                 && fetched.leader_epoch == replica.view(at.now).leader_epoch
             {
-                self.deleted = fetched.start;
+                self.leader_start = fetched.start;
             }
-            if self.leaves.is_some() {
+            if self.segment_to_roll.is_some() {
                 // Each batch would begin a segment. The replica fetches the others next.
                 fetched.batches.truncate(1);
-                begins = true;
+                should_roll = true;
             }
         }
-        self.config.log.segment_bytes = if begins { 0 } else { self.settings.segment() };
+        self.config.log.segment_bytes = if should_roll {
+            0
+        } else {
+            self.settings.segment()
+        };
         let (config, files, out) = (&self.config, &mut self.files, &mut self.out);
-        self.readers.note(&input);
-        let last = last_segment(replica.log());
-        files.hides_segments = hides_segments(&input, at.me);
-        let ran = catch_unwind(AssertUnwindSafe(|| {
+        self.readers.track(&input);
+        let old_segment = last_base_offset(replica.log());
+        files.hides_segments = can_hide_segments(&input, at.me);
+        let result = catch_unwind(AssertUnwindSafe(|| {
             step(replica, at, config, files, input, out);
         }));
         files.hides_segments = false;
         // A handler that was given less than the file can panic for that reason.
         if files.damage()?.is_none() {
-            ran.map_err(panicked)?;
+            result.map_err(panic_error)?;
             self.readers
                 .fill(&mut out.effects, replica.log(), files, config);
-            let now = last_segment(replica.log());
-            if now != last {
+            let new_segment = last_base_offset(replica.log());
+            if new_segment != old_segment {
                 summary::store(files, replica.log());
             }
-            self.leaves = self.leaves.filter(|segment| *segment == now);
+            self.segment_to_roll = self
+                .segment_to_roll
+                .filter(|segment| *segment == new_segment);
             // If a leader has lost its log, new records get offsets that were deleted before.
-            self.deleted = self.deleted.min(replica.log().end());
+            self.leader_start = self.leader_start.min(replica.log().end());
         }
         match self.files.damage()? {
-            Some(why) => self.give_up(&why, links),
-            None => self.carry_out(links)?,
+            Some(reason) => self.take_offline(&reason, links),
+            None => self.run_effects(links)?,
         }
-        self.files.forget();
+        self.files.unload();
         Ok(())
     }
 
     /// Serves the partition no longer, because its files are damaged. As in a crash, no effect happens that has not happened yet.
     /// The controller learns that records are missing here, and another replica leads.
-    fn give_up(&mut self, why: &str, links: &Links) {
+    fn take_offline(&mut self, reason: &str, links: &Links) {
         eprintln!(
-            "log-server: partition {} is no longer served: {why}. Start the broker again: it checks the whole file, and says what \
+            "log-server: partition {} is no longer served: {reason}. Start the broker again: it checks the whole file, and says what \
              to do",
             self.partition
         );
-        (self.out, self.held) = (Output::default(), Held::default());
+        (self.out, self.held) = (Output::default(), HeldEffects::default());
         let life = self.replica.take().map_or(0, |replica| replica.life());
         for client in std::mem::take(&mut self.clients).into_values() {
-            let _gone = client.send(Ret::Reply(Reply::Refused(Refusal::Offline)));
+            let _ = client.send(Ret::Reply(Reply::Refused(Refusal::Offline)));
         }
-        let missing = Msg::Register { life, clean: false };
-        let _alone = links
+        let report = Msg::Register { life, clean: false };
+        let _ = links
             .outgoing
-            .send((self.partition.clone(), CONTROLLER, missing));
+            .send((self.partition.clone(), CONTROLLER, report));
     }
 
     /// Its log, if it is served.
@@ -259,10 +266,10 @@ impl Hosted {
         self.replica.as_ref().map(Replica::log)
     }
 
-    fn carry_out(&mut self, links: &Links) -> Result<(), ShellError> {
+    fn run_effects(&mut self, links: &Links) -> Result<(), ShellError> {
         let mut effects = std::mem::take(&mut self.out.effects);
         for effect in effects.drain(..) {
-            if self.held.effects.is_empty() || self.held.lets_pass(&effect) {
+            if self.held.effects.is_empty() || self.held.can_overtake(&effect) {
                 self.execute(effect, links)?;
             } else {
                 self.held.push(effect);
@@ -277,39 +284,39 @@ impl Hosted {
         match effect {
             Effect::Disk { file, op, .. } => {
                 self.files.write(&file, &op)?;
-                if self.files.wants_sync() {
-                    self.early = Some(file);
-                    links.wants_sync(&self.partition);
+                if self.files.take_early_sync() {
+                    self.early_sync = Some(file);
+                    links.request_sync(&self.partition);
                 }
             }
             Effect::Sync { .. } if !self.files.are_durable() => {}
             Effect::Sync { .. } => {
                 self.held.push(effect);
-                links.wants_sync(&self.partition);
+                links.request_sync(&self.partition);
             }
-            Effect::Ret { id, ret, .. } => self.answer(id, ret),
+            Effect::Ret { id, ret, .. } => self.respond(id, ret),
             Effect::Send { to, msg } => links.send(&self.partition, to, msg),
             Effect::Note(_) => {}
         }
         Ok(())
     }
 
-    fn answer(&mut self, id: OpId, ret: Ret) {
+    fn respond(&mut self, id: OpId, ret: Ret) {
         if let Some(client) = self.clients.remove(&id) {
-            let _gone = client.send(ret);
+            let _ = client.send(ret);
         }
     }
 
     /// What the disk has to sync now. Everything that this releases leaves with [`Hosted::synced`].
     pub fn take_syncs(&mut self) -> Vec<Unsynced> {
-        let mut files = self.held.cover();
-        files.extend(self.early.take());
+        let mut files = self.held.start_sync();
+        files.extend(self.early_sync.take());
         let syncs = files.iter().map(|file| self.files.take_syncs(file));
         syncs.flatten().collect()
     }
 
     /// The disk is done with what [`Hosted::take_syncs`] has named.
-    pub fn synced(&mut self, links: &Links) -> Result<(), ShellError> {
+    pub fn on_synced(&mut self, links: &Links) -> Result<(), ShellError> {
         let covered = std::mem::take(&mut self.held.covered);
         let released: Vec<_> = self.held.effects.drain(..covered).collect();
         for effect in released {
@@ -320,41 +327,44 @@ impl Hosted {
         while let Some(effect) = self.held.effects.pop_front() {
             if matches!(effect, Effect::Sync { .. }) {
                 self.held.effects.push_front(effect);
-                links.wants_sync(&self.partition);
+                links.request_sync(&self.partition);
                 break;
             }
             self.execute(effect, links)?;
         }
-        self.held.look();
-        self.files.forget();
+        self.held.recount();
+        self.files.unload();
         Ok(())
     }
 
     /// The end of the first segment, if all of its records may go. Also notes whether the next batch has to begin another segment.
-    pub fn expired(&mut self) -> Option<Offset> {
+    pub fn check_retention(&mut self) -> Option<Offset> {
         let log = self.replica.as_ref()?.log();
         let (first, last) = (log.segments().first()?, log.segments().last()?);
         let unchanged = self.files.unchanged_for(&first.file());
         // If this replica leads one day, what its leader has deleted must not come back.
-        let is_due =
-            first.end <= self.deleted || self.settings.drops(log, unchanged, self.opened.elapsed());
-        let may_go = is_due && first.len > 0 && first.end <= log.high_watermark();
-        let is_long = last.len > 0 && self.files.age(&last.file()) > self.settings.segment_age();
-        if is_long || (may_go && log.segments().len() == 1) {
-            self.leaves = Some(last.base_offset);
+        let is_expired = first.end <= self.leader_start
+            || self
+                .settings
+                .is_first_segment_expired(log, unchanged, self.opened_at.elapsed());
+        let can_delete = is_expired && first.len > 0 && first.end <= log.high_watermark();
+        let is_too_old =
+            last.len > 0 && self.files.age(&last.file()) > self.settings.max_segment_age();
+        if is_too_old || (can_delete && log.segments().len() == 1) {
+            self.segment_to_roll = Some(last.base_offset);
         }
-        may_go.then_some(first.end)
+        can_delete.then_some(first.end)
     }
 }
 
 /// The base offset of the last segment.
-fn last_segment(log: &Log) -> Offset {
+fn last_base_offset(log: &Log) -> Offset {
     let last = log.segments().last();
     last.map_or(log.end(), |segment| segment.base_offset)
 }
 
-fn panicked(panic: Box<dyn Any + Send>) -> ShellError {
-    let text = panic.downcast_ref::<&str>().map(ToString::to_string);
-    let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
-    ShellError::Panicked(text.unwrap_or_else(|| "with no message".into()))
+fn panic_error(panic: Box<dyn Any + Send>) -> ShellError {
+    let message = panic.downcast_ref::<&str>().map(ToString::to_string);
+    let message = message.or_else(|| panic.downcast_ref::<String>().cloned());
+    ShellError::Panicked(message.unwrap_or_else(|| "with no message".into()))
 }

@@ -1,7 +1,7 @@
 //! A log that is larger than the memory: each segment but the last one is opened alone.
 
 use super::files::Files;
-use super::settings::PRODUCER_EXPIRES;
+use super::settings::PRODUCER_EXPIRY;
 use super::summary;
 use dist_message_log::{CLEAN_FILE, Damaged, Log, LogConfig, Offset, recover};
 use node::driver::{DiskOp, Env, FileName, Moment, Output, boot};
@@ -22,58 +22,58 @@ pub(super) fn cut_at_gap(files: &mut Files) -> Result<Option<PathBuf>, String> {
     if !scan.damaged {
         return Ok(None);
     }
-    let cut = files.cut(file, scan.good_len);
-    let cut = cut.map_err(|why| format!("{file} has a gap, and cannot be copied: {why}"));
+    let cut = files.back_up_and_truncate(file, scan.good_len);
+    let cut = cut.map_err(|err| format!("{file} has a gap, and cannot be copied: {err}"));
     cut.map(Some)
 }
 
 /// The log of all segments but the last one; `None` if there is only one.
-pub(super) fn sealed(
+pub(super) fn open_sealed(
     files: &mut Files,
     config: &LogConfig,
     at: Moment,
 ) -> Result<Option<Log>, Damaged> {
-    let mut all: Option<Log> = None;
-    for file in files.sealed() {
+    let mut joined: Option<Log> = None;
+    for file in files.sealed_segments() {
         let log = match summary::load(files, &file) {
             Some(log) => log,
-            None => read(files, config, at, &file)?,
+            None => scan_segment(files, config, at, &file)?,
         };
-        match &mut all {
-            None => all = Some(log),
-            Some(before) if before.end() == log.start() => before.join(log),
+        match &mut joined {
+            None => joined = Some(log),
+            Some(earlier) if earlier.end() == log.start() => earlier.join(log),
             Some(_) => return Err(Damaged { file, at: 0 }),
         }
-        if let Some(all) = all
+        if let Some(joined) = joined
             .as_mut()
-            .filter(|_| files.unchanged_for(&file) > PRODUCER_EXPIRES)
+            .filter(|_| files.unchanged_for(&file) > PRODUCER_EXPIRY)
         {
-            all.forget_producers(all.end());
+            joined.forget_producers(joined.end());
         }
-        if let Some(all) = &all {
-            summary::store_missing(files, all);
+        if let Some(joined) = &joined {
+            summary::store_if_missing(files, joined);
         }
     }
-    Ok(all)
+    Ok(joined)
 }
 
 /// The log of one segment, all of which is read.
-fn read(files: &Files, config: &LogConfig, at: Moment, file: &str) -> Result<Log, Damaged> {
-    let mut alone = Alone {
+fn scan_segment(files: &Files, config: &LogConfig, at: Moment, file: &str) -> Result<Log, Damaged> {
+    let mut env = SingleSegment {
         file: file.to_owned(),
         bytes: files.read_at(file, 0, u64::MAX).into_owned(),
     };
-    let Opened(log) = boot(at, config, &mut alone, &mut Output::default());
+    let LogOpener(log) = boot(at, config, &mut env, &mut Output::default());
     log
 }
 
 /// One segment, which was closed when the next one began.
-struct Alone {
+struct SingleSegment {
     file: String,
     bytes: Vec<u8>,
 }
 
-impl Env for Alone {
+impl Env for SingleSegment {
     fn read(&self, file: &str) -> Option<&[u8]> {
         match file {
             CLEAN_FILE => Some(&[]),
@@ -102,9 +102,9 @@ impl Env for Alone {
 
 /// A node that opens a log, and does nothing else.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct Opened(Result<Log, Damaged>);
+struct LogOpener(Result<Log, Damaged>);
 
-impl Node for Opened {
+impl Node for LogOpener {
     type Config = LogConfig;
     type Msg = ();
     type Timer = ();
@@ -114,7 +114,7 @@ impl Node for Opened {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let config = cx.cfg();
-        Opened(Log::open(cx, config))
+        LogOpener(Log::open(cx, config))
     }
     fn on_message(&mut self, _: &mut Ctx<'_, Self>, _: Addr, (): ()) {}
     fn on_timer(&mut self, _: &mut Ctx<'_, Self>, (): ()) {}

@@ -1,7 +1,7 @@
 //! Kafka's rules for idempotent producers, where they differ from those of the lab.
 
 use super::hosted::Hosted;
-use super::settings::PRODUCER_EXPIRES;
+use super::settings::PRODUCER_EXPIRY;
 use dist_message_log::{Batch, Offset, Replica, Segment, Sequence, Verdict};
 use node::{LocalTime, Node};
 
@@ -21,21 +21,22 @@ pub(super) fn admit(replica: &mut Replica, now: LocalTime, batch: &Batch, first_
         return true;
     };
     let mut known = state.batches.iter();
-    let is_copy = known.any(|known| (known.sequence, known.records) == (stamp.sequence, records));
+    let is_exact_retry =
+        known.any(|known| (known.sequence, known.records) == (stamp.sequence, records));
     // A replica that does not lead refuses the batch for that reason.
-    is_copy
+    is_exact_retry
         || !matches!(producers.check(stamp, records), Verdict::Duplicate(_))
         || !replica.view(now).leads
 }
 
 /// Forgets the producers that have written to no new segment. A restart finds the same ones.
-pub(super) fn forget(hosted: &mut Hosted) {
+pub(super) fn forget_expired(hosted: &mut Hosted) {
     let (Some(replica), files) = (&mut hosted.replica, &hosted.files) else {
         return;
     };
-    let is_old = |segment: &Segment| files.unchanged_for(&segment.file()) > PRODUCER_EXPIRES;
+    let is_expired = |segment: &Segment| files.unchanged_for(&segment.file()) > PRODUCER_EXPIRY;
     let sealed = replica.log().segments().split_last();
-    let old = sealed.and_then(|(_, sealed)| sealed[..sealed.partition_point(is_old)].last());
+    let old = sealed.and_then(|(_, sealed)| sealed[..sealed.partition_point(is_expired)].last());
     if let Some(end) = old.map(|segment| segment.end) {
         replica.forget_producers(end);
     }

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// Whether a handler may run without seeing the segments: the replica `me` leads, or refuses.
-pub(super) fn hides_segments(input: &Input<Msg, Timer, Op>, me: Addr) -> bool {
+pub(super) fn can_hide_segments(input: &Input<Msg, Timer, Op>, me: Addr) -> bool {
     match input {
         Input::Op(_, Op::Ask(_)) | Input::Message(_, Msg::Fetch(_)) => true,
         // A replica that begins to follow may have to look into its log.
@@ -28,7 +28,7 @@ pub(super) fn hides_segments(input: &Input<Msg, Timer, Op>, me: Addr) -> bool {
 
 /// Whether this answers a fetch that was answered before, and repeated too early. A replica fetches again after each answer: two
 /// answers with the same records would begin two rows of requests, which copy everything twice.
-pub(super) fn is_repeated(input: &Input<Msg, Timer, Op>, log: &Log) -> bool {
+pub(super) fn is_duplicate_response(input: &Input<Msg, Timer, Op>, log: &Log) -> bool {
     let Input::Message(_, Msg::Fetched(fetched)) = input else {
         return false;
     };
@@ -47,7 +47,7 @@ pub(super) struct Readers {
 
 impl Readers {
     /// Notes what an input asks for, before its handler runs.
-    pub fn note(&mut self, input: &Input<Msg, Timer, Op>) {
+    pub fn track(&mut self, input: &Input<Msg, Timer, Op>) {
         match input {
             Input::Op(id, Op::Ask(Request::Fetch { offset, max_bytes })) => {
                 self.consumers.insert(*id, (*offset, *max_bytes));
@@ -73,29 +73,32 @@ impl Readers {
         files: &Files,
         config: &ReplicaConfig,
     ) {
-        let interval = config.log.index_interval;
+        let index_interval = config.log.index_interval;
         for effect in effects {
             match effect {
                 Effect::Ret { id, ret, .. } => {
-                    let asked = self.consumers.remove(id);
+                    let request = self.consumers.remove(id);
                     if let Ret::Reply(Reply::Records {
                         batches,
                         high_watermark,
                     }) = ret
-                        && let Some((from, max_bytes)) = asked
+                        && let Some((from, max_bytes)) = request
                     {
                         let wanted = from..*high_watermark;
-                        *batches = read(log, files, interval, wanted, max_bytes);
+                        *batches = read_batches(log, files, index_interval, wanted, max_bytes);
                     }
                 }
                 Effect::Send {
                     to,
                     msg: Msg::Fetched(fetched),
                 } => {
-                    let asked = self.followers.get(to);
-                    if let Some(fetch) = asked.filter(|f| f.leader_epoch == fetched.leader_epoch) {
+                    let request = self.followers.get(to);
+                    if let Some(fetch) =
+                        request.filter(|fetch| fetch.leader_epoch == fetched.leader_epoch)
+                    {
                         let wanted = fetch.offset..log.end();
-                        fetched.batches = read(log, files, interval, wanted, config.fetch_bytes);
+                        fetched.batches =
+                            read_batches(log, files, index_interval, wanted, config.fetch_bytes);
                     }
                 }
                 _ => {}
@@ -106,69 +109,69 @@ impl Readers {
 
 /// The batches from the one with the first wanted record on, all before the end of `wanted`: about `max_bytes`, but at least one
 /// if there is one.
-fn read(
+fn read_batches(
     log: &Log,
     files: &Files,
-    interval: u64,
+    index_interval: u64,
     wanted: Range<Offset>,
     max_bytes: u32,
 ) -> Vec<Batch> {
     let segments = log.segments();
     let first = segments.partition_point(|segment| segment.end <= wanted.start);
-    let mut taken = Taken {
+    let mut collector = Collector {
         wanted,
-        left: u64::from(max_bytes),
+        bytes_left: u64::from(max_bytes),
         batches: Vec::new(),
     };
     for segment in &segments[first..] {
-        if !taken.take(files, segment, interval) {
+        if !collector.read_segment(files, segment, index_interval) {
             break;
         }
     }
-    taken.batches
+    collector.batches
 }
 
 /// An answer that grows.
-struct Taken {
+struct Collector {
     wanted: Range<Offset>,
     /// The bytes that it may still take.
-    left: u64,
+    bytes_left: u64,
     batches: Vec<Batch>,
 }
 
-impl Taken {
+impl Collector {
     /// Takes batches of a segment; `false` if the answer is complete.
-    fn take(&mut self, files: &Files, segment: &Segment, interval: u64) -> bool {
+    fn read_segment(&mut self, files: &Files, segment: &Segment, index_interval: u64) -> bool {
         let file = segment.file();
         let mut position = segment.index.locate(self.wanted.start);
-        // The first wanted batch begins less than `interval` behind this position.
-        let mut size = interval + self.left + HEADER as u64;
+        // The first wanted batch begins less than `index_interval` behind this position.
+        let mut read_len = index_interval + self.bytes_left + HEADER as u64;
         while position < segment.len {
-            let bytes = files.read_at(&file, position, size);
+            let bytes = files.read_at(&file, position, read_len);
             if bytes.len() < HEADER {
-                files.damaged(&file, position);
+                files.report_bad_batch(&file, position);
                 return false;
             }
             let mut rest = &bytes[..];
-            while let Some(head) = Head::of(rest) {
-                if head.length < HEADER || head.length as u64 > segment.len - position {
-                    files.damaged(&file, position);
+            while let Some(header) = BatchHeader::parse(rest) {
+                if header.length < HEADER || header.length as u64 > segment.len - position {
+                    files.report_bad_batch(&file, position);
                     return false;
                 }
-                let length = head.length as u64;
-                let Some((batch, behind)) = rest.split_at_checked(head.length) else {
-                    size = size.max(length);
+                let length = header.length as u64;
+                let Some((batch, after)) = rest.split_at_checked(header.length) else {
+                    read_len = read_len.max(length);
                     break;
                 };
-                (rest, position) = (behind, position + length);
-                if head.next <= self.wanted.start {
+                (rest, position) = (after, position + length);
+                if header.next_offset <= self.wanted.start {
                     continue;
                 }
-                let full = !self.batches.is_empty() && length > self.left;
-                if full || head.next > self.wanted.end {
+                let is_full = !self.batches.is_empty() && length > self.bytes_left;
+                if is_full || header.next_offset > self.wanted.end {
                     return false;
                 }
-                self.left = self.left.saturating_sub(length);
+                self.bytes_left = self.bytes_left.saturating_sub(length);
                 self.batches.push(Batch::from_whole(batch));
             }
             // What was read ends in the middle of a batch. The answer has no room for that one, unless it is the first.
@@ -181,25 +184,25 @@ impl Taken {
 }
 
 /// What a batch's header says: see `dist_message_log::Batch` for the bytes.
-pub(super) struct Head {
+pub(super) struct BatchHeader {
     /// The length of the whole batch.
     pub length: usize,
     /// The offset after its last record.
-    next: Offset,
+    next_offset: Offset,
 }
 
-impl Head {
+impl BatchHeader {
     /// The header at the beginning of `bytes`; `None` if its end is missing.
-    pub fn of(bytes: &[u8]) -> Option<Head> {
+    pub fn parse(bytes: &[u8]) -> Option<BatchHeader> {
         let header = bytes.first_chunk::<HEADER>()?;
-        let number = |at: usize| {
+        let u32_at = |at: usize| {
             let field = header[at..at + 4].iter();
-            field.fold(0, |number, byte| number << 8 | u64::from(*byte))
+            field.fold(0, |u32_at, byte| u32_at << 8 | u64::from(*byte))
         };
-        let base = number(0) << 32 | number(4);
-        Some(Head {
-            length: 12 + number(8) as usize,
-            next: Offset(base.saturating_add(number(23) + 1)),
+        let base = u32_at(0) << 32 | u32_at(4);
+        Some(BatchHeader {
+            length: 12 + u32_at(8) as usize,
+            next_offset: Offset(base.saturating_add(u32_at(23) + 1)),
         })
     }
 }

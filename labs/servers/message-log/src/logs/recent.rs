@@ -1,31 +1,31 @@
-//! [`Recent`]: the end of a file, in memory.
+//! [`Tail`]: the end of a file, in memory.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// What is kept of it after it has reached the operating system: enough for readers that keep up.
-const KEPT: u64 = 32 << 10;
+const MAX_CACHED_BYTES: u64 = 32 << 10;
 
-/// The end of a file that grows: all that has not reached the operating system yet, and up to [`KEPT`] bytes before it.
-pub(super) struct Recent {
+/// The end of a file that grows: all that has not reached the operating system yet, and up to [`MAX_CACHED_BYTES`] bytes before it.
+pub(super) struct Tail {
     /// The position of its first byte in the file.
     start: u64,
     /// The length of the file.
     end: u64,
     /// What was appended, one piece each time.
-    pieces: VecDeque<Arc<[u8]>>,
+    chunks: VecDeque<Arc<[u8]>>,
     /// How many of the pieces have not reached the operating system.
-    waiting: usize,
+    unwritten: usize,
 }
 
-impl Recent {
+impl Tail {
     /// Nothing of a file with this length.
-    pub fn none_of(len: u64) -> Recent {
-        Recent {
+    pub fn empty_at(len: u64) -> Tail {
+        Tail {
             start: len,
             end: len,
-            pieces: VecDeque::new(),
-            waiting: 0,
+            chunks: VecDeque::new(),
+            unwritten: 0,
         }
     }
 
@@ -40,34 +40,35 @@ impl Recent {
     }
 
     /// The file grows.
-    pub fn append(&mut self, piece: Arc<[u8]>) {
-        self.end += piece.len() as u64;
-        self.pieces.push_back(piece);
-        self.waiting += 1;
+    pub fn append(&mut self, chunk: Arc<[u8]>) {
+        self.end += chunk.len() as u64;
+        self.chunks.push_back(chunk);
+        self.unwritten += 1;
     }
 
     /// The first piece that waited has reached the operating system.
-    pub fn written(&mut self) {
-        self.waiting = self.waiting.saturating_sub(1);
-        self.shrink_to(KEPT);
+    pub fn mark_written(&mut self) {
+        self.unwritten = self.unwritten.saturating_sub(1);
+        self.shrink_to(MAX_CACHED_BYTES);
     }
 
     /// Keeps so many bytes, and what has not reached the operating system.
-    pub fn shrink_to(&mut self, kept: u64) {
-        while self.pieces.len() > self.waiting && self.end - self.start > kept {
-            let piece = self.pieces.pop_front();
-            self.start += piece.map_or(0, |piece| piece.len() as u64);
+    pub fn shrink_to(&mut self, max_bytes: u64) {
+        while self.chunks.len() > self.unwritten && self.end - self.start > max_bytes {
+            let chunk = self.chunks.pop_front();
+            self.start += chunk.map_or(0, |chunk| chunk.len() as u64);
         }
     }
 
     /// Adds the bytes between two positions of the file to `out`, as far as they are here.
-    pub fn copy(&self, from: u64, to: u64, out: &mut Vec<u8>) {
-        let mut at = self.start;
-        for piece in &self.pieces {
-            let inside = |position: u64| position.saturating_sub(at).min(piece.len() as u64);
-            let (first, last) = (inside(from) as usize, inside(to) as usize);
-            out.extend_from_slice(&piece[first..last.max(first)]);
-            at += piece.len() as u64;
+    pub fn copy_range(&self, from: u64, to: u64, out: &mut Vec<u8>) {
+        let mut chunk_start = self.start;
+        for chunk in &self.chunks {
+            let clamp =
+                |position: u64| position.saturating_sub(chunk_start).min(chunk.len() as u64);
+            let (first, last) = (clamp(from) as usize, clamp(to) as usize);
+            out.extend_from_slice(&chunk[first..last.max(first)]);
+            chunk_start += chunk.len() as u64;
         }
     }
 }

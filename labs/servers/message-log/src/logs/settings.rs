@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 use std::time::{Duration, UNIX_EPOCH};
 
 /// The largest segment. A start after a crash reads the last one of each partition.
-pub(super) const SEGMENT: u64 = 32 << 20;
+pub(super) const MAX_SEGMENT_BYTES: u64 = 32 << 20;
 
 /// A producer that has not written for this long is forgotten: `producer.id.expiration.ms` of Kafka.
-pub(super) const PRODUCER_EXPIRES: Duration = Duration::from_secs(24 * 60 * 60);
+pub(super) const PRODUCER_EXPIRY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// A partition that this broker has to serve.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -41,28 +41,36 @@ pub struct Settings {
 impl Settings {
     /// The largest size of a segment. Records are deleted by the segment, so there are several in what is kept.
     pub fn segment(&self) -> u64 {
-        let kept = self.retention_bytes.map(|kept| (kept / 4).max(64 << 10));
-        self.segment_bytes.or(kept).unwrap_or(SEGMENT).min(SEGMENT)
+        let limit = self.retention_bytes.map(|limit| (limit / 4).max(64 << 10));
+        self.segment_bytes
+            .or(limit)
+            .unwrap_or(MAX_SEGMENT_BYTES)
+            .min(MAX_SEGMENT_BYTES)
     }
 
     /// How long a segment is appended to. It is deleted as a whole, so it would keep old records and old producers.
-    pub(super) fn segment_age(&self) -> Duration {
-        PRODUCER_EXPIRES.min(self.retention.unwrap_or(Duration::MAX) / 4)
+    pub(super) fn max_segment_age(&self) -> Duration {
+        PRODUCER_EXPIRY.min(self.retention.unwrap_or(Duration::MAX) / 4)
     }
 
-    /// Whether the first segment of `log` may be deleted. Its file has been `unchanged`, and the log `open`, for so long.
-    pub(super) fn drops(&self, log: &Log, unchanged: Duration, open: Duration) -> bool {
+    /// Whether the first segment of `log` may be deleted. Its file has been `unchanged_for`, and the log `open_for`, for so long.
+    pub(super) fn is_first_segment_expired(
+        &self,
+        log: &Log,
+        unchanged_for: Duration,
+        open_for: Duration,
+    ) -> bool {
         let (first, others) = (&log.segments()[0], &log.segments()[1..]);
         let now = UNIX_EPOCH.elapsed().unwrap_or_default();
         let newest = u64::try_from(first.newest).map(Duration::from_millis);
         let age = match newest.map(|newest| now.saturating_sub(newest)) {
-            Ok(age) if unchanged < open => age,
+            Ok(age) if unchanged_for < open_for => age,
             // A start deletes nothing that the run before it, which can be of an earlier release, would have kept.
-            Ok(age) => age.min(unchanged),
-            Err(_) => unchanged,
+            Ok(age) => age.min(unchanged_for),
+            Err(_) => unchanged_for,
         };
         let others: u64 = others.iter().map(|segment| segment.len).sum();
-        self.retention.is_some_and(|kept| age > kept)
-            || self.retention_bytes.is_some_and(|most| others >= most)
+        self.retention.is_some_and(|limit| age > limit)
+            || self.retention_bytes.is_some_and(|limit| others >= limit)
     }
 }

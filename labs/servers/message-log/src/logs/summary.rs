@@ -5,7 +5,7 @@
 //! because two logs with the same offset of the same leader epoch have the same beginning. Otherwise the segment is read.
 
 use super::files::Files;
-use super::reads::Head;
+use super::reads::BatchHeader;
 use dist_message_log::{HEADER, Log, Segment, Summary};
 
 /// Stores the summary of the segment before the last one.
@@ -16,14 +16,14 @@ pub(super) fn store(files: &mut Files, log: &Log) {
         && let Some(summary) = log.summary(last)
     {
         let file = Summary::file(&segment.file());
-        files.put(&file, summary.to_batch().bytes());
+        files.write_best_effort(&file, summary.to_batch().bytes());
     }
 }
 
 /// As [`store`], if there is none.
-pub(super) fn store_missing(files: &mut Files, log: &Log) {
+pub(super) fn store_if_missing(files: &mut Files, log: &Log) {
     if let [.., segment, _] = log.segments()
-        && !files.has(&Summary::file(&segment.file()))
+        && !files.contains(&Summary::file(&segment.file()))
     {
         store(files, log);
     }
@@ -32,14 +32,18 @@ pub(super) fn store_missing(files: &mut Files, log: &Log) {
 /// The position and the header of a segment's last batch.
 fn last_batch(files: &Files, segment: &Segment) -> Option<(u64, Vec<u8>)> {
     let file = segment.file();
-    let mut position = segment.index.entries.last().map_or(0, |(_, at)| *at);
+    let mut position = segment
+        .index
+        .entries
+        .last()
+        .map_or(0, |(_, position)| *position);
     loop {
         let header = files.read_at(&file, position, HEADER as u64);
-        let behind = position + Head::of(&header)?.length as u64;
-        if behind >= segment.len {
+        let end = position + BatchHeader::parse(&header)?.length as u64;
+        if end >= segment.len {
             return Some((position, header.into_owned()));
         }
-        position = behind;
+        position = end;
     }
 }
 
@@ -48,8 +52,8 @@ pub(super) fn load(files: &mut Files, file: &str) -> Option<Log> {
     let stored = files.read_at(&Summary::file(file), 0, u64::MAX);
     let summary = Summary::from_bytes(&stored).filter(|summary| {
         let (position, header) = &summary.last;
-        let found = files.read_at(file, *position, HEADER as u64);
-        *found == **header && files.len(file) == summary.segment().len
+        let actual = files.read_at(file, *position, HEADER as u64);
+        *actual == **header && files.len(file) == summary.segment().len
     });
     if summary.is_none() {
         files.drop_summary(file);

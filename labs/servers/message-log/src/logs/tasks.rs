@@ -11,16 +11,16 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// How often old records are looked for.
-const EXPIRE: Duration = Duration::from_secs(1);
+const RETENTION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Starts the tasks.
 pub(super) fn start(logs: &Logs) {
-    tokio::task::spawn_local(logs.clone().sync_all());
+    tokio::task::spawn_local(logs.clone().run_syncs());
     tokio::task::spawn_local(logs.clone().run_timers());
     let expiring = logs.clone();
     tokio::task::spawn_local(async move {
         loop {
-            sleep(EXPIRE).await;
+            sleep(RETENTION_INTERVAL).await;
             expiring.expire().await;
         }
     });
@@ -28,65 +28,65 @@ pub(super) fn start(logs: &Logs) {
 
 impl Logs {
     /// Sets and cancels the timers that the last step of a partition asked for.
-    pub(super) fn after_step(&self, state: &mut State, partition: &TopicPartition) {
-        let Some(hosted) = state.all.get_mut(partition) else {
+    pub(super) fn update_timers(&self, state: &mut State, partition: &TopicPartition) {
+        let Some(hosted) = state.partitions.get_mut(partition) else {
             return;
         };
         for change in hosted.out.timers.drain(..) {
             let (TimerChange::Set(timer, _) | TimerChange::Cancel(timer)) = &change;
             let key = (partition.clone(), timer.clone());
-            if let Some(at) = state.timers.remove(&key) {
-                state.due.remove(&(at, key.clone()));
+            if let Some(deadline) = state.timers.remove(&key) {
+                state.deadlines.remove(&(deadline, key.clone()));
             }
-            if let TimerChange::Set(_, after) = change {
-                let at = Instant::now() + after;
-                state.due.insert((at, key.clone()));
-                state.timers.insert(key, at);
-                self.inner.links.clock.notify_one();
+            if let TimerChange::Set(_, delay) = change {
+                let deadline = Instant::now() + delay;
+                state.deadlines.insert((deadline, key.clone()));
+                state.timers.insert(key, deadline);
+                self.inner.links.timers_changed.notify_one();
             }
         }
     }
 
     async fn run_timers(self) {
-        let (state, changed) = (&self.inner.state, &self.inner.links.clock);
+        let (state, changed) = (&self.inner.state, &self.inner.links.timers_changed);
         loop {
-            let first = state.borrow().due.first().cloned();
+            let first = state.borrow().deadlines.first().cloned();
             match first {
                 Some(due) if due.0 <= Instant::now() => {
-                    state.borrow_mut().due.remove(&due);
+                    state.borrow_mut().deadlines.remove(&due);
                     state.borrow_mut().timers.remove(&due.1);
                     let (_, (partition, timer)) = due;
                     self.step(&partition, Input::Timer(timer));
                 }
-                Some((at, _)) => drop(timeout_at(at, changed.notified()).await),
+                Some((deadline, _)) => drop(timeout_at(deadline, changed.notified()).await),
                 None => changed.notified().await,
             }
         }
     }
 
     /// Brings syncs to a thread of their own, and lets go what waited for them.
-    async fn sync_all(self) {
+    async fn run_syncs(self) {
         loop {
             // The other tasks that are ready have their turn first: their syncs join this round.
             tokio::task::yield_now().await;
             let partitions = std::mem::take(&mut *self.inner.links.unsynced.borrow_mut());
             if partitions.is_empty() {
-                self.inner.links.disk.notified().await;
+                self.inner.links.sync_requested.notified().await;
                 continue;
             }
             let files = self.take_syncs(&partitions);
-            let done = tokio::task::spawn_blocking(move || sync(files)).await;
-            let done = done.unwrap_or_else(|why| Err(ShellError::Panicked(why.to_string())));
+            let result = tokio::task::spawn_blocking(move || sync(files)).await;
+            let result = result.unwrap_or_else(|err| Err(ShellError::Panicked(err.to_string())));
             let state = &mut *self.inner.state.borrow_mut();
-            let released = done.and_then(|()| {
-                let mut all = state.all.iter_mut();
-                all.try_for_each(|(name, one)| match partitions.contains(name) {
-                    true => one.synced(&self.inner.links),
+            let released = result.and_then(|()| {
+                let mut all = state.partitions.iter_mut();
+                all.try_for_each(|(name, hosted)| match partitions.contains(name) {
+                    true => hosted.on_synced(&self.inner.links),
                     false => Ok(()),
                 })
             });
-            if let Err(why) = released {
-                self.fail(state, why);
+            if let Err(err) = released {
+                self.fail(state, err);
                 return;
             }
         }
@@ -98,55 +98,55 @@ impl Logs {
     /// The disk deletes one segment of a partition after another, so that a crash leaves no gap between them. What comes behind
     /// a deletion waits for it, so the next one begins when the last one is done: an answer waits for one, and not for all.
     pub async fn expire(&self) {
-        for hosted in self.inner.state.borrow_mut().all.values_mut() {
-            producers::forget(hosted);
+        for hosted in self.inner.state.borrow_mut().partitions.values_mut() {
+            producers::forget_expired(hosted);
         }
-        let mut before = Vec::new();
+        let mut previous = Vec::new();
         loop {
-            let expired = self.expired();
+            let expired = self.expired_segments();
             // A partition that was stopped deletes nothing any more.
-            if expired == before {
+            if expired == previous {
                 return;
             }
             let delete = |(partition, end): &(TopicPartition, Offset)| {
-                self.operate(partition, Op::DeleteBefore(*end))
+                self.start_op(partition, Op::DeleteBefore(*end))
             };
             let deletions: Vec<_> = expired.iter().filter_map(delete).collect();
             for (_, deleted) in deletions {
-                let _deleted = deleted.await;
+                let _ = deleted.await;
             }
-            before = expired;
+            previous = expired;
         }
     }
 
     /// The end of the first segment of each partition in which it may go.
-    fn expired(&self) -> Vec<(TopicPartition, Offset)> {
-        let all = &mut self.inner.state.borrow_mut().all;
+    fn expired_segments(&self) -> Vec<(TopicPartition, Offset)> {
+        let all = &mut self.inner.state.borrow_mut().partitions;
         let expired = all
             .iter_mut()
-            .filter_map(|(partition, one)| Some((partition.clone(), one.expired()?)));
+            .filter_map(|(partition, hosted)| Some((partition.clone(), hosted.check_retention()?)));
         expired.collect()
     }
 
     fn take_syncs(&self, partitions: &BTreeSet<TopicPartition>) -> Vec<Unsynced> {
-        let all = &mut self.inner.state.borrow_mut().all;
-        let syncs = |partition| all.get_mut(partition).map(|one| one.take_syncs());
+        let all = &mut self.inner.state.borrow_mut().partitions;
+        let syncs = |partition| all.get_mut(partition).map(|hosted| hosted.take_syncs());
         partitions.iter().filter_map(syncs).flatten().collect()
     }
 }
 
 /// Opens one file at a time: there can be more partitions than files that a process may open.
 fn sync(files: Vec<Unsynced>) -> Result<(), ShellError> {
-    for (path, open) in files {
-        let synced = match open {
+    for (path, handle) in files {
+        let synced = match handle {
             Some(file) => file.sync_all(),
             // Of a folder, its names are synced.
             None => disk::sync(&path),
         };
         match synced {
             // It was deleted: the sync of its folder makes that durable.
-            Err(why) if why.kind() == ErrorKind::NotFound => {}
-            synced => synced.map_err(|why| disk::failed(path, &why))?,
+            Err(err) if err.kind() == ErrorKind::NotFound => {}
+            synced => synced.map_err(|err| disk::disk_error(path, &err))?,
         }
     }
     Ok(())

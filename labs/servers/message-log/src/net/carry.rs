@@ -12,11 +12,11 @@ use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::timeout;
 
 /// Bytes of messages after which their connections get a turn.
-const BURST: usize = 4 << 20;
+const MAX_BURST_BYTES: usize = 4 << 20;
 /// What we count for each message, in addition to its records.
-const OVERHEAD: usize = 1 << 10;
+const MESSAGE_OVERHEAD_BYTES: usize = 1 << 10;
 /// How long messages wait for a broker whose disk doesn't respond.
-const STALE: Duration = Duration::from_secs(3);
+const STALE_AFTER: Duration = Duration::from_secs(3);
 
 type Messages = UnboundedReceiver<Outgoing>;
 
@@ -33,27 +33,27 @@ pub(super) async fn carry(
     broker: Shell<Broker>,
 ) {
     // An error says that the broker has stopped, and this process stops with it.
-    let tell = |(partition, to, msg): Outgoing| drop(broker.ask(Ask::Tell(partition, to, msg)));
-    let mut unsent = 0;
+    let forward = |(partition, to, msg): Outgoing| drop(broker.ask(Ask::Tell(partition, to, msg)));
+    let mut unsent_bytes = 0;
     loop {
         tokio::select! {
             biased;
             Some((partition, to, msg)) = outgoing.recv() => {
-                unsent += OVERHEAD;
-                if let Msg::Fetched(answer) = &msg {
-                    unsent += fetches.answered(&partition, to, answer);
+                unsent_bytes += MESSAGE_OVERHEAD_BYTES;
+                if let Msg::Fetched(response) = &msg {
+                    unsent_bytes += fetches.record_response(&partition, to, response);
                 }
-                tell((partition, to, msg));
+                forward((partition, to, msg));
             }
             ((partition, from), fetch) = fetches.next() => {
                 logs.deliver(&partition, from, Msg::Fetch(fetch));
             }
         }
-        if unsent > BURST {
+        if unsent_bytes > MAX_BURST_BYTES {
             // The broker answers in order, so all earlier messages have left it then.
-            drop_stale_until(broker.call(Ask::State), &mut outgoing, tell).await;
+            drop_stale_until(broker.call(Ask::State), &mut outgoing, forward).await;
             tokio::task::yield_now().await;
-            unsent = 0;
+            unsent_bytes = 0;
         }
     }
 }
@@ -62,7 +62,7 @@ pub(super) async fn carry(
 /// The report of lost records is the only one that's sent just once, so it goes to `keep`.
 async fn drop_stale_until(done: impl Future, outgoing: &mut Messages, keep: impl Fn(Outgoing)) {
     let mut done = pin!(done);
-    while timeout(STALE, &mut done).await.is_err() {
+    while timeout(STALE_AFTER, &mut done).await.is_err() {
         let stale = std::iter::from_fn(|| outgoing.try_recv().ok());
         let reports = stale.filter(|(_, _, msg)| matches!(msg, Msg::Register { .. }));
         reports.for_each(&keep);
@@ -93,9 +93,9 @@ mod tests {
         }
         let kept = RefCell::new(Vec::new());
         let keep = |(_, _, msg): Outgoing| kept.borrow_mut().push(msg);
-        drop_stale_until(sleep(STALE / 2), &mut outgoing, keep).await;
+        drop_stale_until(sleep(STALE_AFTER / 2), &mut outgoing, keep).await;
         assert_eq!(outgoing.len(), 3, "a slow disk loses nothing");
-        drop_stale_until(sleep(2 * STALE), &mut outgoing, keep).await;
+        drop_stale_until(sleep(2 * STALE_AFTER), &mut outgoing, keep).await;
         assert_eq!((outgoing.len(), kept.take()), (0, vec![report]));
     }
 }

@@ -1,6 +1,6 @@
 //! One client: read, ask, write.
 
-use super::{READ, Shared};
+use super::{SCRATCH_BYTES, Shared};
 use crate::api::{self, Ends};
 use bytes::{Buf, Bytes, BytesMut};
 use std::future::poll_fn;
@@ -11,16 +11,16 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::timeout;
 
 /// Bytes that a client may send while an answer is due; then it is not read from.
-const READ_AHEAD: usize = 64 << 10;
+const MAX_PIPELINED_BYTES: usize = 64 << 10;
 /// Room that a long request gets when it begins. Later it gets as much again as it has filled.
-const ROOM: usize = 256 << 10;
+const INITIAL_CAPACITY: usize = 256 << 10;
 /// The longest request without records.
-const MAX_PLAIN: usize = 1 << 20;
+const MAX_SMALL_REQUEST_BYTES: usize = 1 << 20;
 /// The length, and the request's kind.
-const PREFIX: usize = 6;
+const PREFIX_LEN: usize = 6;
 
 /// The connection ends: the client went away, or sent what is no request.
-struct End;
+struct Closed;
 
 pub(super) struct Connection<S> {
     stream: S,
@@ -31,7 +31,7 @@ pub(super) struct Connection<S> {
     /// Answers that have not left: those to requests that came together leave together.
     output: BytesMut,
     /// What this connection has booked of the shared room for buffers.
-    booked: usize,
+    reserved: usize,
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
@@ -42,59 +42,59 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             shared: Rc::clone(shared),
             input: BytesMut::new(),
             output: BytesMut::new(),
-            booked: 0,
+            reserved: 0,
         }
     }
 
     /// Serves the client to the end.
     pub async fn run(mut self) {
-        while self.turn().await.is_ok() {}
+        while self.serve_request().await.is_ok() {}
         // What was answered before a wrong request still leaves.
-        let _gone = self.flush().await;
+        let _ = self.flush().await;
     }
 
     /// Answers one request.
-    async fn turn(&mut self) -> Result<(), End> {
+    async fn serve_request(&mut self) -> Result<(), Closed> {
         let request = loop {
-            if let Some(request) = self.take()? {
+            if let Some(request) = self.take_request()? {
                 break request;
             }
             self.flush().await?;
-            let begun = !self.input.is_empty();
-            let limit = self.shared.config.patience;
+            let is_mid_request = !self.input.is_empty();
+            let patience = self.shared.config.patience;
             let read = poll_fn(|cx| self.poll_read(cx));
-            match begun {
-                true => timeout(limit, read).await.map_err(|_| End)??,
+            match is_mid_request {
+                true => timeout(patience, read).await.map_err(|_| Closed)??,
                 false => read.await?,
             }
-            self.book(0)?;
+            self.reserve(0)?;
         };
         let size = request.len();
-        self.book(size)?;
-        match self.ask(request).await? {
-            Some(answer) if self.output.is_empty() => self.output = answer,
-            Some(answer) => self.output.extend_from_slice(&answer),
+        self.reserve(size)?;
+        match self.await_response(request).await? {
+            Some(response) if self.output.is_empty() => self.output = response,
+            Some(response) => self.output.extend_from_slice(&response),
             None => {}
         }
-        if self.output.len() > READ_AHEAD {
+        if self.output.len() > MAX_PIPELINED_BYTES {
             self.flush().await?;
         }
-        self.book(0)
+        self.reserve(0)
     }
 
     /// The next request, without its length, if it is complete.
-    fn take(&mut self) -> Result<Option<Bytes>, End> {
-        let Some(prefix) = self.input.first_chunk::<PREFIX>() else {
+    fn take_request(&mut self) -> Result<Option<Bytes>, Closed> {
+        let Some(prefix) = self.input.first_chunk::<PREFIX_LEN>() else {
             return Ok(None);
         };
-        let [a, b, c, d, kind @ ..] = *prefix;
-        let len = usize::try_from(i32::from_be_bytes([a, b, c, d])).map_err(|_| End)?;
-        let most = match api::has_records(i16::from_be_bytes(kind)) {
+        let [a, b, c, d, api_key @ ..] = *prefix;
+        let len = usize::try_from(i32::from_be_bytes([a, b, c, d])).map_err(|_| Closed)?;
+        let max_len = match api::has_records(i16::from_be_bytes(api_key)) {
             true => self.shared.config.max_request,
-            false => MAX_PLAIN,
+            false => MAX_SMALL_REQUEST_BYTES,
         };
-        if len > most || len < PREFIX - 4 {
-            return Err(End);
+        if len > max_len || len < PREFIX_LEN - 4 {
+            return Err(Closed);
         }
         if self.input.len() < 4 + len {
             return Ok(None);
@@ -108,23 +108,23 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     }
 
     /// Bytes that are still missing of a request that has begun.
-    fn missing(&self) -> usize {
+    fn missing_bytes(&self) -> usize {
         let len = self.input.first_chunk().copied().map(i32::from_be_bytes);
         let len = len.and_then(|len| usize::try_from(len).ok());
         len.map_or(0, |len| (4 + len).saturating_sub(self.input.len()))
     }
 
     /// Reads into the shared scratch, and keeps a copy. The rest of a long request is read to where it stays.
-    fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), End>> {
-        let missing = self.missing();
-        if missing > READ {
+    fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Closed>> {
+        let missing = self.missing_bytes();
+        if missing > SCRATCH_BYTES {
             // A client that only announces a long request does not get its room yet.
-            let room = self.input.len().max(ROOM).min(missing);
-            self.input.reserve(room);
+            let additional = self.input.len().max(INITIAL_CAPACITY).min(missing);
+            self.input.reserve(additional);
             let read = ready!(pin!(self.stream.read_buf(&mut self.input)).poll(cx));
             return Poll::Ready(match read {
                 Ok(1..) => Ok(()),
-                _ => Err(End),
+                _ => Err(Closed),
             });
         }
         let shared = Rc::clone(&self.shared);
@@ -132,7 +132,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         let mut buffer = ReadBuf::new(&mut scratch);
         let read = ready!(Pin::new(&mut self.stream).poll_read(cx, &mut buffer));
         if read.is_err() || buffer.filled().is_empty() {
-            return Poll::Ready(Err(End));
+            return Poll::Ready(Err(Closed));
         }
         self.input.extend_from_slice(buffer.filled());
         Poll::Ready(Ok(()))
@@ -140,60 +140,60 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
 
     /// Waits for the answer. If the client goes away meanwhile, the request is cancelled, unless it has records: a producer
     /// with `acks=0` closes its connection while its last requests still wait here.
-    async fn ask(&mut self, request: Bytes) -> Result<Option<BytesMut>, End> {
+    async fn await_response(&mut self, request: Bytes) -> Result<Option<BytesMut>, Closed> {
         let has_records = api::has_records(request.clone().get_i16());
-        let mut answer = pin!(api::answer(
+        let mut response = pin!(api::answer(
             Rc::clone(&self.shared.host),
             self.ends,
             request
         ));
-        let at_once = poll_fn(|cx| Poll::Ready(answer.as_mut().poll(cx)));
-        match at_once.await {
-            Poll::Ready(answer) => return answer.map_err(|_| End),
+        let first_poll = poll_fn(|cx| Poll::Ready(response.as_mut().poll(cx)));
+        match first_poll.await {
+            Poll::Ready(response) => return response.map_err(|_| Closed),
             Poll::Pending => self.flush().await?,
         }
-        let answer = poll_fn(|cx| {
-            if let Poll::Ready(answer) = answer.as_mut().poll(cx) {
-                return Poll::Ready(Ok(answer));
+        let response = poll_fn(|cx| {
+            if let Poll::Ready(response) = response.as_mut().poll(cx) {
+                return Poll::Ready(Ok(response));
             }
-            while !has_records && self.input.len() < READ_AHEAD {
-                if let Err(gone) = ready!(self.poll_read(cx)) {
-                    return Poll::Ready(Err(gone));
+            while !has_records && self.input.len() < MAX_PIPELINED_BYTES {
+                if let Err(closed) = ready!(self.poll_read(cx)) {
+                    return Poll::Ready(Err(closed));
                 }
             }
             Poll::Pending
         });
-        answer.await?.map_err(|_| End)
+        response.await?.map_err(|_| Closed)
     }
 
     /// Writes all answers, as long as the client takes some of it in time.
-    async fn flush(&mut self) -> Result<(), End> {
+    async fn flush(&mut self) -> Result<(), Closed> {
         if self.output.is_empty() {
             return Ok(());
         }
-        self.book(0)?;
-        let limit = self.shared.config.patience;
+        self.reserve(0)?;
+        let patience = self.shared.config.patience;
         while !self.output.is_empty() {
-            match timeout(limit, self.stream.write(&self.output)).await {
-                Ok(Ok(taken @ 1..)) => self.output.advance(taken),
+            match timeout(patience, self.stream.write(&self.output)).await {
+                Ok(Ok(written @ 1..)) => self.output.advance(written),
                 _gone_or_too_slow => {
                     self.output.clear();
-                    return Err(End);
+                    return Err(Closed);
                 }
             }
         }
         self.output = BytesMut::new();
-        self.book(0)
+        self.reserve(0)
     }
 
-    /// Books the room that this connection takes: its buffers, and `more` bytes of a request.
-    fn book(&mut self, more: usize) -> Result<(), End> {
-        let needs = self.input.capacity() + self.output.capacity() + more;
-        let all = self.shared.buffered.get() - self.booked + needs;
-        self.shared.buffered.set(all);
-        self.booked = needs;
-        match needs > 0 && all > self.shared.config.max_buffered {
-            true => Err(End),
+    /// Books the room that this connection takes: its buffers, and `request_bytes` bytes of a request.
+    fn reserve(&mut self, request_bytes: usize) -> Result<(), Closed> {
+        let needed = self.input.capacity() + self.output.capacity() + request_bytes;
+        let total = self.shared.buffered.get() - self.reserved + needed;
+        self.shared.buffered.set(total);
+        self.reserved = needed;
+        match needed > 0 && total > self.shared.config.max_buffered {
+            true => Err(Closed),
             false => Ok(()),
         }
     }
@@ -201,7 +201,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
 
 impl<S> Drop for Connection<S> {
     fn drop(&mut self) {
-        let all = self.shared.buffered.get();
-        self.shared.buffered.set(all - self.booked);
+        let total = self.shared.buffered.get();
+        self.shared.buffered.set(total - self.reserved);
     }
 }

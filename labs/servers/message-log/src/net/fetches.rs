@@ -12,7 +12,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// The time that we give a follower to receive each MiB of a response.
-const PER_MIB: Duration = Duration::from_millis(250);
+const TRANSFER_TIME_PER_MIB: Duration = Duration::from_millis(250);
 
 /// A partition and one of its followers.
 type Follower = (TopicPartition, Addr);
@@ -23,15 +23,15 @@ pub(super) struct Fetches {
     order: RefCell<VecDeque<Follower>>,
     latest: RefCell<BTreeMap<Follower, Fetch>>,
     /// The large responses that are probably still on their way.
-    sent: RefCell<BTreeMap<Follower, Sent>>,
+    sent: RefCell<BTreeMap<Follower, SentResponse>>,
     arrived: Notify,
 }
 
-struct Sent {
+struct SentResponse {
     leader_epoch: LeaderEpoch,
     /// The offset after the response's last record.
     end: Offset,
-    until: Instant,
+    expires: Instant,
 }
 
 impl Fetches {
@@ -56,32 +56,42 @@ impl Fetches {
                 continue;
             };
             let fetch = self.latest.borrow_mut().remove(&follower);
-            if let Some(fetch) = fetch.filter(|fetch| !self.is_answered(&follower, fetch)) {
+            if let Some(fetch) = fetch.filter(|fetch| !self.is_response_in_flight(&follower, fetch))
+            {
                 return (follower, fetch);
             }
         }
     }
 
     /// Notes a response that's being sent, and returns the size of its records.
-    pub fn answered(&self, partition: &TopicPartition, to: Addr, answer: &Fetched) -> usize {
-        let bytes: usize = answer.batches.iter().map(|batch| batch.bytes().len()).sum();
-        if let (mib @ 1.., Some(last)) = (bytes >> 20, answer.batches.last()) {
+    pub fn record_response(
+        &self,
+        partition: &TopicPartition,
+        to: Addr,
+        response: &Fetched,
+    ) -> usize {
+        let bytes: usize = response
+            .batches
+            .iter()
+            .map(|batch| batch.bytes().len())
+            .sum();
+        if let (mib @ 1.., Some(last)) = (bytes >> 20, response.batches.last()) {
             let (now, mut sent) = (Instant::now(), self.sent.borrow_mut());
-            sent.retain(|_, sent| now < sent.until);
-            let response = Sent {
-                leader_epoch: answer.leader_epoch,
+            sent.retain(|_, sent| now < sent.expires);
+            let entry = SentResponse {
+                leader_epoch: response.leader_epoch,
                 end: last.next_offset(),
-                until: now + PER_MIB * mib as u32,
+                expires: now + TRANSFER_TIME_PER_MIB * mib as u32,
             };
-            sent.insert((partition.clone(), to), response);
+            sent.insert((partition.clone(), to), entry);
         }
         bytes
     }
 
-    fn is_answered(&self, follower: &Follower, fetch: &Fetch) -> bool {
+    fn is_response_in_flight(&self, follower: &Follower, fetch: &Fetch) -> bool {
         self.sent.borrow().get(follower).is_some_and(|sent| {
-            let is_copy = fetch.leader_epoch == sent.leader_epoch && fetch.offset < sent.end;
-            is_copy && Instant::now() < sent.until
+            let is_retry = fetch.leader_epoch == sent.leader_epoch && fetch.offset < sent.end;
+            is_retry && Instant::now() < sent.expires
         })
     }
 }
@@ -95,7 +105,7 @@ mod tests {
         (TopicPartition::new("orders", partition), Addr(2))
     }
 
-    fn at(offset: u64) -> Fetch {
+    fn fetch_at(offset: u64) -> Fetch {
         Fetch {
             leader_epoch: LeaderEpoch::default(),
             offset: Offset(offset),
@@ -107,30 +117,34 @@ mod tests {
     async fn only_the_latest_fetch_of_a_follower_waits() {
         let fetches = Fetches::default();
         for (partition, offset) in [(0, 1), (0, 1), (1, 5), (0, 2)] {
-            fetches.push(follower(partition), at(offset));
+            fetches.push(follower(partition), fetch_at(offset));
         }
-        assert_eq!(fetches.next().await, (follower(0), at(2)));
-        assert_eq!(fetches.next().await, (follower(1), at(5)));
+        assert_eq!(fetches.next().await, (follower(0), fetch_at(2)));
+        assert_eq!(fetches.next().await, (follower(1), fetch_at(5)));
         assert!(fetches.order.borrow().is_empty());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_large_response_is_only_sent_again_once_it_must_be_lost() {
         let fetches = Fetches::default();
-        let answer = Fetched {
+        let response = Fetched {
             leader_epoch: LeaderEpoch::default(),
             batches: vec![Batch::of(&[Record::of(&"x".repeat(2 << 20))])],
             high_watermark: Offset(0),
             start: Offset(0),
         };
-        fetches.answered(&follower(0).0, Addr(2), &answer);
-        fetches.push(follower(0), at(0));
-        fetches.push(follower(1), at(0));
-        assert_eq!(fetches.next().await, (follower(1), at(0)));
-        fetches.push(follower(0), at(1));
-        assert_eq!(fetches.next().await, (follower(0), at(1)), "it has arrived");
-        tokio::time::advance(2 * PER_MIB).await;
-        fetches.push(follower(0), at(0));
-        assert_eq!(fetches.next().await, (follower(0), at(0)));
+        fetches.record_response(&follower(0).0, Addr(2), &response);
+        fetches.push(follower(0), fetch_at(0));
+        fetches.push(follower(1), fetch_at(0));
+        assert_eq!(fetches.next().await, (follower(1), fetch_at(0)));
+        fetches.push(follower(0), fetch_at(1));
+        assert_eq!(
+            fetches.next().await,
+            (follower(0), fetch_at(1)),
+            "it has arrived"
+        );
+        tokio::time::advance(2 * TRANSFER_TIME_PER_MIB).await;
+        fetches.push(follower(0), fetch_at(0));
+        assert_eq!(fetches.next().await, (follower(0), fetch_at(0)));
     }
 }

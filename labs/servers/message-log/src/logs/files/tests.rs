@@ -6,50 +6,53 @@ const SEGMENT: &str = "00000000000000000000.log";
 
 #[test]
 fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
-    let temporary = TempDir::new().unwrap();
-    let folder = temporary.path().join("cut");
-    fs::create_dir_all(&folder).unwrap();
-    fs::write(folder.join(TOPIC_FILE), "1").unwrap();
-    fs::write(folder.join(SEGMENT), [7; 100]).unwrap();
-    let mut files = Files::open(Some(folder.clone()), 1).unwrap();
+    let temp_dir = TempDir::new().unwrap();
+    let dir = temp_dir.path().join("cut");
+    fs::create_dir_all(&dir).unwrap();
+    fs::write(dir.join(TOPIC_FILE), "1").unwrap();
+    fs::write(dir.join(SEGMENT), [7; 100]).unwrap();
+    let mut files = Files::open(Some(dir.clone()), 1).unwrap();
     let file: FileName = SEGMENT.into();
     assert_eq!(files.read(&file), Some(&[7; 100][..]));
     files.apply(&file, &DiskOp::Truncate(60));
     files.apply(&file, &DiskOp::Append([8; 5].into()));
-    files.forget();
-    let before = files.bytes_read();
-    let wanted = [&[7; 60][..], &[8; 5]].concat();
-    assert_eq!(files.read(&file), Some(&wanted[..]));
-    assert_eq!(files.bytes_read() - before, 60, "it was read again");
+    files.unload();
+    let read_before = files.bytes_read();
+    let expected = [&[7; 60][..], &[8; 5]].concat();
+    assert_eq!(files.read(&file), Some(&expected[..]));
+    assert_eq!(files.bytes_read() - read_before, 60, "it was read again");
     for op in [DiskOp::Truncate(60), DiskOp::Append([8; 5].into())] {
         files.write(&file, &op).unwrap();
     }
-    files.forget();
-    assert_eq!(files.read(&file), Some(&wanted[..]));
-    assert_eq!(fs::read(folder.join(SEGMENT)).unwrap(), wanted);
+    files.unload();
+    assert_eq!(files.read(&file), Some(&expected[..]));
+    assert_eq!(fs::read(dir.join(SEGMENT)).unwrap(), expected);
 }
 
 #[cfg(unix)]
 #[test]
 fn a_folder_that_cannot_be_read_is_not_deleted() {
-    let temporary = TempDir::new().unwrap();
-    let folder = temporary.path().join("closed");
-    std::os::unix::fs::symlink(&folder, &folder).unwrap();
-    assert!(Files::open(Some(folder.clone()), 1).is_err());
-    assert!(folder.is_symlink());
+    let temp_dir = TempDir::new().unwrap();
+    let dir = temp_dir.path().join("closed");
+    std::os::unix::fs::symlink(&dir, &dir).unwrap();
+    assert!(Files::open(Some(dir.clone()), 1).is_err());
+    assert!(dir.is_symlink());
 }
 
 #[test]
 fn a_file_that_grows_is_synced_before_anyone_waits_for_it() {
-    let temporary = TempDir::new().unwrap();
-    let folder = temporary.path().join("early");
-    let mut files = Files::open(Some(folder.clone()), 1).unwrap();
+    let temp_dir = TempDir::new().unwrap();
+    let dir = temp_dir.path().join("early");
+    let mut files = Files::open(Some(dir.clone()), 1).unwrap();
     let file: FileName = SEGMENT.into();
     let mut grow = |len: u64| {
-        let more = DiskOp::Append(vec![7; len as usize].into());
-        files.apply(&file, &more);
-        files.write(&file, &more).unwrap();
-        files.wants_sync()
+        let append = DiskOp::Append(vec![7; len as usize].into());
+        files.apply(&file, &append);
+        files.write(&file, &append).unwrap();
+        files.take_early_sync()
     };
-    assert_eq!([EARLY - 1, 1, 1].map(&mut grow), [false, true, false]);
+    assert_eq!(
+        [EARLY_SYNC_BYTES - 1, 1, 1].map(&mut grow),
+        [false, true, false]
+    );
 }
