@@ -27,36 +27,36 @@ usage: bank-server [--listen HOST:PORT] [--data DIR] [--schema NAME] [--no-wait]
                       (55P03). This only needs stage 1 of the lab, while waiting needs stage 4";
 
 fn main() -> ExitCode {
-    program("bank-server", USAGE, arguments, serve)
+    program("bank-server", USAGE, parse_arguments, serve)
 }
 
-fn arguments(options: &mut Options) -> Result<(String, BankConfig), BadOptions> {
-    let (mut at, mut config) = ("127.0.0.1:5433".to_string(), BankConfig::default());
+fn parse_arguments(options: &mut Options) -> Result<(String, BankConfig), BadOptions> {
+    let (mut address, mut config) = ("127.0.0.1:5433".to_string(), BankConfig::default());
     while let Some(option) = options.next()? {
         match option.as_str() {
-            "--listen" => at = options.text()?,
+            "--listen" => address = options.text()?,
             "--data" => config.data = Some(options.value()?.into()),
             "--schema" => config.schema = options.text()?,
             "--no-wait" => config.waits = false,
             _ => return Err(options.unknown()),
         }
     }
-    Ok((at, config))
+    Ok((address, config))
 }
 
-async fn serve((at, config): (String, BankConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
-    let listener = listen(&at).await?;
-    let at = listener.local_addr()?;
-    let kept = match &config.data {
+async fn serve((address, config): (String, BankConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
+    let listener = listen(&address).await?;
+    let address = listener.local_addr()?;
+    let storage = match &config.data {
         Some(dir) => format!("in {}", dir.display()),
         None => "in memory".into(),
     };
     let table = format!("{}.accounts", config.schema);
-    let served = async {
+    let run = async {
         // Who reads this line can rely on the folder: it is open, and nobody else has it.
         let server = Server::start(config)?;
-        println!("bank-server: listening on {at}, {table} {kept}");
+        println!("bank-server: listening on {address}, {table} {storage}");
         server.serve(listener, stop).await
     };
-    Ok(LocalSet::new().run_until(served).await?)
+    Ok(LocalSet::new().run_until(run).await?)
 }

@@ -54,7 +54,7 @@ pub struct Spot {
 }
 
 /// The [`Token::Symbol`] at the start of a text.
-fn symbol(text: &str) -> Option<&'static str> {
+fn leading_symbol(text: &str) -> Option<&'static str> {
     Some(match text.as_bytes() {
         [b':', b':', ..] => "::",
         [b'<', b'=', ..] => "<=",
@@ -85,17 +85,17 @@ pub const COMMANDS: &str = "abort alter analyse analyze begin call checkpoint cl
 /// Whether `word` is in a list of words with spaces between them.
 pub fn is_in(word: &str, list: &str) -> bool {
     let mut words = list.as_bytes().split(|byte| *byte == b' ');
-    words.any(|each| each == word.as_bytes())
+    words.any(|entry| entry == word.as_bytes())
 }
 
 /// All tokens of a text. The last one is [`Token::End`]. With `escapes`, a backslash is an escape in every literal, as if
 /// `standard_conforming_strings` is off.
 pub fn tokens(sql: &str, escapes: bool) -> Result<Vec<Spot>, Report> {
-    let mut text = Text { sql, at: 0 };
-    let mut found = Vec::new();
+    let mut lexer = Lexer { sql, position: 0 };
+    let mut spots = Vec::new();
     loop {
-        text.skip_space()?;
-        let (from, kind, to) = (text.at, text.skip_token(escapes)?, text.at);
+        lexer.skip_space()?;
+        let (from, kind, to) = (lexer.position, lexer.skip_token(escapes)?, lexer.position);
         let source = &sql[from..to];
         let token = match kind {
             Kind::Word => Token::Word(source.to_ascii_lowercase()),
@@ -108,9 +108,9 @@ pub fn tokens(sql: &str, escapes: bool) -> Result<Vec<Spot>, Report> {
             Kind::End => Token::End,
         };
         let is_last = token == Token::End;
-        found.push(Spot { token, from, to });
+        spots.push(Spot { token, from, to });
         if is_last {
-            return Ok(found);
+            return Ok(spots);
         }
     }
 }
@@ -118,20 +118,26 @@ pub fn tokens(sql: &str, escapes: bool) -> Result<Vec<Spot>, Report> {
 /// A syntax error at this byte of the text.
 pub fn error_at(sql: &str, at: usize, message: impl Into<String>) -> Report {
     let before = sql.get(..at).unwrap_or(sql);
-    let place = before.chars().count() + 1;
-    Report::error("42601", message).with(b'P', place.to_string())
+    let position = before.chars().count() + 1;
+    Report::error("42601", message).with(b'P', position.to_string())
 }
 
 /// What a well-formed literal or quoted name stands for.
 fn unquote(source: &str, escapes: bool) -> String {
-    if let Some(tag) = source.strip_prefix('$').and_then(|rest| rest.find('$')) {
-        return source[tag + 2..source.len() - tag - 2].into();
+    if let Some(tag_len) = source.strip_prefix('$').and_then(|rest| rest.find('$')) {
+        return source[tag_len + 2..source.len() - tag_len - 2].into();
     }
-    let at = usize::from(source.starts_with(['e', 'E']));
-    let escapes = (escapes || at == 1) && !source.starts_with('"');
-    let (mut text, mut value) = (Text { sql: source, at }, String::new());
-    while let Ok(inside) = text.quoted(escapes) {
-        let mut chars = inside.chars();
+    let prefix_len = usize::from(source.starts_with(['e', 'E']));
+    let escapes = (escapes || prefix_len == 1) && !source.starts_with('"');
+    let (mut lexer, mut value) = (
+        Lexer {
+            sql: source,
+            position: prefix_len,
+        },
+        String::new(),
+    );
+    while let Ok(body) = lexer.take_quoted(escapes) {
+        let mut chars = body.chars();
         while let Some(c) = chars.next() {
             value.extend(match c {
                 '\\' if escapes => chars.next().map(|next| match next {
@@ -145,26 +151,26 @@ fn unquote(source: &str, escapes: bool) -> String {
                 _ => Some(c),
             });
         }
-        if text.skip_space().is_err() || text.rest().is_empty() {
+        if lexer.skip_space().is_err() || lexer.rest().is_empty() {
             break;
         }
     }
     value
 }
 
-fn is_letter(c: char) -> bool {
+fn is_word_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '_' || !c.is_ascii()
 }
 
 #[derive(Clone, Debug)]
-struct Text<'a> {
+struct Lexer<'a> {
     sql: &'a str,
-    at: usize,
+    position: usize,
 }
 
-impl<'a> Text<'a> {
+impl<'a> Lexer<'a> {
     fn rest(&self) -> &'a str {
-        &self.sql[self.at..]
+        &self.sql[self.position..]
     }
 
     /// Takes the characters for which this is true. It has to say the same about all characters outside of ASCII.
@@ -172,7 +178,7 @@ impl<'a> Text<'a> {
         let rest = self.rest();
         let end = rest.bytes().position(|byte| !is_part(byte.into()));
         let end = end.unwrap_or(rest.len());
-        self.at += end;
+        self.position += end;
         &rest[..end]
     }
 
@@ -180,12 +186,14 @@ impl<'a> Text<'a> {
     fn skip_space(&mut self) -> Result<(), Report> {
         let mut depth = 0;
         loop {
-            match &self.sql.as_bytes()[self.at..] {
-                [b'/', b'*', ..] => (depth, self.at) = (depth + 1, self.at + 2),
-                [b'*', b'/', ..] if depth > 0 => (depth, self.at) = (depth - 1, self.at + 2),
+            match &self.sql.as_bytes()[self.position..] {
+                [b'/', b'*', ..] => (depth, self.position) = (depth + 1, self.position + 2),
+                [b'*', b'/', ..] if depth > 0 => {
+                    (depth, self.position) = (depth - 1, self.position + 2)
+                }
                 [] if depth > 0 => return Err(self.error("unterminated /* comment")),
                 [byte, ..] if depth > 0 || byte.is_ascii_whitespace() || *byte == 0x0b => {
-                    self.at += 1;
+                    self.position += 1;
                 }
                 [b'-', b'-', ..] => _ = self.take_while(|c| c != '\n' && c != '\r'),
                 _ => return Ok(()),
@@ -199,54 +207,56 @@ impl<'a> Text<'a> {
             return Ok(Kind::End);
         };
         Ok(match first {
-            '\'' => self.literal(escapes)?,
-            '"' => self.quoted(false).map(|_| Kind::Quoted)?,
+            '\'' => self.skip_literal(escapes)?,
+            '"' => self.take_quoted(false).map(|_| Kind::Quoted)?,
             'e' | 'E' if rest[1..].starts_with('\'') => {
-                self.at += 1;
-                self.literal(true)?
+                self.position += 1;
+                self.skip_literal(true)?
             }
             '0'..='9' => {
-                self.take_while(|c| is_letter(c) || c == '.');
+                self.take_while(|c| is_word_char(c) || c == '.');
                 Kind::Number
             }
-            '$' => self.dollar()?,
-            _ if is_letter(first) => {
-                self.take_while(|c| is_letter(c) || c == '$');
+            '$' => self.skip_dollar()?,
+            _ if is_word_char(first) => {
+                self.take_while(|c| is_word_char(c) || c == '$');
                 Kind::Word
             }
             _ => {
-                let symbol = symbol(rest);
-                self.at += symbol.map_or(1, str::len);
+                let symbol = leading_symbol(rest);
+                self.position += symbol.map_or(1, str::len);
                 symbol.map_or(Kind::Operator(first), Kind::Symbol)
             }
         })
     }
 
     /// `$1`, or a literal between dollar signs: `$$…$$`, `$name$…$name$`.
-    fn dollar(&mut self) -> Result<Kind, Report> {
-        let start = self.at;
-        self.at += 1;
+    fn skip_dollar(&mut self) -> Result<Kind, Report> {
+        let start = self.position;
+        self.position += 1;
         if let Ok(number @ 1..) = self.take_while(|c| c.is_ascii_digit()).parse::<u16>() {
             return Ok(Kind::Parameter(usize::from(number) - 1));
         }
-        self.take_while(is_letter);
-        let inside = self.rest().strip_prefix('$');
-        let inside = inside.ok_or_else(|| self.error("there is no such parameter"))?;
-        let mark = &self.sql[start..=self.at];
-        let end = inside.find(mark);
+        self.take_while(is_word_char);
+        let body = self.rest().strip_prefix('$');
+        let body = body.ok_or_else(|| self.error("there is no such parameter"))?;
+        let delimiter = &self.sql[start..=self.position];
+        let end = body.find(delimiter);
         let end = end.ok_or_else(|| self.error("unterminated dollar-quoted string"))?;
-        self.at += 1 + end + mark.len();
+        self.position += 1 + end + delimiter.len();
         Ok(Kind::Text)
     }
 
     /// A literal in single quotes. One on the next line continues it.
-    fn literal(&mut self, escapes: bool) -> Result<Kind, Report> {
+    fn skip_literal(&mut self, escapes: bool) -> Result<Kind, Report> {
         loop {
-            self.quoted(escapes)?;
-            let end = self.at;
+            self.take_quoted(escapes)?;
+            let end = self.position;
             self.skip_space()?;
-            if !self.rest().starts_with('\'') || !self.sql[end..self.at].contains(['\n', '\r']) {
-                self.at = end;
+            if !self.rest().starts_with('\'')
+                || !self.sql[end..self.position].contains(['\n', '\r'])
+            {
+                self.position = end;
                 return Ok(Kind::Text);
             }
         }
@@ -254,21 +264,21 @@ impl<'a> Text<'a> {
 
     /// What stands between the quote that comes next and its partner. A quote in it is written twice, and with `escapes`
     /// as `\'` too.
-    fn quoted(&mut self, escapes: bool) -> Result<&'a str, Report> {
+    fn take_quoted(&mut self, escapes: bool) -> Result<&'a str, Report> {
         let rest = self.rest();
-        let (bytes, mut at) = (rest.as_bytes(), 1);
-        while let Some(byte) = bytes.get(at) {
+        let (bytes, mut index) = (rest.as_bytes(), 1);
+        while let Some(byte) = bytes.get(index) {
             let is_quote = *byte == bytes[0];
-            if is_quote && bytes.get(at + 1) != Some(byte) {
-                self.at += at + 1;
-                return Ok(&rest[1..at]);
+            if is_quote && bytes.get(index + 1) != Some(byte) {
+                self.position += index + 1;
+                return Ok(&rest[1..index]);
             }
-            at += 1 + usize::from(is_quote || escapes && *byte == b'\\');
+            index += 1 + usize::from(is_quote || escapes && *byte == b'\\');
         }
         Err(self.error("unterminated quoted string"))
     }
 
     fn error(&self, message: &str) -> Report {
-        error_at(self.sql, self.at, message)
+        error_at(self.sql, self.position, message)
     }
 }

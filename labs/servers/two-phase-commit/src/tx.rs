@@ -48,7 +48,7 @@ use tokio::task::LocalSet;
 use tokio::time::timeout;
 
 /// How long a stop waits for statements that are being answered.
-const LAST_WORDS: Duration = Duration::from_secs(10);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How the coordinator is run.
 #[derive(Clone, Debug)]
@@ -78,7 +78,7 @@ pub struct Shared {
     router: Router,
     participants: Vec<Rc<Participant>>,
     /// The number of each participant.
-    all: Vec<usize>,
+    all_indexes: Vec<usize>,
     /// One participant of each database server.
     servers: Vec<usize>,
     keys: Rc<Keys>,
@@ -88,11 +88,13 @@ impl Shared {
     fn start(config: &TxConfig) -> Result<Shared, ShellError> {
         let participants = config.participants.iter().cloned().map(Rc::new);
         let participants: Vec<Rc<Participant>> = participants.collect();
-        let schemas = participants.iter().map(|each| each.schema.clone());
-        let server = |place: usize| &participants[place].server;
-        let all: Vec<usize> = (0..participants.len()).collect();
-        let is_first = |place: &usize| (0..*place).all(|before| server(before) != server(*place));
-        let servers: Vec<usize> = all.iter().copied().filter(is_first).collect();
+        let schemas = participants
+            .iter()
+            .map(|participant| participant.schema.clone());
+        let server = |index: usize| &participants[index].server;
+        let all_indexes: Vec<usize> = (0..participants.len()).collect();
+        let is_first = |index: &usize| (0..*index).all(|earlier| server(earlier) != server(*index));
+        let servers: Vec<usize> = all_indexes.iter().copied().filter(is_first).collect();
         Ok(Shared {
             manager: Manager::start(&participants, config.data.as_deref())?,
             router: Router {
@@ -100,7 +102,7 @@ impl Shared {
                 has_one_server: servers.len() == 1,
             },
             servers,
-            all,
+            all_indexes,
             keys: Rc::default(),
             participants,
         })
@@ -129,7 +131,7 @@ pub async fn serve(
 ) -> Result<(), ShellError> {
     let shared = Rc::new(Shared::start(&config)?);
     let (stop, stopping) = watch::channel(false);
-    let welcome = |stream, is_full| {
+    let on_connect = |stream, is_full| {
         let (shared, stopping) = (Rc::clone(&shared), stopping.clone());
         async move {
             match is_full {
@@ -140,10 +142,10 @@ pub async fn serve(
     };
     let failed = shared.manager.stopped();
     let mut sessions =
-        serve_clients(listener, config.max_clients, welcome, failed, shutdown).await?;
+        serve_clients(listener, config.max_clients, on_connect, failed, shutdown).await?;
     // Each session ends behind the statement that it answers now.
-    let _ended = stop.send(true);
-    let last = async { while sessions.join_next().await.is_some() {} };
-    let _late = timeout(LAST_WORDS, last).await;
+    let _ = stop.send(true);
+    let drain = async { while sessions.join_next().await.is_some() {} };
+    let _ = timeout(SHUTDOWN_TIMEOUT, drain).await;
     shared.manager.stop().await
 }

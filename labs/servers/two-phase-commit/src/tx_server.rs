@@ -42,35 +42,35 @@ deadlock that spans several. \"set lock_timeout\" changes the limit, and a datab
 lock_timeout replaces it.";
 
 struct Arguments {
-    at: String,
+    address: String,
     config: TxConfig,
     demo: bool,
 }
 
 fn main() -> ExitCode {
-    program("tx-server", USAGE, arguments, serve)
+    program("tx-server", USAGE, parse_arguments, serve)
 }
 
-fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
-    let mut at = "127.0.0.1:6432".to_string();
+fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
+    let mut address = "127.0.0.1:6432".to_string();
     let (mut config, mut demo) = (TxConfig::new(Vec::new()), false);
     while let Some(option) = options.next()? {
         match option.as_str() {
-            "--listen" => at = options.text()?,
+            "--listen" => address = options.text()?,
             "--data" => config.data = Some(PathBuf::from(options.value()?)),
             "--max-clients" => config.max_clients = options.parse("a number")?,
             "--demo" => demo = true,
             "--participant" => {
                 let text = options.text()?;
                 let participant = Participant::parse(&text);
-                let participant = participant.map_err(|why| format!("--participant {why}"))?;
-                let is_same = |other: &Participant| other.schema == participant.schema;
-                if config.participants.iter().any(is_same) {
-                    let why = format!(
+                let participant = participant.map_err(|err| format!("--participant {err}"))?;
+                let has_same_schema = |other: &Participant| other.schema == participant.schema;
+                if config.participants.iter().any(has_same_schema) {
+                    let message = format!(
                         "--participant names the schema {} twice",
                         participant.schema
                     );
-                    return Err(why.into());
+                    return Err(message.into());
                 }
                 config.participants.push(participant);
             }
@@ -85,25 +85,40 @@ fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
         (false, false, None) => {
             Err("--data is missing: a coordinator without a log forgets its decisions".into())
         }
-        _ => Ok(Arguments { at, config, demo }),
+        _ => Ok(Arguments {
+            address,
+            config,
+            demo,
+        }),
     }
 }
 
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
-    let Arguments { at, config, demo } = arguments;
-    let listener = listen(&at).await?;
-    let at = listener.local_addr()?;
+    let Arguments {
+        address,
+        config,
+        demo,
+    } = arguments;
+    let listener = listen(&address).await?;
+    let address = listener.local_addr()?;
     if demo {
-        println!("tx-server: listening on {at}, with the banks bank_a and bank_b");
-        println!("try: psql -h {} -p {} -U postgres", at.ip(), at.port());
+        println!("tx-server: listening on {address}, with the banks bank_a and bank_b");
+        println!(
+            "try: psql -h {} -p {} -U postgres",
+            address.ip(),
+            address.port()
+        );
         println!("     update bank_a.accounts set balance = balance - 10 where id = 'alice';");
         return tx::demo::run(listener, config.data, stop).await;
     }
     let schemas: Vec<&str> = config
         .participants
         .iter()
-        .map(|p| p.schema.as_str())
+        .map(|participant| participant.schema.as_str())
         .collect();
-    println!("tx-server: listening on {at}, for {}", schemas.join(", "));
+    println!(
+        "tx-server: listening on {address}, for {}",
+        schemas.join(", ")
+    );
     Ok(tx::run(listener, config, stop).await?)
 }

@@ -36,13 +36,13 @@ use std::io;
 
 /// A buffer that has held more bytes than this isn't used again. Otherwise a session would keep the memory for its longest
 /// message until it ends.
-const LARGE: usize = 1 << 20;
+const MAX_REUSED_BUFFER_BYTES: usize = 1 << 20;
 
 /// Empties a buffer for outgoing messages, and frees its memory if it has grown large.
 pub fn release(buffer: &mut BytesMut) {
     buffer.clear();
     // `capacity` leaves out the room of the bytes that were sent from the front.
-    if buffer.try_reclaim(LARGE + 1) {
+    if buffer.try_reclaim(MAX_REUSED_BUFFER_BYTES + 1) {
         *buffer = BytesMut::new();
     }
 }
@@ -122,10 +122,10 @@ impl fmt::Display for WireError {
                 f,
                 "this server speaks version 3.0 of PostgreSQL's protocol, and not {major}.{minor}"
             ),
-            WireError::Malformed(why) => f.write_str(why),
+            WireError::Malformed(problem) => f.write_str(problem),
             WireError::NotUtf8 => f.write_str("a text in the message is not UTF-8"),
             WireError::Cut => f.write_str("the connection was closed in the middle of a message"),
-            WireError::Io(why) => write!(f, "the connection has failed: {why}"),
+            WireError::Io(err) => write!(f, "the connection has failed: {err}"),
         }
     }
 }
@@ -133,7 +133,7 @@ impl fmt::Display for WireError {
 impl std::error::Error for WireError {}
 
 impl From<io::Error> for WireError {
-    fn from(why: io::Error) -> Self {
-        WireError::Io(why)
+    fn from(err: io::Error) -> Self {
+        WireError::Io(err)
     }
 }

@@ -1,7 +1,7 @@
 //! One client's connection: the beginning of its session, its messages, and the bytes of the answers.
 
-use super::evaluate::Facts;
-use super::net::{Shared, Ticket};
+use super::evaluate::SessionInfo;
+use super::net::{Registration, Shared};
 use super::session::Session;
 use super::settings::Settings;
 use super::transaction::Transaction;
@@ -14,16 +14,16 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::timeout;
 
 /// Answers that are kept back while there may be more, in bytes.
-const CHUNK: usize = 64 << 10;
+const FLUSH_BYTES: usize = 64 << 10;
 /// The version of the protocol.
-const VERSION: u32 = 3 << 16;
+const PROTOCOL_VERSION: u32 = 3 << 16;
 /// Effects that may wait for the disk before the server takes another message.
-const WAITING: usize = 10_000;
+const MAX_PENDING_EFFECTS: usize = 10_000;
 
 /// The answers to a client, until they are sent. When the client takes none any more, what is put here is lost.
 pub struct Output<W> {
-    to: W,
-    bytes: BytesMut,
+    writer: W,
+    buffer: BytesMut,
     /// How long the client may take nothing.
     patience: Duration,
     broken: bool,
@@ -32,23 +32,23 @@ pub struct Output<W> {
 impl<W: AsyncWrite + Unpin> Output<W> {
     /// Adds an answer.
     pub fn put(&mut self, reply: &Reply<'_>) {
-        reply.write(&mut self.bytes);
+        reply.write(&mut self.buffer);
     }
 
     /// Sends what is there if that is much.
-    pub async fn room(&mut self) {
-        if self.bytes.len() >= CHUNK {
-            self.send().await;
+    pub async fn flush_if_full(&mut self) {
+        if self.buffer.len() >= FLUSH_BYTES {
+            self.flush().await;
         }
     }
 
     /// Sends what is there.
-    pub async fn send(&mut self) {
-        while !self.bytes.is_empty() && !self.broken {
-            let sent = timeout(self.patience, self.to.write_buf(&mut self.bytes)).await;
+    pub async fn flush(&mut self) {
+        while !self.buffer.is_empty() && !self.broken {
+            let sent = timeout(self.patience, self.writer.write_buf(&mut self.buffer)).await;
             self.broken = !matches!(sent, Ok(Ok(1..)));
         }
-        release(&mut self.bytes);
+        release(&mut self.buffer);
     }
 }
 
@@ -56,20 +56,20 @@ impl<W: AsyncWrite + Unpin> Output<W> {
 pub struct Connection<S> {
     shared: Rc<Shared>,
     reader: Reader,
-    from: ReadHalf<S>,
+    input: ReadHalf<S>,
     out: Output<WriteHalf<S>>,
 }
 
 impl<S: AsyncRead + AsyncWrite> Connection<S> {
     /// A connection that has just been made.
     pub fn new(stream: S, shared: Rc<Shared>) -> Connection<S> {
-        let (from, to) = tokio::io::split(stream);
+        let (input, writer) = tokio::io::split(stream);
         Connection {
             reader: Reader::new(shared.config.max_message),
-            from,
+            input,
             out: Output {
-                to,
-                bytes: BytesMut::new(),
+                writer,
+                buffer: BytesMut::new(),
                 patience: shared.config.patience,
                 broken: false,
             },
@@ -77,21 +77,21 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         }
     }
 
-    /// Serves the client until it goes away. A server that is `full` says so and closes.
-    pub async fn run(mut self, full: bool) {
-        if let Err(why) = self.talk(full).await {
-            self.out.put(&Reply::ErrorResponse(why));
+    /// Serves the client until it goes away. A server that is `is_full` says so and closes.
+    pub async fn run(mut self, is_full: bool) {
+        if let Err(err) = self.run_session(is_full).await {
+            self.out.put(&Reply::ErrorResponse(err));
         }
-        self.out.send().await;
+        self.out.flush().await;
         // Without it the client may lose the last answer. If it has gone already, there is nothing to do.
-        let _closed = timeout(self.out.patience, self.out.to.shutdown()).await;
+        let _ = timeout(self.out.patience, self.out.writer.shutdown()).await;
     }
 
-    async fn talk(&mut self, full: bool) -> Result<(), Report> {
-        let opening = timeout(self.out.patience, self.opening()).await;
+    async fn run_session(&mut self, is_full: bool) -> Result<(), Report> {
+        let opening = timeout(self.out.patience, self.read_opening()).await;
         let opening =
             opening.unwrap_or_else(|_| Err(WireError::Io(io::ErrorKind::TimedOut.into())));
-        let startup = match opening.map_err(|why| Report::from(&why))? {
+        let startup = match opening.map_err(|err| Report::from(&err))? {
             Some(Opening::Startup(startup)) => startup,
             Some(Opening::Cancel { process, secret }) => {
                 self.shared.cancel(process, secret);
@@ -99,26 +99,32 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
             }
             _ => return Ok(()),
         };
-        if full {
+        if is_full {
             return Err(Report::fatal("53300", "sorry, too many clients already"));
         }
-        let ticket = Ticket::new(&self.shared);
-        let mut session = self.begin(&startup, &ticket).map_err(fatal)?;
-        self.out.send().await;
+        let registration = Registration::new(&self.shared);
+        let mut session = self
+            .start_session(&startup, &registration)
+            .map_err(into_fatal)?;
+        self.out.flush().await;
         self.serve(&mut session).await
     }
 
     /// What the client begins with, behind its questions for encryption.
-    async fn opening(&mut self) -> Result<Option<Opening>, WireError> {
+    async fn read_opening(&mut self) -> Result<Option<Opening>, WireError> {
         loop {
-            match self.reader.next_opening(&mut self.from).await? {
-                Some(Opening::Ssl | Opening::Gss) => self.out.to.write_all(b"N").await?,
+            match self.reader.next_opening(&mut self.input).await? {
+                Some(Opening::Ssl | Opening::Gss) => self.out.writer.write_all(b"N").await?,
                 other => return Ok(other),
             }
         }
     }
 
-    fn begin(&mut self, startup: &Startup, ticket: &Ticket) -> Result<Session, Report> {
+    fn start_session(
+        &mut self,
+        startup: &Startup,
+        registration: &Registration,
+    ) -> Result<Session, Report> {
         let user = startup.get("user").filter(|user| !user.is_empty());
         let user = user.ok_or_else(|| {
             Report::fatal(
@@ -127,67 +133,70 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
             )
         })?;
         let schema = &self.shared.config.schema;
-        let facts = Facts {
+        let info = SessionInfo {
             user: user.into(),
             database: startup.get("database").unwrap_or(user).into(),
             schema: schema.clone(),
             has_written: false,
         };
-        let asked = startup.parameters.iter();
-        let mut settings = Settings::new(user, asked.map(|(name, value)| (&**name, &**value)))?;
+        let parameters = startup.parameters.iter();
+        let mut settings =
+            Settings::new(user, parameters.map(|(name, value)| (&**name, &**value)))?;
         let options = startup.parameters.iter().map(|(name, _)| name.as_str());
-        let unknown: Vec<&str> = options.filter(|name| name.starts_with("_pq_.")).collect();
-        if startup.minor > 0 || !unknown.is_empty() {
-            self.out
-                .put(&Reply::NegotiateProtocolVersion(VERSION, unknown));
+        let unknown_options: Vec<&str> = options.filter(|name| name.starts_with("_pq_.")).collect();
+        if startup.minor > 0 || !unknown_options.is_empty() {
+            self.out.put(&Reply::NegotiateProtocolVersion(
+                PROTOCOL_VERSION,
+                unknown_options,
+            ));
         }
         self.out.put(&Reply::Authentication(0));
-        for (name, value) in settings.news() {
+        for (name, value) in settings.take_changes() {
             self.out.put(&Reply::ParameterStatus(name, &value));
         }
-        let (process, secret) = (ticket.process, ticket.secret);
+        let (process, secret) = (registration.process, registration.secret);
         self.out.put(&Reply::BackendKeyData { process, secret });
         self.out.put(&Reply::ReadyForQuery(Status::Idle));
-        let cancel = Rc::clone(&ticket.cancel);
+        let cancel = Rc::clone(&registration.cancel);
         let transaction = Transaction::new(self.shared.shell.clone(), schema, cancel);
-        Ok(Session::new(facts, settings, transaction))
+        Ok(Session::new(info, settings, transaction))
     }
 
     async fn serve(&mut self, session: &mut Session) -> Result<(), Report> {
         while !self.out.broken {
-            self.shared.shell.room(WAITING).await;
-            if let Some(why) = self.shared.shell.failure() {
+            self.shared.shell.room(MAX_PENDING_EFFECTS).await;
+            if let Some(err) = self.shared.shell.failure() {
                 return Err(Report::fatal(
                     "57P01",
-                    format!("the server is stopping: {why}"),
+                    format!("the server is stopping: {err}"),
                 ));
             }
-            let message = self.message().await;
-            match message.map_err(|why| Report::from(&why))? {
-                Some(message) if session.take(&message, &mut self.out).await => {}
+            let message = self.read_message().await;
+            match message.map_err(|err| Report::from(&err))? {
+                Some(message) if session.handle(&message, &mut self.out).await => {}
                 _ => break,
             }
             // A client can send any number of messages before it asks for their responses.
-            self.out.room().await;
+            self.out.flush_if_full().await;
         }
         Ok(())
     }
 
     /// The next message. A client may say nothing for as long as it likes, but not in the middle of a message.
-    async fn message(&mut self) -> Result<Option<Message>, WireError> {
+    async fn read_message(&mut self) -> Result<Option<Message>, WireError> {
         loop {
             if let Some(message) = self.reader.message()? {
                 return Ok(Some(message));
             }
-            let is_between = self.reader.is_empty();
-            let read = self.reader.fill(&mut self.from);
-            let more = match is_between {
+            let is_idle = self.reader.is_empty();
+            let read = self.reader.fill(&mut self.input);
+            let is_open = match is_idle {
                 true => read.await?,
                 false => timeout(self.out.patience, read)
                     .await
                     .map_err(|_| WireError::Io(io::ErrorKind::TimedOut.into()))??,
             };
-            if !more {
+            if !is_open {
                 return Ok(None);
             }
         }
@@ -195,6 +204,6 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
 }
 
 /// The same error, as one that ends the session.
-fn fatal(why: Report) -> Report {
-    Report::fatal(why.sqlstate(), why.message())
+fn into_fatal(err: Report) -> Report {
+    Report::fatal(err.sqlstate(), err.message())
 }

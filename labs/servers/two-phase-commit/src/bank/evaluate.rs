@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 
 /// What a session says of itself.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Facts {
+pub struct SessionInfo {
     /// The user.
     pub user: String,
     /// The database that the client has asked for. There is one, whatever it is called.
@@ -27,16 +27,16 @@ pub struct Context<'a> {
     /// The row.
     pub row: &'a [Value],
     /// All rows, where `sum` and the like are computed. Then there is no single row.
-    pub all: Option<&'a [Vec<Value>]>,
+    pub all_rows: Option<&'a [Vec<Value>]>,
     /// The statement's parameters.
     pub parameters: &'a [Value],
     /// The session.
-    pub facts: &'a Facts,
+    pub info: &'a SessionInfo,
 }
 
 impl Context<'_> {
     /// The value of an expression.
-    pub fn value(&self, expr: &Expr) -> Result<Value, Report> {
+    pub fn eval(&self, expr: &Expr) -> Result<Value, Report> {
         match expr {
             Expr::Value(value) => Ok(value.clone()),
             Expr::Parameter(index) => self.parameters.get(*index).cloned().ok_or_else(|| {
@@ -44,107 +44,115 @@ impl Context<'_> {
                 Report::error("42P02", message)
             }),
             Expr::Column(table, name) => {
-                let place = self.scope.find(table.as_deref(), name)?;
-                self.row.get(place).cloned().ok_or_else(|| {
+                let index = self.scope.column_index(table.as_deref(), name)?;
+                self.row.get(index).cloned().ok_or_else(|| {
                     let message = format!(
                         "column \"{name}\" must appear in the GROUP BY clause or be used in an aggregate function"
                     );
                     Report::error("42803", message)
                 })
             }
-            Expr::CountRows => Ok(Value::Number(self.rows()?.len() as i128)),
-            Expr::Call(name, arguments) => self.call(name, arguments),
-            Expr::Cast(value, oid) => self.value(value)?.cast(*oid),
-            Expr::Not(value) => Ok(match self.truth(value)? {
-                Some(truth) => Value::Bool(!truth),
+            Expr::CountRows => Ok(Value::Number(self.aggregate_rows()?.len() as i128)),
+            Expr::Call(name, arguments) => self.eval_call(name, arguments),
+            Expr::Cast(value, oid) => self.eval(value)?.cast(*oid),
+            Expr::Not(value) => Ok(match self.eval_condition(value)? {
+                Some(is_true) => Value::Bool(!is_true),
                 None => Value::Null,
             }),
-            Expr::IsNull(value) => Ok(Value::Bool(self.value(value)? == Value::Null)),
+            Expr::IsNull(value) => Ok(Value::Bool(self.eval(value)? == Value::Null)),
             Expr::In(value, list) => {
-                let value = self.value(value)?;
-                let mut found = Value::Bool(false);
-                for each in list {
-                    match value.compare(&self.value(each)?)? {
+                let value = self.eval(value)?;
+                let mut result = Value::Bool(false);
+                for item in list {
+                    match value.compare(&self.eval(item)?)? {
                         Some(Ordering::Equal) => return Ok(Value::Bool(true)),
                         Some(_) => {}
-                        None => found = Value::Null,
+                        None => result = Value::Null,
                     }
                 }
-                Ok(found)
+                Ok(result)
             }
-            Expr::Binary(op @ (Op::And | Op::Or), left, right) => self.logic(*op, left, right),
-            Expr::Binary(op, left, right) => binary(*op, &self.value(left)?, &self.value(right)?),
+            Expr::Binary(op @ (Op::And | Op::Or), left, right) => {
+                self.eval_and_or(*op, left, right)
+            }
+            Expr::Binary(op, left, right) => binary(*op, &self.eval(left)?, &self.eval(right)?),
         }
     }
 
     /// The value of a condition; `None` is `null`.
-    pub fn truth(&self, condition: &Expr) -> Result<Option<bool>, Report> {
-        match self.value(condition)?.cast(oid::BOOL)? {
-            Value::Bool(truth) => Ok(Some(truth)),
+    pub fn eval_condition(&self, condition: &Expr) -> Result<Option<bool>, Report> {
+        match self.eval(condition)?.cast(oid::BOOL)? {
+            Value::Bool(is_true) => Ok(Some(is_true)),
             _ => Ok(None),
         }
     }
 
     /// `and` ends at what is false, `or` at what is true.
-    fn logic(&self, op: Op, left: &Expr, right: &Expr) -> Result<Value, Report> {
-        let end = Some(op == Op::Or);
-        let left = self.truth(left)?;
-        let right = if left == end { end } else { self.truth(right)? };
+    fn eval_and_or(&self, op: Op, left: &Expr, right: &Expr) -> Result<Value, Report> {
+        let decisive = Some(op == Op::Or);
+        let left = self.eval_condition(left)?;
+        let right = if left == decisive {
+            decisive
+        } else {
+            self.eval_condition(right)?
+        };
         Ok(match (left, right) {
-            _ if left == end || right == end => Value::Bool(op == Op::Or),
+            _ if left == decisive || right == decisive => Value::Bool(op == Op::Or),
             (Some(_), Some(_)) => Value::Bool(op == Op::And),
             _ => Value::Null,
         })
     }
 
-    fn rows(&self) -> Result<&[Vec<Value>], Report> {
-        self.all.ok_or_else(|| {
+    fn aggregate_rows(&self) -> Result<&[Vec<Value>], Report> {
+        self.all_rows.ok_or_else(|| {
             let message = "aggregate functions are allowed only in what a SELECT returns";
             Report::error("42803", message)
         })
     }
 
     /// The values of an expression in all rows, without `null`.
-    fn in_all(&self, argument: &Expr) -> Result<Vec<Value>, Report> {
+    fn non_null_values(&self, argument: &Expr) -> Result<Vec<Value>, Report> {
         let mut values = Vec::new();
-        for row in self.rows()? {
-            let one = Context {
+        for row in self.aggregate_rows()? {
+            let row_context = Context {
                 row,
-                all: None,
+                all_rows: None,
                 ..*self
             };
-            values.push(one.value(argument)?);
+            values.push(row_context.eval(argument)?);
         }
         values.retain(|value| *value != Value::Null);
         Ok(values)
     }
 
-    fn call(&self, name: &str, arguments: &[Expr]) -> Result<Value, Report> {
-        let facts = self.facts;
+    fn eval_call(&self, name: &str, arguments: &[Expr]) -> Result<Value, Report> {
+        let info = self.info;
         match (name, arguments) {
             ("coalesce", _) => {
                 for argument in arguments {
-                    match self.value(argument)? {
+                    match self.eval(argument)? {
                         Value::Null => {}
                         value => return Ok(value),
                     }
                 }
                 Ok(Value::Null)
             }
-            ("count", [one]) => Ok(Value::Number(self.in_all(one)?.len() as i128)),
-            ("sum", [one]) => {
-                let mut values = self.in_all(one)?.into_iter();
+            ("count", [argument]) => {
+                Ok(Value::Number(self.non_null_values(argument)?.len() as i128))
+            }
+            ("sum", [argument]) => {
+                let mut values = self.non_null_values(argument)?.into_iter();
                 let first = values.next().unwrap_or(Value::Null);
                 values.try_fold(first, |sum, value| binary(Op::Add, &sum, &value))
             }
-            ("min" | "max", [one]) => {
+            ("min" | "max", [argument]) => {
                 let better = if name == "min" {
                     Ordering::Less
                 } else {
                     Ordering::Greater
                 };
                 let mut best = Value::Null;
-                for value in self.in_all(one)? {
+                for value in self.non_null_values(argument)? {
                     if best == Value::Null || value.compare(&best)? == Some(better) {
                         best = value;
                     }
@@ -154,12 +162,12 @@ impl Context<'_> {
             // There are no passwords, so every user can be any other one.
             ("pg_has_role", _) => Ok(Value::Bool(true)),
             // `tx-server` asks only whether it is null.
-            ("pg_current_xact_id_if_assigned", _) if facts.has_written => Ok(Value::Number(1)),
+            ("pg_current_xact_id_if_assigned", _) if info.has_written => Ok(Value::Number(1)),
             ("pg_current_xact_id_if_assigned", _) => Ok(Value::Null),
             ("version", _) => Ok(Value::Text(super::VERSION.into())),
-            ("current_schema", _) => Ok(Value::Text(facts.schema.clone())),
-            ("current_database" | "current_catalog", _) => Ok(Value::Text(facts.database.clone())),
-            _ => Ok(Value::Text(facts.user.clone())),
+            ("current_schema", _) => Ok(Value::Text(info.schema.clone())),
+            ("current_database" | "current_catalog", _) => Ok(Value::Text(info.database.clone())),
+            _ => Ok(Value::Text(info.user.clone())),
         }
     }
 }
@@ -170,16 +178,21 @@ fn binary(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
     }
     let order = match op {
         Op::Add | Op::Subtract | Op::Multiply => return arithmetic(op, left, right),
-        Op::Like => return Ok(Value::Bool(is_like(&left.to_string(), &right.to_string()))),
+        Op::Like => {
+            return Ok(Value::Bool(matches_like(
+                &left.to_string(),
+                &right.to_string(),
+            )));
+        }
         _ => left.compare(right)?,
     };
     Ok(order.map_or(Value::Null, |order| {
         Value::Bool(match op {
             Op::Equal => order.is_eq(),
-            Op::Different => order.is_ne(),
+            Op::NotEqual => order.is_ne(),
             Op::Less => order.is_lt(),
-            Op::AtMost => order.is_le(),
-            Op::More => order.is_gt(),
+            Op::LessOrEqual => order.is_le(),
+            Op::Greater => order.is_gt(),
             _ => order.is_ge(),
         })
     }))
@@ -201,43 +214,47 @@ fn arithmetic(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
 }
 
 /// `%` is any text, `_` any character, and `\` takes the next character as it is.
-fn is_like(text: &str, pattern: &str) -> bool {
+fn matches_like(text: &str, pattern: &str) -> bool {
     let mut parts = Vec::new();
     let mut rest = pattern.chars();
     while let Some(c) = rest.next() {
         parts.push(match c {
-            '%' => Part::Any,
-            '_' => Part::One,
-            '\\' => Part::This(rest.next().unwrap_or('\\')),
-            other => Part::This(other),
+            '%' => LikePart::AnyString,
+            '_' => LikePart::AnyChar,
+            '\\' => LikePart::Literal(rest.next().unwrap_or('\\')),
+            other => LikePart::Literal(other),
         });
     }
     let text: Vec<char> = text.chars().collect();
-    let (mut at, mut part) = (0, 0);
+    let (mut position, mut next_part) = (0, 0);
     // Where the last `%` stands, and how much of the text it takes.
-    let mut any = None;
-    while at < text.len() {
-        match parts.get(part) {
-            Some(Part::Any) => {
-                any = Some((part, at));
-                part += 1;
+    let mut backtrack = None;
+    while position < text.len() {
+        match parts.get(next_part) {
+            Some(LikePart::AnyString) => {
+                backtrack = Some((next_part, position));
+                next_part += 1;
             }
-            Some(Part::One) => (at, part) = (at + 1, part + 1),
-            Some(Part::This(c)) if *c == text[at] => (at, part) = (at + 1, part + 1),
-            _ => match &mut any {
+            Some(LikePart::AnyChar) => (position, next_part) = (position + 1, next_part + 1),
+            Some(LikePart::Literal(c)) if *c == text[position] => {
+                (position, next_part) = (position + 1, next_part + 1)
+            }
+            _ => match &mut backtrack {
                 None => return false,
-                Some((last, taken)) => {
-                    *taken += 1;
-                    (at, part) = (*taken, *last + 1);
+                Some((wildcard, match_end)) => {
+                    *match_end += 1;
+                    (position, next_part) = (*match_end, *wildcard + 1);
                 }
             },
         }
     }
-    parts[part..].iter().all(|part| matches!(part, Part::Any))
+    parts[next_part..]
+        .iter()
+        .all(|next_part| matches!(next_part, LikePart::AnyString))
 }
 
-enum Part {
-    Any,
-    One,
-    This(char),
+enum LikePart {
+    AnyString,
+    AnyChar,
+    Literal(char),
 }

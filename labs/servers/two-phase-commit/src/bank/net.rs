@@ -64,7 +64,7 @@ impl Default for BankConfig {
 
 impl BankConfig {
     /// The participant's part of it: PostgreSQL asks nobody how a transaction ended, and has no vote of a reader.
-    fn participant(&self) -> ParticipantConfig {
+    fn participant_config(&self) -> ParticipantConfig {
         let accounts = self.accounts.iter();
         let accounts = accounts.map(|(name, balance)| (Account::from(name.as_str()), *balance));
         let accounts: Vec<_> = accounts.collect();
@@ -86,37 +86,37 @@ pub(super) struct Shared {
     pub config: BankConfig,
     /// The sessions' numbers, with what cancels the present statement of each.
     sessions: RefCell<BTreeMap<u32, (u32, Rc<Notify>)>>,
-    last: Cell<u32>,
+    last_process: Cell<u32>,
 }
 
 impl Shared {
     /// Cancels the statement that a session runs now, if the secret is right.
     pub fn cancel(&self, process: u32, secret: u32) {
         match self.sessions.borrow().get(&process) {
-            Some((right, cancel)) if *right == secret => cancel.notify_waiters(),
+            Some((expected, cancel)) if *expected == secret => cancel.notify_waiters(),
             _ => {}
         }
     }
 }
 
 /// A session's place among the others, until it is dropped.
-pub(super) struct Ticket {
+pub(super) struct Registration {
     shared: Rc<Shared>,
     pub process: u32,
     pub secret: u32,
     pub cancel: Rc<Notify>,
 }
 
-impl Ticket {
-    pub fn new(shared: &Rc<Shared>) -> Ticket {
-        let process = shared.last.get().wrapping_add(1);
-        shared.last.set(process);
+impl Registration {
+    pub fn new(shared: &Rc<Shared>) -> Registration {
+        let process = shared.last_process.get().wrapping_add(1);
+        shared.last_process.set(process);
         // The keys of a new `RandomState` are random.
         let secret = RandomState::new().hash_one(process) as u32;
         let cancel = Rc::new(Notify::new());
         let entry = (secret, Rc::clone(&cancel));
         shared.sessions.borrow_mut().insert(process, entry);
-        Ticket {
+        Registration {
             shared: Rc::clone(shared),
             process,
             secret,
@@ -125,7 +125,7 @@ impl Ticket {
     }
 }
 
-impl Drop for Ticket {
+impl Drop for Registration {
     fn drop(&mut self) {
         self.shared.sessions.borrow_mut().remove(&self.process);
     }
@@ -164,10 +164,10 @@ impl Server {
         let mut shell = ShellConfig::new(Addr(0));
         shell.data = config.data.clone();
         let shared = Shared {
-            shell: Shell::boot_with_files(shell, Arc::new(config.participant()), [], FILES)?,
+            shell: Shell::boot_with_files(shell, Arc::new(config.participant_config()), [], FILES)?,
             config,
             sessions: RefCell::default(),
-            last: Cell::default(),
+            last_process: Cell::default(),
         };
         Ok(Server {
             shared: Rc::new(shared),
@@ -182,23 +182,23 @@ impl Server {
     ) -> Result<(), ShellError> {
         let max_clients = self.shared.config.max_clients;
         // `talk` counts the sessions, because a connection beyond the limit can still cancel the statement of another one.
-        let welcome = |stream, _is_full| {
+        let on_connect = |stream, _is_full| {
             let server = self.clone();
             async move { server.talk(stream).await }
         };
         let failed = self.shared.shell.stopped();
         let mut connections =
-            serve_clients(listener, max_clients, welcome, failed, shutdown).await?;
-        let ended = self.stop().await;
+            serve_clients(listener, max_clients, on_connect, failed, shutdown).await?;
+        let result = self.stop().await;
         connections.shutdown().await;
-        ended
+        result
     }
 
     /// Serves one client until it goes away.
     pub async fn talk(&self, stream: impl AsyncRead + AsyncWrite) {
-        let full = self.shared.sessions.borrow().len() >= self.shared.config.max_clients;
+        let is_full = self.shared.sessions.borrow().len() >= self.shared.config.max_clients;
         let connection = Connection::new(stream, Rc::clone(&self.shared));
-        connection.run(full).await;
+        connection.run(is_full).await;
     }
 
     /// Writes what waits for the disk, and stops the node.

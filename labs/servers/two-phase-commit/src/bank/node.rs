@@ -9,7 +9,7 @@ use node::{Addr, Ctx, LocalTime, Node, OpId, Role, load, save};
 use std::collections::BTreeMap;
 
 /// The participant's files are in this folder.
-const FOLDER: &str = "participant/";
+const PARTICIPANT_DIR: &str = "participant/";
 /// The number of the last start.
 const EPOCH_FILE: &str = "epoch";
 /// The files that a bank of any release keeps in its data directory.
@@ -20,7 +20,7 @@ pub(super) const FILES: &[&str] = &[
     "participant/log",
 ];
 const PARTICIPANT: Role<Bank, Participant> = Role {
-    dir: FOLDER,
+    dir: PARTICIPANT_DIR,
     cfg: |config| config,
     msg: |msg| msg,
     timer: |timer| timer,
@@ -113,56 +113,56 @@ pub struct Bank {
     participant: Participant,
     /// The number of this start, and the last transaction's number in it: no transaction has the number of an earlier one.
     epoch: u32,
-    last: u32,
+    last_seq: u32,
     prepared: BTreeMap<String, (Gid, Prepared)>,
 }
 
 impl Bank {
     fn begin(&mut self, cx: &mut Ctx<'_, Self>) -> Gid {
-        self.last = match self.last.checked_add(1) {
+        self.last_seq = match self.last_seq.checked_add(1) {
             Some(next) => next,
             None => {
-                self.epoch = new_epoch(cx);
+                self.epoch = next_epoch(cx);
                 1
             }
         };
         Gid {
             epoch: self.epoch,
-            seq: self.last,
+            seq: self.last_seq,
             coordinator: Addr(0),
         }
     }
 
     /// Hands a request to the participant. What it answers to other sessions, which have waited, goes to them; what it answers
     /// to this one, if it does so now, is returned.
-    fn serve(
+    fn call_participant(
         &mut self,
         cx: &mut Ctx<'_, Self>,
         id: OpId,
         gid: Gid,
         request: Request,
     ) -> Option<Reply> {
-        let answers = cx.scope(&PARTICIPANT, |cx| {
+        let results = cx.scope(&PARTICIPANT, |cx| {
             self.participant.serve(cx, Caller::Client(id), gid, request);
         });
-        let mut own = None;
-        for answer in answers {
-            if answer.id == id {
-                own = Some(answer.ret);
+        let mut reply = None;
+        for result in results {
+            if result.id == id {
+                reply = Some(result.ret);
             } else {
-                cx.ret(answer.id, Answer::Participant(answer.ret));
+                cx.ret(result.id, Answer::Participant(result.ret));
             }
         }
-        own
+        reply
     }
 
-    fn ask(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, gid: Gid, request: Request) {
-        if let Some(reply) = self.serve(cx, id, gid, request) {
+    fn forward(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, gid: Gid, request: Request) {
+        if let Some(reply) = self.call_participant(cx, id, gid, request) {
             cx.ret(id, Answer::Participant(reply));
         }
     }
 
-    fn each(&self, gid: Gid, which: Which, action: Action) -> Vec<Statement> {
+    fn statements_for(&self, gid: Gid, which: Which, action: Action) -> Vec<Statement> {
         let accounts: Vec<Account> = match which {
             Which::All => self.participant.visible(gid).into_iter().collect(),
             Which::These(mut accounts) => {
@@ -176,12 +176,12 @@ impl Bank {
 
     fn prepare(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, gid: Gid, prepared: Prepared) {
         if self.prepared.contains_key(&prepared.name) {
-            let _ended = self.serve(cx, id, gid, Request::Finish(Decision::Abort));
+            let _ = self.call_participant(cx, id, gid, Request::Finish(Decision::Abort));
             return cx.ret(id, Answer::NameTaken);
         }
         self.participant.label(gid, &prepared.to_label());
         let participants = [cx.me()].into();
-        let reply = self.serve(cx, id, gid, Request::Prepare { participants });
+        let reply = self.call_participant(cx, id, gid, Request::Prepare { participants });
         if reply == Some(Reply::Vote(Vote::Yes)) {
             self.prepared.insert(prepared.name.clone(), (gid, prepared));
         }
@@ -200,11 +200,11 @@ impl Bank {
         let Some((gid, _)) = self.prepared.remove(name) else {
             return cx.ret(id, Answer::NoSuchName);
         };
-        let reply = self.serve(cx, id, gid, Request::Finish(decision));
+        let reply = self.call_participant(cx, id, gid, Request::Finish(decision));
         if decision == Decision::Abort {
             // For the lab's participant a crash may undo an abort, because a coordinator would say it again. For the users of
             // a database it is final.
-            cx.disk().sync(&format!("{FOLDER}{LOG_FILE}"));
+            cx.disk().sync(&format!("{PARTICIPANT_DIR}{LOG_FILE}"));
         }
         if let Some(reply) = reply {
             cx.ret(id, Answer::Participant(reply));
@@ -213,7 +213,7 @@ impl Bank {
 }
 
 /// The number of this start, on the disk before anything else happens.
-fn new_epoch(cx: &mut Ctx<'_, Bank>) -> u32 {
+fn next_epoch(cx: &mut Ctx<'_, Bank>) -> u32 {
     let last: Option<u32> = load(&cx.disk(), EPOCH_FILE);
     let epoch = last.unwrap_or(0) + 1;
     save(&mut cx.disk(), EPOCH_FILE, &epoch);
@@ -230,7 +230,7 @@ impl Node for Bank {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let epoch = new_epoch(cx);
+        let epoch = next_epoch(cx);
         let participant = cx.scope_boot(&PARTICIPANT);
         let branches = participant.view(cx.now()).branches.into_iter();
         let prepared = branches.filter(|branch| branch.prepared).map(|branch| {
@@ -246,16 +246,16 @@ impl Node for Bank {
             prepared: prepared.collect(),
             participant,
             epoch,
-            last: 0,
+            last_seq: 0,
         }
     }
 
     fn on_message(&mut self, _: &mut Ctx<'_, Self>, _: Addr, _: Msg) {}
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
-        let answers = cx.scope(&PARTICIPANT, |cx| self.participant.on_timer(cx, timer));
-        for answer in answers {
-            cx.ret(answer.id, Answer::Participant(answer.ret));
+        let results = cx.scope(&PARTICIPANT, |cx| self.participant.on_timer(cx, timer));
+        for result in results {
+            cx.ret(result.id, Answer::Participant(result.ret));
         }
     }
 
@@ -271,13 +271,13 @@ impl Node for Bank {
                     Action::Share if !cx.cfg().serializable => Action::Add(0),
                     other => other,
                 };
-                let statements = self.each(gid, which, action);
-                self.ask(cx, id, gid, Request::Work { step, statements });
+                let statements = self.statements_for(gid, which, action);
+                self.forward(cx, id, gid, Request::Work { step, statements });
             }
             Ask::Work(gid, step, statements) => {
-                self.ask(cx, id, gid, Request::Work { step, statements });
+                self.forward(cx, id, gid, Request::Work { step, statements });
             }
-            Ask::Finish(gid, decision) => self.ask(cx, id, gid, Request::Finish(decision)),
+            Ask::Finish(gid, decision) => self.forward(cx, id, gid, Request::Finish(decision)),
             Ask::Prepare(gid, prepared) => self.prepare(cx, id, gid, prepared),
             Ask::FinishPrepared(name, decision) => self.finish_prepared(cx, id, &name, decision),
             Ask::List => cx.ret(
@@ -288,9 +288,9 @@ impl Node for Bank {
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        let answers = cx.scope(&PARTICIPANT, |cx| self.participant.on_cancel(cx, id));
-        for answer in answers {
-            cx.ret(answer.id, Answer::Participant(answer.ret));
+        let results = cx.scope(&PARTICIPANT, |cx| self.participant.on_cancel(cx, id));
+        for result in results {
+            cx.ret(result.id, Answer::Participant(result.ret));
         }
     }
 

@@ -2,7 +2,7 @@
 //! before it runs.
 
 use super::sql::{Action, Change, Expr, Item, Lock, Op, Select, Source, Statement, Table};
-use super::value::{Value, fits};
+use super::value::{Value, fits_in};
 use crate::wire::{Report, oid};
 
 /// The most columns in a result, as in PostgreSQL. Without a limit, `select *, * from (select *, * from …)` could ask for
@@ -24,24 +24,24 @@ impl Plan {
     /// Checks a statement. `declared` are the parameters' types that its client has given, 0 where it has not; `schema` is the
     /// one in which the table is.
     pub fn new(statement: Statement, declared: &[u32], schema: &str) -> Result<Plan, Report> {
-        let mut types = Types {
+        let mut checker = TypeChecker {
             schema: schema.into(),
             parameters: declared.to_vec(),
         };
         let columns = match &statement {
-            Statement::Select(select) => types.select(select)?,
-            Statement::Change(change) => types.change(change)?,
+            Statement::Select(select) => checker.check_select(select)?,
+            Statement::Change(change) => checker.check_change(change)?,
             Statement::Show(name) => vec![Column::new(name, oid::TEXT)],
             _ => Vec::new(),
         };
-        for parameter in &mut types.parameters {
+        for parameter in &mut checker.parameters {
             if matches!(*parameter, 0 | oid::UNKNOWN) {
                 *parameter = oid::TEXT;
             }
         }
         Ok(Plan {
             statement,
-            parameters: types.parameters,
+            parameters: checker.parameters,
             columns,
         })
     }
@@ -74,7 +74,7 @@ pub struct Scope {
 
 impl Scope {
     /// The place of a column.
-    pub fn find(&self, table: Option<&str>, name: &str) -> Result<usize, Report> {
+    pub fn column_index(&self, table: Option<&str>, name: &str) -> Result<usize, Report> {
         if let Some(table) = table.filter(|table| *table != self.table) {
             let message = format!("missing FROM-clause entry for table \"{table}\"");
             return Err(Report::error("42P01", message));
@@ -89,36 +89,38 @@ impl Scope {
 
 /// Finds the types of expressions, and of the parameters in them.
 #[derive(Clone, Debug)]
-pub struct Types {
+pub struct TypeChecker {
     schema: String,
     parameters: Vec<u32>,
 }
 
 /// The two tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Known {
+pub enum KnownTable {
     /// `accounts`.
     Accounts,
     /// The view `pg_prepared_xacts`.
     Prepared,
 }
 
-impl Types {
+impl TypeChecker {
     /// For the expressions of a plan.
-    pub fn of_plan(plan: &Plan, schema: &str) -> Types {
-        Types {
+    pub fn for_plan(plan: &Plan, schema: &str) -> TypeChecker {
+        TypeChecker {
             schema: schema.into(),
             parameters: plan.parameters.clone(),
         }
     }
 
     /// The table of this name.
-    pub fn known(&self, table: &Table) -> Result<Known, Report> {
+    pub fn resolve_table(&self, table: &Table) -> Result<KnownTable, Report> {
         let schema = table.schema.as_deref();
         match table.name.as_str() {
-            "accounts" if schema.is_none_or(|schema| schema == self.schema) => Ok(Known::Accounts),
+            "accounts" if schema.is_none_or(|schema| schema == self.schema) => {
+                Ok(KnownTable::Accounts)
+            }
             "pg_prepared_xacts" if schema.is_none_or(|schema| schema == "pg_catalog") => {
-                Ok(Known::Prepared)
+                Ok(KnownTable::Prepared)
             }
             name => {
                 let name = schema.map_or(name.into(), |schema| format!("{schema}.{name}"));
@@ -136,19 +138,19 @@ impl Types {
     pub fn scope(&mut self, source: &Source) -> Result<Scope, Report> {
         match source {
             Source::Nothing => Ok(Scope::default()),
-            Source::Table(table) => self.table(table),
+            Source::Table(table) => self.table_scope(table),
             Source::Query(query, name) => Ok(Scope {
                 table: name.clone(),
-                columns: self.select(query)?,
+                columns: self.check_select(query)?,
             }),
         }
     }
 
     /// The columns of a table.
-    pub fn table(&self, table: &Table) -> Result<Scope, Report> {
-        let columns: &[(&str, u32)] = match self.known(table)? {
-            Known::Accounts => &[("id", oid::TEXT), ("balance", oid::INT8)],
-            Known::Prepared => &[
+    pub fn table_scope(&self, table: &Table) -> Result<Scope, Report> {
+        let columns: &[(&str, u32)] = match self.resolve_table(table)? {
+            KnownTable::Accounts => &[("id", oid::TEXT), ("balance", oid::INT8)],
+            KnownTable::Prepared => &[
                 ("transaction", oid::XID),
                 ("gid", oid::TEXT),
                 ("prepared", oid::TIMESTAMPTZ),
@@ -163,21 +165,21 @@ impl Types {
         })
     }
 
-    fn select(&mut self, select: &Select) -> Result<Vec<Column>, Report> {
+    fn check_select(&mut self, select: &Select) -> Result<Vec<Column>, Report> {
         let scope = self.scope(&select.source)?;
-        self.filter(select.filter.as_ref(), &scope)?;
-        let columns = self.items(&select.items, &scope)?;
-        for (by, _) in &select.order {
-            if output_column(by, &columns).is_none() {
-                self.of(by, &scope, None)?;
+        self.check_filter(select.filter.as_ref(), &scope)?;
+        let columns = self.output_columns(&select.items, &scope)?;
+        for (key, _) in &select.order {
+            if output_column(key, &columns).is_none() {
+                self.infer(key, &scope, None)?;
             }
         }
         if let Some(limit) = &select.limit {
-            self.of(limit, &Scope::default(), Some(oid::INT8))?;
+            self.infer(limit, &Scope::default(), Some(oid::INT8))?;
         }
         if select.lock != Lock::No {
             let lockable = match &select.source {
-                Source::Table(table) => self.known(table)? == Known::Accounts,
+                Source::Table(table) => self.resolve_table(table)? == KnownTable::Accounts,
                 _ => false,
             };
             if !lockable || is_aggregate(select) {
@@ -189,24 +191,24 @@ impl Types {
         Ok(columns)
     }
 
-    fn change(&mut self, change: &Change) -> Result<Vec<Column>, Report> {
-        if self.known(&change.table)? == Known::Prepared {
+    fn check_change(&mut self, change: &Change) -> Result<Vec<Column>, Report> {
+        if self.resolve_table(&change.table)? == KnownTable::Prepared {
             let message = "the view pg_prepared_xacts cannot be changed";
             return Err(Report::error("55000", message));
         }
-        let scope = self.table(&change.table)?;
+        let scope = self.table_scope(&change.table)?;
         match &change.action {
             Action::Insert { columns, rows, .. } => {
-                let places = columns.iter().map(|name| scope.find(None, name));
-                let places = places.collect::<Result<Vec<usize>, _>>()?;
-                for (place, value) in rows.iter().flat_map(|row| places.iter().zip(row)) {
-                    self.of(value, &Scope::default(), Some(scope.columns[*place].oid))?;
+                let indexes = columns.iter().map(|name| scope.column_index(None, name));
+                let indexes = indexes.collect::<Result<Vec<usize>, _>>()?;
+                for (index, expr) in rows.iter().flat_map(|row| indexes.iter().zip(row)) {
+                    self.infer(expr, &Scope::default(), Some(scope.columns[*index].oid))?;
                 }
             }
-            Action::Update(new) => {
-                for (name, value) in new {
-                    let place = scope.find(None, name)?;
-                    self.of(value, &scope, Some(scope.columns[place].oid))?;
+            Action::Update(assignments) => {
+                for (name, expr) in assignments {
+                    let index = scope.column_index(None, name)?;
+                    self.infer(expr, &scope, Some(scope.columns[index].oid))?;
                     if name != "balance" {
                         let message = "bank-server cannot change the id of an account";
                         let hint = "Delete the account and insert another one.";
@@ -216,12 +218,12 @@ impl Types {
             }
             Action::Delete | Action::Truncate => {}
         }
-        self.filter(change.filter.as_ref(), &scope)?;
-        self.items(&change.returning, &scope)
+        self.check_filter(change.filter.as_ref(), &scope)?;
+        self.output_columns(&change.returning, &scope)
     }
 
-    fn filter(&mut self, filter: Option<&Expr>, scope: &Scope) -> Result<(), Report> {
-        let found = filter.map(|filter| self.of(filter, scope, Some(oid::BOOL)));
+    fn check_filter(&mut self, filter: Option<&Expr>, scope: &Scope) -> Result<(), Report> {
+        let found = filter.map(|filter| self.infer(filter, scope, Some(oid::BOOL)));
         match found.transpose()? {
             None | Some(oid::BOOL) => Ok(()),
             Some(_) => Err(Report::error(
@@ -231,14 +233,14 @@ impl Types {
         }
     }
 
-    fn items(&mut self, items: &[Item], scope: &Scope) -> Result<Vec<Column>, Report> {
+    fn output_columns(&mut self, items: &[Item], scope: &Scope) -> Result<Vec<Column>, Report> {
         let mut columns = Vec::new();
         for item in items {
             match item {
                 Item::All => columns.extend(scope.columns.iter().cloned()),
-                Item::One(value, name) => {
-                    let oid = self.of(value, scope, None)?;
-                    let name = name.as_deref().unwrap_or_else(|| name_of(value));
+                Item::One(expr, name) => {
+                    let oid = self.infer(expr, scope, None)?;
+                    let name = name.as_deref().unwrap_or_else(|| default_column_name(expr));
                     columns.push(Column::new(name, oid));
                 }
             }
@@ -251,44 +253,46 @@ impl Types {
     }
 
     /// The type of an expression. Where only a parameter stands, it has the `expected` one.
-    fn of(&mut self, value: &Expr, scope: &Scope, expected: Option<u32>) -> Result<u32, Report> {
-        Ok(match value {
+    fn infer(&mut self, expr: &Expr, scope: &Scope, expected: Option<u32>) -> Result<u32, Report> {
+        Ok(match expr {
             Expr::Value(Value::Null) => expected.unwrap_or(oid::TEXT),
             Expr::Value(Value::Bool(_)) => oid::BOOL,
             Expr::Value(Value::Number(number)) => {
                 let types = [oid::INT4, oid::INT8];
-                let first = types.into_iter().find(|oid| fits(*number, *oid));
-                first.unwrap_or(oid::NUMERIC)
+                let narrowest = types.into_iter().find(|oid| fits_in(*number, *oid));
+                narrowest.unwrap_or(oid::NUMERIC)
             }
             Expr::Value(_) => oid::TEXT,
-            Expr::Parameter(index) => self.parameter(*index, expected),
-            Expr::Column(table, name) => scope.columns[scope.find(table.as_deref(), name)?].oid,
+            Expr::Parameter(index) => self.infer_parameter(*index, expected),
+            Expr::Column(table, name) => {
+                scope.columns[scope.column_index(table.as_deref(), name)?].oid
+            }
             Expr::CountRows => oid::INT8,
-            Expr::Call(name, arguments) => self.call(name, arguments, scope)?,
-            Expr::Cast(value, oid) => {
-                self.of(value, scope, Some(*oid))?;
+            Expr::Call(name, arguments) => self.infer_call(name, arguments, scope)?,
+            Expr::Cast(expr, oid) => {
+                self.infer(expr, scope, Some(*oid))?;
                 *oid
             }
-            Expr::Not(value) => {
-                self.of(value, scope, Some(oid::BOOL))?;
+            Expr::Not(expr) => {
+                self.infer(expr, scope, Some(oid::BOOL))?;
                 oid::BOOL
             }
-            Expr::IsNull(value) => {
-                self.of(value, scope, None)?;
+            Expr::IsNull(expr) => {
+                self.infer(expr, scope, None)?;
                 oid::BOOL
             }
-            Expr::In(value, list) => {
-                let oid = self.of(value, scope, None)?;
-                for each in list {
-                    self.of(each, scope, Some(oid))?;
+            Expr::In(expr, list) => {
+                let oid = self.infer(expr, scope, None)?;
+                for item in list {
+                    self.infer(item, scope, Some(oid))?;
                 }
                 oid::BOOL
             }
-            Expr::Binary(op, left, right) => self.binary(*op, [left, right], scope)?,
+            Expr::Binary(op, left, right) => self.infer_binary(*op, [left, right], scope)?,
         })
     }
 
-    fn parameter(&mut self, index: usize, expected: Option<u32>) -> u32 {
+    fn infer_parameter(&mut self, index: usize, expected: Option<u32>) -> u32 {
         if self.parameters.len() <= index {
             self.parameters.resize(index + 1, 0);
         }
@@ -302,7 +306,7 @@ impl Types {
         }
     }
 
-    fn binary(&mut self, op: Op, sides: [&Expr; 2], scope: &Scope) -> Result<u32, Report> {
+    fn infer_binary(&mut self, op: Op, sides: [&Expr; 2], scope: &Scope) -> Result<u32, Report> {
         let [mut first, mut second] = sides;
         // A parameter has the type of the other side, so that is looked at first.
         if matches!(first, Expr::Parameter(_)) {
@@ -313,8 +317,8 @@ impl Types {
             Op::And | Op::Or => Some(oid::BOOL),
             _ => None,
         };
-        let first = self.of(first, scope, expected)?;
-        let second = self.of(second, scope, Some(first))?;
+        let first = self.infer(first, scope, expected)?;
+        let second = self.infer(second, scope, Some(first))?;
         Ok(match op {
             Op::Add | Op::Subtract | Op::Multiply => {
                 let types = [oid::NUMERIC, oid::INT8, oid::INT4, oid::INT2];
@@ -325,19 +329,19 @@ impl Types {
         })
     }
 
-    fn call(&mut self, name: &str, arguments: &[Expr], scope: &Scope) -> Result<u32, Report> {
+    fn infer_call(&mut self, name: &str, arguments: &[Expr], scope: &Scope) -> Result<u32, Report> {
         let mut types = Vec::new();
         // A `null` has any type.
         for argument in arguments
             .iter()
-            .filter(|it| **it != Expr::Value(Value::Null))
+            .filter(|argument| **argument != Expr::Value(Value::Null))
         {
-            types.push(self.of(argument, scope, types.first().copied())?);
+            types.push(self.infer(argument, scope, types.first().copied())?);
         }
         match (name, types.as_slice()) {
             ("count", [_]) => Ok(oid::INT8),
             ("sum", [oid::INT2 | oid::INT4 | oid::INT8 | oid::NUMERIC]) => Ok(oid::NUMERIC),
-            ("min" | "max", [one]) | ("coalesce", [one, ..]) => Ok(*one),
+            ("min" | "max", [first]) | ("coalesce", [first, ..]) => Ok(*first),
             // The Java driver asks it when it looks for prepared transactions.
             ("pg_has_role", [_, _, _]) => Ok(oid::BOOL),
             ("pg_current_xact_id_if_assigned", []) => Ok(oid::INT8),
@@ -353,11 +357,11 @@ impl Types {
 }
 
 /// The column that `order by` names, by its name or by its number.
-pub fn output_column(by: &Expr, columns: &[Column]) -> Option<usize> {
-    match by {
+pub fn output_column(key: &Expr, columns: &[Column]) -> Option<usize> {
+    match key {
         Expr::Value(Value::Number(number)) => {
-            let place = usize::try_from(*number).ok()?.checked_sub(1)?;
-            (place < columns.len()).then_some(place)
+            let index = usize::try_from(*number).ok()?.checked_sub(1)?;
+            (index < columns.len()).then_some(index)
         }
         Expr::Column(None, name) => columns.iter().position(|column| column.name == *name),
         _ => None,
@@ -368,30 +372,30 @@ pub fn output_column(by: &Expr, columns: &[Column]) -> Option<usize> {
 pub fn is_aggregate(select: &Select) -> bool {
     select.items.iter().any(|item| match item {
         Item::All => false,
-        Item::One(value, _) => has_aggregate(value),
+        Item::One(expr, _) => has_aggregate(expr),
     })
 }
 
-fn has_aggregate(value: &Expr) -> bool {
-    match value {
+fn has_aggregate(expr: &Expr) -> bool {
+    match expr {
         Expr::CountRows => true,
         Expr::Call(name, arguments) => {
             matches!(name.as_str(), "count" | "sum" | "min" | "max")
                 || arguments.iter().any(has_aggregate)
         }
-        Expr::Cast(value, _) | Expr::Not(value) | Expr::IsNull(value) => has_aggregate(value),
-        Expr::In(value, list) => has_aggregate(value) || list.iter().any(has_aggregate),
+        Expr::Cast(expr, _) | Expr::Not(expr) | Expr::IsNull(expr) => has_aggregate(expr),
+        Expr::In(expr, list) => has_aggregate(expr) || list.iter().any(has_aggregate),
         Expr::Binary(_, left, right) => has_aggregate(left) || has_aggregate(right),
         Expr::Value(_) | Expr::Parameter(_) | Expr::Column(..) => false,
     }
 }
 
 /// The name of a column without `as`.
-fn name_of(value: &Expr) -> &str {
-    match value {
+fn default_column_name(expr: &Expr) -> &str {
+    match expr {
         Expr::Column(_, name) | Expr::Call(name, _) => name,
         Expr::CountRows => "count",
-        Expr::Cast(value, oid) => match name_of(value) {
+        Expr::Cast(expr, oid) => match default_column_name(expr) {
             "?column?" => oid::name(*oid),
             name => name,
         },

@@ -3,9 +3,9 @@
 //! A change first locks the accounts that it may concern, then looks at them, and then writes. So what `where` has seen is still
 //! true when the new balance is there.
 
-use super::evaluate::{Context, Facts};
+use super::evaluate::{Context, SessionInfo};
 use super::node::{Which, open_rows};
-use super::plan::{Column, Known, Plan, Scope, Types, is_aggregate, output_column};
+use super::plan::{Column, KnownTable, Plan, Scope, TypeChecker, is_aggregate, output_column};
 use super::sql::{self, Change, Expr, Item, Lock, Op, Select, Source};
 use super::transaction::Transaction;
 use super::value::Value;
@@ -20,9 +20,9 @@ pub type Row = Vec<Value>;
 /// A statement that runs.
 pub struct Query<'a> {
     transaction: &'a mut Transaction,
-    types: Types,
+    types: TypeChecker,
     parameters: &'a [Value],
-    facts: &'a Facts,
+    info: &'a SessionInfo,
 }
 
 impl<'a> Query<'a> {
@@ -31,13 +31,13 @@ impl<'a> Query<'a> {
         transaction: &'a mut Transaction,
         plan: &Plan,
         parameters: &'a [Value],
-        facts: &'a Facts,
+        info: &'a SessionInfo,
     ) -> Query<'a> {
         Query {
             transaction,
-            types: Types::of_plan(plan, &facts.schema),
+            types: TypeChecker::for_plan(plan, &info.schema),
             parameters,
-            facts,
+            info,
         }
     }
 
@@ -45,9 +45,9 @@ impl<'a> Query<'a> {
         Context {
             scope,
             row,
-            all: None,
+            all_rows: None,
             parameters: self.parameters,
-            facts: self.facts,
+            info: self.info,
         }
     }
 
@@ -61,83 +61,79 @@ impl<'a> Query<'a> {
         let filter = select.filter.as_ref();
         let rows = match &select.source {
             Source::Nothing => vec![Row::new()],
-            Source::Table(table) => match self.types.known(table)? {
-                Known::Accounts => self.accounts(filter, select.lock).await?,
-                Known::Prepared => self.prepared().await?,
+            Source::Table(table) => match self.types.resolve_table(table)? {
+                KnownTable::Accounts => self.read_accounts(filter, select.lock).await?,
+                KnownTable::Prepared => self.read_prepared_xacts().await?,
             },
             Source::Query(query, _) => Box::pin(self.select(query, &scope.columns)).await?,
         };
-        let rows = self.filtered(rows, filter, &scope)?;
-        let mut found = match is_aggregate(select) {
+        let rows = self.apply_filter(rows, filter, &scope)?;
+        let mut result = match is_aggregate(select) {
             true => {
-                let all = Context {
-                    all: Some(&rows),
+                let context = Context {
+                    all_rows: Some(&rows),
                     ..self.context(&scope, &[])
                 };
-                vec![output(&select.items, all)?]
+                vec![project(&select.items, context)?]
             }
-            false => self.ordered(select, rows, &scope, columns)?,
+            false => self.project_and_sort(select, rows, &scope, columns)?,
         };
         if let Some(limit) = &select.limit {
-            let limit = self.context(&Scope::default(), &[]).value(limit)?;
+            let limit = self.context(&Scope::default(), &[]).eval(limit)?;
             if let Value::Number(limit) = limit.cast(oid::INT8)? {
                 let limit = usize::try_from(limit);
-                found.truncate(
+                result.truncate(
                     limit.map_err(|_| Report::error("2201W", "LIMIT must not be negative"))?,
                 );
             }
         }
-        Ok(found)
+        Ok(result)
     }
 
     /// What is returned of each row, in the order that is asked for.
-    fn ordered(
+    fn project_and_sort(
         &self,
         select: &Select,
         rows: Vec<Row>,
         scope: &Scope,
         columns: &[Column],
     ) -> Result<Vec<Row>, Report> {
-        let mut found = Vec::new();
+        let mut keyed_rows = Vec::new();
         for row in rows {
             let context = self.context(scope, &row);
-            let output = output(&select.items, context)?;
+            let output = project(&select.items, context)?;
             let mut keys = Row::new();
-            for (by, _) in &select.order {
-                keys.push(match output_column(by, columns) {
-                    Some(place) => output[place].clone(),
-                    None => context.value(by)?,
+            for (key, _) in &select.order {
+                keys.push(match output_column(key, columns) {
+                    Some(index) => output[index].clone(),
+                    None => context.eval(key)?,
                 });
             }
-            found.push((keys, output));
+            keyed_rows.push((keys, output));
         }
-        found.sort_by(|(one, _), (other, _)| {
-            let keys = one.iter().zip(other).zip(&select.order);
-            let orders = keys.map(|((one, other), (_, largest_first))| {
-                let order = null_last(one, other);
-                if *largest_first {
-                    order.reverse()
-                } else {
-                    order
-                }
+        keyed_rows.sort_by(|(a, _), (b, _)| {
+            let keys = a.iter().zip(b).zip(&select.order);
+            let orders = keys.map(|((a, b), (_, descending))| {
+                let order = compare_nulls_last(a, b);
+                if *descending { order.reverse() } else { order }
             });
             orders.fold(Ordering::Equal, Ordering::then)
         });
-        Ok(found.into_iter().map(|(_, output)| output).collect())
+        Ok(keyed_rows.into_iter().map(|(_, output)| output).collect())
     }
 
     /// Changes accounts. Returns how many, and what is to be returned of them.
     pub async fn change(&mut self, change: &Change) -> Result<(usize, Vec<Row>), Report> {
-        let scope = self.types.table(&change.table)?;
+        let scope = self.types.table_scope(&change.table)?;
         let (rows, statements) = match &change.action {
             sql::Action::Insert {
                 columns,
                 rows,
-                skip,
+                ignore_conflicts,
             } => {
                 let new = self.new_rows(columns, rows, &scope)?;
-                let new = if *skip {
-                    self.without_known(new).await?
+                let new = if *ignore_conflicts {
+                    self.skip_conflicts(new).await?
                 } else {
                     new
                 };
@@ -146,25 +142,25 @@ impl<'a> Query<'a> {
                     action: Action::Open(*balance),
                 };
                 let statements = new.iter().map(open).collect();
-                (new.into_iter().map(row).collect(), statements)
+                (new.into_iter().map(account_row).collect(), statements)
             }
             action => {
                 let filter = change.filter.as_ref();
-                let rows = self.accounts(filter, Lock::Update).await?;
-                let rows = self.filtered(rows, filter, &scope)?;
-                self.changed(action, rows, &scope)?
+                let rows = self.read_accounts(filter, Lock::Update).await?;
+                let rows = self.apply_filter(rows, filter, &scope)?;
+                self.plan_changes(action, rows, &scope)?
             }
         };
         if !statements.is_empty() {
             self.transaction.change(statements).await?;
         }
         let returned = rows.iter().filter(|_| !change.returning.is_empty());
-        let returned = returned.map(|row| output(&change.returning, self.context(&scope, row)));
+        let returned = returned.map(|row| project(&change.returning, self.context(&scope, row)));
         Ok((rows.len(), returned.collect::<Result<_, _>>()?))
     }
 
     /// What `update` and `delete` make of these rows, and what the participant has to do for it.
-    fn changed(
+    fn plan_changes(
         &self,
         action: &sql::Action,
         mut rows: Vec<Row>,
@@ -174,10 +170,10 @@ impl<'a> Query<'a> {
         for row in &mut rows {
             let account = Account::from(row[0].to_string());
             let action = match action {
-                sql::Action::Update(new) => {
+                sql::Action::Update(assignments) => {
                     let mut balance = 0;
-                    for (_, value) in new {
-                        balance = balance_of(self.context(scope, row).value(value)?)?;
+                    for (_, value) in assignments {
+                        balance = to_balance(self.context(scope, row).eval(value)?)?;
                     }
                     row[1] = Value::Number(balance.into());
                     Action::Set(balance)
@@ -196,44 +192,51 @@ impl<'a> Query<'a> {
         rows: &[Vec<Expr>],
         scope: &Scope,
     ) -> Result<Vec<(Account, i64)>, Report> {
-        let mut found = Vec::new();
+        let mut accounts = Vec::new();
         for row in rows {
             let (mut id, mut balance) = (Value::Null, Value::Null);
             for (name, value) in columns.iter().zip(row) {
-                let value = self.context(&Scope::default(), &[]).value(value)?;
-                match scope.find(None, name)? {
+                let value = self.context(&Scope::default(), &[]).eval(value)?;
+                match scope.column_index(None, name)? {
                     0 => id = value.cast(oid::TEXT)?,
                     _ => balance = value,
                 }
             }
             let Value::Text(id) = id else {
-                return Err(missing("id"));
+                return Err(not_null_violation("id"));
             };
-            found.push((Account::from(id), balance_of(balance)?));
+            accounts.push((Account::from(id), to_balance(balance)?));
         }
-        Ok(found)
+        Ok(accounts)
     }
 
     /// Without the accounts that exist already, and without the second of two with one name.
-    async fn without_known(
+    async fn skip_conflicts(
         &mut self,
         new: Vec<(Account, i64)>,
     ) -> Result<Vec<(Account, i64)>, Report> {
         let ids = new.iter().map(|(id, _)| id.clone()).collect();
-        let known = self
+        let existing = self
             .transaction
-            .each(Which::These(ids), Action::Read)
+            .apply_to_each(Which::These(ids), Action::Read)
             .await?;
-        let mut known: BTreeSet<Account> = known.into_iter().map(|row| row.account).collect();
+        let mut existing: BTreeSet<Account> = existing.into_iter().map(|row| row.account).collect();
         Ok(new
             .into_iter()
-            .filter(|(id, _)| known.insert(id.clone()))
+            .filter(|(id, _)| existing.insert(id.clone()))
             .collect())
     }
 
     /// The accounts that can match a condition, locked.
-    async fn accounts(&mut self, filter: Option<&Expr>, lock: Lock) -> Result<Vec<Row>, Report> {
-        let ids = filter.map(|filter| self.ids(filter)).transpose()?.flatten();
+    async fn read_accounts(
+        &mut self,
+        filter: Option<&Expr>,
+        lock: Lock,
+    ) -> Result<Vec<Row>, Report> {
+        let ids = filter
+            .map(|filter| self.candidate_ids(filter))
+            .transpose()?
+            .flatten();
         let which = match ids {
             Some(ids) => Which::These(ids.into_iter().collect()),
             None => Which::All,
@@ -244,20 +247,20 @@ impl<'a> Query<'a> {
             // It changes nothing, and locks the account.
             Lock::Update => Action::Add(0),
         };
-        let rows = self.transaction.each(which, action).await?;
-        Ok(open_rows(rows).map(row).collect())
+        let rows = self.transaction.apply_to_each(which, action).await?;
+        Ok(open_rows(rows).map(account_row).collect())
     }
 
     /// The only accounts for which a condition can be true, if it names them.
-    fn ids(&self, filter: &Expr) -> Result<Option<BTreeSet<Account>>, Report> {
+    fn candidate_ids(&self, filter: &Expr) -> Result<Option<BTreeSet<Account>>, Report> {
         let is_id = |value: &Expr| matches!(value, Expr::Column(_, name) if name == "id");
         let named = match filter {
             Expr::Binary(Op::And, left, right) => {
-                let left = self.ids(left)?;
+                let left = self.candidate_ids(left)?;
                 return if left.is_some() {
                     Ok(left)
                 } else {
-                    self.ids(right)
+                    self.candidate_ids(right)
                 };
             }
             Expr::Binary(Op::Equal, left, right) if is_id(left) => std::slice::from_ref(&**right),
@@ -270,7 +273,7 @@ impl<'a> Query<'a> {
             let (Expr::Value(_) | Expr::Parameter(_)) = id else {
                 return Ok(None);
             };
-            let id = self.context(&Scope::default(), &[]).value(id)?;
+            let id = self.context(&Scope::default(), &[]).eval(id)?;
             if let Value::Text(id) = id.cast(oid::TEXT)? {
                 ids.insert(Account::from(id));
             }
@@ -278,9 +281,9 @@ impl<'a> Query<'a> {
         Ok(Some(ids))
     }
 
-    async fn prepared(&self) -> Result<Vec<Row>, Report> {
-        let all = self.transaction.prepared().await?.into_iter();
-        Ok(all
+    async fn read_prepared_xacts(&self) -> Result<Vec<Row>, Report> {
+        let transactions = self.transaction.list_prepared().await?.into_iter();
+        Ok(transactions
             .map(|(gid, prepared)| {
                 vec![
                     Value::Number(gid.seq.into()),
@@ -293,7 +296,7 @@ impl<'a> Query<'a> {
             .collect())
     }
 
-    fn filtered(
+    fn apply_filter(
         &self,
         rows: Vec<Row>,
         filter: Option<&Expr>,
@@ -302,55 +305,55 @@ impl<'a> Query<'a> {
         let Some(filter) = filter else {
             return Ok(rows);
         };
-        let mut found = Vec::new();
+        let mut matching = Vec::new();
         for row in rows {
-            if self.context(scope, &row).truth(filter)? == Some(true) {
-                found.push(row);
+            if self.context(scope, &row).eval_condition(filter)? == Some(true) {
+                matching.push(row);
             }
         }
-        Ok(found)
+        Ok(matching)
     }
 }
 
-fn row((id, balance): (Account, i64)) -> Row {
+fn account_row((id, balance): (Account, i64)) -> Row {
     vec![Value::Text(id.into()), Value::Number(balance.into())]
 }
 
-fn output(items: &[Item], context: Context<'_>) -> Result<Row, Report> {
+fn project(items: &[Item], context: Context<'_>) -> Result<Row, Report> {
     let mut row = Row::new();
     for item in items {
         match item {
             Item::All => row.extend_from_slice(context.row),
-            Item::One(value, _) => row.push(context.value(value)?),
+            Item::One(value, _) => row.push(context.eval(value)?),
         }
     }
     Ok(row)
 }
 
 /// A balance that can stand in the table.
-fn balance_of(value: Value) -> Result<i64, Report> {
+fn to_balance(value: Value) -> Result<i64, Report> {
     match value.cast(oid::INT8)? {
         Value::Number(balance) => {
             let balance = i64::try_from(balance);
             balance.map_err(|_| Report::error("22003", "bigint out of range"))
         }
-        _ => Err(missing("balance")),
+        _ => Err(not_null_violation("balance")),
     }
 }
 
-fn missing(column: &str) -> Report {
+fn not_null_violation(column: &str) -> Report {
     let message = format!(
         "null value in column \"{column}\" of relation \"accounts\" violates not-null constraint"
     );
     Report::error("23502", message)
 }
 
-fn null_last(one: &Value, other: &Value) -> Ordering {
-    match (one, other) {
+fn compare_nulls_last(a: &Value, b: &Value) -> Ordering {
+    match (a, b) {
         (Value::Null, Value::Null) => Ordering::Equal,
         (Value::Null, _) => Ordering::Greater,
         (_, Value::Null) => Ordering::Less,
         // Both stand in one column, so they have one type.
-        _ => one.compare(other).ok().flatten().unwrap_or(Ordering::Equal),
+        _ => a.compare(b).ok().flatten().unwrap_or(Ordering::Equal),
     }
 }

@@ -4,21 +4,21 @@ use crate::wire::Report;
 use dist_commit::{Action, Refused, Statement};
 
 /// The error for a refusal of one of these `statements` on the table `accounts` in `schema`.
-pub fn report(why: &Refused, statements: &[Statement], schema: &str) -> Report {
-    let about = |report: Report| report.with(b's', schema).with(b't', "accounts");
-    match why {
+pub fn to_report(reason: &Refused, statements: &[Statement], schema: &str) -> Report {
+    let with_table = |report: Report| report.with(b's', schema).with(b't', "accounts");
+    match reason {
         Refused::Overdrawn => {
             let message = "new row for relation \"accounts\" violates check constraint \"accounts_balance_check\"";
             let report =
-                about(Report::error("23514", message)).with(b'n', "accounts_balance_check");
-            match statements.iter().find_map(overdrawn) {
+                with_table(Report::error("23514", message)).with(b'n', "accounts_balance_check");
+            match statements.iter().find_map(overdrawn_row) {
                 Some(row) => report.detail(format!("Failing row contains {row}.")),
                 None => report,
             }
         }
         Refused::Exists => {
             let message = "duplicate key value violates unique constraint \"accounts_pkey\"";
-            about(Report::error("23505", message)).with(b'n', "accounts_pkey")
+            with_table(Report::error("23505", message)).with(b'n', "accounts_pkey")
         }
         Refused::OutOfRange => Report::error("22003", "bigint out of range"),
         Refused::NoAccount => {
@@ -46,7 +46,7 @@ pub fn report(why: &Refused, statements: &[Statement], schema: &str) -> Report {
 }
 
 /// The row that a statement would have written, if its balance is negative.
-fn overdrawn(statement: &Statement) -> Option<String> {
+fn overdrawn_row(statement: &Statement) -> Option<String> {
     match statement.action {
         Action::Set(balance) | Action::Open(balance) if balance < 0 => {
             Some(format!("({}, {balance})", statement.account))

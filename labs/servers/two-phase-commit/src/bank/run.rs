@@ -5,14 +5,14 @@ use super::plan::Plan;
 use super::query::{Query, Row};
 use super::session::Session;
 use super::sql::{Action, Change, Statement, Table};
-use super::transaction::{Ended, now};
+use super::transaction::{Completion, unix_micros};
 use super::value::Value;
 use crate::wire::{Report, Status};
 use dist_commit::Decision;
 
 /// What a statement has done.
 #[derive(Default)]
-pub(super) struct Done {
+pub(super) struct StatementResult {
     /// Its rows.
     pub rows: Vec<Row>,
     /// Its command tag; `None` for a `select`.
@@ -21,32 +21,32 @@ pub(super) struct Done {
     pub notice: Option<Report>,
 }
 
-impl Done {
-    fn tagged(tag: &str) -> Done {
-        Done {
+impl StatementResult {
+    fn tagged(tag: &str) -> StatementResult {
+        StatementResult {
             tag: Some(tag.into()),
-            ..Done::default()
+            ..StatementResult::default()
         }
     }
 }
 
-impl From<Ended> for Done {
-    fn from((tag, notice): Ended) -> Done {
-        Done {
+impl From<Completion> for StatementResult {
+    fn from((tag, notice): Completion) -> StatementResult {
+        StatementResult {
             notice,
-            ..Done::tagged(tag)
+            ..StatementResult::tagged(tag)
         }
     }
 }
 
 impl Session {
     /// A transaction that has failed takes no statement but its end.
-    pub(super) fn check_failed(&self, statement: &Statement) -> Result<(), Report> {
-        let ends = matches!(
+    pub(super) fn check_not_aborted(&self, statement: &Statement) -> Result<(), Report> {
+        let ends_transaction = matches!(
             statement,
             Statement::Commit | Statement::Rollback | Statement::PrepareTransaction(_)
         );
-        if self.transaction.status != Status::Failed || ends {
+        if self.transaction.status != Status::Failed || ends_transaction {
             return Ok(());
         }
         let message =
@@ -55,52 +55,60 @@ impl Session {
     }
 
     /// Runs a statement with these values of its parameters. The values of its rows have the types of the plan.
-    pub(super) async fn run(&mut self, plan: &Plan, parameters: &[Value]) -> Result<Done, Report> {
-        self.check_failed(&plan.statement)?;
-        self.transaction.patience = self.settings.patience();
-        self.facts.has_written = self.transaction.has_written();
-        let mut done = self.run_any(plan, parameters).await?;
-        for (value, column) in done
+    pub(super) async fn run(
+        &mut self,
+        plan: &Plan,
+        parameters: &[Value],
+    ) -> Result<StatementResult, Report> {
+        self.check_not_aborted(&plan.statement)?;
+        self.transaction.wait_limit = self.settings.wait_limit();
+        self.info.has_written = self.transaction.has_written();
+        let mut result = self.dispatch(plan, parameters).await?;
+        for (value, column) in result
             .rows
             .iter_mut()
             .flat_map(|row| row.iter_mut().zip(&plan.columns))
         {
             *value = std::mem::replace(value, Value::Null).cast(column.oid)?;
         }
-        Ok(done)
+        Ok(result)
     }
 
-    async fn run_any(&mut self, plan: &Plan, parameters: &[Value]) -> Result<Done, Report> {
+    async fn dispatch(
+        &mut self,
+        plan: &Plan,
+        parameters: &[Value],
+    ) -> Result<StatementResult, Report> {
         match &plan.statement {
             Statement::Select(select) => {
-                let mut query = Query::new(&mut self.transaction, plan, parameters, &self.facts);
+                let mut query = Query::new(&mut self.transaction, plan, parameters, &self.info);
                 let rows = query.select(select, &plan.columns).await?;
-                Ok(Done {
+                Ok(StatementResult {
                     rows,
-                    ..Done::default()
+                    ..StatementResult::default()
                 })
             }
-            Statement::Change(change) => self.change(plan, change, parameters).await,
+            Statement::Change(change) => self.run_change(plan, change, parameters).await,
             Statement::Set { .. }
             | Statement::Reset(_)
             | Statement::Show(_)
             | Statement::Deallocate(_)
-            | Statement::Discard => self.about_session(&plan.statement).await,
+            | Statement::Discard => self.run_session_command(&plan.statement).await,
             Statement::Create {
                 name,
-                schema,
-                optional,
-            } => self.create(name, *schema, *optional),
-            about_transactions => self.about_transaction(about_transactions).await,
+                is_schema,
+                if_not_exists,
+            } => self.create(name, *is_schema, *if_not_exists),
+            other => self.run_transaction_command(other).await,
         }
     }
 
-    async fn change(
+    async fn run_change(
         &mut self,
         plan: &Plan,
         change: &Change,
         parameters: &[Value],
-    ) -> Result<Done, Report> {
+    ) -> Result<StatementResult, Report> {
         let command = match change.action {
             Action::Insert { .. } => "INSERT",
             Action::Update(_) => "UPDATE",
@@ -108,20 +116,23 @@ impl Session {
             Action::Truncate => "TRUNCATE TABLE",
         };
         self.transaction.check_writable(command)?;
-        let mut query = Query::new(&mut self.transaction, plan, parameters, &self.facts);
+        let mut query = Query::new(&mut self.transaction, plan, parameters, &self.info);
         let (count, rows) = query.change(change).await?;
         let tag = match change.action {
             Action::Insert { .. } => format!("INSERT 0 {count}"),
             Action::Truncate => command.into(),
             _ => format!("{command} {count}"),
         };
-        Ok(Done {
+        Ok(StatementResult {
             rows,
-            ..Done::tagged(&tag)
+            ..StatementResult::tagged(&tag)
         })
     }
 
-    async fn about_transaction(&mut self, statement: &Statement) -> Result<Done, Report> {
+    async fn run_transaction_command(
+        &mut self,
+        statement: &Statement,
+    ) -> Result<StatementResult, Report> {
         let ended = match statement {
             Statement::Begin(modes) => self.transaction.begin(*modes)?,
             Statement::Start(modes) => {
@@ -133,9 +144,9 @@ impl Session {
             Statement::PrepareTransaction(name) => {
                 let prepared = Prepared {
                     name: name.clone(),
-                    at: now(),
-                    owner: self.facts.user.clone(),
-                    database: self.facts.database.clone(),
+                    at: unix_micros(),
+                    owner: self.info.user.clone(),
+                    database: self.info.database.clone(),
                 };
                 self.transaction.prepare(prepared).await?
             }
@@ -157,19 +168,22 @@ impl Session {
         Ok(ended.into())
     }
 
-    async fn about_session(&mut self, statement: &Statement) -> Result<Done, Report> {
+    async fn run_session_command(
+        &mut self,
+        statement: &Statement,
+    ) -> Result<StatementResult, Report> {
         match statement {
             Statement::Reset(name) if name == "all" => {
                 self.settings.reset();
-                Ok(Done::tagged("RESET"))
+                Ok(StatementResult::tagged("RESET"))
             }
             Statement::Reset(name) => {
                 self.settings.set(name, None, false)?;
-                Ok(Done::tagged("RESET"))
+                Ok(StatementResult::tagged("RESET"))
             }
             Statement::Set { name, value, local } => {
                 self.settings.set(name, value.as_deref(), *local)?;
-                Ok(Done::tagged("SET"))
+                Ok(StatementResult::tagged("SET"))
             }
             Statement::Show(name) => {
                 let value = match name.as_str() {
@@ -177,13 +191,13 @@ impl Session {
                     name => self.settings.get(name)?,
                 };
                 let value = Value::Text(value.into());
-                Ok(Done {
+                Ok(StatementResult {
                     rows: vec![vec![value]],
-                    ..Done::tagged("SHOW")
+                    ..StatementResult::tagged("SHOW")
                 })
             }
             Statement::Deallocate(Some(name)) => match self.statements.remove(name) {
-                Some(_) => Ok(Done::tagged("DEALLOCATE")),
+                Some(_) => Ok(StatementResult::tagged("DEALLOCATE")),
                 None => {
                     let message = format!("prepared statement \"{name}\" does not exist");
                     Err(Report::error("26000", message))
@@ -191,7 +205,7 @@ impl Session {
             },
             Statement::Deallocate(None) => {
                 self.statements.retain(|name, _| name.is_empty());
-                Ok(Done::tagged("DEALLOCATE ALL"))
+                Ok(StatementResult::tagged("DEALLOCATE ALL"))
             }
             _ => {
                 if self.transaction.status != Status::Idle {
@@ -200,19 +214,24 @@ impl Session {
                 }
                 self.statements.retain(|name, _| name.is_empty());
                 self.settings.reset();
-                Ok(Done::tagged("DISCARD ALL"))
+                Ok(StatementResult::tagged("DISCARD ALL"))
             }
         }
     }
 
     /// The schema and the table are there from the beginning.
-    fn create(&self, name: &Table, schema: bool, optional: bool) -> Result<Done, Report> {
+    fn create(
+        &self,
+        name: &Table,
+        schema: bool,
+        if_not_exists: bool,
+    ) -> Result<StatementResult, Report> {
         let Table {
             schema: of, name, ..
         } = name;
         let is_ours = match schema {
-            true => *name == self.facts.schema,
-            false => name == "accounts" && of.as_ref().is_none_or(|of| *of == self.facts.schema),
+            true => *name == self.info.schema,
+            false => name == "accounts" && of.as_ref().is_none_or(|of| *of == self.info.schema),
         };
         let (tag, kind, code) = match schema {
             true => ("CREATE SCHEMA", "schema", "42P06"),
@@ -222,16 +241,16 @@ impl Session {
             let message = format!("bank-server cannot create the {kind} \"{name}\"");
             let hint = format!(
                 "It has one table, {}.accounts. Its option --schema names the schema.",
-                self.facts.schema
+                self.info.schema
             );
             return Err(Report::error("0A000", message).hint(hint));
         }
         let message = format!("{kind} \"{name}\" already exists");
-        match optional {
+        match if_not_exists {
             false => Err(Report::error(code, message)),
-            true => Ok(Done {
+            true => Ok(StatementResult {
                 notice: Some(Report::notice(code, format!("{message}, skipping"))),
-                ..Done::tagged(tag)
+                ..StatementResult::tagged(tag)
             }),
         }
     }

@@ -1,10 +1,10 @@
 //! [`Session`]: what one client has told the server, and the answers to its messages.
 
 use super::connection::Output;
-use super::evaluate::Facts;
+use super::evaluate::SessionInfo;
 use super::plan::Plan;
 use super::query::Row;
-use super::run::Done;
+use super::run::StatementResult;
 use super::settings::Settings;
 use super::transaction::Transaction;
 use super::value::Value;
@@ -20,7 +20,7 @@ const MAX_NAMED: usize = 1000;
 
 /// A session.
 pub struct Session {
-    pub(super) facts: Facts,
+    pub(super) info: SessionInfo,
     pub(super) settings: Settings,
     pub(super) transaction: Transaction,
     /// By name; `None` is an empty statement.
@@ -36,14 +36,14 @@ pub(super) struct Portal {
     parameters: Vec<Value>,
     formats: Vec<Format>,
     /// What is left of its rows, and its tag, if it has run.
-    ran: Option<(IntoIter<Row>, Option<String>)>,
+    progress: Option<(IntoIter<Row>, Option<String>)>,
 }
 
 impl Session {
     /// A session without a transaction.
-    pub fn new(facts: Facts, settings: Settings, transaction: Transaction) -> Session {
+    pub fn new(info: SessionInfo, settings: Settings, transaction: Transaction) -> Session {
         Session {
-            facts,
+            info,
             settings,
             transaction,
             statements: BTreeMap::new(),
@@ -53,7 +53,7 @@ impl Session {
     }
 
     /// Answers a message. False if the session has ended.
-    pub async fn take(
+    pub async fn handle(
         &mut self,
         message: &Message,
         out: &mut Output<impl AsyncWrite + Unpin>,
@@ -70,10 +70,10 @@ impl Session {
                 out.put(&Reply::ErrorResponse(Report::fatal("08P01", message)));
                 return false;
             }
-            Err(why) => {
-                self.fail(Report::from(&why), out).await;
+            Err(err) => {
+                self.fail(Report::from(&err), out).await;
                 match message.kind() {
-                    b'Q' | b'S' => self.ready(out).await,
+                    b'Q' | b'S' => self.send_ready(out).await,
                     _ => self.skipping = true,
                 }
                 return true;
@@ -84,20 +84,20 @@ impl Session {
             Request::Sync => {
                 self.skipping = false;
                 self.end_implicit(out).await;
-                self.ready(out).await;
+                self.send_ready(out).await;
             }
-            Request::Flush => out.send().await,
+            Request::Flush => out.flush().await,
             _ if self.skipping => {}
             Request::Query(sql) => {
                 self.portals.remove("");
-                if let Err(report) = self.simple(sql, out).await {
+                if let Err(report) = self.run_simple_query(sql, out).await {
                     self.fail(report, out).await;
                 }
                 self.end_implicit(out).await;
-                self.ready(out).await;
+                self.send_ready(out).await;
             }
             other => {
-                if let Err(report) = self.extended(other, out).await {
+                if let Err(report) = self.handle_extended(other, out).await {
                     self.fail(report, out).await;
                     self.skipping = true;
                 }
@@ -123,16 +123,16 @@ impl Session {
         }
     }
 
-    async fn ready(&mut self, out: &mut Output<impl AsyncWrite + Unpin>) {
-        for (name, value) in self.settings.news() {
+    async fn send_ready(&mut self, out: &mut Output<impl AsyncWrite + Unpin>) {
+        for (name, value) in self.settings.take_changes() {
             out.put(&Reply::ParameterStatus(name, &value));
         }
         out.put(&Reply::ReadyForQuery(self.transaction.status));
-        out.send().await;
+        out.flush().await;
     }
 
     /// The statements of a `Query`, one after another.
-    async fn simple(
+    async fn run_simple_query(
         &mut self,
         sql: &str,
         out: &mut Output<impl AsyncWrite + Unpin>,
@@ -142,28 +142,31 @@ impl Session {
             out.put(&Reply::EmptyQueryResponse);
         }
         for statement in statements {
-            let plan = Plan::new(statement, &[], &self.facts.schema)?;
-            let done = self.run(&plan, &[]).await?;
-            self.tell(&done, out);
+            let plan = Plan::new(statement, &[], &self.info.schema)?;
+            let result = self.run(&plan, &[]).await?;
+            self.send_notice(&result, out);
             if !plan.columns.is_empty() {
-                out.put(&description(&plan.columns, &[]));
+                out.put(&row_description(&plan.columns, &[]));
             }
-            let mut rows = done.rows.into_iter();
+            let mut rows = result.rows.into_iter();
             let count = send_rows(&plan.columns, &[], &mut rows, 0, out).await;
-            out.put(&Reply::CommandComplete(&tag(done.tag.as_deref(), count)));
-            out.room().await;
+            out.put(&Reply::CommandComplete(&command_tag(
+                result.tag.as_deref(),
+                count,
+            )));
+            out.flush_if_full().await;
         }
         Ok(())
     }
 
-    fn tell(&mut self, done: &Done, out: &mut Output<impl AsyncWrite + Unpin>) {
-        if let Some(notice) = &done.notice {
+    fn send_notice(&mut self, result: &StatementResult, out: &mut Output<impl AsyncWrite + Unpin>) {
+        if let Some(notice) = &result.notice {
             out.put(&Reply::NoticeResponse(notice.clone()));
         }
     }
 
     /// The messages of the extended protocol.
-    async fn extended(
+    async fn handle_extended(
         &mut self,
         request: Request<'_>,
         out: &mut Output<impl AsyncWrite + Unpin>,
@@ -180,8 +183,8 @@ impl Session {
                 values,
                 results,
             } => {
-                let new = self.bind(statement, &formats, &values, results)?;
-                self.put_portal(portal, new)?;
+                let bound = self.bind(statement, &formats, &values, results)?;
+                self.add_portal(portal, bound)?;
                 out.put(&Reply::BindComplete);
             }
             Request::Describe(Target::Statement(name)) => {
@@ -225,8 +228,8 @@ impl Session {
         let plan = match statements.next() {
             None => None,
             Some(statement) => {
-                self.check_failed(&statement)?;
-                Some(Rc::new(Plan::new(statement, types, &self.facts.schema)?))
+                self.check_not_aborted(&statement)?;
+                Some(Rc::new(Plan::new(statement, types, &self.info.schema)?))
             }
         };
         self.statements.insert(name.into(), plan);
@@ -268,11 +271,11 @@ impl Session {
             plan,
             parameters,
             formats: results,
-            ran: None,
+            progress: None,
         })
     }
 
-    fn put_portal(&mut self, name: &str, portal: Portal) -> Result<(), Report> {
+    fn add_portal(&mut self, name: &str, portal: Portal) -> Result<(), Report> {
         if !name.is_empty() && self.portals.contains_key(name) {
             let message = format!("cursor \"{name}\" already exists");
             return Err(Report::error("42P03", message));
@@ -297,21 +300,21 @@ impl Session {
             out.put(&Reply::EmptyQueryResponse);
             return Ok(());
         };
-        let (mut rows, tag_of_all) = match portal.ran.take() {
-            Some(ran) => ran,
+        let (mut rows, tag) = match portal.progress.take() {
+            Some(progress) => progress,
             None => {
-                let done = self.run(&plan, &portal.parameters).await?;
-                self.tell(&done, out);
-                (done.rows.into_iter(), done.tag)
+                let result = self.run(&plan, &portal.parameters).await?;
+                self.send_notice(&result, out);
+                (result.rows.into_iter(), result.tag)
             }
         };
         let count = send_rows(&plan.columns, &portal.formats, &mut rows, limit, out).await;
         if rows.len() > 0 {
             out.put(&Reply::PortalSuspended);
         } else {
-            out.put(&Reply::CommandComplete(&tag(tag_of_all.as_deref(), count)));
+            out.put(&Reply::CommandComplete(&command_tag(tag.as_deref(), count)));
         }
-        portal.ran = Some((rows, tag_of_all));
+        portal.progress = Some((rows, tag));
         self.portals.insert(name.into(), portal);
         Ok(())
     }
@@ -333,33 +336,34 @@ async fn send_rows(
     let mut count = 0;
     for row in rows.take(limit) {
         let values = row.iter().zip(columns).enumerate();
-        let values = values.map(|(at, (value, c))| value.encode(c.oid, Format::of(formats, at)));
+        let values = values
+            .map(|(index, (value, column))| value.encode(column.oid, Format::of(formats, index)));
         let values: Vec<Option<Vec<u8>>> = values.collect();
         out.put(&Reply::DataRow(
             values.iter().map(Option::as_deref).collect(),
         ));
-        out.room().await;
+        out.flush_if_full().await;
         count += 1;
     }
     count
 }
 
 /// The command tag of a statement: a `select` is tagged with what it has sent.
-fn tag(tag: Option<&str>, sent: usize) -> String {
+fn command_tag(tag: Option<&str>, sent: usize) -> String {
     tag.map_or_else(|| format!("SELECT {sent}"), str::to_string)
 }
 
 fn describe<'p>(plan: Option<&'p Plan>, formats: &[Format]) -> Reply<'p> {
     match plan {
-        Some(plan) if !plan.columns.is_empty() => description(&plan.columns, formats),
+        Some(plan) if !plan.columns.is_empty() => row_description(&plan.columns, formats),
         _ => Reply::NoData,
     }
 }
 
-fn description<'p>(columns: &'p [plan::Column], formats: &[Format]) -> Reply<'p> {
+fn row_description<'p>(columns: &'p [plan::Column], formats: &[Format]) -> Reply<'p> {
     let columns = columns.iter().enumerate();
-    let column = |(at, column): (usize, &'p plan::Column)| {
-        Column::new(&column.name, column.oid, Format::of(formats, at))
+    let column = |(index, column): (usize, &'p plan::Column)| {
+        Column::new(&column.name, column.oid, Format::of(formats, index))
     };
     Reply::RowDescription(columns.map(column).collect())
 }

@@ -23,7 +23,7 @@ const REPORTED: [(&str, &str, bool); 13] = [
 ];
 
 /// The others.
-const OTHERS: [(&str, &str, bool); 11] = [
+const UNREPORTED: [(&str, &str, bool); 11] = [
     ("bytea_output", "hex", true),
     ("client_min_messages", "notice", true),
     ("default_transaction_isolation", "read committed", false),
@@ -44,11 +44,11 @@ const IGNORED: [&str; 2] = ["client_min_messages", "synchronous_commit"];
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     /// What the client has sent when it connected. `reset` returns to it.
-    first: BTreeMap<&'static str, String>,
+    initial: BTreeMap<&'static str, String>,
     /// What `rollback` returns to.
     committed: BTreeMap<&'static str, String>,
     /// What the client was notified of.
-    told: BTreeMap<&'static str, String>,
+    reported: BTreeMap<&'static str, String>,
     session: BTreeMap<&'static str, String>,
     /// What `set local` has changed, until the transaction ends.
     local: BTreeMap<&'static str, String>,
@@ -56,24 +56,24 @@ pub struct Settings {
 
 /// How long a statement may wait.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Patience {
+pub struct WaitLimit {
     /// For so long.
-    pub time: Duration,
+    pub duration: Duration,
     /// Whether it is `lock_timeout` that says so, and not `statement_timeout`.
-    pub lock: bool,
+    pub is_lock_timeout: bool,
 }
 
 impl Settings {
     /// The settings of a new session, with those that its client has sent.
     pub fn new<'a>(
         user: &str,
-        asked: impl Iterator<Item = (&'a str, &'a str)>,
+        parameters: impl Iterator<Item = (&'a str, &'a str)>,
     ) -> Result<Settings, Report> {
         let mut settings = Settings::default();
         settings
             .session
             .insert("session_authorization", user.into());
-        for (name, value) in asked {
+        for (name, value) in parameters {
             match name {
                 "options" => settings.set_options(value)?,
                 "user" | "database" => {}
@@ -82,7 +82,7 @@ impl Settings {
                 _ => settings.set(name, Some(value), false)?,
             }
         }
-        settings.first = settings.session.clone();
+        settings.initial = settings.session.clone();
         settings.end_transaction(true);
         Ok(settings)
     }
@@ -109,14 +109,14 @@ impl Settings {
 
     /// Changes a setting; `None` is the value that the session began with.
     pub fn set(&mut self, name: &str, value: Option<&str>, local: bool) -> Result<(), Report> {
-        let (name, first, can_change) = known(name)?;
-        let value = value.unwrap_or(self.first.get(name).map_or(first, String::as_str));
-        if !can_change && !is_same(name, value, self.get(name)?) {
-            let message = format!("bank-server has no other value of {name} than {first}");
+        let (name, default, can_change) = look_up(name)?;
+        let value = value.unwrap_or(self.initial.get(name).map_or(default, String::as_str));
+        if !can_change && !is_equivalent(name, value, self.get(name)?) {
+            let message = format!("bank-server has no other value of {name} than {default}");
             return Err(Report::error("0A000", message));
         }
         if matches!(name, "lock_timeout" | "statement_timeout") {
-            duration(value).ok_or_else(|| {
+            parse_duration(value).ok_or_else(|| {
                 let message = format!("invalid value for parameter \"{name}\": \"{value}\"");
                 Report::error("22023", message)
             })?;
@@ -135,23 +135,23 @@ impl Settings {
 
     /// The value of a setting.
     pub fn get(&self, name: &str) -> Result<&str, Report> {
-        let (name, first, _) = known(name)?;
-        let set = self.local.get(name).or_else(|| self.session.get(name));
-        Ok(set.map_or(first, String::as_str))
+        let (name, default, _) = look_up(name)?;
+        let value = self.local.get(name).or_else(|| self.session.get(name));
+        Ok(value.map_or(default, String::as_str))
     }
 
     /// The name and the value of each reported setting that has changed since the last call.
-    pub fn news(&mut self) -> Vec<(&'static str, String)> {
-        let mut news = Vec::new();
-        for (name, first, _) in REPORTED {
-            let value = self.get(name).unwrap_or(first);
-            if self.told.get(name).map(String::as_str) != Some(value) {
+    pub fn take_changes(&mut self) -> Vec<(&'static str, String)> {
+        let mut changes = Vec::new();
+        for (name, default, _) in REPORTED {
+            let value = self.get(name).unwrap_or(default);
+            if self.reported.get(name).map(String::as_str) != Some(value) {
                 let value = value.to_string();
-                self.told.insert(name, value.clone());
-                news.push((name, value));
+                self.reported.insert(name, value.clone());
+                changes.push((name, value));
             }
         }
-        news
+        changes
     }
 
     /// The transaction has ended. Unless it is committed, its `set` is undone.
@@ -166,23 +166,26 @@ impl Settings {
     /// All settings as they were at the beginning.
     pub fn reset(&mut self) {
         self.local.clear();
-        self.session.clone_from(&self.first);
+        self.session.clone_from(&self.initial);
     }
 
     /// How long a statement may wait; `None` for ever.
-    pub fn patience(&self) -> Option<Patience> {
+    pub fn wait_limit(&self) -> Option<WaitLimit> {
         let limits = [("lock_timeout", true), ("statement_timeout", false)];
-        let limits = limits.into_iter().filter_map(|(name, lock)| {
-            let time = self.get(name).ok().and_then(duration)?;
-            (!time.is_zero()).then_some(Patience { time, lock })
+        let limits = limits.into_iter().filter_map(|(name, is_lock_timeout)| {
+            let duration = self.get(name).ok().and_then(parse_duration)?;
+            (!duration.is_zero()).then_some(WaitLimit {
+                duration,
+                is_lock_timeout,
+            })
         });
-        limits.min_by_key(|limit| limit.time)
+        limits.min_by_key(|limit| limit.duration)
     }
 }
 
-fn known(name: &str) -> Result<(&'static str, &'static str, bool), Report> {
-    let mut all = REPORTED.iter().chain(&OTHERS);
-    let found = all.find(|(each, ..)| each.eq_ignore_ascii_case(name));
+fn look_up(name: &str) -> Result<(&'static str, &'static str, bool), Report> {
+    let mut all = REPORTED.iter().chain(&UNREPORTED);
+    let found = all.find(|(known, ..)| known.eq_ignore_ascii_case(name));
     found.copied().ok_or_else(|| {
         let message = format!("unrecognized configuration parameter \"{name}\"");
         Report::error("42704", message)
@@ -190,28 +193,33 @@ fn known(name: &str) -> Result<(&'static str, &'static str, bool), Report> {
 }
 
 /// Whether a value that cannot be changed is asked for as it is.
-fn is_same(name: &str, wanted: &str, value: &str) -> bool {
-    let plain = |text: &str| text.to_lowercase().replace(['-', ' ', '\''], "");
+fn is_equivalent(name: &str, requested: &str, value: &str) -> bool {
+    let normalize = |text: &str| text.to_lowercase().replace(['-', ' ', '\''], "");
     match name {
         // All text is UTF-8, and ASCII is a part of it.
         "client_encoding" => {
-            matches!(plain(wanted).as_str(), "utf8" | "unicode" | "sql_ascii")
+            matches!(
+                normalize(requested).as_str(),
+                "utf8" | "unicode" | "sql_ascii"
+            )
         }
-        "DateStyle" => plain(wanted).starts_with("iso"),
-        _ if value == "on" => matches!(plain(wanted).as_str(), "on" | "true" | "yes" | "1"),
-        _ if value == "off" => matches!(plain(wanted).as_str(), "off" | "false" | "no" | "0"),
-        _ => plain(wanted) == plain(value),
+        "DateStyle" => normalize(requested).starts_with("iso"),
+        _ if value == "on" => matches!(normalize(requested).as_str(), "on" | "true" | "yes" | "1"),
+        _ if value == "off" => {
+            matches!(normalize(requested).as_str(), "off" | "false" | "no" | "0")
+        }
+        _ => normalize(requested) == normalize(value),
     }
 }
 
 /// `100`, in milliseconds, or with a unit: `2s`, `5min`.
-fn duration(text: &str) -> Option<Duration> {
+fn parse_duration(text: &str) -> Option<Duration> {
     let text = text.trim();
-    let digits = text
+    let digits_end = text
         .find(|c: char| !c.is_ascii_digit())
         .unwrap_or(text.len());
-    let number: u64 = text[..digits].parse().ok()?;
-    let unit = match text[digits..].trim() {
+    let number: u64 = text[..digits_end].parse().ok()?;
+    let unit_millis = match text[digits_end..].trim() {
         "" | "ms" => 1,
         "s" => 1000,
         "min" => 60_000,
@@ -219,5 +227,5 @@ fn duration(text: &str) -> Option<Duration> {
         "d" => 86_400_000,
         _ => return None,
     };
-    number.checked_mul(unit).map(Duration::from_millis)
+    number.checked_mul(unit_millis).map(Duration::from_millis)
 }

@@ -61,9 +61,9 @@ pub enum Statement {
         /// The table's name, or the schema's.
         name: Table,
         /// Whether it is a schema.
-        schema: bool,
+        is_schema: bool,
         /// `if not exists`.
-        optional: bool,
+        if_not_exists: bool,
     },
 }
 
@@ -158,7 +158,7 @@ pub enum Action {
         /// The rows.
         rows: Vec<Vec<Expr>>,
         /// `on conflict do nothing`.
-        skip: bool,
+        ignore_conflicts: bool,
     },
     /// `update`: the new value of each column.
     Update(Vec<(String, Expr)>),
@@ -205,15 +205,15 @@ pub enum Op {
     /// `=`.
     Equal,
     /// `<>`.
-    Different,
+    NotEqual,
     /// `<`.
     Less,
     /// `<=`.
-    AtMost,
+    LessOrEqual,
     /// `>`.
-    More,
+    Greater,
     /// `>=`.
-    AtLeast,
+    GreaterOrEqual,
     /// `like`.
     Like,
     /// `and`.
@@ -225,15 +225,15 @@ pub enum Op {
 /// The statements of a text; none in an empty one.
 pub fn parse(sql: &str) -> Result<Vec<Statement>, Report> {
     let mut parser = Parser::new(sql)?;
-    let mut found = Vec::new();
+    let mut statements = Vec::new();
     loop {
-        while parser.symbol(";") {}
+        while parser.eat_symbol(";") {}
         if parser.at_end() {
-            return Ok(found);
+            return Ok(statements);
         }
-        found.push(parser.statement()?);
-        if !parser.at_end() && !parser.symbol(";") {
-            return Err(parser.wrong());
+        statements.push(parser.statement()?);
+        if !parser.at_end() && !parser.eat_symbol(";") {
+            return Err(parser.syntax_error());
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::node::{Answer, Ask, Bank, Prepared, Which};
 use super::refusal;
-use super::settings::Patience;
+use super::settings::WaitLimit;
 use super::sql::Modes;
 use crate::wire::{Report, Status};
 use dist_commit::{Action, Decision, Gid, Reply, Row, Statement, Vote};
@@ -12,7 +12,7 @@ use std::time::UNIX_EPOCH;
 use tokio::sync::Notify;
 
 /// The longest name of a prepared transaction, in bytes, as in PostgreSQL.
-const MAX_NAME: usize = 199;
+const MAX_NAME_BYTES: usize = 199;
 
 /// A session's transaction, if it has one.
 ///
@@ -26,22 +26,22 @@ pub struct Transaction {
     /// then the session is idle.
     pub status: Status,
     /// How long a statement may wait.
-    pub patience: Option<Patience>,
+    pub wait_limit: Option<WaitLimit>,
     /// Whether it must not change anything.
     pub read_only: bool,
-    open: Option<Open>,
+    open: Option<OpenTransaction>,
 }
 
 /// A transaction that the node knows.
-struct Open {
+struct OpenTransaction {
     gid: Gid,
     /// The last step of its work.
     step: u32,
-    wrote: bool,
+    has_written: bool,
 }
 
 /// How a command about transactions has ended: its tag, and a warning.
-pub type Ended = (&'static str, Option<Report>);
+pub type Completion = (&'static str, Option<Report>);
 
 impl Transaction {
     /// A session without a transaction. `cancel` tells that its present statement should be cancelled.
@@ -51,26 +51,31 @@ impl Transaction {
             schema: schema.into(),
             cancel,
             status: Status::Idle,
-            patience: None,
+            wait_limit: None,
             read_only: false,
             open: None,
         }
     }
 
     /// Does the same to some accounts. Returns them as they are then.
-    pub async fn each(&mut self, which: Which, action: Action) -> Result<Vec<Row>, Report> {
+    pub async fn apply_to_each(
+        &mut self,
+        which: Which,
+        action: Action,
+    ) -> Result<Vec<Row>, Report> {
         let (gid, step) = self.next_step().await?;
-        self.work(Ask::Each(gid, step, which, action), &[]).await
+        self.run_step(Ask::Each(gid, step, which, action), &[])
+            .await
     }
 
     /// Changes accounts. Returns them as they are then.
     pub async fn change(&mut self, statements: Vec<Statement>) -> Result<Vec<Row>, Report> {
         let (gid, step) = self.next_step().await?;
         if let Some(open) = &mut self.open {
-            open.wrote = true;
+            open.has_written = true;
         }
         let ask = Ask::Work(gid, step, statements.clone());
-        self.work(ask, &statements).await
+        self.run_step(ask, &statements).await
     }
 
     /// A transaction that must not change anything refuses it.
@@ -85,20 +90,20 @@ impl Transaction {
     }
 
     /// `begin`.
-    pub fn begin(&mut self, modes: Modes) -> Result<Ended, Report> {
+    pub fn begin(&mut self, modes: Modes) -> Result<Completion, Report> {
         self.set_modes(modes)?;
-        let is_second = std::mem::replace(&mut self.status, Status::InTransaction) != Status::Idle;
+        let is_nested = std::mem::replace(&mut self.status, Status::InTransaction) != Status::Idle;
         let warning = || Report::warning("25001", "there is already a transaction in progress");
-        Ok(("BEGIN", is_second.then(warning)))
+        Ok(("BEGIN", is_nested.then(warning)))
     }
 
     /// Whether it has changed an account.
     pub fn has_written(&self) -> bool {
-        self.open.as_ref().is_some_and(|open| open.wrote)
+        self.open.as_ref().is_some_and(|open| open.has_written)
     }
 
     /// `set transaction`.
-    pub fn set_modes(&mut self, modes: Modes) -> Result<Ended, Report> {
+    pub fn set_modes(&mut self, modes: Modes) -> Result<Completion, Report> {
         if modes.repeatable {
             let message = "bank-server has READ COMMITTED transactions only";
             let hint = "Read with FOR SHARE: then no other transaction changes these accounts until yours has ended.";
@@ -113,30 +118,30 @@ impl Transaction {
     }
 
     /// `commit`. Of a transaction that has failed it is the end, and the tag says so.
-    pub async fn commit(&mut self) -> Result<Ended, Report> {
+    pub async fn commit(&mut self) -> Result<Completion, Report> {
         if self.status == Status::Failed {
             return self.rollback().await;
         }
-        let warning = self.warning();
+        let warning = self.warning_if_idle();
         self.status = Status::Idle;
         self.read_only = false;
         if let Some(open) = self.open.take() {
             // What has changed nothing needs nothing on the disk.
-            let decision = match open.wrote {
+            let decision = match open.has_written {
                 true => Decision::Commit,
                 false => Decision::Abort,
             };
-            self.ask(Ask::Finish(open.gid, decision)).await?;
+            self.call(Ask::Finish(open.gid, decision)).await?;
         }
         Ok(("COMMIT", warning))
     }
 
     /// `rollback`.
-    pub async fn rollback(&mut self) -> Result<Ended, Report> {
-        let warning = self.warning();
+    pub async fn rollback(&mut self) -> Result<Completion, Report> {
+        let warning = self.warning_if_idle();
         self.status = Status::Idle;
         self.read_only = false;
-        self.drop_work().await?;
+        self.abort_work().await?;
         Ok(("ROLLBACK", warning))
     }
 
@@ -146,15 +151,15 @@ impl Transaction {
             self.status = Status::Failed;
         }
         // If the node has stopped, there is nothing to end.
-        let _ended = self.drop_work().await;
+        let _ = self.abort_work().await;
     }
 
     /// `prepare transaction`. The session has no transaction afterwards, whatever comes of it.
-    pub async fn prepare(&mut self, prepared: Prepared) -> Result<Ended, Report> {
+    pub async fn prepare(&mut self, prepared: Prepared) -> Result<Completion, Report> {
         if self.status != Status::InTransaction {
             return self.rollback().await;
         }
-        if prepared.name.len() > MAX_NAME {
+        if prepared.name.len() > MAX_NAME_BYTES {
             self.rollback().await?;
             let message = format!("transaction identifier \"{}\" is too long", prepared.name);
             return Err(Report::error("22023", message));
@@ -167,7 +172,7 @@ impl Transaction {
         self.read_only = false;
         self.open = None;
         let name = prepared.name.clone();
-        match self.ask(Ask::Prepare(gid, prepared)).await? {
+        match self.call(Ask::Prepare(gid, prepared)).await? {
             Answer::Participant(Reply::Vote(Vote::Yes)) => Ok(("PREPARE TRANSACTION", None)),
             Answer::NameTaken => {
                 let message = format!("transaction identifier \"{name}\" is already in use");
@@ -187,7 +192,7 @@ impl Transaction {
         &mut self,
         name: &str,
         decision: Decision,
-    ) -> Result<Ended, Report> {
+    ) -> Result<Completion, Report> {
         let tag = match decision {
             Decision::Commit => "COMMIT PREPARED",
             Decision::Abort => "ROLLBACK PREPARED",
@@ -196,7 +201,10 @@ impl Transaction {
             let message = format!("{tag} cannot run inside a transaction block");
             return Err(Report::error("25001", message));
         }
-        match self.ask(Ask::FinishPrepared(name.into(), decision)).await? {
+        match self
+            .call(Ask::FinishPrepared(name.into(), decision))
+            .await?
+        {
             Answer::NoSuchName => {
                 let message =
                     format!("prepared transaction with identifier \"{name}\" does not exist");
@@ -207,47 +215,51 @@ impl Transaction {
     }
 
     /// All prepared transactions of the bank.
-    pub async fn prepared(&self) -> Result<Vec<(Gid, Prepared)>, Report> {
-        match self.ask(Ask::List).await? {
-            Answer::Prepared(all) => Ok(all),
+    pub async fn list_prepared(&self) -> Result<Vec<(Gid, Prepared)>, Report> {
+        match self.call(Ask::List).await? {
+            Answer::Prepared(prepared) => Ok(prepared),
             other => Err(unexpected(&other)),
         }
     }
 
-    fn warning(&self) -> Option<Report> {
+    fn warning_if_idle(&self) -> Option<Report> {
         let idle = self.status == Status::Idle;
         idle.then(|| Report::warning("25P01", "there is no transaction in progress"))
     }
 
-    async fn drop_work(&mut self) -> Result<(), Report> {
+    async fn abort_work(&mut self) -> Result<(), Report> {
         if let Some(open) = self.open.take() {
-            self.ask(Ask::Finish(open.gid, Decision::Abort)).await?;
+            self.call(Ask::Finish(open.gid, Decision::Abort)).await?;
         }
         Ok(())
     }
 
     /// The transaction's number, and that of the next step of its work.
     async fn next_step(&mut self) -> Result<(Gid, u32), Report> {
-        let (gid, last, wrote) = match self.open.take() {
-            Some(open) => (open.gid, open.step, open.wrote),
-            None => match self.ask(Ask::Begin).await? {
+        let (gid, last_step, has_written) = match self.open.take() {
+            Some(open) => (open.gid, open.step, open.has_written),
+            None => match self.call(Ask::Begin).await? {
                 Answer::Begun(gid) => (gid, 0, false),
                 other => return Err(unexpected(&other)),
             },
         };
-        let step = last + 1;
-        self.open = Some(Open { gid, step, wrote });
+        let step = last_step + 1;
+        self.open = Some(OpenTransaction {
+            gid,
+            step,
+            has_written,
+        });
         Ok((gid, step))
     }
 
     /// Asks, and waits for the answer. It cannot be cancelled: who has asked for a commit needs to know.
-    async fn ask(&self, ask: Ask) -> Result<Answer, Report> {
-        self.shell.call(ask).await.map_err(|why| stopped(&why))
+    async fn call(&self, ask: Ask) -> Result<Answer, Report> {
+        self.shell.call(ask).await.map_err(|err| stopped(&err))
     }
 
     /// Asks for a step of the transaction's work, which may wait for a lock.
-    async fn work(&self, ask: Ask, statements: &[Statement]) -> Result<Vec<Row>, Report> {
-        let answer = match self.shell.ask(ask).map_err(|why| stopped(&why))? {
+    async fn run_step(&self, ask: Ask, statements: &[Statement]) -> Result<Vec<Row>, Report> {
+        let answer = match self.shell.ask(ask).map_err(|err| stopped(&err))? {
             Asked::Answered(answer) => answer,
             Asked::Waits(mut answers) => {
                 // Dropping `answers` cancels the step.
@@ -257,16 +269,16 @@ impl Transaction {
                     () = self.cancel.notified() => {
                         return Err(Report::error("57014", "canceling statement due to user request"));
                     }
-                    why = out_of_patience(self.patience) => return Err(why),
+                    err = wait_for_timeout(self.wait_limit) => return Err(err),
                 };
-                let answer = answer.map_err(|why| stopped(&why))?;
+                let answer = answer.map_err(|err| stopped(&err))?;
                 answer.ok_or_else(|| stopped(&ShellError::Stopped))?
             }
         };
         match answer {
             Answer::Participant(Reply::Rows { rows, .. }) => Ok(rows),
-            Answer::Participant(Reply::Refused(why)) => {
-                Err(refusal::report(&why, statements, &self.schema))
+            Answer::Participant(Reply::Refused(err)) => {
+                Err(refusal::to_report(&err, statements, &self.schema))
             }
             other => Err(unexpected(&other)),
         }
@@ -278,25 +290,29 @@ impl Drop for Transaction {
     fn drop(&mut self) {
         if let Some(open) = self.open.take() {
             // If the node has stopped, there is nothing to end.
-            let _ended = self.shell.ask(Ask::Finish(open.gid, Decision::Abort));
+            let _ = self.shell.ask(Ask::Finish(open.gid, Decision::Abort));
         }
     }
 }
 
 /// Ready when a statement has waited for too long.
-async fn out_of_patience(patience: Option<Patience>) -> Report {
-    let Some(Patience { time, lock }) = patience else {
+async fn wait_for_timeout(limit: Option<WaitLimit>) -> Report {
+    let Some(WaitLimit {
+        duration,
+        is_lock_timeout,
+    }) = limit
+    else {
         return std::future::pending().await;
     };
-    tokio::time::sleep(time).await;
-    match lock {
+    tokio::time::sleep(duration).await;
+    match is_lock_timeout {
         true => Report::error("55P03", "canceling statement due to lock timeout"),
         false => Report::error("57014", "canceling statement due to statement timeout"),
     }
 }
 
-fn stopped(why: &ShellError) -> Report {
-    Report::fatal("57P01", format!("the server is stopping: {why}"))
+fn stopped(err: &ShellError) -> Report {
+    Report::fatal("57P01", format!("the server is stopping: {err}"))
 }
 
 fn unexpected(answer: &Answer) -> Report {
@@ -306,8 +322,8 @@ fn unexpected(answer: &Answer) -> Report {
 }
 
 /// The present instant, in microseconds since 1970.
-pub fn now() -> i64 {
+pub fn unix_micros() -> i64 {
     UNIX_EPOCH
         .elapsed()
-        .map_or(0, |since| since.as_micros() as i64)
+        .map_or(0, |elapsed| elapsed.as_micros() as i64)
 }

@@ -25,7 +25,7 @@ pub enum Value {
 impl Value {
     /// The value of a parameter, as a client sends it.
     pub fn decode(bytes: &[u8], oid: u32, format: Format) -> Result<Value, Report> {
-        let wrong = || {
+        let wrong_length = || {
             Report::error(
                 "22P03",
                 "a parameter in binary has not the length of its type",
@@ -42,28 +42,30 @@ impl Value {
             oid::INT8 => bytes.try_into().map(|b| i64::from_be_bytes(b).into()),
             oid::XID => bytes.try_into().map(|b| u32::from_be_bytes(b).into()),
             oid::BOOL => {
-                let [truth] = bytes else { return Err(wrong()) };
-                return Ok(Value::Bool(*truth != 0));
+                let [value] = bytes else {
+                    return Err(wrong_length());
+                };
+                return Ok(Value::Bool(*value != 0));
             }
             _ => {
                 let message = format!("bank-server has no binary parameters of type {oid}");
                 return Err(Report::error("0A000", message));
             }
         };
-        number.map(Value::Number).map_err(|_| wrong())
+        number.map(Value::Number).map_err(|_| wrong_length())
     }
 
     /// A value of this type ([`Value::cast`]) as a client wants it; `None` is `null`.
     pub fn encode(&self, oid: u32, format: Format) -> Option<Vec<u8>> {
         Some(match (self, format) {
             (Value::Null, _) => return None,
-            (Value::Bool(truth), Format::Binary) => vec![(*truth).into()],
+            (Value::Bool(value), Format::Binary) => vec![(*value).into()],
             (Value::Time(micros), Format::Binary) => (micros - EPOCH_MICROS).to_be_bytes().into(),
             (Value::Number(number), Format::Binary) => match oid {
                 oid::INT2 => (*number as i16).to_be_bytes().into(),
                 oid::INT4 => (*number as i32).to_be_bytes().into(),
                 oid::XID => (*number as u32).to_be_bytes().into(),
-                oid::NUMERIC => numeric(*number),
+                oid::NUMERIC => encode_numeric(*number),
                 _ => (*number as i64).to_be_bytes().into(),
             },
             (value, _) => value.to_string().into_bytes(),
@@ -87,7 +89,7 @@ impl Value {
                 });
             }
         };
-        let wrong = |text: &str| {
+        let invalid = |text: &str| {
             let message = format!("invalid input syntax for type {name}: \"{text}\"");
             Report::error("22P02", message)
         };
@@ -96,18 +98,18 @@ impl Value {
             Value::Text(text) if oid == oid::BOOL => match text.trim().to_lowercase().as_str() {
                 "t" | "true" | "on" | "yes" | "1" => Ok(Value::Bool(true)),
                 "f" | "false" | "off" | "no" | "0" => Ok(Value::Bool(false)),
-                _ => Err(wrong(&text)),
+                _ => Err(invalid(&text)),
             },
             Value::Text(text) => match text.trim().parse() {
                 Ok(number) => Value::Number(number).cast(oid),
-                Err(_) => Err(wrong(&text)),
+                Err(_) => Err(invalid(&text)),
             },
-            Value::Number(number) => match (oid, fits(number, oid)) {
+            Value::Number(number) => match (oid, fits_in(number, oid)) {
                 (oid::BOOL, _) => Ok(Value::Bool(number != 0)),
                 (_, true) => Ok(Value::Number(number)),
                 _ => Err(Report::error("22003", format!("{name} out of range"))),
             },
-            Value::Bool(truth) if oid == oid::BOOL => Ok(Value::Bool(truth)),
+            Value::Bool(value) if oid == oid::BOOL => Ok(Value::Bool(value)),
             Value::Bool(_) | Value::Time(_) => {
                 let message = format!("cannot cast this value to type {name}");
                 Err(Report::error("42846", message))
@@ -119,10 +121,10 @@ impl Value {
     pub fn compare(&self, other: &Value) -> Result<Option<Ordering>, Report> {
         Ok(Some(match (self, other) {
             (Value::Null, _) | (_, Value::Null) => return Ok(None),
-            (Value::Number(one), Value::Number(other)) => one.cmp(other),
-            (Value::Text(one), Value::Text(other)) => one.cmp(other),
-            (Value::Bool(one), Value::Bool(other)) => one.cmp(other),
-            (Value::Time(one), Value::Time(other)) => one.cmp(other),
+            (Value::Number(a), Value::Number(b)) => a.cmp(b),
+            (Value::Text(a), Value::Text(b)) => a.cmp(b),
+            (Value::Bool(a), Value::Bool(b)) => a.cmp(b),
+            (Value::Time(a), Value::Time(b)) => a.cmp(b),
             (Value::Text(_), Value::Number(_)) => {
                 return self.clone().cast(oid::NUMERIC)?.compare(other);
             }
@@ -138,7 +140,7 @@ impl Value {
 }
 
 /// Whether a number has room in this type.
-pub fn fits(number: i128, oid: u32) -> bool {
+pub fn fits_in(number: i128, oid: u32) -> bool {
     match oid {
         oid::INT2 => i16::try_from(number).is_ok(),
         oid::INT4 => i32::try_from(number).is_ok(),
@@ -152,11 +154,11 @@ impl std::fmt::Display for Value {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Value::Null => Ok(()),
-            Value::Bool(truth) => f.write_str(if *truth { "t" } else { "f" }),
+            Value::Bool(value) => f.write_str(if *value { "t" } else { "f" }),
             Value::Number(number) => write!(f, "{number}"),
             Value::Text(text) => f.write_str(text),
             Value::Time(micros) => {
-                let (year, month, day) = date(micros.div_euclid(DAY_MICROS));
+                let (year, month, day) = civil_date(micros.div_euclid(DAY_MICROS));
                 let micros = micros.rem_euclid(DAY_MICROS);
                 let seconds = micros / 1_000_000;
                 let (hour, minute) = (seconds / 3600, seconds / 60 % 60);
@@ -176,21 +178,21 @@ impl std::fmt::Display for Value {
 }
 
 /// The date of a day, counted from 1970 on, in the Gregorian calendar.
-fn date(day: i64) -> (i64, i64, i64) {
+fn civil_date(day: i64) -> (i64, i64, i64) {
     // Years that begin in March: then the leap day is the last one.
     let days = day + 719_468;
-    let (era, of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-    let year = (of_era - of_era / 1460 + of_era / 36_524 - of_era / 146_096) / 365;
-    let of_year = of_era - (365 * year + year / 4 - year / 100);
-    let month = (5 * of_year + 2) / 153;
-    let day = of_year - (153 * month + 2) / 5 + 1;
+    let (era, day_of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
+    let year = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
+    let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
+    let month = (5 * day_of_year + 2) / 153;
+    let day = day_of_year - (153 * month + 2) / 5 + 1;
     let month = if month < 10 { month + 3 } else { month - 9 };
     let year = era * 400 + year + i64::from(month <= 2);
     (year, month, day)
 }
 
 /// A `numeric` in binary: digits to the base 10,000, the first one's place, the sign, and digits behind the point.
-fn numeric(number: i128) -> Vec<u8> {
+fn encode_numeric(number: i128) -> Vec<u8> {
     const NEGATIVE: u16 = 0x4000;
     let mut digits = Vec::new();
     let mut rest = number.unsigned_abs();
@@ -198,9 +200,9 @@ fn numeric(number: i128) -> Vec<u8> {
         digits.push((rest % 10_000) as u16);
         rest /= 10_000;
     }
-    let first_place = digits.len().saturating_sub(1) as u16;
+    let weight = digits.len().saturating_sub(1) as u16;
     let sign = if number < 0 { NEGATIVE } else { 0 };
-    let head = [digits.len() as u16, first_place, sign, 0];
-    let all = head.into_iter().chain(digits.into_iter().rev());
+    let header = [digits.len() as u16, weight, sign, 0];
+    let all = header.into_iter().chain(digits.into_iter().rev());
     all.flat_map(u16::to_be_bytes).collect()
 }

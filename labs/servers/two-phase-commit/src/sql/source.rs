@@ -6,13 +6,13 @@
 //! therefore only keep a statement's first tokens, and find the others again each time somebody
 //! goes through them.
 
-use super::{Kind, Text, is_in, is_letter, unquote};
+use super::{Kind, Lexer, is_in, is_word_char, unquote};
 use crate::wire::Report;
 use std::iter::{from_fn, once};
 
 /// How many tokens a [`Statement`] keeps. The router goes through a statement several times, so
 /// this should be enough for all of a typical one.
-const KEPT: usize = 4096;
+const MAX_CACHED_TOKENS: usize = 4096;
 
 /// The text of a query.
 #[derive(Debug)]
@@ -28,16 +28,16 @@ pub struct Source<'a> {
 pub struct Statement<'a> {
     /// Its text, without the `;` after it.
     pub text: &'a str,
-    /// Its first [`KEPT`] tokens. There's at least one.
+    /// Its first [`MAX_CACHED_TOKENS`] tokens. There's at least one.
     head: Vec<&'a str>,
     /// The tokens after those.
     tail: Tokens<'a>,
 }
 
 impl Statement<'_> {
-    /// Its first `most` tokens, which must be at most 4,096. There's at least one.
-    pub fn head(&self, most: usize) -> &[&str] {
-        &self.head[..most.min(self.head.len())]
+    /// Its first `max_len` tokens, which must be at most 4,096. There's at least one.
+    pub fn head(&self, max_len: usize) -> &[&str] {
+        &self.head[..max_len.min(self.head.len())]
     }
 
     /// All its tokens.
@@ -53,9 +53,9 @@ pub struct Tokens<'a> {
     sql: &'a str,
     lower: &'a str,
     escapes: bool,
-    /// The tokens before byte `tail_at` of the text.
+    /// The tokens before byte `tail_start` of the text.
     head: &'a [&'a str],
-    tail_at: usize,
+    tail_start: usize,
 }
 
 impl<'a> Source<'a> {
@@ -73,23 +73,23 @@ impl<'a> Source<'a> {
     pub fn tokens(&self) -> Result<Tokens<'_>, Report> {
         self.statements()
             .try_for_each(|statement| statement.map(drop))?;
-        Ok(self.between(0, self.sql.len()))
+        Ok(self.tokens_between(0, self.sql.len()))
     }
 
     /// The statements, without empty ones. An error is the last item.
     pub fn statements(&self) -> impl Iterator<Item = Result<Statement<'_>, Report>> {
-        let mut text = Text {
+        let mut lexer = Lexer {
             sql: self.sql,
-            at: 0,
+            position: 0,
         };
         from_fn(move || {
-            while text.at < self.sql.len() {
-                match self.statement(&mut text) {
+            while lexer.position < self.sql.len() {
+                match self.next_statement(&mut lexer) {
                     Ok(None) => {}
                     Ok(Some(statement)) => return Some(Ok(statement)),
-                    Err(why) => {
-                        text.at = self.sql.len();
-                        return Some(Err(why));
+                    Err(err) => {
+                        lexer.position = self.sql.len();
+                        return Some(Err(err));
                     }
                 }
             }
@@ -98,49 +98,49 @@ impl<'a> Source<'a> {
     }
 
     /// Takes a statement and the `;` after it. Returns `None` if the statement is empty.
-    fn statement(&self, text: &mut Text<'_>) -> Result<Option<Statement<'_>>, Report> {
-        let (start, mut last) = (text.at, "");
-        let (mut head, mut tail_at) = (Vec::with_capacity(32), 0);
+    fn next_statement(&self, lexer: &mut Lexer<'_>) -> Result<Option<Statement<'_>>, Report> {
+        let (start, mut previous) = (lexer.position, "");
+        let (mut head, mut tail_start) = (Vec::with_capacity(32), 0);
         // A `;` between brackets ends nothing, and neither does one in the body of a function: `begin atomic … end`.
-        let (mut brackets, mut bodies) = (0_usize, 0_usize);
+        let (mut paren_depth, mut body_depth) = (0_usize, 0_usize);
         loop {
-            text.skip_space()?;
-            let (from, kind) = (text.at, text.skip_token(self.escapes)?);
-            if kind == Kind::End || kind == Kind::Symbol(";") && brackets + bodies == 0 {
+            lexer.skip_space()?;
+            let (from, kind) = (lexer.position, lexer.skip_token(self.escapes)?);
+            if kind == Kind::End || kind == Kind::Symbol(";") && paren_depth + body_depth == 0 {
                 let text = self.sql[start..from].trim_ascii();
-                let mut tail = self.between(start, from);
-                tail.tail_at = tail_at;
-                return Ok((!last.is_empty()).then_some(Statement { text, head, tail }));
+                let mut tail = self.tokens_between(start, from);
+                tail.tail_start = tail_start;
+                return Ok((!previous.is_empty()).then_some(Statement { text, head, tail }));
             }
             let token = match kind {
-                Kind::Word => &self.lower[from..text.at],
-                _ => &self.sql[from..text.at],
+                Kind::Word => &self.lower[from..lexer.position],
+                _ => &self.sql[from..lexer.position],
             };
-            if head.len() < KEPT {
+            if head.len() < MAX_CACHED_TOKENS {
                 head.push(token);
-                tail_at = text.at - start;
+                tail_start = lexer.position - start;
             }
             match token {
-                "(" => brackets += 1,
-                ")" => brackets = brackets.saturating_sub(1),
-                "atomic" if brackets == 0 && last == "begin" => {
-                    bodies += usize::from(creates_routine(self.between(start, from)));
+                "(" => paren_depth += 1,
+                ")" => paren_depth = paren_depth.saturating_sub(1),
+                "atomic" if paren_depth == 0 && previous == "begin" => {
+                    body_depth += usize::from(creates_routine(self.tokens_between(start, from)));
                 }
-                "case" if bodies > 0 => bodies += 1,
-                "end" if bodies > 0 => bodies -= 1,
+                "case" if body_depth > 0 => body_depth += 1,
+                "end" if body_depth > 0 => body_depth -= 1,
                 _ => {}
             }
-            last = token;
+            previous = token;
         }
     }
 
-    fn between(&self, from: usize, to: usize) -> Tokens<'_> {
+    fn tokens_between(&self, from: usize, to: usize) -> Tokens<'_> {
         Tokens {
             sql: &self.sql[from..to],
             lower: &self.lower[from..to],
             escapes: self.escapes,
             head: &[],
-            tail_at: 0,
+            tail_start: 0,
         }
     }
 }
@@ -154,21 +154,21 @@ fn creates_routine(tokens: Tokens<'_>) -> bool {
 impl<'a> Tokens<'a> {
     /// Goes through the tokens.
     pub fn iter(self) -> impl Iterator<Item = &'a str> + Clone {
-        let mut text = Text {
+        let mut lexer = Lexer {
             sql: self.sql,
-            at: self.tail_at,
+            position: self.tail_start,
         };
         let mut head = self.head.iter();
         from_fn(move || {
             if let Some(token) = head.next() {
                 return Some(*token);
             }
-            text.skip_space().ok()?;
-            let (from, kind) = (text.at, text.skip_token(self.escapes).ok()?);
+            lexer.skip_space().ok()?;
+            let (from, kind) = (lexer.position, lexer.skip_token(self.escapes).ok()?);
             match kind {
                 Kind::End => None,
-                Kind::Word => Some(&self.lower[from..text.at]),
-                _ => Some(&self.sql[from..text.at]),
+                Kind::Word => Some(&self.lower[from..lexer.position]),
+                _ => Some(&self.sql[from..lexer.position]),
             }
         })
     }
@@ -211,7 +211,7 @@ pub fn name(token: &str) -> Option<&str> {
     match token.strip_prefix('"') {
         Some(quoted) => quoted.strip_suffix('"'),
         None => {
-            let is_start = |c: char| is_letter(c) && !c.is_ascii_digit();
+            let is_start = |c: char| is_word_char(c) && !c.is_ascii_digit();
             (token.starts_with(is_start) && !token.ends_with('\'')).then_some(token)
         }
     }

@@ -14,12 +14,12 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// How long a participant may take for a cancellation.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The keys of all sessions, by the number of the session.
 #[derive(Default)]
 pub struct Keys {
-    next: Cell<u32>,
+    last_process: Cell<u32>,
     sessions: RefCell<BTreeMap<u32, Weak<Key>>>,
 }
 
@@ -30,7 +30,7 @@ pub struct Key {
     /// The number that only its client knows.
     pub secret: u32,
     /// What cancels a statement at each participant.
-    links: Vec<Option<(u32, u32)>>,
+    link_keys: Vec<Option<(u32, u32)>>,
     /// Where a statement runs now.
     busy: RefCell<Vec<usize>>,
     keys: Rc<Keys>,
@@ -41,8 +41,8 @@ pub struct Busy<'k>(&'k Key);
 
 impl Key {
     /// A statement runs at these participants.
-    pub fn is_used_at(&self, places: &[usize]) -> Busy<'_> {
-        self.busy.borrow_mut().extend(places);
+    pub fn is_used_at(&self, indexes: &[usize]) -> Busy<'_> {
+        self.busy.borrow_mut().extend(indexes);
         Busy(self)
     }
 }
@@ -63,14 +63,15 @@ impl Shared {
     /// A key for a new session with these connections.
     pub fn key(&self, links: &[Result<Link, Report>]) -> Rc<Key> {
         let keys = &self.keys;
-        keys.next.set(keys.next.get().wrapping_add(1));
+        keys.last_process
+            .set(keys.last_process.get().wrapping_add(1));
         let links = links
             .iter()
             .map(|link| link.as_ref().ok().map(|link| link.key));
         let key = Rc::new(Key {
-            process: keys.next.get(),
+            process: keys.last_process.get(),
             secret: random() as u32,
-            links: links.collect(),
+            link_keys: links.collect(),
             busy: RefCell::default(),
             keys: Rc::clone(keys),
         });
@@ -91,18 +92,18 @@ impl Shared {
             return;
         };
         let busy = key.busy.borrow().clone();
-        for place in busy {
-            if let Some((process, secret)) = key.links[place] {
-                let server = &self.participants[place].server;
-                let sent = cancel_at(server, Opening::Cancel { process, secret });
+        for index in busy {
+            if let Some((process, secret)) = key.link_keys[index] {
+                let server = &self.participants[index].server;
+                let send = send_cancel(server, Opening::Cancel { process, secret });
                 // A cancellation that does not arrive cancels nothing: the client sees that.
-                let _late = timeout(PATIENCE, sent).await;
+                let _ = timeout(CANCEL_TIMEOUT, send).await;
             }
         }
     }
 }
 
-async fn cancel_at(server: &str, cancel: Opening) -> std::io::Result<()> {
+async fn send_cancel(server: &str, cancel: Opening) -> std::io::Result<()> {
     let mut stream = TcpStream::connect(server).await?;
     let mut bytes = BytesMut::new();
     cancel.write(&mut bytes);

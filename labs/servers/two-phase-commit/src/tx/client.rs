@@ -11,11 +11,11 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// The longest message of a client, in bytes.
-const LONGEST: usize = 64 << 20;
+const MAX_MESSAGE_BYTES: usize = 64 << 20;
 /// How long a client may take for a message that it has begun, and how long it may take nothing of its answers.
-const PATIENCE: Duration = Duration::from_secs(60);
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Answers that are kept back to be sent in one piece, in bytes.
-const FULL: usize = 64 << 10;
+const FLUSH_BYTES: usize = 64 << 10;
 /// How long a connection that ends with an error listens on: closing a socket with unread input takes back what was written.
 const LINGER: Duration = Duration::from_secs(1);
 
@@ -35,16 +35,16 @@ impl From<Report> for End {
 }
 
 impl From<ShellError> for End {
-    fn from(why: ShellError) -> End {
-        End::Says(Report::fatal("57P01", why.to_string()))
+    fn from(err: ShellError) -> End {
+        End::Says(Report::fatal("57P01", err.to_string()))
     }
 }
 
 impl From<WireError> for End {
-    fn from(why: WireError) -> End {
-        match why {
+    fn from(err: WireError) -> End {
+        match err {
             WireError::Io(_) | WireError::Cut => End::Gone,
-            why => End::Says(Report::from(&why)),
+            err => End::Says(Report::from(&err)),
         }
     }
 }
@@ -61,7 +61,7 @@ impl Client {
     pub fn new(stream: TcpStream) -> Client {
         Client {
             stream,
-            reader: Reader::new(LONGEST),
+            reader: Reader::new(MAX_MESSAGE_BYTES),
             out: BytesMut::new(),
         }
     }
@@ -70,14 +70,14 @@ impl Client {
     pub async fn opening(&mut self) -> Result<Opening, End> {
         loop {
             let opening = self.reader.next_opening(&mut self.stream);
-            match timeout(PATIENCE, opening).await {
+            match timeout(STALL_TIMEOUT, opening).await {
                 Ok(Ok(Some(Opening::Ssl | Opening::Gss))) => {
                     self.out.extend_from_slice(b"N");
                     self.flush().await?;
                 }
                 Ok(Ok(Some(opening))) => return Ok(opening),
                 Ok(Ok(None)) | Err(_) => return Err(End::Gone),
-                Ok(Err(why)) => return Err(why.into()),
+                Ok(Err(err)) => return Err(err.into()),
             }
         }
     }
@@ -86,10 +86,10 @@ impl Client {
     pub async fn next(&mut self) -> Result<Message, End> {
         loop {
             let message = self.reader.next_message(&mut self.stream);
-            match timeout(PATIENCE, message).await {
+            match timeout(STALL_TIMEOUT, message).await {
                 Ok(Ok(Some(message))) => return Ok(message),
                 Ok(Ok(None)) => return Err(End::Gone),
-                Ok(Err(why)) => return Err(why.into()),
+                Ok(Err(err)) => return Err(err.into()),
                 // A client that says nothing may stay.
                 Err(_) if self.reader.is_empty() => {}
                 Err(_) => {
@@ -113,7 +113,7 @@ impl Client {
     /// Sends what has been added.
     pub async fn flush(&mut self) -> Result<(), End> {
         while !self.out.is_empty() {
-            match timeout(PATIENCE, self.stream.write_buf(&mut self.out)).await {
+            match timeout(STALL_TIMEOUT, self.stream.write_buf(&mut self.out)).await {
                 Ok(Ok(1..)) => {}
                 _gone_or_too_slow => return Err(End::Gone),
             }
@@ -124,7 +124,7 @@ impl Client {
 
     /// Sends what has been added if it is much.
     pub async fn make_room(&mut self) -> Result<(), End> {
-        match self.out.len() > FULL {
+        match self.out.len() > FLUSH_BYTES {
             true => self.flush().await,
             false => Ok(()),
         }
@@ -137,11 +137,11 @@ impl Client {
         if self.flush().await.is_err() || self.stream.shutdown().await.is_err() {
             return;
         }
-        let rest = async {
-            let mut nowhere = [0; 4096];
-            while matches!(self.stream.read(&mut nowhere).await, Ok(1..)) {}
+        let drain = async {
+            let mut discard = [0; 4096];
+            while matches!(self.stream.read(&mut discard).await, Ok(1..)) {}
         };
-        let _late = timeout(LINGER, rest).await;
+        let _ = timeout(LINGER, drain).await;
     }
 }
 

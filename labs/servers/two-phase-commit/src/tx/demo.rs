@@ -22,7 +22,7 @@ pub async fn run(
     data: Option<PathBuf>,
     shutdown: impl Future,
 ) -> Result<(), Box<dyn Error>> {
-    let served = async {
+    let demo = async {
         let (stop, stopping) = watch::channel(false);
         let (mut participants, mut banks) = (Vec::new(), Vec::new());
         for (schema, account, balance) in BANKS {
@@ -42,18 +42,18 @@ pub async fn run(
             };
             let mut stopping = stopping.clone();
             let stopped = async move {
-                let _ended = stopping.wait_for(|stops| *stops).await;
+                let _ = stopping.wait_for(|is_stopping| *is_stopping).await;
             };
             banks.push(spawn_local(bank::serve(listener, bank, stopped)));
         }
         let mut config = TxConfig::new(participants);
         config.data = data.map(|dir| dir.join("coordinator"));
         serve(listener, config, shutdown).await?;
-        let _ended = stop.send(true);
+        let _ = stop.send(true);
         for bank in banks {
             bank.await??;
         }
         Ok(())
     };
-    LocalSet::new().run_until(served).await
+    LocalSet::new().run_until(demo).await
 }

@@ -12,7 +12,7 @@ use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-const FILE: &str = "identity";
+const IDENTITY_FILE: &str = "identity";
 /// The folder of the coordinator's own files, in the data folder.
 pub const LOG: &str = "log";
 /// An empty file, which says that the file of decisions has been created. Without it, that file may still be missing.
@@ -39,44 +39,45 @@ impl Identity {
 
     /// The identity in this folder, with a number for each of `schemas`. The lock keeps others from using the folder.
     pub fn open(dir: &Path, schemas: &[String]) -> Result<(Identity, FolderLock), ShellError> {
-        let cannot = |why: io::Error| ShellError::Open(dir.join(FILE), why.to_string());
+        let open_error =
+            |err: io::Error| ShellError::Open(dir.join(IDENTITY_FILE), err.to_string());
         create_directory(dir)?;
         let lock = FolderLock::take(dir)?;
-        if let Some(lost) = lost_part(dir) {
-            let why = "it is missing, and without it a committed transaction may be rolled back. Restore it from a copy that has \
+        if let Some(missing) = find_missing_file(dir) {
+            let message = "it is missing, and without it a committed transaction may be rolled back. Restore it from a copy that has \
                        all decisions, or end the transactions in pg_prepared_xacts by hand and start with an empty directory";
-            return Err(ShellError::Open(lost, why.into()));
+            return Err(ShellError::Open(missing, message.into()));
         }
-        create_decisions(dir).map_err(cannot)?;
+        create_decision_file(dir).map_err(open_error)?;
         note_epoch(dir)?;
-        let found = match fs::read_to_string(dir.join(FILE)) {
-            Ok(text) => Identity::read(&text)
-                .ok_or_else(|| cannot(io::Error::other("it is damaged: restore only this file, from a copy that lists all \
+        let stored = match fs::read_to_string(dir.join(IDENTITY_FILE)) {
+            Ok(text) => Identity::parse(&text)
+                .ok_or_else(|| open_error(io::Error::other("it is damaged: restore only this file, from a copy that lists all \
                      schemas. An old copy of the whole directory is not safe, because it's missing decisions")))?,
-            Err(why) if why.kind() == io::ErrorKind::NotFound => Identity::new(),
-            Err(why) => return Err(cannot(why)),
+            Err(err) if err.kind() == io::ErrorKind::NotFound => Identity::new(),
+            Err(err) => return Err(open_error(err)),
         };
-        let mut identity = found.clone();
-        let is_new = |schema: &&String| !found.schemas.contains(schema);
+        let mut identity = stored.clone();
+        let is_new = |schema: &&String| !stored.schemas.contains(schema);
         identity
             .schemas
             .extend(schemas.iter().filter(is_new).cloned());
-        identity.save(dir).map_err(cannot)?;
+        identity.save(dir).map_err(open_error)?;
         Ok((identity, lock))
     }
 
     /// The participant's number, from 1. Without a data folder it is its place in `schemas`.
-    pub fn number(&self, schema: &str, place: usize) -> Addr {
-        let known = self.schemas.iter().position(|each| each == schema);
-        Addr(known.unwrap_or(place) as u32 + 1)
+    pub fn number(&self, schema: &str, index: usize) -> Addr {
+        let known = self.schemas.iter().position(|known| known == schema);
+        Addr(known.unwrap_or(index) as u32 + 1)
     }
 
-    fn read(text: &str) -> Option<Identity> {
+    fn parse(text: &str) -> Option<Identity> {
         let mut lines = text.lines();
         let owner = lines.next()?.strip_prefix("owner ")?.to_string();
-        let schemas = lines.enumerate().map(|(before, line)| {
+        let schemas = lines.enumerate().map(|(index, line)| {
             let (number, schema) = line.split_once(' ')?;
-            (number.parse() == Ok(before + 1)).then(|| schema.to_string())
+            (number.parse() == Ok(index + 1)).then(|| schema.to_string())
         });
         let schemas = schemas.collect::<Option<_>>()?;
         text.ends_with('\n').then_some(Identity { owner, schemas })
@@ -85,26 +86,26 @@ impl Identity {
     /// Replaces the file; a crash leaves the old one or the new one.
     fn save(&self, dir: &Path) -> io::Result<()> {
         let mut text = format!("owner {}\n", self.owner);
-        for (before, schema) in self.schemas.iter().enumerate() {
-            text += &format!("{} {schema}\n", before + 1);
+        for (index, schema) in self.schemas.iter().enumerate() {
+            text += &format!("{} {schema}\n", index + 1);
         }
         let temporary = dir.join("identity.new~");
         let mut file = File::create(&temporary)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
         drop(file);
-        fs::rename(&temporary, dir.join(FILE))?;
+        fs::rename(&temporary, dir.join(IDENTITY_FILE))?;
         sync_path(dir)
     }
 }
 
 /// The part of a used data folder that is missing, if one is.
-fn lost_part(dir: &Path) -> Option<PathBuf> {
-    let (identity, log) = (dir.join(FILE), dir.join(LOG));
+fn find_missing_file(dir: &Path) -> Option<PathBuf> {
+    let (identity, log) = (dir.join(IDENTITY_FILE), dir.join(LOG));
     let length = fs::metadata(log.join(DECISION_FILE))
         .map(|file| file.len())
         .ok();
-    let (is_created, has_decided) = (dir.join(HAS_DECISIONS).exists(), length > Some(0));
+    let (has_marker, has_decided) = (dir.join(HAS_DECISIONS).exists(), length > Some(0));
     if dir.join(HAS_EPOCH).exists() && !log.join(EPOCH_FILE).exists() {
         return Some(log.join(EPOCH_FILE));
     }
@@ -114,13 +115,13 @@ fn lost_part(dir: &Path) -> Option<PathBuf> {
         files.any(|file| file.file_name() != DECISION_FILE && file.file_name() != "lock~");
     match identity.exists() {
         false => has_decided.then_some(identity),
-        true if is_created && length.is_none() => Some(log.join(DECISION_FILE)),
-        true => (!has_epoch && (has_decided || !is_created)).then(|| log.join(EPOCH_FILE)),
+        true if has_marker && length.is_none() => Some(log.join(DECISION_FILE)),
+        true => (!has_epoch && (has_decided || !has_marker)).then(|| log.join(EPOCH_FILE)),
     }
 }
 
 /// Creates the file of decisions if there is none, so that its loss can be noticed.
-fn create_decisions(dir: &Path) -> io::Result<()> {
+fn create_decision_file(dir: &Path) -> io::Result<()> {
     let log = dir.join(LOG);
     fs::create_dir_all(&log)?;
     File::options()
@@ -134,14 +135,14 @@ fn create_decisions(dir: &Path) -> io::Result<()> {
 
 /// If the coordinator has written [`EPOCH_FILE`], remembers that, so that its loss can be noticed.
 pub fn note_epoch(dir: &Path) -> Result<(), ShellError> {
-    let (log, mark) = (dir.join(LOG), dir.join(HAS_EPOCH));
-    if mark.exists() || !log.join(EPOCH_FILE).exists() {
+    let (log, marker) = (dir.join(LOG), dir.join(HAS_EPOCH));
+    if marker.exists() || !log.join(EPOCH_FILE).exists() {
         return Ok(());
     }
     // Otherwise a power cut could keep the mark and lose the file.
-    let noted = sync_path(&log).and_then(|()| File::create(&mark));
+    let noted = sync_path(&log).and_then(|()| File::create(&marker));
     let noted = noted.and_then(|_| sync_path(dir));
-    noted.map_err(|why| ShellError::Open(mark, why.to_string()))
+    noted.map_err(|err| ShellError::Open(marker, err.to_string()))
 }
 
 impl Default for Identity {

@@ -15,11 +15,11 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// How long a participant may take to accept a connection.
-const OPENING: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest message of a participant, in bytes: PostgreSQL's own limit for a value.
-const LONGEST: usize = 1 << 30;
+const MAX_MESSAGE_BYTES: usize = 1 << 30;
 /// The prepared statement and the portal of the coordinator's own commands. A `Query` would replace the client's unnamed ones.
-const OWN: &str = "tx-server command";
+const COMMAND_NAME: &str = "tx-server command";
 
 /// A connection to a participant. After an error of any of its functions it is of no further use.
 pub struct Link {
@@ -57,24 +57,24 @@ impl Link {
         participant: Rc<Participant>,
         settings: &[(String, String)],
     ) -> Result<Link, Report> {
-        let opening = async {
+        let connect = async {
             let stream = TcpStream::connect(&participant.server).await?;
             stream.set_nodelay(true)?;
             Ok(stream)
         };
-        let stream = match timeout(OPENING, opening).await {
-            Ok(opened) => opened.map_err(|why: std::io::Error| why.to_string()),
+        let stream = match timeout(CONNECT_TIMEOUT, connect).await {
+            Ok(result) => result.map_err(|err: std::io::Error| err.to_string()),
             Err(_) => Err("it does not answer".into()),
         };
         let (schema, server) = (&participant.schema, &participant.server);
-        let stream = stream.map_err(|why| {
-            let message = format!("the database of {schema} at {server} cannot be reached: {why}");
+        let stream = stream.map_err(|err| {
+            let message = format!("the database of {schema} at {server} cannot be reached: {err}");
             Report::fatal("08001", message).hint("Connect again when it is there.")
         })?;
         let mut link = Link {
             participant: Rc::clone(&participant),
             stream,
-            reader: Reader::new(LONGEST),
+            reader: Reader::new(MAX_MESSAGE_BYTES),
             out: BytesMut::new(),
             status: Status::Idle,
             has_written: false,
@@ -82,17 +82,17 @@ impl Link {
             notices: Vec::new(),
             key: (0, 0),
         };
-        let begun = timeout(OPENING, link.begin_session(settings)).await;
+        let begun = timeout(CONNECT_TIMEOUT, link.handshake(settings)).await;
         let late = |_| link_error(&participant, "08001", "it does not answer");
         begun.map_err(late)??;
         Ok(link)
     }
 
-    async fn begin_session(&mut self, settings: &[(String, String)]) -> Result<(), Report> {
+    async fn handshake(&mut self, settings: &[(String, String)]) -> Result<(), Report> {
         let Participant { user, database, .. } = &*self.participant;
-        let own = [("user", user), ("database", database)];
-        let own = own.map(|(name, value)| (name.to_string(), value.clone()));
-        let parameters = own.into_iter().chain(settings.iter().cloned()).collect();
+        let login = [("user", user), ("database", database)];
+        let login = login.map(|(name, value)| (name.to_string(), value.clone()));
+        let parameters = login.into_iter().chain(settings.iter().cloned()).collect();
         let startup = Startup {
             minor: 0,
             parameters,
@@ -101,7 +101,7 @@ impl Link {
         self.flush().await?;
         loop {
             let message = self.next().await?;
-            match Reply::read(&message).map_err(|why| self.broken(&why))? {
+            match Reply::read(&message).map_err(|err| self.connection_lost(&err))? {
                 Some(Reply::Authentication(0)) => {}
                 Some(Reply::Authentication(kind)) => self.authenticate(kind, &message).await?,
                 Some(Reply::BackendKeyData { process, secret }) => self.key = (process, secret),
@@ -115,7 +115,10 @@ impl Link {
     /// Ends the session, and waits until the participant has room for another one.
     pub async fn close(mut self) {
         self.send(&Request::Terminate);
-        let _closed = timeout(OPENING, async { self.flush().await.and(self.next().await) }).await;
+        let _ = timeout(CONNECT_TIMEOUT, async {
+            self.flush().await.and(self.next().await)
+        })
+        .await;
     }
 
     /// Adds a request to what [`Link::flush`] sends.
@@ -129,22 +132,22 @@ impl Link {
     }
 
     fn send_command(&mut self, sql: &str) {
-        self.send(&Request::Close(Target::Portal(OWN)));
-        self.send(&Request::Close(Target::Statement(OWN)));
+        self.send(&Request::Close(Target::Portal(COMMAND_NAME)));
+        self.send(&Request::Close(Target::Statement(COMMAND_NAME)));
         self.send(&Request::Parse {
-            name: OWN,
+            name: COMMAND_NAME,
             sql,
             types: Vec::new(),
         });
         self.send(&Request::Bind {
-            portal: OWN,
-            statement: OWN,
+            portal: COMMAND_NAME,
+            statement: COMMAND_NAME,
             formats: Vec::new(),
             values: Vec::new(),
             results: Vec::new(),
         });
         self.send(&Request::Execute {
-            portal: OWN,
+            portal: COMMAND_NAME,
             rows: 0,
         });
     }
@@ -162,7 +165,7 @@ impl Link {
     pub async fn begun(&mut self, has_sync: bool) -> Result<Result<(), Report>, Report> {
         loop {
             let message = self.next().await?;
-            match Reply::read(&message).map_err(|why| self.broken(&why))? {
+            match Reply::read(&message).map_err(|err| self.connection_lost(&err))? {
                 Some(Reply::CommandComplete(_)) => {
                     self.status = Status::InTransaction;
                     return Ok(Ok(()));
@@ -183,31 +186,31 @@ impl Link {
 
     /// Sends what has been added. It reads meanwhile, because a participant that cannot send its notices reads nothing.
     pub async fn flush(&mut self) -> Result<(), Report> {
-        let (mut from, mut to) = self.stream.split();
-        let why = loop {
+        let (mut read_half, mut write_half) = self.stream.split();
+        let err = loop {
             tokio::select! {
                 biased;
-                sent = to.write_all_buf(&mut self.out) => match sent {
+                sent = write_half.write_all_buf(&mut self.out) => match sent {
                     Ok(()) => {
                         release(&mut self.out);
                         return Ok(());
                     }
-                    Err(why) => break WireError::Io(why),
+                    Err(err) => break WireError::Io(err),
                 },
-                more = self.reader.fill(&mut from) => if !matches!(more, Ok(true)) {
+                more = self.reader.fill(&mut read_half) => if !matches!(more, Ok(true)) {
                     break WireError::Cut;
                 },
             }
         };
-        Err(self.broken(&why))
+        Err(self.connection_lost(&err))
     }
 
     /// The next message of the participant.
     pub async fn next(&mut self) -> Result<Message, Report> {
         let message = match self.reader.next_message(&mut self.stream).await {
             Ok(Some(message)) => message,
-            Ok(None) => return Err(self.broken(&WireError::Cut)),
-            Err(why) => return Err(self.broken(&why)),
+            Ok(None) => return Err(self.connection_lost(&WireError::Cut)),
+            Err(err) => return Err(self.connection_lost(&err)),
         };
         if !matches!(message.kind(), b'Z' | b'C' | b'S') {
             return Ok(message);
@@ -248,13 +251,13 @@ impl Link {
 
     /// The answer to a command that has been sent.
     pub async fn answer(&mut self) -> Result<Result<Answer, Report>, Report> {
-        let (mut answer, mut failed) = (Answer::default(), None);
+        let (mut answer, mut first_error) = (Answer::default(), None);
         loop {
             let message = self.next().await?;
-            match Reply::read(&message).map_err(|why| self.broken(&why))? {
-                Some(Reply::ReadyForQuery(_)) => return Ok(failed.map_or(Ok(answer), Err)),
+            match Reply::read(&message).map_err(|err| self.connection_lost(&err))? {
+                Some(Reply::ReadyForQuery(_)) => return Ok(first_error.map_or(Ok(answer), Err)),
                 Some(Reply::ErrorResponse(report)) if report.is_fatal() => return Err(report),
-                Some(Reply::ErrorResponse(report)) => failed = failed.or(Some(report)),
+                Some(Reply::ErrorResponse(report)) => first_error = first_error.or(Some(report)),
                 Some(Reply::NoticeResponse(notice)) => self.notices.push(notice),
                 Some(Reply::CommandComplete(tag)) => answer.tag = tag.into(),
                 Some(Reply::DataRow(values)) => {
@@ -268,17 +271,18 @@ impl Link {
         }
     }
 
-    fn broken(&self, why: &WireError) -> Report {
-        let why = match why {
+    fn connection_lost(&self, err: &WireError) -> Report {
+        let err = match err {
             WireError::Cut => "it was closed by the database".to_string(),
-            why => why.to_string(),
+            err => err.to_string(),
         };
-        link_error(&self.participant, "08006", &why)
+        link_error(&self.participant, "08006", &err)
     }
 }
 
-fn link_error(participant: &Participant, sqlstate: &str, why: &str) -> Report {
+fn link_error(participant: &Participant, sqlstate: &str, reason: &str) -> Report {
     let Participant { schema, server, .. } = participant;
-    let message = format!("the connection to the database of {schema} at {server} is lost: {why}");
+    let message =
+        format!("the connection to the database of {schema} at {server} is lost: {reason}");
     Report::fatal(sqlstate, message).hint("Connect again.")
 }

@@ -50,21 +50,21 @@ const DATABASE: Addr = Addr(u32::MAX);
 const FILES: &[&str] = &[DECISION_FILE, EPOCH_FILE];
 
 /// How long the participants may take to vote. A deferred constraint is checked then, and may wait a minute for a lock.
-const PATIENCE: Duration = Duration::from_secs(90);
+const VOTE_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long a transaction that was started in advance may wait for a session. The coordinator aborts
-/// a transaction after 25 hours (1,000 times [`PATIENCE`]), and a session should get nearly all of them.
-const FRESH: Duration = Duration::from_secs(60 * 60);
+/// a transaction after 25 hours (1,000 times [`VOTE_TIMEOUT`]), and a session should get nearly all of them.
+const MAX_SPARE_AGE: Duration = Duration::from_secs(60 * 60);
 /// How often a commit is repeated to a participant that has not acknowledged it.
-const REPEAT: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How often each database is searched for transactions that a crash has left.
-const SWEEP: Duration = Duration::from_secs(2);
+const SWEEP_INTERVAL: Duration = Duration::from_secs(2);
 /// For how many transactions the outcome is known after all participants have acknowledged it.
-const REMEMBER: usize = 100_000;
-/// The log is made shorter beyond this number of bytes. It is several times what [`REMEMBER`] takes.
-const LOG_LIMIT: u64 = 8 << 20;
+const MAX_OUTCOMES: usize = 100_000;
+/// The log is made shorter beyond this number of bytes. It is several times what [`MAX_OUTCOMES`] takes.
+const MAX_LOG_BYTES: u64 = 8 << 20;
 
 /// A message on its way.
-struct Letter {
+struct Envelope {
     from: Addr,
     to: Addr,
     msg: Msg,
@@ -75,14 +75,14 @@ pub struct Manager {
     coordinator: Shell<Coordinator>,
     drivers: Vec<Shell<Driver>>,
     /// The address of each driver, in the order of the participants.
-    numbers: Vec<Addr>,
+    addresses: Vec<Addr>,
     agents: Rc<Agents>,
     owner: String,
     /// Transactions that have begun and that no session has taken. To begin one can take as long as a forced write, because
     /// the coordinator's answer waits for what it writes at that time.
-    begun: RefCell<VecDeque<(Gid, Instant)>>,
+    spare_ids: RefCell<VecDeque<(Gid, Instant)>>,
     /// The data directory, until the first transaction has begun.
-    first_use: Cell<Option<PathBuf>>,
+    unmarked_dir: Cell<Option<PathBuf>>,
     _lock: Option<FolderLock>,
 }
 
@@ -95,7 +95,10 @@ impl Manager {
         participants: &[Rc<Participant>],
         data: Option<&Path>,
     ) -> Result<Rc<Manager>, ShellError> {
-        let schemas: Vec<String> = participants.iter().map(|p| p.schema.clone()).collect();
+        let schemas: Vec<String> = participants
+            .iter()
+            .map(|participant| participant.schema.clone())
+            .collect();
         let (identity, lock) = match data {
             Some(dir) => {
                 let (identity, lock) = Identity::open(dir, &schemas)?;
@@ -104,50 +107,50 @@ impl Manager {
             None => (Identity::new(), None),
         };
         let places = schemas.iter().enumerate();
-        let numbers = places.map(|(place, schema)| identity.number(schema, place));
-        let numbers: Vec<Addr> = numbers.collect();
+        let addresses = places.map(|(index, schema)| identity.number(schema, index));
+        let addresses: Vec<Addr> = addresses.collect();
         let owner = identity.owner;
 
-        let (post, letters) = unbounded_channel();
+        let (sender, receiver) = unbounded_channel();
         let mut shell = ShellConfig::new(COORDINATOR);
         shell.data = data.map(|dir| dir.join(LOG));
         let config = CoordinatorConfig {
-            patience: PATIENCE,
+            patience: VOTE_TIMEOUT,
             recovers: true,
-            repeat_every: REPEAT,
-            remember: REMEMBER,
-            log_limit: LOG_LIMIT,
+            repeat_every: RETRY_INTERVAL,
+            remember: MAX_OUTCOMES,
+            log_limit: MAX_LOG_BYTES,
         };
-        let routes = numbers.iter().map(|to| route(&post, COORDINATOR, *to));
+        let routes = addresses.iter().map(|to| route(&sender, COORDINATOR, *to));
         let coordinator = Shell::boot_with_files(shell, Arc::new(config), routes, FILES)?;
 
-        let (agents, asked) = Agents::new(owner.clone(), numbers.clone());
+        let (agents, queues) = Agents::new(owner.clone(), addresses.clone());
         let agents = Rc::new(agents);
         let mut drivers = Vec::new();
-        for ((place, participant), asked) in participants.iter().enumerate().zip(asked) {
+        for ((index, participant), queues) in participants.iter().enumerate().zip(queues) {
             let config = DriverConfig {
                 server: DATABASE,
                 owner: owner.clone(),
-                sweep_every: SWEEP,
+                sweep_every: SWEEP_INTERVAL,
             };
-            let number = numbers[place];
-            let routes = [route(&post, number, COORDINATOR), agents.route(place)];
-            let driver = Shell::boot_with(ShellConfig::new(number), Arc::new(config), routes)?;
-            spawn_local(serve_driver(Rc::clone(participant), driver.clone(), asked));
+            let address = addresses[index];
+            let routes = [route(&sender, address, COORDINATOR), agents.route(index)];
+            let driver = Shell::boot_with(ShellConfig::new(address), Arc::new(config), routes)?;
+            spawn_local(serve_driver(Rc::clone(participant), driver.clone(), queues));
             drivers.push(driver);
         }
         let manager = Manager {
             coordinator,
             drivers,
-            numbers,
+            addresses,
             agents,
             owner,
-            begun: RefCell::default(),
-            first_use: Cell::new(data.map(Path::to_path_buf)),
+            spare_ids: RefCell::default(),
+            unmarked_dir: Cell::new(data.map(Path::to_path_buf)),
             _lock: lock,
         };
         let manager = Rc::new(manager);
-        spawn_local(deliver(Rc::clone(&manager), letters));
+        spawn_local(deliver(Rc::clone(&manager), receiver));
         Ok(manager)
     }
 
@@ -156,32 +159,32 @@ impl Manager {
         let manager = Rc::clone(self);
         spawn_local(async move {
             // The next session need not wait. If the coordinator has stopped, that one learns it.
-            let asked = Instant::now();
-            let next = manager.begin_next().await.map(|gid| (gid, asked));
-            manager.begun.borrow_mut().extend(next);
+            let started = Instant::now();
+            let next = manager.allocate_id().await.map(|gid| (gid, started));
+            manager.spare_ids.borrow_mut().extend(next);
         });
-        match self.take_begun() {
+        match self.take_spare_id() {
             Some(gid) => Ok(gid),
-            None => self.begin_next().await,
+            None => self.allocate_id().await,
         }
     }
 
-    /// Takes the oldest transaction that's still [`FRESH`], because the coordinator forgets outcomes
+    /// Takes the oldest transaction that's still [`MAX_SPARE_AGE`], because the coordinator forgets outcomes
     /// in the order of their IDs.
-    fn take_begun(&self) -> Option<Gid> {
+    fn take_spare_id(&self) -> Option<Gid> {
         loop {
-            let (gid, asked) = self.begun.borrow_mut().pop_front()?;
-            if asked.elapsed() < FRESH {
+            let (gid, started) = self.spare_ids.borrow_mut().pop_front()?;
+            if started.elapsed() < MAX_SPARE_AGE {
                 return Some(gid);
             }
             self.abort(gid);
         }
     }
 
-    async fn begin_next(&self) -> Result<Gid, ShellError> {
+    async fn allocate_id(&self) -> Result<Gid, ShellError> {
         let begun = self.coordinator.call(Op::Begin).await?;
         // The coordinator only responds once the number of this start is on disk.
-        if let Some(dir) = self.first_use.take() {
+        if let Some(dir) = self.unmarked_dir.take() {
             note_epoch(&dir)?;
         }
         match begun {
@@ -195,7 +198,7 @@ impl Manager {
     /// Aborts a transaction of which nothing is prepared.
     pub fn abort(&self, gid: Gid) {
         // It counts as aborted anyway if the coordinator has stopped.
-        let _stopped = self.coordinator.ask(Op::Abort(gid));
+        let _ = self.coordinator.ask(Op::Abort(gid));
     }
 
     /// The identifier of a transaction, for a client: `tx-1f…:2.17`. The names under which participants prepare it begin
@@ -241,21 +244,21 @@ impl Manager {
 }
 
 /// Hands what `from` sends to `to` to the queue.
-fn route(post: &UnboundedSender<Letter>, from: Addr, to: Addr) -> (Addr, Route<Coordinator>) {
-    let post = post.clone();
+fn route(sender: &UnboundedSender<Envelope>, from: Addr, to: Addr) -> (Addr, Route<Coordinator>) {
+    let sender = sender.clone();
     let route = move |msg| {
         // Nobody takes letters any more when the program ends.
-        let _ended = post.send(Letter { from, to, msg });
+        let _ = sender.send(Envelope { from, to, msg });
     };
     (to, Box::new(route))
 }
 
-async fn deliver(manager: Rc<Manager>, mut letters: UnboundedReceiver<Letter>) {
-    while let Some(Letter { from, to, msg }) = letters.recv().await {
+async fn deliver(manager: Rc<Manager>, mut receiver: UnboundedReceiver<Envelope>) {
+    while let Some(Envelope { from, to, msg }) = receiver.recv().await {
         if to == COORDINATOR {
             manager.coordinator.deliver(from, msg);
-        } else if let Some(place) = manager.numbers.iter().position(|number| *number == to) {
-            manager.drivers[place].deliver(from, msg);
+        } else if let Some(index) = manager.addresses.iter().position(|address| *address == to) {
+            manager.drivers[index].deliver(from, msg);
         }
     }
 }
@@ -271,13 +274,13 @@ mod tests {
         let test = async {
             let manager = Manager::start(&[], None).unwrap();
             let first = manager.begin().await.unwrap();
-            while manager.begun.borrow().is_empty() {
+            while manager.spare_ids.borrow().is_empty() {
                 yield_now().await;
             }
-            advance(48 * FRESH).await;
+            advance(48 * MAX_SPARE_AGE).await;
             let outcome = async |gid| manager.outcome(&manager.id_of(gid)).await.unwrap();
             while outcome(first).await == Some(Outcome::InProgress) {
-                advance(REPEAT).await;
+                advance(RETRY_INTERVAL).await;
             }
             let second = manager.begin().await.unwrap();
             assert_eq!(outcome(second).await, Some(Outcome::InProgress));

@@ -22,12 +22,13 @@ impl Participant {
     /// # Errors
     /// What is wrong with it.
     pub fn parse(text: &str) -> Result<Participant, String> {
-        let form = "needs SCHEMA=postgres://USER@HOST:PORT/DATABASE";
+        let usage = "needs SCHEMA=postgres://USER@HOST:PORT/DATABASE";
         // A `:` before the first `=` belongs to a URL without a schema. No message shows a part of a URL: it may be a password.
         let is_schema = |(schema, _): &(&str, &str)| !schema.contains(':');
-        let (schema, url) = text.split_once('=').filter(is_schema).ok_or(form)?;
-        let is_name = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';
-        if schema.is_empty() || !schema.bytes().all(is_name) {
+        let (schema, url) = text.split_once('=').filter(is_schema).ok_or(usage)?;
+        let is_name_byte =
+            |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_';
+        if schema.is_empty() || !schema.bytes().all(is_name_byte) {
             return Err(format!(
                 "needs a schema of lowercase letters, digits and _, not {schema:?}"
             ));
@@ -35,28 +36,35 @@ impl Participant {
         let rest = url
             .strip_prefix("postgres://")
             .or(url.strip_prefix("postgresql://"))
-            .ok_or(form)?;
-        let has_raw = |(user, _): (&str, &str)| user.contains(['/', '?']);
-        if rest.rsplit_once('@').is_some_and(has_raw) {
+            .ok_or(usage)?;
+        let needs_escaping = |(user, _): (&str, &str)| user.contains(['/', '?']);
+        if rest.rsplit_once('@').is_some_and(needs_escaping) {
             return Err("needs %2F for / and %3F for ? in a user's name or password".into());
         }
         let (rest, options) = rest.split_once('?').unwrap_or((rest, ""));
-        let is_plain = |option: &str| matches!(option, "" | "sslmode=disable" | "sslmode=prefer");
-        if !options.split('&').all(is_plain) {
+        let is_supported =
+            |option: &str| matches!(option, "" | "sslmode=disable" | "sslmode=prefer");
+        if !options.split('&').all(is_supported) {
             let message = "only accepts the options sslmode=disable and sslmode=prefer: it connects without TLS";
             return Err(message.into());
         }
-        let (place, database) = rest.split_once('/').unwrap_or((rest, ""));
-        let (who, server) = place.rsplit_once('@').unwrap_or(("", place));
-        let (user, password) = match who.split_once(':') {
-            Some((user, password)) => (user, Some(decode(password)?)),
-            None => (who, None),
+        let (authority, database) = rest.split_once('/').unwrap_or((rest, ""));
+        let (credentials, server) = authority.rsplit_once('@').unwrap_or(("", authority));
+        let (user, password) = match credentials.split_once(':') {
+            Some((user, password)) => (user, Some(percent_decode(password)?)),
+            None => (credentials, None),
         };
         if server.is_empty() {
-            return Err(form.into());
+            return Err(usage.into());
         }
-        let or = |text: String, other: &str| if text.is_empty() { other.into() } else { text };
-        let user = or(decode(user)?, "postgres");
+        let or_default = |text: String, default: &str| {
+            if text.is_empty() {
+                default.into()
+            } else {
+                text
+            }
+        };
+        let user = or_default(percent_decode(user)?, "postgres");
         let has_port = server
             .rsplit_once(':')
             .is_some_and(|(_, port)| port.parse::<u16>().is_ok());
@@ -67,7 +75,7 @@ impl Participant {
             } else {
                 format!("{server}:5432")
             },
-            database: or(decode(database)?, &user),
+            database: or_default(percent_decode(database)?, &user),
             user,
             password,
         })
@@ -75,14 +83,14 @@ impl Participant {
 }
 
 /// Replaces `%40` by `@`, and so on.
-fn decode(text: &str) -> Result<String, String> {
-    let wrong = || "has an invalid %-sequence: write %25 for % itself".to_string();
+fn percent_decode(text: &str) -> Result<String, String> {
+    let invalid = || "has an invalid %-sequence: write %25 for % itself".to_string();
     let mut parts = text.split('%');
     let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
     for part in parts {
-        let (code, rest) = part.split_at_checked(2).ok_or_else(wrong)?;
-        bytes.push(u8::from_str_radix(code, 16).map_err(|_| wrong())?);
+        let (hex, rest) = part.split_at_checked(2).ok_or_else(invalid)?;
+        bytes.push(u8::from_str_radix(hex, 16).map_err(|_| invalid())?);
         bytes.extend(rest.as_bytes());
     }
-    String::from_utf8(bytes).map_err(|_| wrong())
+    String::from_utf8(bytes).map_err(|_| invalid())
 }

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use tables::qualifiers;
 
 /// How many tokens we read to find out what kind of statement it is. The statements that we match in full are shorter.
-const HEAD: usize = 64;
+const MAX_HEAD_TOKENS: usize = 64;
 
 /// Where a statement goes, and what it means for the session.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -134,11 +134,11 @@ impl Router {
     /// # Errors
     /// What the client is told if it can go nowhere.
     pub fn plan(&self, statement: &Statement<'_>, names: &Names) -> Result<Plan, Report> {
-        let (tokens, words) = (statement.tokens(), statement.head(HEAD));
-        if let Some(own) = own::read(statement, words)? {
+        let (tokens, words) = (statement.tokens(), statement.head(MAX_HEAD_TOKENS));
+        if let Some(own) = own::parse(statement, words)? {
             return Ok(Plan::new(Place::Here(own), Effect::None));
         }
-        let second = || {
+        let declared_name = || {
             words
                 .get(1)
                 .and_then(|word| exact_name(word))
@@ -158,12 +158,14 @@ impl Router {
             }
             ["listen" | "notify", ..] => return Err(unsupported(words[0].to_uppercase())),
             ["deallocate" | "execute" | "fetch" | "move" | "close", ..] => {
-                return by_name(tokens, names);
+                return route_by_name(tokens, names);
             }
-            ["prepare", ..] => Effect::Prepare(second()),
+            ["prepare", ..] => Effect::Prepare(declared_name()),
             ["declare", ..] => {
-                let is_held = tokens.windows().any(|three| three[1..] == ["with", "hold"]);
-                Effect::Declare(second(), is_held)
+                let is_held = tokens
+                    .windows()
+                    .any(|window| window[1..] == ["with", "hold"]);
+                Effect::Declare(declared_name(), is_held)
             }
             ["copy", ..] => Effect::Copy,
             [first, ..] if first != "(" && !is_in(first, COMMANDS) => {
@@ -176,17 +178,17 @@ impl Router {
             }
             _ => Effect::None,
         };
-        let mut plan = self.by_tables(tokens, names)?;
+        let mut plan = self.route_by_tables(tokens, names)?;
         if effect != Effect::None {
             plan.effect = effect;
         }
         Ok(plan)
     }
 
-    fn by_tables(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
-        if let Some(table) = tables::without_schema(tokens) {
-            let full = |schema: &String| format!("{schema}.{table}");
-            let names: Vec<String> = self.schemas.iter().map(full).collect();
+    fn route_by_tables(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
+        if let Some(table) = tables::find_unqualified_table(tokens) {
+            let qualify = |schema: &String| format!("{schema}.{table}");
+            let names: Vec<String> = self.schemas.iter().map(qualify).collect();
             let message = format!(
                 "table \"{table}\" has no schema, which says in which database it is: write {}",
                 names.join(" or ")
@@ -194,40 +196,43 @@ impl Router {
             return Err(Report::error("42P01", message));
         }
         if tokens.first() == "do" {
-            return self.by_schemas(Source::new(&with_body(tokens), false).tokens()?, names);
+            return self
+                .route_by_schemas(Source::new(&inline_do_body(tokens), false).tokens()?, names);
         }
-        self.by_schemas(tokens, names)
+        self.route_by_schemas(tokens, names)
     }
 
-    fn by_schemas(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
+    fn route_by_schemas(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
         // `create function` runs nothing of what it defines.
-        let runs = |is_it: fn(&str) -> bool| tokens.first() != "create" && calls(tokens).any(is_it);
+        let runs = |predicate: fn(&str) -> bool| {
+            tokens.first() != "create" && calls(tokens).any(predicate)
+        };
         if tokens.mentions("set_config") && runs(|name| name == "set_config") {
-            return schemaless::set_config(tokens);
+            return schemaless::route_set_config(tokens);
         }
-        match self.participant(qualifiers(tokens))? {
+        match self.find_participant(qualifiers(tokens))? {
             Some(1..) if tokens.mentions("advisory") && runs(schemaless::is_advisory_lock) => Err(
                 unsupported("an advisory lock in a statement for another database than the first"),
             ),
-            Some(place) => Ok(Plan::at(place, true)),
-            None => self.without_schema(tokens, names),
+            Some(index) => Ok(Plan::at(index, true)),
+            None => self.route_without_schema(tokens, names),
         }
     }
 
     /// The participant whose schema is among these names; an error if there are several.
-    fn participant<'n>(
+    fn find_participant<'n>(
         &self,
         names: impl Iterator<Item = &'n str>,
     ) -> Result<Option<usize>, Report> {
-        let mut places = names.filter_map(|name| self.schemas.iter().position(|s| s == name));
-        let first = places.next();
-        let Some((one, other)) = first.zip(places.find(|place| Some(*place) != first)) else {
+        let mut indexes =
+            names.filter_map(|name| self.schemas.iter().position(|schema| schema == name));
+        let first = indexes.next();
+        let Some((a, b)) = first.zip(indexes.find(|index| Some(*index) != first)) else {
             return Ok(first);
         };
-        let (one, other) = (&self.schemas[one], &self.schemas[other]);
-        let message = format!(
-            "one statement cannot use both {one} and {other}: they are in different databases"
-        );
+        let (a, b) = (&self.schemas[a], &self.schemas[b]);
+        let message =
+            format!("one statement cannot use both {a} and {b}: they are in different databases");
         let hint = "Send a statement for each of them between \"begin\" and \"commit\": their changes take effect together.";
         Err(Report::error("0A000", message).hint(hint))
     }
@@ -244,8 +249,8 @@ impl Plan {
     }
 
     /// A plan for an ordinary statement of this participant.
-    pub fn at(place: usize, uses_data: bool) -> Plan {
-        let plan = Plan::new(Place::One(place), Effect::None);
+    pub fn at(index: usize, uses_data: bool) -> Plan {
+        let plan = Plan::new(Place::One(index), Effect::None);
         Plan { uses_data, ..plan }
     }
 
@@ -274,7 +279,7 @@ pub fn unsupported(what: impl std::fmt::Display) -> Report {
 }
 
 /// A statement that names a prepared statement or a cursor goes where that is. For an unknown name, a database has the error.
-fn by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
+fn route_by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
     let command = tokens.first();
     let name = match command {
         "execute" => tokens.iter().nth(1),
@@ -288,17 +293,17 @@ fn by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
     let Some(found) = found else {
         return Ok(Plan::at(names.reachable, false));
     };
-    let forgets = Effect::Deallocate(Some(name.into()));
+    let effect = Effect::Deallocate(Some(name.into()));
     match (command, &found.place) {
-        ("deallocate", Place::Here(_)) => Ok(Plan::new(Place::Here(Own::Deallocate), forgets)),
-        ("deallocate", place) => Ok(Plan::new(place.clone(), forgets)),
+        ("deallocate", Place::Here(_)) => Ok(Plan::new(Place::Here(Own::Deallocate), effect)),
+        ("deallocate", place) => Ok(Plan::new(place.clone(), effect)),
         (_, Place::One(_) | Place::Servers { counts: false }) => Ok(found.clone()),
         _ => Err(unsupported(format!("{} of {name}", command.to_uppercase()))),
     }
 }
 
 /// A text with the tokens of a `do`, followed by those of its body, as far as that is SQL. A backslash isn't an escape in it.
-fn with_body(tokens: Tokens<'_>) -> String {
+fn inline_do_body(tokens: Tokens<'_>) -> String {
     let mut text = String::new();
     for token in tokens.iter() {
         match tokens.literal(token) {

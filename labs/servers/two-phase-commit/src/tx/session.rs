@@ -52,18 +52,18 @@ pub struct Session {
     series: Series,
     key: Rc<Key>,
     /// The settings that the client was notified of, by name.
-    told: BTreeMap<String, String>,
+    reported_settings: BTreeMap<String, String>,
     /// False as long as all transactions are known to be READ COMMITTED. That saves a question to a database.
     may_have_snapshot: bool,
 }
 
 /// What participants are asked.
-struct Question<'a> {
+struct Batch<'a> {
     place: &'a Place,
     /// The messages, up to a `Query`, a `Sync` or a `Flush`.
     messages: &'a [u8],
     /// If they end with `Flush`: how many answers they have. Otherwise `ReadyForQuery` ends the answer.
-    answers: Option<usize>,
+    expected_responses: Option<usize>,
     /// The format of the first column, if this is the extended protocol.
     extended: Option<Format>,
 }
@@ -77,18 +77,18 @@ pub async fn serve(shared: Rc<Shared>, stream: TcpStream, mut stopping: watch::R
         let message = tokio::select! {
             biased;
             message = session.client.next() => message,
-            _ = stopping.wait_for(|stops| *stops) => {
+            _ = stopping.wait_for(|is_stopping| *is_stopping) => {
                 let report = Report::fatal("57P01", "the coordinator is being stopped: connect again");
                 Err(End::Says(report))
             }
         };
-        let done = match message {
+        let result = match message {
             Ok(message) if message.kind() == b'X' => Err(End::Gone),
-            Ok(message) if message.kind() == b'Q' => session.query(&message).await,
-            Ok(message) => session.extended(&message).await,
+            Ok(message) if message.kind() == b'Q' => session.handle_query(&message).await,
+            Ok(message) => session.handle_extended(&message).await,
             Err(end) => Err(end),
         };
-        if let Err(end) = done {
+        if let Err(end) = result {
             break end;
         }
         // A client can send any number of messages before it asks for their responses.
@@ -104,62 +104,62 @@ impl Session {
     /// Asks participants, and passes their answer on to the client, without `ReadyForQuery`. False if it was an error.
     ///
     /// Those that have no part in the client's transaction yet get its `begin` first.
-    async fn exchange(&mut self, question: Question<'_>) -> Result<bool, End> {
-        let mut places = self.shared.all.clone();
-        match question.place {
-            Place::One(place) => places = vec![*place],
-            Place::Servers { .. } => places.clone_from(&self.shared.servers),
+    async fn exchange(&mut self, batch: Batch<'_>) -> Result<bool, End> {
+        let mut indexes = self.shared.all_indexes.clone();
+        match batch.place {
+            Place::One(index) => indexes = vec![*index],
+            Place::Servers { .. } => indexes.clone_from(&self.shared.servers),
             // A participant that is missing stays so for this session, and needs no settings.
-            _ => places.retain(|place| self.links[*place].is_ok()),
+            _ => indexes.retain(|index| self.links[*index].is_ok()),
         }
-        let mut begins = Vec::new();
-        for place in &places {
-            let link = link_to(&mut self.links, *place)?;
+        let mut newly_begun = Vec::new();
+        for index in &indexes {
+            let link = link_to(&mut self.links, *index)?;
             if link.status == Status::Idle && self.transaction.status() != Status::Idle {
                 link.send_begin(&self.transaction.modes);
-                begins.push(*place);
+                newly_begun.push(*index);
             }
-            link.forward(question.messages);
+            link.forward(batch.messages);
             link.flush().await?;
         }
-        let _busy = self.key.is_used_at(&places);
-        let mut merge = Merge::new(question.place, question.extended.unwrap_or_default());
-        let has_sync = question.extended.is_some() && question.answers.is_none();
-        let mut is_good = true;
-        for place in &places {
-            let link = link_to(&mut self.links, *place)?;
-            if begins.contains(place)
-                && let Err(why) = link.begun(has_sync).await?
+        let _busy = self.key.is_used_at(&indexes);
+        let mut merge = Merge::new(batch.place, batch.extended.unwrap_or_default());
+        let has_sync = batch.extended.is_some() && batch.expected_responses.is_none();
+        let mut succeeded = true;
+        for index in &indexes {
+            let link = link_to(&mut self.links, *index)?;
+            if newly_begun.contains(index)
+                && let Err(err) = link.begun(has_sync).await?
             {
-                merge.refuse(why, &mut self.client);
-            } else if let Place::One(_) = question.place {
-                is_good = relay(link, &mut self.client, question.answers).await?;
+                merge.fail(err, &mut self.client);
+            } else if let Place::One(_) = batch.place {
+                succeeded = relay(link, &mut self.client, batch.expected_responses).await?;
             } else {
                 merge.add(link, &mut self.client).await?;
             }
         }
-        is_good &= merge.end(&mut self.client);
-        if !is_good {
+        succeeded &= merge.finish(&mut self.client);
+        if !succeeded {
             self.transaction.fail();
         }
-        Ok(is_good)
+        Ok(succeeded)
     }
 
     /// A query, as the participants read it.
     fn source<'q>(&self, sql: &'q str) -> Source<'q> {
-        let conforms = self.told.get("standard_conforming_strings");
+        let conforms = self.reported_settings.get("standard_conforming_strings");
         Source::new(sql, conforms.is_some_and(|value| value == "off"))
     }
 
     /// Sends the client the error of a statement, with which the open transaction fails. A fatal error is passed on.
-    fn survive(&mut self, done: Result<(), End>) -> Result<(), End> {
-        match done {
+    fn report_nonfatal(&mut self, result: Result<(), End>) -> Result<(), End> {
+        match result {
             Err(End::Says(report)) if !report.is_fatal() => {
                 self.client.say(&Reply::ErrorResponse(report));
                 self.transaction.fail();
                 Ok(())
             }
-            done => done,
+            result => result,
         }
     }
 
@@ -169,7 +169,7 @@ impl Session {
     }
 
     /// Passes on the warnings with which participants have answered the coordinator's own commands.
-    fn pass_notices(&mut self) {
+    fn forward_notices(&mut self) {
         let links = self.links.iter_mut().flatten();
         for notice in links.flat_map(|link| link.notices.drain(..)) {
             self.client.say(&Reply::NoticeResponse(notice));
@@ -180,15 +180,15 @@ impl Session {
     fn report_settings(&mut self) {
         let first = self.links.iter().flatten().take(1);
         for (name, value) in first.flat_map(|link| &link.settings) {
-            if self.told.get(name) != Some(value) {
-                self.told.insert(name.clone(), value.clone());
+            if self.reported_settings.get(name) != Some(value) {
+                self.reported_settings.insert(name.clone(), value.clone());
                 self.client.say(&Reply::ParameterStatus(name, value));
             }
         }
     }
 
     /// Ends the answer to a query or to a series.
-    async fn ready(&mut self) -> Result<(), End> {
+    async fn send_ready(&mut self) -> Result<(), End> {
         let status = self.transaction.status();
         if status == Status::Failed {
             self.spread_failure().await?;
@@ -203,12 +203,12 @@ impl Session {
 }
 
 /// Whether this setting says how values are written. It must be the same in all databases.
-fn is_format(setting: &str) -> bool {
+fn is_format_setting(setting: &str) -> bool {
     let formats = "client_encoding DateStyle IntervalStyle TimeZone standard_conforming_strings";
     is_in(setting, formats)
 }
 
 /// The connection to a participant. A session without it ends: the client gets a new one when it connects again.
-fn link_to(links: &mut [Result<Link, Report>], place: usize) -> Result<&mut Link, Report> {
-    links[place].as_mut().map_err(|why| why.clone())
+fn link_to(links: &mut [Result<Link, Report>], index: usize) -> Result<&mut Link, Report> {
+    links[index].as_mut().map_err(|err| err.clone())
 }

@@ -4,7 +4,7 @@ use super::{Format, WireError};
 use bytes::{BufMut, BytesMut};
 
 /// The length of an SQL `null`: -1.
-const NULL: u32 = u32::MAX;
+const NULL_LENGTH: u32 = u32::MAX;
 
 /// What is left to read of a body.
 pub(super) struct Fields<'a>(pub &'a [u8]);
@@ -33,7 +33,7 @@ impl<'a> Fields<'a> {
         Ok(u32::from_be_bytes(self.array()?))
     }
 
-    pub fn text(&mut self) -> Result<&'a str, WireError> {
+    pub fn string(&mut self) -> Result<&'a str, WireError> {
         let end = self.0.iter().position(|byte| *byte == 0);
         let end = end.ok_or(WireError::Malformed("a text in a message has no end"))?;
         let text = self.take(end + 1)?;
@@ -52,7 +52,7 @@ impl<'a> Fields<'a> {
 
     pub fn value(&mut self) -> Result<Option<&'a [u8]>, WireError> {
         match self.u32()? {
-            NULL => Ok(None),
+            NULL_LENGTH => Ok(None),
             length => self.take(length as usize).map(Some),
         }
     }
@@ -60,14 +60,14 @@ impl<'a> Fields<'a> {
     /// A list that begins with the number of its items.
     pub fn list<T>(
         &mut self,
-        mut item: impl FnMut(&mut Self) -> Result<T, WireError>,
+        mut read_item: impl FnMut(&mut Self) -> Result<T, WireError>,
     ) -> Result<Vec<T>, WireError> {
         let count = self.u16()?;
-        (0..count).map(|_| item(self)).collect()
+        (0..count).map(|_| read_item(self)).collect()
     }
 
     /// The end of the body: nothing may follow.
-    pub fn end(self) -> Result<(), WireError> {
+    pub fn expect_end(self) -> Result<(), WireError> {
         match self.0 {
             [] => Ok(()),
             _ => Err(WireError::Malformed("a message has bytes behind its end")),
@@ -75,23 +75,23 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Adds a message of this type, with the body that `body` writes.
-pub(super) fn put_message(out: &mut BytesMut, kind: u8, body: impl FnOnce(&mut BytesMut)) {
+/// Adds a message of this type, with the body that `write_body` writes.
+pub(super) fn put_message(out: &mut BytesMut, kind: u8, write_body: impl FnOnce(&mut BytesMut)) {
     out.put_u8(kind);
-    put_sized(out, body);
+    put_length_prefixed(out, write_body);
 }
 
 /// Adds a body behind its length, which counts itself.
-pub(super) fn put_sized(out: &mut BytesMut, body: impl FnOnce(&mut BytesMut)) {
+pub(super) fn put_length_prefixed(out: &mut BytesMut, write_body: impl FnOnce(&mut BytesMut)) {
     let start = out.len();
     out.put_u32(0);
-    body(out);
+    write_body(out);
     let length = (out.len() - start) as u32;
     out[start..start + 4].copy_from_slice(&length.to_be_bytes());
 }
 
 /// Adds a text. A zero byte would end it, so there is none in it.
-pub(super) fn put_text(out: &mut BytesMut, text: &str) {
+pub(super) fn put_string(out: &mut BytesMut, text: &str) {
     out.extend(text.bytes().filter(|byte| *byte != 0));
     out.put_u8(0);
 }
@@ -105,7 +105,7 @@ pub(super) fn put_format(out: &mut BytesMut, format: Format) {
 
 pub(super) fn put_value(out: &mut BytesMut, value: Option<&[u8]>) {
     match value {
-        None => out.put_u32(NULL),
+        None => out.put_u32(NULL_LENGTH),
         Some(value) => {
             out.put_u32(value.len() as u32);
             out.put_slice(value);
@@ -117,10 +117,10 @@ pub(super) fn put_value(out: &mut BytesMut, value: Option<&[u8]>) {
 pub(super) fn put_list<T>(
     out: &mut BytesMut,
     items: &[T],
-    mut item: impl FnMut(&mut BytesMut, &T),
+    mut write_item: impl FnMut(&mut BytesMut, &T),
 ) {
     out.put_u16(items.len() as u16);
-    for each in items {
-        item(out, each);
+    for item in items {
+        write_item(out, item);
     }
 }

@@ -1,16 +1,16 @@
 //! Messages as they stand on the wire, and the reader that finds them.
 
-use super::{LARGE, Opening, WireError};
+use super::{MAX_REUSED_BUFFER_BYTES, Opening, WireError};
 use bytes::{Bytes, BytesMut};
 use std::fmt;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// The type (one byte) and the length (four).
-const HEADER: usize = 5;
+const HEADER_LEN: usize = 5;
 /// The longest first message of a client, in bytes, as in PostgreSQL.
-const MAX_OPENING: usize = 10_000;
+const MAX_OPENING_BYTES: usize = 10_000;
 /// The room for one read.
-const READ: usize = 4096;
+const MIN_READ_BYTES: usize = 4096;
 
 /// One message: its type, its length and its body, in the bytes that it was read from.
 #[derive(Clone, PartialEq, Eq)]
@@ -24,7 +24,7 @@ impl Message {
     }
     /// What stands behind the length.
     pub fn body(&self) -> &[u8] {
-        &self.0[HEADER..]
+        &self.0[HEADER_LEN..]
     }
     /// All of it, for the one who forwards it.
     pub fn as_bytes(&self) -> &[u8] {
@@ -70,8 +70,8 @@ impl Reader {
         let Some(length) = self.length_at(1) else {
             return Ok(None);
         };
-        let body = checked(length, self.limit)?;
-        Ok(self.take(HEADER + body).map(Message))
+        let body_len = body_length(length, self.limit)?;
+        Ok(self.take(HEADER_LEN + body_len).map(Message))
     }
 
     /// The first message of a client, or the one behind [`Opening::Ssl`] or [`Opening::Gss`]; `None` if it has not arrived
@@ -80,8 +80,8 @@ impl Reader {
         let Some(length) = self.length_at(0) else {
             return Ok(None);
         };
-        let body = checked(length, MAX_OPENING)?;
-        match self.take(4 + body) {
+        let body_len = body_length(length, MAX_OPENING_BYTES)?;
+        match self.take(4 + body_len) {
             None => Ok(None),
             Some(bytes) => Opening::read(&bytes[4..]).map(Some),
         }
@@ -120,7 +120,7 @@ impl Reader {
 
     /// Waits for more bytes from `source`. False if that was closed, and no part of a message is left over.
     pub async fn fill(&mut self, source: &mut (impl AsyncRead + Unpin)) -> Result<bool, WireError> {
-        self.buffer.reserve(READ);
+        self.buffer.reserve(MIN_READ_BYTES);
         match source.read_buf(&mut self.buffer).await? {
             0 if self.buffer.is_empty() => Ok(false),
             0 => Err(WireError::Cut),
@@ -128,8 +128,8 @@ impl Reader {
         }
     }
 
-    fn length_at(&self, at: usize) -> Option<u32> {
-        let length = self.buffer.get(at..at + 4)?;
+    fn length_at(&self, offset: usize) -> Option<u32> {
+        let length = self.buffer.get(offset..offset + 4)?;
         Some(u32::from_be_bytes(length.try_into().ok()?))
     }
 
@@ -138,7 +138,7 @@ impl Reader {
             return None;
         }
         let taken = self.buffer.split_to(length).freeze();
-        if length > LARGE && self.buffer.len() < length {
+        if length > MAX_REUSED_BUFFER_BYTES && self.buffer.len() < length {
             self.buffer = BytesMut::from(&self.buffer[..]);
         }
         Some(taken)
@@ -146,7 +146,7 @@ impl Reader {
 }
 
 /// The length of a body, from the length on the wire, which counts its own four bytes.
-fn checked(length: u32, limit: usize) -> Result<usize, WireError> {
+fn body_length(length: u32, limit: usize) -> Result<usize, WireError> {
     match length.checked_sub(4).map(|length| length as usize) {
         None => Err(WireError::BadLength(length)),
         Some(length) if length > limit => Err(WireError::TooLong { length, limit }),

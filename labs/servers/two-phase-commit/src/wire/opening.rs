@@ -1,13 +1,13 @@
 //! [`Opening`]: what a client sends first. These messages have no type.
 
 use super::WireError;
-use super::fields::{Fields, put_sized, put_text};
+use super::fields::{Fields, put_length_prefixed, put_string};
 use bytes::{BufMut, BytesMut};
 
 /// The numbers that stand where a start-up has its version.
-const CANCEL: u32 = 80_877_102;
-const SSL: u32 = 80_877_103;
-const GSS: u32 = 80_877_104;
+const CANCEL_CODE: u32 = 80_877_102;
+const SSL_CODE: u32 = 80_877_103;
+const GSS_CODE: u32 = 80_877_104;
 
 /// What a client sends first.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -40,7 +40,7 @@ pub struct Startup {
 impl Startup {
     /// The value of a parameter.
     pub fn get(&self, name: &str) -> Option<&str> {
-        let found = self.parameters.iter().find(|(each, _)| each == name);
+        let found = self.parameters.iter().find(|(key, _)| key == name);
         found.map(|(_, value)| value.as_str())
     }
 }
@@ -51,9 +51,9 @@ impl Opening {
         let mut fields = Fields(body);
         let code = fields.u32()?;
         let opening = match code {
-            SSL => Opening::Ssl,
-            GSS => Opening::Gss,
-            CANCEL => Opening::Cancel {
+            SSL_CODE => Opening::Ssl,
+            GSS_CODE => Opening::Gss,
+            CANCEL_CODE => Opening::Cancel {
                 process: fields.u32()?,
                 secret: fields.u32()?,
             },
@@ -63,34 +63,34 @@ impl Opening {
             _ => {
                 let mut parameters = Vec::new();
                 loop {
-                    match fields.text()? {
+                    match fields.string()? {
                         "" => break,
-                        name => parameters.push((name.into(), fields.text()?.into())),
+                        name => parameters.push((name.into(), fields.string()?.into())),
                     }
                 }
                 let minor = code as u16;
                 Opening::Startup(Startup { minor, parameters })
             }
         };
-        fields.end()?;
+        fields.expect_end()?;
         Ok(opening)
     }
 
     /// Adds its bytes to `out`.
     pub fn write(&self, out: &mut BytesMut) {
-        put_sized(out, |out| match self {
-            Opening::Ssl => out.put_u32(SSL),
-            Opening::Gss => out.put_u32(GSS),
+        put_length_prefixed(out, |out| match self {
+            Opening::Ssl => out.put_u32(SSL_CODE),
+            Opening::Gss => out.put_u32(GSS_CODE),
             Opening::Cancel { process, secret } => {
-                out.put_u32(CANCEL);
+                out.put_u32(CANCEL_CODE);
                 out.put_u32(*process);
                 out.put_u32(*secret);
             }
             Opening::Startup(Startup { minor, parameters }) => {
                 out.put_u32(3 << 16 | u32::from(*minor));
                 for (name, value) in parameters {
-                    put_text(out, name);
-                    put_text(out, value);
+                    put_string(out, name);
+                    put_string(out, value);
                 }
                 out.put_u8(0);
             }

@@ -1,6 +1,6 @@
 //! [`Reply`]: what a server sends. The names are those of PostgreSQL's manual.
 
-use super::fields::{Fields, put_format, put_list, put_message, put_text, put_value};
+use super::fields::{Fields, put_format, put_list, put_message, put_string, put_value};
 use super::{Format, Message, Report, WireError, oid};
 use bytes::{BufMut, BytesMut};
 
@@ -96,7 +96,7 @@ impl<'a> Column<'a> {
 
     fn read(fields: &mut Fields<'a>) -> Result<Column<'a>, WireError> {
         Ok(Column {
-            name: fields.text()?,
+            name: fields.string()?,
             table: fields.u32()?,
             place: fields.u16()?,
             oid: fields.u32()?,
@@ -107,7 +107,7 @@ impl<'a> Column<'a> {
     }
 
     fn write(&self, out: &mut BytesMut) {
-        put_text(out, self.name);
+        put_string(out, self.name);
         out.put_u32(self.table);
         out.put_u16(self.place);
         out.put_u32(self.oid);
@@ -131,11 +131,11 @@ impl<'a> Reply<'a> {
                 process: fields.u32()?,
                 secret: fields.u32()?,
             },
-            b'S' => Reply::ParameterStatus(fields.text()?, fields.text()?),
+            b'S' => Reply::ParameterStatus(fields.string()?, fields.string()?),
             b'v' => {
                 let (version, count) = (fields.u32()?, fields.u32()?);
                 let options = (0..count)
-                    .map(|_| fields.text())
+                    .map(|_| fields.string())
                     .collect::<Result<Vec<_>, _>>();
                 Reply::NegotiateProtocolVersion(version, options?)
             }
@@ -151,7 +151,7 @@ impl<'a> Reply<'a> {
             }),
             b'T' => Reply::RowDescription(fields.list(Column::read)?),
             b'D' => Reply::DataRow(fields.list(Fields::value)?),
-            b'C' => Reply::CommandComplete(fields.text()?),
+            b'C' => Reply::CommandComplete(fields.string()?),
             b'I' => Reply::EmptyQueryResponse,
             b'E' => Reply::ErrorResponse(Report::read(&mut fields)?),
             b'N' => Reply::NoticeResponse(Report::read(&mut fields)?),
@@ -163,7 +163,7 @@ impl<'a> Reply<'a> {
             b's' => Reply::PortalSuspended,
             _ => return Ok(None),
         };
-        fields.end()?;
+        fields.expect_end()?;
         Ok(Some(reply))
     }
 
@@ -176,25 +176,27 @@ impl<'a> Reply<'a> {
                 out.put_u32(*secret);
             }
             Reply::ParameterStatus(name, value) => {
-                put_text(out, name);
-                put_text(out, value);
+                put_string(out, name);
+                put_string(out, value);
             }
             Reply::NegotiateProtocolVersion(version, options) => {
                 out.put_u32(*version);
                 out.put_u32(options.len() as u32);
-                options.iter().for_each(|option| put_text(out, option));
+                options.iter().for_each(|option| put_string(out, option));
             }
             Reply::ReadyForQuery(status) => out.put_u8(match status {
                 Status::Idle => b'I',
                 Status::InTransaction => b'T',
                 Status::Failed => b'E',
             }),
-            Reply::RowDescription(columns) => put_list(out, columns, |out, c| c.write(out)),
-            Reply::DataRow(values) => put_list(out, values, |out, each| put_value(out, *each)),
-            Reply::CommandComplete(tag) => put_text(out, tag),
+            Reply::RowDescription(columns) => {
+                put_list(out, columns, |out, column| column.write(out))
+            }
+            Reply::DataRow(values) => put_list(out, values, |out, value| put_value(out, *value)),
+            Reply::CommandComplete(tag) => put_string(out, tag),
             Reply::ErrorResponse(report) | Reply::NoticeResponse(report) => report.write(out),
             Reply::ParameterDescription(types) => {
-                put_list(out, types, |out, each| out.put_u32(*each));
+                put_list(out, types, |out, oid| out.put_u32(*oid));
             }
             Reply::EmptyQueryResponse
             | Reply::ParseComplete

@@ -1,13 +1,13 @@
 //! [`Report`]: an error or a notice.
 
 use super::WireError;
-use super::fields::{Fields, put_text};
+use super::fields::{Fields, put_string};
 use bytes::{BufMut, BytesMut};
 use std::fmt;
 
 /// The letters of fields, as in PostgreSQL's manual, "Error and Notice Message Fields".
 const SEVERITY: u8 = b'S';
-const SEVERITY_IN_ENGLISH: u8 = b'V';
+const UNTRANSLATED_SEVERITY: u8 = b'V';
 const CODE: u8 = b'C';
 const MESSAGE: u8 = b'M';
 const DETAIL: u8 = b'D';
@@ -41,7 +41,7 @@ impl Report {
     fn new(severity: &str, sqlstate: &str, message: String) -> Report {
         let fields = vec![
             (SEVERITY, severity.into()),
-            (SEVERITY_IN_ENGLISH, severity.into()),
+            (UNTRANSLATED_SEVERITY, severity.into()),
             (CODE, sqlstate.into()),
             (MESSAGE, message),
         ];
@@ -76,20 +76,20 @@ impl Report {
     }
     /// Whether it ends the session.
     pub fn is_fatal(&self) -> bool {
-        matches!(self.get(SEVERITY_IN_ENGLISH), Some("FATAL" | "PANIC"))
+        matches!(self.get(UNTRANSLATED_SEVERITY), Some("FATAL" | "PANIC"))
     }
     /// The field with this letter.
     pub fn get(&self, letter: u8) -> Option<&str> {
-        let found = self.fields.iter().find(|(each, _)| *each == letter);
+        let found = self.fields.iter().find(|(field, _)| *field == letter);
         found.map(|(_, text)| text.as_str())
     }
 
-    pub(super) fn read(fields: &mut Fields<'_>) -> Result<Report, WireError> {
-        let mut found = Vec::new();
+    pub(super) fn read(body: &mut Fields<'_>) -> Result<Report, WireError> {
+        let mut fields = Vec::new();
         loop {
-            match fields.u8()? {
-                0 => return Ok(Report { fields: found }),
-                letter => found.push((letter, fields.text()?.into())),
+            match body.u8()? {
+                0 => return Ok(Report { fields }),
+                letter => fields.push((letter, body.string()?.into())),
             }
         }
     }
@@ -97,17 +97,17 @@ impl Report {
     pub(super) fn write(&self, out: &mut BytesMut) {
         for (letter, text) in &self.fields {
             out.put_u8(*letter);
-            put_text(out, text);
+            put_string(out, text);
         }
         out.put_u8(0);
     }
 }
 
 impl From<&WireError> for Report {
-    fn from(why: &WireError) -> Report {
-        match why.can_go_on() {
-            true => Report::error(why.sqlstate(), why.to_string()),
-            false => Report::fatal(why.sqlstate(), why.to_string()),
+    fn from(err: &WireError) -> Report {
+        match err.can_go_on() {
+            true => Report::error(err.sqlstate(), err.to_string()),
+            false => Report::fatal(err.sqlstate(), err.to_string()),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! [`Request`]: what a client sends when its session has begun.
 
-use super::fields::{Fields, put_format, put_list, put_message, put_text, put_value};
+use super::fields::{Fields, put_format, put_list, put_message, put_string, put_value};
 use super::{Format, Message, WireError};
 use bytes::{BufMut, BytesMut};
 
@@ -67,22 +67,22 @@ impl<'a> Request<'a> {
     pub fn read(message: &'a Message) -> Result<Option<Request<'a>>, WireError> {
         let mut fields = Fields(message.body());
         let request = match message.kind() {
-            b'Q' => Request::Query(fields.text()?),
+            b'Q' => Request::Query(fields.string()?),
             b'P' => Request::Parse {
-                name: fields.text()?,
-                sql: fields.text()?,
+                name: fields.string()?,
+                sql: fields.string()?,
                 types: fields.list(Fields::u32)?,
             },
             b'B' => Request::Bind {
-                portal: fields.text()?,
-                statement: fields.text()?,
+                portal: fields.string()?,
+                statement: fields.string()?,
                 formats: fields.list(Fields::format)?,
                 values: fields.list(Fields::value)?,
                 results: fields.list(Fields::format)?,
             },
             b'D' => Request::Describe(Target::read(&mut fields)?),
             b'E' => Request::Execute {
-                portal: fields.text()?,
+                portal: fields.string()?,
                 rows: fields.u32()?,
             },
             b'C' => Request::Close(Target::read(&mut fields)?),
@@ -91,18 +91,18 @@ impl<'a> Request<'a> {
             b'X' => Request::Terminate,
             _ => return Ok(None),
         };
-        fields.end()?;
+        fields.expect_end()?;
         Ok(Some(request))
     }
 
     /// Adds the message's bytes to `out`.
     pub fn write(&self, out: &mut BytesMut) {
         put_message(out, self.kind(), |out| match self {
-            Request::Query(sql) => put_text(out, sql),
+            Request::Query(sql) => put_string(out, sql),
             Request::Parse { name, sql, types } => {
-                put_text(out, name);
-                put_text(out, sql);
-                put_list(out, types, |out, each| out.put_u32(*each));
+                put_string(out, name);
+                put_string(out, sql);
+                put_list(out, types, |out, oid| out.put_u32(*oid));
             }
             Request::Bind {
                 portal,
@@ -111,15 +111,15 @@ impl<'a> Request<'a> {
                 values,
                 results,
             } => {
-                put_text(out, portal);
-                put_text(out, statement);
-                put_list(out, formats, |out, each| put_format(out, *each));
-                put_list(out, values, |out, each| put_value(out, *each));
-                put_list(out, results, |out, each| put_format(out, *each));
+                put_string(out, portal);
+                put_string(out, statement);
+                put_list(out, formats, |out, format| put_format(out, *format));
+                put_list(out, values, |out, value| put_value(out, *value));
+                put_list(out, results, |out, format| put_format(out, *format));
             }
             Request::Describe(target) | Request::Close(target) => target.write(out),
             Request::Execute { portal, rows } => {
-                put_text(out, portal);
+                put_string(out, portal);
                 out.put_u32(*rows);
             }
             Request::Sync | Request::Flush | Request::Terminate => {}
@@ -144,8 +144,8 @@ impl<'a> Request<'a> {
 impl<'a> Target<'a> {
     fn read(fields: &mut Fields<'a>) -> Result<Target<'a>, WireError> {
         match fields.u8()? {
-            b'S' => Ok(Target::Statement(fields.text()?)),
-            b'P' => Ok(Target::Portal(fields.text()?)),
+            b'S' => Ok(Target::Statement(fields.string()?)),
+            b'P' => Ok(Target::Portal(fields.string()?)),
             _ => Err(WireError::Malformed(
                 "a message is about neither a statement (S) nor a portal (P)",
             )),
@@ -158,6 +158,6 @@ impl<'a> Target<'a> {
             Target::Portal(name) => (b'P', name),
         };
         out.put_u8(kind);
-        put_text(out, name);
+        put_string(out, name);
     }
 }

@@ -7,7 +7,7 @@ use crate::sql::Token;
 use crate::wire::{Report, oid};
 
 /// Functions that are written without parentheses.
-const BARE: [&str; 5] = [
+const BARE_FUNCTIONS: [&str; 5] = [
     "current_user",
     "session_user",
     "user",
@@ -37,7 +37,7 @@ const TYPES: [(&str, u32); 16] = [
 
 impl Parser<'_> {
     pub fn expression(&mut self) -> Result<Expr, Report> {
-        self.operators = 0;
+        self.complexity = 0;
         self.or()
     }
 
@@ -48,7 +48,7 @@ impl Parser<'_> {
 
     fn or(&mut self) -> Result<Expr, Report> {
         let mut left = self.and()?;
-        while self.words("or") {
+        while self.eat_words("or") {
             let right = self.and()?;
             left = self.binary(Op::Or, left, right)?;
         }
@@ -57,7 +57,7 @@ impl Parser<'_> {
 
     fn and(&mut self) -> Result<Expr, Report> {
         let mut left = self.not()?;
-        while self.words("and") {
+        while self.eat_words("and") {
             let right = self.not()?;
             left = self.binary(Op::And, left, right)?;
         }
@@ -65,7 +65,7 @@ impl Parser<'_> {
     }
 
     fn not(&mut self) -> Result<Expr, Report> {
-        if self.words("not") {
+        if self.eat_words("not") {
             self.count(true)?;
             return Ok(Expr::Not(Box::new(self.not()?)));
         }
@@ -73,49 +73,49 @@ impl Parser<'_> {
     }
 
     fn comparison(&mut self) -> Result<Expr, Report> {
-        let before = self.operators;
+        let initial_complexity = self.complexity;
         let left = self.sum()?;
         let op = match self.peek() {
             Token::Symbol("=") => Op::Equal,
-            Token::Symbol("<>" | "!=") => Op::Different,
+            Token::Symbol("<>" | "!=") => Op::NotEqual,
             Token::Symbol("<") => Op::Less,
-            Token::Symbol("<=") => Op::AtMost,
-            Token::Symbol(">") => Op::More,
-            Token::Symbol(">=") => Op::AtLeast,
-            _ => return self.test(left, self.operators - before),
+            Token::Symbol("<=") => Op::LessOrEqual,
+            Token::Symbol(">") => Op::Greater,
+            Token::Symbol(">=") => Op::GreaterOrEqual,
+            _ => return self.predicate(left, self.complexity - initial_complexity),
         };
-        self.take();
+        self.advance();
         let right = self.sum()?;
         self.binary(op, left, right)
     }
 
     /// `is null`, `in`, `between` and `like`, each with `not` too. `size` is the number of operators in `left`.
-    fn test(&mut self, left: Expr, size: u32) -> Result<Expr, Report> {
-        if self.words("is") {
-            let not = self.words("not");
-            self.need_words("null")?;
-            return Ok(negated(not, Expr::IsNull(Box::new(left))));
+    fn predicate(&mut self, left: Expr, left_complexity: u32) -> Result<Expr, Report> {
+        if self.eat_words("is") {
+            let is_negated = self.eat_words("not");
+            self.expect_words("null")?;
+            return Ok(negate_if(is_negated, Expr::IsNull(Box::new(left))));
         }
-        let not = self.words("not");
-        if self.words("in") {
-            self.need_symbol("(")?;
+        let is_negated = self.eat_words("not");
+        if self.eat_words("in") {
+            self.expect_symbol("(")?;
             let list = self.list(Self::sum)?;
-            self.need_symbol(")")?;
-            Ok(negated(not, Expr::In(Box::new(left), list)))
-        } else if self.words("between") {
+            self.expect_symbol(")")?;
+            Ok(negate_if(is_negated, Expr::In(Box::new(left), list)))
+        } else if self.eat_words("between") {
             // The result contains `left` twice.
-            self.operators += size;
-            let first = self.sum()?;
-            let first = self.binary(Op::AtLeast, left.clone(), first)?;
-            self.need_words("and")?;
-            let last = self.sum()?;
-            let last = self.binary(Op::AtMost, left, last)?;
-            Ok(negated(not, self.binary(Op::And, first, last)?))
-        } else if self.words("like") {
+            self.complexity += left_complexity;
+            let lower = self.sum()?;
+            let lower = self.binary(Op::GreaterOrEqual, left.clone(), lower)?;
+            self.expect_words("and")?;
+            let upper = self.sum()?;
+            let upper = self.binary(Op::LessOrEqual, left, upper)?;
+            Ok(negate_if(is_negated, self.binary(Op::And, lower, upper)?))
+        } else if self.eat_words("like") {
             let pattern = self.sum()?;
-            Ok(negated(not, self.binary(Op::Like, left, pattern)?))
-        } else if not {
-            Err(self.wrong())
+            Ok(negate_if(is_negated, self.binary(Op::Like, left, pattern)?))
+        } else if is_negated {
+            Err(self.syntax_error())
         } else {
             Ok(left)
         }
@@ -129,7 +129,7 @@ impl Parser<'_> {
                 Token::Symbol("-") => Op::Subtract,
                 _ => return Ok(left),
             };
-            self.take();
+            self.advance();
             let right = self.product()?;
             left = self.binary(op, left, right)?;
         }
@@ -137,7 +137,7 @@ impl Parser<'_> {
 
     fn product(&mut self) -> Result<Expr, Report> {
         let mut left = self.signed()?;
-        while self.symbol("*") {
+        while self.eat_symbol("*") {
             let right = self.signed()?;
             left = self.binary(Op::Multiply, left, right)?;
         }
@@ -145,7 +145,7 @@ impl Parser<'_> {
     }
 
     fn signed(&mut self) -> Result<Expr, Report> {
-        if !self.symbol("-") {
+        if !self.eat_symbol("-") {
             return self.cast();
         }
         self.count(true)?;
@@ -157,7 +157,7 @@ impl Parser<'_> {
 
     fn cast(&mut self) -> Result<Expr, Report> {
         let mut value = self.primary()?;
-        while self.symbol("::") {
+        while self.eat_symbol("::") {
             self.count(false)?;
             value = Expr::Cast(Box::new(value), self.type_name()?);
         }
@@ -165,7 +165,7 @@ impl Parser<'_> {
     }
 
     fn type_name(&mut self) -> Result<u32, Report> {
-        if let Some((_, oid)) = TYPES.iter().find(|(name, _)| self.words(name)) {
+        if let Some((_, oid)) = TYPES.iter().find(|(name, _)| self.eat_words(name)) {
             return Ok(*oid);
         }
         let name = self.name()?;
@@ -176,87 +176,87 @@ impl Parser<'_> {
         let name = match self.peek().clone() {
             Token::Word(word) => word,
             Token::Quoted(name) => {
-                self.take();
+                self.advance();
                 return self.column(name);
             }
             Token::Number(digits) => {
-                self.take();
+                self.advance();
                 let number = digits.parse::<i128>();
                 let number = number.map_err(|_| Report::error("22003", "value out of range"))?;
                 return Ok(Expr::Value(Value::Number(number)));
             }
             Token::Text(text) => {
-                self.take();
+                self.advance();
                 return Ok(Expr::Value(Value::Text(text)));
             }
             Token::Parameter(number) => {
-                self.take();
+                self.advance();
                 return Ok(Expr::Parameter(number));
             }
             Token::Symbol("(") => {
-                self.take();
+                self.advance();
                 self.count(true)?;
                 let inner = self.or()?;
-                self.need_symbol(")")?;
+                self.expect_symbol(")")?;
                 return Ok(inner);
             }
-            _ => return Err(self.wrong()),
+            _ => return Err(self.syntax_error()),
         };
         if matches!(name.as_str(), "from" | "where" | "select" | "order" | "for") {
-            return Err(self.wrong());
+            return Err(self.syntax_error());
         }
-        self.take();
+        self.advance();
         match name.as_str() {
             "null" => Ok(Expr::Value(Value::Null)),
             "true" => Ok(Expr::Value(Value::Bool(true))),
             "false" => Ok(Expr::Value(Value::Bool(false))),
             "cast" => self.cast_call(),
             "case" | "exists" | "array" | "interval" => Err(self.unsupported(&name.to_uppercase())),
-            _ if self.symbol("(") => self.call(name),
-            bare if BARE.contains(&bare) => Ok(Expr::Call(name, Vec::new())),
+            _ if self.eat_symbol("(") => self.call(name),
+            bare if BARE_FUNCTIONS.contains(&bare) => Ok(Expr::Call(name, Vec::new())),
             _ => self.column(name),
         }
     }
 
     /// `cast(value as type)`, behind its first word.
     fn cast_call(&mut self) -> Result<Expr, Report> {
-        self.need_symbol("(")?;
+        self.expect_symbol("(")?;
         self.count(true)?;
         let value = self.or()?;
-        self.need_words("as")?;
+        self.expect_words("as")?;
         let oid = self.type_name()?;
-        self.need_symbol(")")?;
+        self.expect_symbol(")")?;
         Ok(Expr::Cast(Box::new(value), oid))
     }
 
     /// A function's arguments, behind the parenthesis.
     fn call(&mut self, name: String) -> Result<Expr, Report> {
         self.count(true)?;
-        if self.symbol(")") {
+        if self.eat_symbol(")") {
             return Ok(Expr::Call(name, Vec::new()));
         }
-        if name == "count" && self.symbol("*") {
-            self.need_symbol(")")?;
+        if name == "count" && self.eat_symbol("*") {
+            self.expect_symbol(")")?;
             return Ok(Expr::CountRows);
         }
         let arguments = self.list(Self::or)?;
-        self.need_symbol(")")?;
+        self.expect_symbol(")")?;
         Ok(Expr::Call(name, arguments))
     }
 
     /// `column`, `table.column` or `schema.table.column`, behind the first name.
     fn column(&mut self, first: String) -> Result<Expr, Report> {
         let (mut table, mut name) = (None, first);
-        while self.symbol(".") {
+        while self.eat_symbol(".") {
             table = Some(std::mem::replace(&mut name, self.name()?));
         }
         Ok(Expr::Column(table, name))
     }
 }
 
-fn negated(not: bool, test: Expr) -> Expr {
-    match not {
-        true => Expr::Not(Box::new(test)),
-        false => test,
+fn negate_if(is_negated: bool, expr: Expr) -> Expr {
+    match is_negated {
+        true => Expr::Not(Box::new(expr)),
+        false => expr,
     }
 }

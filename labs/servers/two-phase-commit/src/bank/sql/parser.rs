@@ -4,42 +4,44 @@ use super::Table;
 use crate::sql::{Spot, Token, error_at, tokens};
 use crate::wire::Report;
 
-/// Operators in one expression, a pair of parentheses counting for [`NESTED`]. More could overflow the stack.
-const MAX_OPERATORS: u32 = 500;
-/// See [`MAX_OPERATORS`].
-const NESTED: u32 = 10;
+/// Operators in one expression, a pair of parentheses counting for [`NESTING_COST`]. More could overflow the stack.
+const MAX_COMPLEXITY: u32 = 500;
+/// See [`MAX_COMPLEXITY`].
+const NESTING_COST: u32 = 10;
 
 /// What is left of a text.
 pub(super) struct Parser<'a> {
     sql: &'a str,
-    spots: Vec<Spot>,
+    tokens: Vec<Spot>,
     next: usize,
-    /// Of the present expression: see [`MAX_OPERATORS`].
-    pub operators: u32,
+    /// Of the present expression: see [`MAX_COMPLEXITY`].
+    pub complexity: u32,
     /// How many queries the present one is in.
-    pub inside: u32,
+    pub subquery_depth: u32,
 }
 
 impl<'a> Parser<'a> {
     pub fn new(sql: &'a str) -> Result<Parser<'a>, Report> {
         let spots = tokens(sql, false)?;
-        spots.iter().try_for_each(|spot| check(sql, spot))?;
+        spots
+            .iter()
+            .try_for_each(|spot| check_supported(sql, spot))?;
         Ok(Parser {
             sql,
-            spots,
+            tokens: spots,
             next: 0,
-            operators: 0,
-            inside: 0,
+            complexity: 0,
+            subquery_depth: 0,
         })
     }
 
     /// The next token.
     pub fn peek(&self) -> &Token {
-        self.spot(0)
+        self.peek_at(0)
     }
 
-    fn spot(&self, ahead: usize) -> &Token {
-        let spot = self.spots.get(self.next + ahead);
+    fn peek_at(&self, ahead: usize) -> &Token {
+        let spot = self.tokens.get(self.next + ahead);
         spot.map_or(&Token::End, |spot| &spot.token)
     }
 
@@ -48,15 +50,15 @@ impl<'a> Parser<'a> {
     }
 
     /// Takes the next token, whatever it is.
-    pub fn take(&mut self) -> Token {
+    pub fn advance(&mut self) -> Token {
         let token = self.peek().clone();
         self.next += 1;
         token
     }
 
     /// Takes these words, separated by one space, if they are next.
-    pub fn words(&mut self, words: &str) -> bool {
-        let is_next = |(ahead, word): (usize, &str)| match self.spot(ahead) {
+    pub fn eat_words(&mut self, words: &str) -> bool {
+        let is_next = |(ahead, word): (usize, &str)| match self.peek_at(ahead) {
             Token::Word(next) => next == word,
             _ => false,
         };
@@ -68,19 +70,21 @@ impl<'a> Parser<'a> {
     }
 
     /// Takes this symbol if it is next.
-    pub fn symbol(&mut self, symbol: &str) -> bool {
+    pub fn eat_symbol(&mut self, symbol: &str) -> bool {
         let found = matches!(self.peek(), Token::Symbol(next) if *next == symbol);
         self.next += usize::from(found);
         found
     }
 
-    pub fn need_words(&mut self, words: &str) -> Result<(), Report> {
-        self.words(words).then_some(()).ok_or_else(|| self.wrong())
+    pub fn expect_words(&mut self, words: &str) -> Result<(), Report> {
+        self.eat_words(words)
+            .then_some(())
+            .ok_or_else(|| self.syntax_error())
     }
 
-    pub fn need_symbol(&mut self, symbol: &str) -> Result<(), Report> {
-        let found = self.symbol(symbol);
-        found.then_some(()).ok_or_else(|| self.wrong())
+    pub fn expect_symbol(&mut self, symbol: &str) -> Result<(), Report> {
+        let found = self.eat_symbol(symbol);
+        found.then_some(()).ok_or_else(|| self.syntax_error())
     }
 
     /// A name.
@@ -90,31 +94,31 @@ impl<'a> Parser<'a> {
                 self.next += 1;
                 Ok(name)
             }
-            _ => Err(self.wrong()),
+            _ => Err(self.syntax_error()),
         }
     }
 
     /// A literal in single quotes.
-    pub fn text(&mut self) -> Result<String, Report> {
+    pub fn string_literal(&mut self) -> Result<String, Report> {
         match self.peek().clone() {
             Token::Text(text) => {
                 self.next += 1;
                 Ok(text)
             }
-            _ => Err(self.wrong()),
+            _ => Err(self.syntax_error()),
         }
     }
 
     /// One or more things, with commas between them.
     pub fn list<T>(
         &mut self,
-        mut one: impl FnMut(&mut Self) -> Result<T, Report>,
+        mut parse_item: impl FnMut(&mut Self) -> Result<T, Report>,
     ) -> Result<Vec<T>, Report> {
-        let mut found = vec![one(self)?];
-        while self.symbol(",") {
-            found.push(one(self)?);
+        let mut items = vec![parse_item(self)?];
+        while self.eat_symbol(",") {
+            items.push(parse_item(self)?);
         }
-        Ok(found)
+        Ok(items)
     }
 
     /// `name` or `schema.name`.
@@ -123,7 +127,7 @@ impl<'a> Parser<'a> {
             name: self.name()?,
             ..Table::default()
         };
-        if self.symbol(".") {
+        if self.eat_symbol(".") {
             table.schema = Some(std::mem::replace(&mut table.name, self.name()?));
         }
         Ok(table)
@@ -131,16 +135,19 @@ impl<'a> Parser<'a> {
 
     /// Counts an operator, or a pair of parentheses.
     pub fn count(&mut self, nested: bool) -> Result<(), Report> {
-        self.operators += if nested { NESTED } else { 1 };
-        match self.operators > MAX_OPERATORS {
+        self.complexity += if nested { NESTING_COST } else { 1 };
+        match self.complexity > MAX_COMPLEXITY {
             true => Err(Report::error("54001", "the expression is too long")),
             false => Ok(()),
         }
     }
 
     /// The next token does not belong here.
-    pub fn wrong(&self) -> Report {
-        let spot = self.spots.get(self.next).filter(|s| s.token != Token::End);
+    pub fn syntax_error(&self) -> Report {
+        let spot = self
+            .tokens
+            .get(self.next)
+            .filter(|spot| spot.token != Token::End);
         match spot {
             Some(Spot { from, to, .. }) => {
                 let near = self.sql.get(*from..*to).unwrap_or_default();
@@ -158,14 +165,22 @@ impl<'a> Parser<'a> {
 }
 
 /// Refuses a token that only PostgreSQL knows.
-fn check(sql: &str, spot: &Spot) -> Result<(), Report> {
+fn check_supported(sql: &str, spot: &Spot) -> Result<(), Report> {
     let source = &sql[spot.from..spot.to];
-    let is_code = |behind: &str| behind.starts_with(|c| "bfxuU01234567".contains(c));
-    let has_code = || source.replace("\\\\", "").split('\\').skip(1).any(is_code);
+    let is_unsupported_escape = |rest: &str| rest.starts_with(|c| "bfxuU01234567".contains(c));
+    let has_unsupported_escape = || {
+        source
+            .replace("\\\\", "")
+            .split('\\')
+            .skip(1)
+            .any(is_unsupported_escape)
+    };
     let what = match spot.token {
         Token::Operator(_) => "operator",
         Token::Number(_) if !source.bytes().all(|byte| byte.is_ascii_digit()) => "number like",
-        Token::Text(_) if source.starts_with(['e', 'E']) && has_code() => "escape as in",
+        Token::Text(_) if source.starts_with(['e', 'E']) && has_unsupported_escape() => {
+            "escape as in"
+        }
         _ => return Ok(()),
     };
     let hint = "It knows whole numbers, + - * = <> < <= > >=, AND, OR, NOT, IN, LIKE and IS NULL.";

@@ -6,9 +6,9 @@ use crate::sql::Token;
 use crate::wire::Report;
 
 /// How many queries may stand in each other.
-const MAX_INSIDE: u32 = 10;
+const MAX_SUBQUERY_DEPTH: u32 = 10;
 /// Words that can follow a table or an expression, and so are no name for it.
-const FOLLOWING: [&str; 13] = [
+const CLAUSE_KEYWORDS: [&str; 13] = [
     "where",
     "order",
     "limit",
@@ -27,31 +27,31 @@ const FOLLOWING: [&str; 13] = [
 impl Parser<'_> {
     /// A `select`, behind its first word.
     pub fn select(&mut self) -> Result<Select, Report> {
-        if self.words("distinct") {
+        if self.eat_words("distinct") {
             return Err(self.unsupported("DISTINCT"));
         }
         let items = self.items()?;
-        let source = match self.words("from") {
+        let source = match self.eat_words("from") {
             true => self.source()?,
             false => Source::Nothing,
         };
         let filter = self.filter()?;
         let mut order = Vec::new();
-        if self.words("order by") {
+        if self.eat_words("order by") {
             order = self.list(|parser| {
-                let by = parser.expression()?;
-                let largest_first = parser.words("desc");
-                let _smallest_first = !largest_first && parser.words("asc");
-                Ok((by, largest_first))
+                let key = parser.expression()?;
+                let descending = parser.eat_words("desc");
+                let _smallest_first = !descending && parser.eat_words("asc");
+                Ok((key, descending))
             })?;
         }
-        let limit = match self.words("limit") {
+        let limit = match self.eat_words("limit") {
             true => Some(self.expression()?),
             false => None,
         };
-        for other in ["group", "having", "union", "offset", "join"] {
-            if self.words(other) {
-                return Err(self.unsupported(&other.to_uppercase()));
+        for keyword in ["group", "having", "union", "offset", "join"] {
+            if self.eat_words(keyword) {
+                return Err(self.unsupported(&keyword.to_uppercase()));
             }
         }
         let lock = self.lock()?;
@@ -67,76 +67,76 @@ impl Parser<'_> {
 
     fn items(&mut self) -> Result<Vec<Item>, Report> {
         self.list(|parser| {
-            if parser.symbol("*") {
+            if parser.eat_symbol("*") {
                 return Ok(Item::All);
             }
             let value = parser.expression()?;
-            let name = match parser.words("as") {
+            let name = match parser.eat_words("as") {
                 true => Some(parser.name()?),
-                false => parser.alias(),
+                false => parser.bare_alias(),
             };
             Ok(Item::One(value, name))
         })
     }
 
     /// A name without `as`.
-    fn alias(&mut self) -> Option<String> {
+    fn bare_alias(&mut self) -> Option<String> {
         match self.peek() {
-            Token::Word(word) if !FOLLOWING.contains(&word.as_str()) => self.name().ok(),
+            Token::Word(word) if !CLAUSE_KEYWORDS.contains(&word.as_str()) => self.name().ok(),
             Token::Quoted(_) => self.name().ok(),
             _ => None,
         }
     }
 
     fn source(&mut self) -> Result<Source, Report> {
-        let source = if self.symbol("(") {
-            self.inside += 1;
-            if self.inside > MAX_INSIDE {
+        let source = if self.eat_symbol("(") {
+            self.subquery_depth += 1;
+            if self.subquery_depth > MAX_SUBQUERY_DEPTH {
                 return Err(Report::error("54001", "too many queries in each other"));
             }
-            self.need_words("select")?;
+            self.expect_words("select")?;
             let query = self.select()?;
-            self.need_symbol(")")?;
-            self.inside -= 1;
-            let _as = self.words("as");
-            Source::Query(Box::new(query), self.alias().unwrap_or_default())
+            self.expect_symbol(")")?;
+            self.subquery_depth -= 1;
+            let _as = self.eat_words("as");
+            Source::Query(Box::new(query), self.bare_alias().unwrap_or_default())
         } else {
-            Source::Table(self.named_table()?)
+            Source::Table(self.aliased_table()?)
         };
-        match self.symbol(",") {
+        match self.eat_symbol(",") {
             true => Err(self.unsupported("join of tables")),
             false => Ok(source),
         }
     }
 
     /// A table, with the name that the statement gives it.
-    fn named_table(&mut self) -> Result<Table, Report> {
+    fn aliased_table(&mut self) -> Result<Table, Report> {
         let mut table = self.table()?;
-        table.alias = match self.words("as") {
+        table.alias = match self.eat_words("as") {
             true => Some(self.name()?),
-            false => self.alias(),
+            false => self.bare_alias(),
         };
         Ok(table)
     }
 
     fn filter(&mut self) -> Result<Option<Expr>, Report> {
-        match self.words("where") {
+        match self.eat_words("where") {
             true => self.expression().map(Some),
             false => Ok(None),
         }
     }
 
     fn lock(&mut self) -> Result<Lock, Report> {
-        if !self.words("for") {
+        if !self.eat_words("for") {
             return Ok(Lock::No);
         }
-        let share = self.words("share") || self.words("key share");
-        if !share && !self.words("update") {
-            self.need_words("no key update")?;
+        let share = self.eat_words("share") || self.eat_words("key share");
+        if !share && !self.eat_words("update") {
+            self.expect_words("no key update")?;
         }
-        for other in ["nowait", "skip locked", "of"] {
-            if self.words(other) {
-                let what = format!("{} of a lock", other.to_uppercase());
+        for keyword in ["nowait", "skip locked", "of"] {
+            if self.eat_words(keyword) {
+                let what = format!("{} of a lock", keyword.to_uppercase());
                 return Err(self
                     .unsupported(&what)
                     .hint("Use SET lock_timeout = '100ms'."));
@@ -147,30 +147,30 @@ impl Parser<'_> {
 
     /// `insert`, `update`, `delete` or `truncate`, from its first word on.
     pub fn change(&mut self) -> Result<Change, Report> {
-        let (table, action) = if self.words("insert into") {
+        let (table, action) = if self.eat_words("insert into") {
             let table = self.table()?;
             (table, self.insert()?)
-        } else if self.words("update") {
-            let table = self.named_table()?;
-            self.need_words("set")?;
-            let new = self.list(|parser| {
+        } else if self.eat_words("update") {
+            let table = self.aliased_table()?;
+            self.expect_words("set")?;
+            let assignments = self.list(|parser| {
                 let column = parser.name()?;
-                parser.need_symbol("=")?;
+                parser.expect_symbol("=")?;
                 Ok((column, parser.expression()?))
             })?;
-            (table, Action::Update(new))
-        } else if self.words("delete from") {
-            (self.named_table()?, Action::Delete)
+            (table, Action::Update(assignments))
+        } else if self.eat_words("delete from") {
+            (self.aliased_table()?, Action::Delete)
         } else {
-            self.need_words("truncate")?;
-            let _table = self.words("table");
+            self.expect_words("truncate")?;
+            let _table = self.eat_words("table");
             (self.table()?, Action::Truncate)
         };
         let filter = match action {
             Action::Update(_) | Action::Delete => self.filter()?,
             _ => None,
         };
-        let returning = match self.words("returning") {
+        let returning = match self.eat_words("returning") {
             true => self.items()?,
             false => Vec::new(),
         };
@@ -184,41 +184,41 @@ impl Parser<'_> {
 
     /// The rest of an `insert`, behind the table.
     fn insert(&mut self) -> Result<Action, Report> {
-        let columns = match self.symbol("(") {
+        let columns = match self.eat_symbol("(") {
             true => {
                 let columns = self.list(Self::name)?;
-                self.need_symbol(")")?;
+                self.expect_symbol(")")?;
                 columns
             }
             false => vec!["id".into(), "balance".into()],
         };
-        self.need_words("values")?;
+        self.expect_words("values")?;
         let rows = self.list(|parser| {
-            parser.need_symbol("(")?;
+            parser.expect_symbol("(")?;
             let row = parser.list(Self::expression)?;
-            parser.need_symbol(")")?;
+            parser.expect_symbol(")")?;
             Ok(row)
         })?;
         if let Some(row) = rows.iter().find(|row| row.len() != columns.len()) {
-            let (has, wanted) = (row.len(), columns.len());
-            let message = format!("INSERT has {wanted} columns and {has} values");
+            let (actual, expected) = (row.len(), columns.len());
+            let message = format!("INSERT has {expected} columns and {actual} values");
             return Err(Report::error("42601", message));
         }
-        let skip = self.words("on conflict");
-        if skip {
-            if self.symbol("(") {
+        let ignore_conflicts = self.eat_words("on conflict");
+        if ignore_conflicts {
+            if self.eat_symbol("(") {
                 self.name()?;
-                self.need_symbol(")")?;
+                self.expect_symbol(")")?;
             }
-            if self.words("do update") {
+            if self.eat_words("do update") {
                 return Err(self.unsupported("ON CONFLICT DO UPDATE"));
             }
-            self.need_words("do nothing")?;
+            self.expect_words("do nothing")?;
         }
         Ok(Action::Insert {
             columns,
             rows,
-            skip,
+            ignore_conflicts,
         })
     }
 }

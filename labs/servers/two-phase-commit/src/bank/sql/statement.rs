@@ -8,11 +8,11 @@ use crate::wire::Report;
 impl Parser<'_> {
     pub fn statement(&mut self) -> Result<Statement, Report> {
         let Token::Word(first) = self.peek().clone() else {
-            return Err(self.wrong());
+            return Err(self.syntax_error());
         };
         match first.as_str() {
             "select" => {
-                self.take();
+                self.advance();
                 Ok(Statement::Select(self.select()?))
             }
             "insert" | "update" | "delete" | "truncate" => Ok(Statement::Change(self.change()?)),
@@ -21,63 +21,63 @@ impl Parser<'_> {
             }
             "set" | "reset" | "show" => self.setting(),
             "deallocate" => {
-                self.take();
-                let _prepare = self.words("prepare");
-                let all = self.words("all");
+                self.advance();
+                let _prepare = self.eat_words("prepare");
+                let all = self.eat_words("all");
                 Ok(Statement::Deallocate(match all {
                     true => None,
                     false => Some(self.name()?),
                 }))
             }
             "discard" => {
-                self.need_words("discard all")?;
+                self.expect_words("discard all")?;
                 Ok(Statement::Discard)
             }
             "create" => self.create(),
             other if is_in(other, COMMANDS) => {
-                let known = "It knows SELECT, INSERT, UPDATE, DELETE and TRUNCATE on its table \
+                let hint = "It knows SELECT, INSERT, UPDATE, DELETE and TRUNCATE on its table \
                              accounts, and transactions.";
-                Err(self.unsupported(&first.to_uppercase()).hint(known))
+                Err(self.unsupported(&first.to_uppercase()).hint(hint))
             }
-            _ => Err(self.wrong()),
+            _ => Err(self.syntax_error()),
         }
     }
 
     fn transaction(&mut self) -> Result<Statement, Report> {
-        if self.words("start transaction") {
+        if self.eat_words("start transaction") {
             return Ok(Statement::Start(self.modes()?));
         }
-        if self.words("begin") {
-            self.noise();
+        if self.eat_words("begin") {
+            self.skip_noise_word();
             return Ok(Statement::Begin(self.modes()?));
         }
-        if self.words("commit prepared") {
-            return Ok(Statement::CommitPrepared(self.text()?));
+        if self.eat_words("commit prepared") {
+            return Ok(Statement::CommitPrepared(self.string_literal()?));
         }
-        if self.words("rollback prepared") {
-            return Ok(Statement::RollbackPrepared(self.text()?));
+        if self.eat_words("rollback prepared") {
+            return Ok(Statement::RollbackPrepared(self.string_literal()?));
         }
-        if self.words("prepare transaction") {
-            return Ok(Statement::PrepareTransaction(self.text()?));
+        if self.eat_words("prepare transaction") {
+            return Ok(Statement::PrepareTransaction(self.string_literal()?));
         }
-        if self.words("prepare") {
+        if self.eat_words("prepare") {
             return Err(self
                 .unsupported("PREPARE of statements in SQL")
                 .hint("A client library prepares them by the protocol."));
         }
-        let commit = self.words("commit") || self.words("end");
-        if !commit && !self.words("rollback") {
-            self.need_words("abort")?;
+        let is_commit = self.eat_words("commit") || self.eat_words("end");
+        if !is_commit && !self.eat_words("rollback") {
+            self.expect_words("abort")?;
         }
-        self.noise();
-        if self.words("to") {
+        self.skip_noise_word();
+        if self.eat_words("to") {
             return Err(self.unsupported("savepoints"));
         }
-        if self.words("and chain") {
+        if self.eat_words("and chain") {
             return Err(self.unsupported("AND CHAIN"));
         }
-        let _no_chain = self.words("and no chain");
-        Ok(if commit {
+        let _no_chain = self.eat_words("and no chain");
+        Ok(if is_commit {
             Statement::Commit
         } else {
             Statement::Rollback
@@ -85,54 +85,55 @@ impl Parser<'_> {
     }
 
     /// The words that say nothing.
-    fn noise(&mut self) {
-        let _nothing = self.words("work") || self.words("transaction");
+    fn skip_noise_word(&mut self) {
+        let _nothing = self.eat_words("work") || self.eat_words("transaction");
     }
 
     fn modes(&mut self) -> Result<Modes, Report> {
         let mut modes = Modes::default();
         loop {
-            if self.words("isolation level") {
-                modes.repeatable = self.words("serializable") || self.words("repeatable read");
-                if !modes.repeatable && !self.words("read uncommitted") {
-                    self.need_words("read committed")?;
+            if self.eat_words("isolation level") {
+                modes.repeatable =
+                    self.eat_words("serializable") || self.eat_words("repeatable read");
+                if !modes.repeatable && !self.eat_words("read uncommitted") {
+                    self.expect_words("read committed")?;
                 }
-            } else if self.words("read only") {
+            } else if self.eat_words("read only") {
                 modes.read_only = Some(true);
-            } else if self.words("read write") {
+            } else if self.eat_words("read write") {
                 modes.read_only = Some(false);
-            } else if !self.words("not deferrable") && !self.words("deferrable") {
+            } else if !self.eat_words("not deferrable") && !self.eat_words("deferrable") {
                 return Ok(modes);
             }
-            let _comma = self.symbol(",");
+            let _comma = self.eat_symbol(",");
         }
     }
 
     fn setting(&mut self) -> Result<Statement, Report> {
-        if self.words("show") {
+        if self.eat_words("show") {
             return Ok(Statement::Show(self.setting_name()?));
         }
-        if self.words("reset") {
+        if self.eat_words("reset") {
             return Ok(Statement::Reset(self.setting_name()?));
         }
-        let local = self.words("set local");
+        let local = self.eat_words("set local");
         if !local {
-            self.need_words("set")?;
-            if self.words("transaction") {
+            self.expect_words("set")?;
+            if self.eat_words("transaction") {
                 return Ok(Statement::SetTransaction(self.modes()?));
             }
-            if self.words("session characteristics as transaction") {
+            if self.eat_words("session characteristics as transaction") {
                 let modes = self.modes()?;
                 return match !modes.repeatable && modes.read_only != Some(true) {
                     true => Ok(Statement::SetTransaction(Modes::default())),
                     false => Err(self.unsupported("other default for transactions")),
                 };
             }
-            let _session = self.words("session");
+            let _session = self.eat_words("session");
         }
         let name = self.setting_name()?;
-        let _to = self.symbol("=") || self.words("to");
-        let value = match self.words("default") {
+        let _to = self.eat_symbol("=") || self.eat_words("to");
+        let value = match self.eat_words("default") {
             true => None,
             false => Some(self.list(Self::setting_value)?.join(", ")),
         };
@@ -140,46 +141,46 @@ impl Parser<'_> {
     }
 
     fn setting_name(&mut self) -> Result<String, Report> {
-        if self.words("time zone") {
+        if self.eat_words("time zone") {
             return Ok("timezone".into());
         }
-        if self.words("transaction isolation level") {
+        if self.eat_words("transaction isolation level") {
             return Ok("transaction_isolation".into());
         }
         let mut name = self.name()?.to_lowercase();
-        while self.symbol(".") {
+        while self.eat_symbol(".") {
             name.extend([".", &self.name()?]);
         }
         Ok(name)
     }
 
     fn setting_value(&mut self) -> Result<String, Report> {
-        let minus = if self.symbol("-") { "-" } else { "" };
+        let sign = if self.eat_symbol("-") { "-" } else { "" };
         match self.peek().clone() {
             Token::Word(text) | Token::Quoted(text) | Token::Text(text) | Token::Number(text) => {
-                self.take();
-                Ok(format!("{minus}{text}"))
+                self.advance();
+                Ok(format!("{sign}{text}"))
             }
-            _ => Err(self.wrong()),
+            _ => Err(self.syntax_error()),
         }
     }
 
     /// `create schema` or `create table`: the server has one of each, so what it should be like is not read.
     fn create(&mut self) -> Result<Statement, Report> {
-        self.need_words("create")?;
-        let schema = self.words("schema");
-        if !schema && !self.words("table") {
+        self.expect_words("create")?;
+        let is_schema = self.eat_words("schema");
+        if !is_schema && !self.eat_words("table") {
             return Err(self.unsupported("other table than accounts, nor anything else to CREATE"));
         }
-        let optional = self.words("if not exists");
+        let if_not_exists = self.eat_words("if not exists");
         let name: Table = self.table()?;
         while !self.at_end() && *self.peek() != Token::Symbol(";") {
-            self.take();
+            self.advance();
         }
         Ok(Statement::Create {
             name,
-            schema,
-            optional,
+            is_schema,
+            if_not_exists,
         })
     }
 }

@@ -23,15 +23,17 @@ impl Link {
         let data = message.body().get(4..).unwrap_or_default();
         let password = match &self.participant.password {
             Some(password) => password.clone(),
-            None => return Err(self.refused("it asks for a password, and --participant has none")),
+            None => {
+                return Err(self.login_error("it asks for a password, and --participant has none"));
+            }
         };
         match kind {
-            CLEARTEXT => self.say(password.as_bytes(), true).await,
+            CLEARTEXT => self.send_password_message(password.as_bytes(), true).await,
             MD5 => {
                 let salt = data.first_chunk().copied().unwrap_or_default();
                 let user = self.participant.user.as_bytes();
                 let hash = md5_hash(user, password.as_bytes(), salt);
-                self.say(hash.as_bytes(), true).await
+                self.send_password_message(hash.as_bytes(), true).await
             }
             SASL if data
                 .split(|byte| *byte == 0)
@@ -39,17 +41,17 @@ impl Link {
             {
                 self.scram(&password).await
             }
-            _ => Err(self.refused("it asks for a kind of password that is not supported")),
+            _ => Err(self.login_error("it asks for a kind of password that is not supported")),
         }
     }
 
     async fn scram(&mut self, password: &str) -> Result<(), Report> {
         let mut scram = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
-        let mut first = SCRAM_SHA_256.as_bytes().to_vec();
-        first.push(0);
-        first.put_u32(scram.message().len() as u32);
-        first.extend(scram.message());
-        self.say(&first, false).await?;
+        let mut initial = SCRAM_SHA_256.as_bytes().to_vec();
+        initial.push(0);
+        initial.put_u32(scram.message().len() as u32);
+        initial.extend(scram.message());
+        self.send_password_message(&initial, false).await?;
         loop {
             let message = self.next().await?;
             if let Ok(Some(Reply::ErrorResponse(report))) = Reply::read(&message) {
@@ -60,32 +62,36 @@ impl Link {
             let step = match (message.kind(), kind) {
                 (b'R', SASL_CONTINUE) => scram.update(data),
                 (b'R', SASL_FINAL) => scram.finish(data),
-                _ => return Err(self.refused("its answer to the password makes no sense")),
+                _ => return Err(self.login_error("its answer to the password makes no sense")),
             };
-            step.map_err(|why| self.refused(&why.to_string()))?;
+            step.map_err(|err| self.login_error(&err.to_string()))?;
             if kind == SASL_FINAL {
                 return Ok(());
             }
-            let answer = scram.message().to_vec();
-            self.say(&answer, false).await?;
+            let response = scram.message().to_vec();
+            self.send_password_message(&response, false).await?;
         }
     }
 
     /// Sends a password message; as a text it ends with a zero byte.
-    async fn say(&mut self, data: &[u8], is_text: bool) -> Result<(), Report> {
+    async fn send_password_message(
+        &mut self,
+        data: &[u8],
+        null_terminated: bool,
+    ) -> Result<(), Report> {
         self.out.put_u8(b'p');
         self.out
-            .put_u32((4 + data.len() + usize::from(is_text)) as u32);
+            .put_u32((4 + data.len() + usize::from(null_terminated)) as u32);
         self.out.put_slice(data);
-        if is_text {
+        if null_terminated {
             self.out.put_u8(0);
         }
         self.flush().await
     }
 
-    fn refused(&self, why: &str) -> Report {
+    fn login_error(&self, reason: &str) -> Report {
         let schema = &self.participant.schema;
-        let message = format!("the database of {schema} does not let the coordinator in: {why}");
+        let message = format!("the database of {schema} does not let the coordinator in: {reason}");
         Report::fatal("28000", message)
     }
 }

@@ -3,7 +3,7 @@
 use super::super::link::{Answer, Link};
 use super::super::participant::Participant;
 use super::DATABASE;
-use super::queue::{Asked, Queue};
+use super::queue::{Job, Queue};
 use crate::wire::{Report, Status};
 use dist_commit::{Driver, Gid, Msg, Query, Session, SqlResult, gid_of};
 use node::Addr;
@@ -15,13 +15,13 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// What PostgreSQL answers `PREPARE TRANSACTION` if the transaction is prepared. Otherwise the tag can be `ROLLBACK`.
-const PREPARED: &str = "PREPARE TRANSACTION";
+const PREPARED_TAG: &str = "PREPARE TRANSACTION";
 /// SQLSTATE: there is no such connection.
 const NO_CONNECTION: &str = "08003";
 /// SQLSTATE: the role lacks a privilege.
-const NOT_ALLOWED: &str = "42501";
+const INSUFFICIENT_PRIVILEGE: &str = "42501";
 /// How long a database may take for an answer on its driver's own connection. After that, the driver asks again on a new one.
-const ANSWER: Duration = Duration::from_secs(30);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Can be awaited until all its subscribers are dropped.
 pub(super) type Gate = tokio::sync::watch::Sender<()>;
@@ -30,59 +30,60 @@ pub(super) type Gate = tokio::sync::watch::Sender<()>;
 /// lent; for all else, the driver's own.
 pub(super) struct Agents {
     owner: String,
-    numbers: Vec<Addr>,
+    addresses: Vec<Addr>,
     lent: RefCell<BTreeMap<(Gid, usize), Rc<Queue>>>,
-    own: Vec<Rc<Queue>>,
+    driver_queues: Vec<Rc<Queue>>,
 }
 
 impl Agents {
     /// For participants with these numbers. What comes back is for [`serve_driver`], for each participant.
-    pub fn new(owner: String, numbers: Vec<Addr>) -> (Agents, Vec<Rc<Queue>>) {
-        let asked: Vec<Rc<Queue>> = numbers.iter().map(|_| Rc::default()).collect();
+    pub fn new(owner: String, addresses: Vec<Addr>) -> (Agents, Vec<Rc<Queue>>) {
+        let queues: Vec<Rc<Queue>> = addresses.iter().map(|_| Rc::default()).collect();
         let agents = Agents {
             owner,
-            numbers,
+            addresses,
             lent: RefCell::default(),
-            own: asked.clone(),
+            driver_queues: queues.clone(),
         };
-        (agents, asked)
+        (agents, queues)
     }
 
     /// The way from a driver to its database.
-    pub fn route(self: &Rc<Self>, place: usize) -> (Addr, Route<Driver>) {
+    pub fn route(self: &Rc<Self>, index: usize) -> (Addr, Route<Driver>) {
         let agents = Rc::clone(self);
         let route = move |msg| {
             if let Msg::Query(session, query) = msg {
-                agents.ask(place, session, query);
+                agents.enqueue(index, session, query);
             }
         };
         (DATABASE, Box::new(route))
     }
 
-    fn ask(&self, place: usize, session: Session, query: Query) {
+    fn enqueue(&self, index: usize, session: Session, query: Query) {
         let gid = match (session, &query) {
             (Session::Of(gid), _) => Some(gid),
             (_, Query::CommitPrepared(name) | Query::RollbackPrepared(name)) => {
-                gid_of(&self.owner, self.numbers[place], name)
+                gid_of(&self.owner, self.addresses[index], name)
             }
             _ => None,
         };
         let lent = self.lent.borrow();
-        let lent = gid.and_then(|gid| lent.get(&(gid, place)));
-        lent.unwrap_or(&self.own[place]).add((session, query));
+        let lent = gid.and_then(|gid| lent.get(&(gid, index)));
+        lent.unwrap_or(&self.driver_queues[index])
+            .push((session, query));
     }
 
     /// From now on `gid` is worked on by whoever reads from this.
-    pub fn lend(self: &Rc<Self>, gid: Gid, place: usize) -> Loan {
-        let asked = Rc::<Queue>::default();
+    pub fn lend(self: &Rc<Self>, gid: Gid, index: usize) -> Loan {
+        let queue = Rc::<Queue>::default();
         self.lent
             .borrow_mut()
-            .insert((gid, place), Rc::clone(&asked));
+            .insert((gid, index), Rc::clone(&queue));
         Loan {
             agents: Rc::clone(self),
             gid,
-            place,
-            asked,
+            index,
+            queue,
         }
     }
 }
@@ -91,24 +92,24 @@ impl Agents {
 pub(super) struct Loan {
     agents: Rc<Agents>,
     gid: Gid,
-    pub place: usize,
-    asked: Rc<Queue>,
+    pub index: usize,
+    queue: Rc<Queue>,
 }
 
 impl Drop for Loan {
     fn drop(&mut self) {
         let lent = &self.agents.lent;
-        lent.borrow_mut().remove(&(self.gid, self.place));
+        lent.borrow_mut().remove(&(self.gid, self.index));
     }
 }
 
 /// What has become of a transaction at one participant.
 pub(super) struct Returned {
-    pub place: usize,
+    pub index: usize,
     /// `None` if the connection is lost.
     pub link: Option<Link>,
     /// Why it could not be prepared.
-    pub refusal: Option<Report>,
+    pub prepare_error: Option<Report>,
     /// Whether the participant has carried out the decision, or has no part in it.
     pub has_ended: bool,
 }
@@ -117,30 +118,30 @@ impl Loan {
     /// Asks the database for the driver until the transaction has ended there. A database that may only have locked rows
     /// commits when the `writers` have ended, so that its locks hold until their changes are visible.
     pub async fn serve(self, mut link: Link, driver: Shell<Driver>, writers: Gate) -> Returned {
-        let writes = link.has_written.then(|| writers.subscribe());
+        let writer_guard = link.has_written.then(|| writers.subscribe());
         let mut returned = Returned {
-            place: self.place,
+            index: self.index,
             link: None,
-            refusal: None,
+            prepare_error: None,
             has_ended: false,
         };
         loop {
-            let (session, query) = self.asked.next().await;
-            if writes.is_none() && matches!(query, Query::CommitPrepared(_)) {
+            let (session, query) = self.queue.next().await;
+            if writer_guard.is_none() && matches!(query, Query::CommitPrepared(_)) {
                 writers.closed().await;
             }
-            let answer = carry_out(&mut link, &query).await;
-            let is_lost = answer.is_err();
+            let response = execute(&mut link, &query).await;
+            let is_lost = response.is_err();
             let mut is_prepared = false;
-            match (&query, &answer) {
-                (Query::Prepare(_), Ok(Ok(answer))) => is_prepared = answer.tag == PREPARED,
-                (Query::Prepare(_), Ok(Err(why)) | Err(why)) => {
-                    returned.refusal = Some(why.clone());
+            match (&query, &response) {
+                (Query::Prepare(_), Ok(Ok(response))) => is_prepared = response.tag == PREPARED_TAG,
+                (Query::Prepare(_), Ok(Err(err)) | Err(err)) => {
+                    returned.prepare_error = Some(err.clone());
                 }
-                _ => returned.has_ended = matches!(answer, Ok(Ok(_))),
+                _ => returned.has_ended = matches!(response, Ok(Ok(_))),
             }
-            let result = result_of(&query, answer);
-            deliver(&driver, &self.asked, (session, query), result);
+            let result = to_sql_result(&query, response);
+            deliver(&driver, &self.queue, (session, query), result);
             if is_lost {
                 return returned;
             }
@@ -160,53 +161,55 @@ impl Loan {
 pub(super) async fn serve_driver(
     participant: Rc<Participant>,
     driver: Shell<Driver>,
-    asked: Rc<Queue>,
+    queue: Rc<Queue>,
 ) {
     let mut link: Option<Link> = None;
     loop {
-        let (session, query) = asked.next().await;
+        let (session, query) = queue.next().await;
         let result = match (&query, session) {
             (_, Session::Control) => {
-                let answer = ask(&participant, &mut link, &query).await;
-                result_of(&query, answer)
+                let response = execute_with_timeout(&participant, &mut link, &query).await;
+                to_sql_result(&query, response)
             }
             // The transaction's own connection is gone, so the database has rolled back what is not prepared.
             (Query::Rollback, _) => SqlResult::Tag("ROLLBACK".into()),
             _ => SqlResult::Error(NO_CONNECTION.into()),
         };
         let is_lost = result == SqlResult::Lost;
-        deliver(&driver, &asked, (session, query), result);
+        deliver(&driver, &queue, (session, query), result);
         // All that waits would wait for the same: the driver asks again.
-        while is_lost && let Some(next) = asked.take() {
-            deliver(&driver, &asked, next, SqlResult::Lost);
+        while is_lost && let Some(next) = queue.pop() {
+            deliver(&driver, &queue, next, SqlResult::Lost);
         }
     }
 }
 
 /// Gives the driver the result of a query from `queue`.
-fn deliver(driver: &Shell<Driver>, queue: &Queue, asked: Asked, result: SqlResult) {
+fn deliver(driver: &Shell<Driver>, queue: &Queue, job: Job, result: SqlResult) {
     // This comes first, because the driver may react by asking again.
-    queue.close(&asked);
-    driver.deliver(DATABASE, Msg::Result(asked.0, asked.1, result));
+    queue.finish(&job);
+    driver.deliver(DATABASE, Msg::Result(job.0, job.1, result));
 }
 
 /// Asks on the driver's own connection. After an outer error there is none: the next question opens a new one.
-async fn ask(
+async fn execute_with_timeout(
     participant: &Rc<Participant>,
     link: &mut Option<Link>,
     query: &Query,
 ) -> Result<Result<Answer, Report>, Report> {
-    let answer = async { carry_out(open(participant, link).await?, query).await };
-    let late = |_| Err(Report::fatal("08006", "the database does not answer"));
-    let answer = timeout(ANSWER, answer).await.unwrap_or_else(late);
+    let response = async { execute(ensure_connected(participant, link).await?, query).await };
+    let timed_out = |_| Err(Report::fatal("08006", "the database does not answer"));
+    let response = timeout(QUERY_TIMEOUT, response)
+        .await
+        .unwrap_or_else(timed_out);
     match link {
-        Some(link) if answer.is_ok() => link.notices.clear(),
+        Some(link) if response.is_ok() => link.notices.clear(),
         _ => *link = None,
     }
-    answer
+    response
 }
 
-async fn open<'l>(
+async fn ensure_connected<'l>(
     participant: &Rc<Participant>,
     link: &'l mut Option<Link>,
 ) -> Result<&'l mut Link, Report> {
@@ -222,28 +225,28 @@ async fn open<'l>(
 
 /// Sends a driver's query. PostgreSQL lets only the role that has prepared a transaction end it, and a client may have used
 /// `set role`. Then the connection takes that role for one command.
-async fn carry_out(link: &mut Link, query: &Query) -> Result<Result<Answer, Report>, Report> {
-    let answer = link.ask(&command(query)).await?;
-    let name = match (query, &answer) {
-        (Query::CommitPrepared(name) | Query::RollbackPrepared(name), Err(why))
-            if why.sqlstate() == NOT_ALLOWED =>
+async fn execute(link: &mut Link, query: &Query) -> Result<Result<Answer, Report>, Report> {
+    let response = link.ask(&to_sql(query)).await?;
+    let name = match (query, &response) {
+        (Query::CommitPrepared(name) | Query::RollbackPrepared(name), Err(err))
+            if err.sqlstate() == INSUFFICIENT_PRIVILEGE =>
         {
             name
         }
-        _ => return Ok(answer),
+        _ => return Ok(response),
     };
     let role = link.show("role").await?.replace('"', "\"\"");
     let as_owner = format!(
         "SELECT set_config('role', owner, false) FROM pg_prepared_xacts WHERE gid = '{name}'"
     );
     link.ask(&as_owner).await??;
-    let answer = link.ask(&command(query)).await?;
+    let response = link.ask(&to_sql(query)).await?;
     link.ask(&format!("SET role = \"{role}\"")).await??;
-    Ok(answer)
+    Ok(response)
 }
 
 /// The names have no quotes in them: see [`dist_commit::name_of`].
-fn command(query: &Query) -> String {
+fn to_sql(query: &Query) -> String {
     match query {
         Query::Prepare(name) => format!("PREPARE TRANSACTION '{name}'"),
         Query::CommitPrepared(name) => format!("COMMIT PREPARED '{name}'"),
@@ -254,10 +257,10 @@ fn command(query: &Query) -> String {
     }
 }
 
-fn result_of(query: &Query, answer: Result<Result<Answer, Report>, Report>) -> SqlResult {
-    match answer {
-        Ok(Ok(answer)) if *query == Query::PreparedXacts => SqlResult::Prepared(answer.rows),
-        Ok(Ok(answer)) => SqlResult::Tag(answer.tag),
+fn to_sql_result(query: &Query, response: Result<Result<Answer, Report>, Report>) -> SqlResult {
+    match response {
+        Ok(Ok(response)) if *query == Query::PreparedXacts => SqlResult::Prepared(response.rows),
+        Ok(Ok(response)) => SqlResult::Tag(response.tag),
         Ok(Err(report)) => SqlResult::Error(report.sqlstate().into()),
         Err(_) => SqlResult::Lost,
     }

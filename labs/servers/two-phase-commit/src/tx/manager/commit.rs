@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// How long a client waits, behind the decision, for participants to carry it out.
-const SETTLE: Duration = Duration::from_secs(5);
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How a transaction was decided.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -35,11 +35,11 @@ impl Manager {
         gid: Gid,
         links: Vec<(usize, Link)>,
     ) -> (Decided, Vec<(usize, Link)>) {
-        let places: Vec<usize> = links.iter().map(|(place, _)| *place).collect();
+        let indexes: Vec<usize> = links.iter().map(|(index, _)| *index).collect();
         let (mut branches, writers) = (JoinSet::new(), Gate::new(()));
-        for (place, link) in links {
-            let driver = &self.drivers[place];
-            let loan = self.agents.lend(gid, place);
+        for (index, link) in links {
+            let driver = &self.drivers[index];
+            let loan = self.agents.lend(gid, index);
             branches.spawn_local(loan.serve(link, driver.clone(), writers.clone()));
             // The client's statements have been carried out; this lets the driver know of the transaction.
             let work = Request::Work {
@@ -49,30 +49,34 @@ impl Manager {
             driver.deliver(COORDINATOR, Msg::Request(gid, work));
         }
         let mut returned = Vec::new();
-        let ret = self
-            .decide(gid, &places, &mut branches, &mut returned)
+        let decision = self
+            .decide(gid, &indexes, &mut branches, &mut returned)
             .await;
-        let rest = async {
+        let collect_rest = async {
             while let Some(branch) = branches.join_next().await {
                 returned.extend(branch);
             }
         };
         // A connection that is still in use then is closed with its task.
-        let _late = timeout(SETTLE, rest).await;
-        let has_ended = |place: &usize| {
+        let _ = timeout(CONFIRM_TIMEOUT, collect_rest).await;
+        let has_ended = |index: &usize| {
             let mut returned = returned.iter();
-            returned.any(|branch| branch.place == *place && branch.has_ended)
+            returned.any(|branch| branch.index == *index && branch.has_ended)
         };
-        let open: Vec<usize> = places.iter().copied().filter(|p| !has_ended(p)).collect();
-        let decided = match ret {
+        let unconfirmed: Vec<usize> = indexes
+            .iter()
+            .copied()
+            .filter(|index| !has_ended(index))
+            .collect();
+        let decided = match decision {
             Ok(Ret::Committed { .. } | Ret::Outcome(Outcome::Committed)) => {
-                Decided::Committed(open)
+                Decided::Committed(unconfirmed)
             }
-            Ok(_) => Decided::Aborted(reason(&returned)),
-            Err(why) => Decided::Unknown(why),
+            Ok(_) => Decided::Aborted(abort_reason(&returned)),
+            Err(err) => Decided::Unknown(err),
         };
         let links = returned.into_iter();
-        let links = links.filter_map(|branch| Some((branch.place, branch.link?)));
+        let links = links.filter_map(|branch| Some((branch.index, branch.link?)));
         (decided, links.collect())
     }
 
@@ -80,29 +84,29 @@ impl Manager {
     async fn decide(
         &self,
         gid: Gid,
-        places: &[usize],
+        indexes: &[usize],
         branches: &mut JoinSet<Returned>,
         returned: &mut Vec<Returned>,
     ) -> Result<Ret, ShellError> {
-        let participants = places.iter().map(|place| self.numbers[*place]);
+        let participants = indexes.iter().map(|index| self.addresses[*index]);
         let participants: BTreeSet<Addr> = participants.collect();
         let commit = Op::Commit(gid, participants.clone());
-        let mut answers = match self.coordinator.ask(commit)? {
+        let mut pending = match self.coordinator.ask(commit)? {
             Asked::Answered(ret) => return Ok(ret),
-            Asked::Waits(answers) => answers,
+            Asked::Waits(pending) => pending,
         };
         // The coordinator's own requests wait for the decisions that it writes now. A participant may be asked twice, so the
         // same ones go ahead.
-        for place in places {
+        for index in indexes {
             let prepare = Request::Prepare {
                 participants: participants.clone(),
             };
-            self.drivers[*place].deliver(COORDINATOR, Msg::Request(gid, prepare));
+            self.drivers[*index].deliver(COORDINATOR, Msg::Request(gid, prepare));
         }
         loop {
             tokio::select! {
                 biased;
-                ret = answers.next() => return ret?.ok_or(ShellError::Stopped),
+                ret = pending.next() => return ret?.ok_or(ShellError::Stopped),
                 Some(Ok(branch)) = branches.join_next() => {
                     let is_lost = branch.link.is_none();
                     returned.push(branch);
@@ -112,20 +116,22 @@ impl Manager {
                 }
             }
         }
-        drop(answers);
+        drop(pending);
         // This participant will not vote any more. If the decision has fallen meanwhile, that is the answer.
         self.coordinator.call(Op::Abort(gid)).await
     }
 }
 
 /// Why a transaction was aborted: what a participant said, if one did.
-fn reason(returned: &[Returned]) -> Report {
-    let refusal = returned.iter().find_map(|branch| branch.refusal.as_ref());
-    let why = match refusal {
+fn abort_reason(returned: &[Returned]) -> Report {
+    let error = returned
+        .iter()
+        .find_map(|branch| branch.prepare_error.as_ref());
+    let reason = match error {
         // The session goes on: only the participant's connection has ended.
         Some(lost) if lost.is_fatal() => lost.message(),
-        Some(refusal) => return refusal.clone(),
+        Some(error) => return error.clone(),
         None => "a database did not say in time that it can commit",
     };
-    Report::error("40000", format!("the transaction is rolled back: {why}"))
+    Report::error("40000", format!("the transaction is rolled back: {reason}"))
 }

@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, VecDeque};
 use tokio::sync::Notify;
 
 /// A driver's question to its database.
-pub(super) type Asked = (Session, Query);
+pub(super) type Job = (Session, Query);
 
 /// Holds each query at most once.
 ///
@@ -14,39 +14,39 @@ pub(super) type Asked = (Session, Query);
 /// database would fall further behind the longer it took.
 #[derive(Default)]
 pub(super) struct Queue {
-    order: RefCell<VecDeque<Asked>>,
+    order: RefCell<VecDeque<Job>>,
     /// The queries in `order`, and the one that the database is working on.
-    open: RefCell<BTreeSet<Asked>>,
+    unfinished: RefCell<BTreeSet<Job>>,
     added: Notify,
 }
 
 impl Queue {
     /// Adds a query, unless the same one is still open. In that case, one result serves both.
-    pub fn add(&self, asked: Asked) {
-        if self.open.borrow_mut().insert(asked.clone()) {
-            self.order.borrow_mut().push_back(asked);
+    pub fn push(&self, job: Job) {
+        if self.unfinished.borrow_mut().insert(job.clone()) {
+            self.order.borrow_mut().push_back(job);
             self.added.notify_one();
         }
     }
 
     /// The oldest query that nobody has taken. It stays open until [`Queue::close`].
-    pub fn take(&self) -> Option<Asked> {
+    pub fn pop(&self) -> Option<Job> {
         self.order.borrow_mut().pop_front()
     }
 
     /// Like [`Queue::take`], but waits for a query.
-    pub async fn next(&self) -> Asked {
+    pub async fn next(&self) -> Job {
         loop {
-            match self.take() {
-                Some(asked) => return asked,
+            match self.pop() {
+                Some(job) => return job,
                 None => self.added.notified().await,
             }
         }
     }
 
     /// The query has its result, so asking it again means something new.
-    pub fn close(&self, asked: &Asked) {
-        self.open.borrow_mut().remove(asked);
+    pub fn finish(&self, job: &Job) {
+        self.unfinished.borrow_mut().remove(job);
     }
 }
 
@@ -59,13 +59,13 @@ mod tests {
         let commit = |name: &str| (Session::Control, Query::CommitPrepared(name.into()));
         let queue = Queue::default();
         for name in ["a", "b", "a", "b"] {
-            queue.add(commit(name));
+            queue.push(commit(name));
         }
-        assert_eq!(queue.take(), Some(commit("a")));
-        queue.add(commit("a"));
-        assert_eq!([queue.take(), queue.take()], [Some(commit("b")), None]);
-        queue.close(&commit("a"));
-        queue.add(commit("a"));
-        assert_eq!(queue.take(), Some(commit("a")));
+        assert_eq!(queue.pop(), Some(commit("a")));
+        queue.push(commit("a"));
+        assert_eq!([queue.pop(), queue.pop()], [Some(commit("b")), None]);
+        queue.finish(&commit("a"));
+        queue.push(commit("a"));
+        assert_eq!(queue.pop(), Some(commit("a")));
     }
 }

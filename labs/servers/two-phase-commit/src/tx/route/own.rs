@@ -36,9 +36,9 @@ const MODES: [&[&str]; 8] = [
 ];
 
 /// What the coordinator does for the statement; `None` if the statement is for a database. `words` are its first tokens.
-pub fn read(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, Report> {
+pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, Report> {
     let tokens = statement.tokens();
-    let wrong = || Report::error("42601", format!("syntax error in \"{}\"", statement.text));
+    let syntax_error = || Report::error("42601", format!("syntax error in \"{}\"", statement.text));
     let rest = match &words[1..] {
         ["work" | "transaction", rest @ ..] | rest => rest,
     };
@@ -55,25 +55,34 @@ pub fn read(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, Re
             let hint = "To end a prepared transaction by hand, connect to its database.";
             Err(Report::error("0A000", message).hint(hint))
         }
-        (["begin" | "start", ..], _) if words.len() == super::HEAD => Err(wrong()),
+        (["begin" | "start", ..], _) if words.len() == super::MAX_HEAD_TOKENS => {
+            Err(syntax_error())
+        }
         (["begin", ..] | ["start", "transaction", ..], _) => {
-            let starts = words[0] == "start";
-            let tag = if starts { "START TRANSACTION" } else { "BEGIN" };
-            Ok(Some(Own::Begin(tag, modes(rest).ok_or_else(wrong)?)))
+            let is_start = words[0] == "start";
+            let tag = if is_start {
+                "START TRANSACTION"
+            } else {
+                "BEGIN"
+            };
+            Ok(Some(Own::Begin(
+                tag,
+                parse_modes(rest).ok_or_else(syntax_error)?,
+            )))
         }
         (["rollback", ..], ["to", ..]) => Ok(None),
         (["commit" | "end" | "rollback" | "abort" | "start", ..], _) => match rest {
-            _ if words[0] == "start" => Err(wrong()),
+            _ if words[0] == "start" => Err(syntax_error()),
             [] | ["and", "no", "chain"] => end(false),
             ["and", "chain"] => end(true),
-            _ => Err(wrong()),
+            _ => Err(syntax_error()),
         },
         _ if tokens.mentions("tx_")
             && super::calls(tokens).any(|name| is_in(name, "tx_id tx_outcome")) =>
         {
             let message = "the coordinator answers tx_id and tx_outcome only in a statement of their own: write \
                            \"select tx_id()\" or \"select tx_outcome('ID')\"";
-            let own = function(words, tokens);
+            let own = parse_function(words, tokens);
             own.map(Some).ok_or_else(|| Report::error("0A000", message))
         }
         _ => Ok(None),
@@ -81,7 +90,7 @@ pub fn read(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, Re
 }
 
 /// The modes, each behind a space; `None` if the words are no list of modes.
-fn modes(mut words: &[&str]) -> Option<String> {
+fn parse_modes(mut words: &[&str]) -> Option<String> {
     let mut modes = String::new();
     while !words.is_empty() {
         let mode = MODES.iter().find(|mode| words.starts_with(mode))?;
@@ -95,7 +104,7 @@ fn modes(mut words: &[&str]) -> Option<String> {
 }
 
 /// `select tx_id()` and `select tx_outcome(…)`; `None` if the statement has another form.
-fn function(words: &[&str], tokens: Tokens<'_>) -> Option<Own> {
+fn parse_function(words: &[&str], tokens: Tokens<'_>) -> Option<Own> {
     let ["select", function, "(", rest @ ..] = words else {
         return None;
     };
@@ -103,10 +112,10 @@ fn function(words: &[&str], tokens: Tokens<'_>) -> Option<Own> {
     let argument = match &rest[..end] {
         [value @ .., "::", "text" | "varchar"] | value => value,
     };
-    let behind = match &rest[end + 1..] {
-        ["::", "text" | "varchar", behind @ ..] | behind => behind,
+    let suffix = match &rest[end + 1..] {
+        ["::", "text" | "varchar", suffix @ ..] | suffix => suffix,
     };
-    let column = match behind {
+    let column = match suffix {
         [] => exact_name(function)?,
         [name] | ["as", name] => exact_name(name)?,
         _ => return None,

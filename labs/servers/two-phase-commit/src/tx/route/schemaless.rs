@@ -5,65 +5,71 @@ use crate::sql::{Tokens, is_in, name};
 use crate::wire::Report;
 
 /// Commands that need no schema at all. Without one, others such as `create role` or `vacuum` concern a whole database.
-const QUERIES: &str = "( select with values table show explain declare prepare call do copy insert update delete merge";
+const SCHEMALESS_COMMANDS: &str = "( select with values table show explain declare prepare call do copy insert update delete merge";
 /// Functions that are the same in each database.
-const ANYWHERE: &str =
+const PORTABLE_FUNCTIONS: &str =
     "cast current_database current_schema current_setting now version pg_sleep pg_typeof";
 /// The names with `pg_` that are no questions to the catalog of one database.
-const NO_CATALOG: &str = "pg_catalog pg_temp pg_settings pg_sleep pg_typeof pg_size_pretty pg_backend_pid pg_is_in_recovery pg_get_keywords";
+const NON_CATALOG_NAMES: &str = "pg_catalog pg_temp pg_settings pg_sleep pg_typeof pg_size_pretty pg_backend_pid pg_is_in_recovery pg_get_keywords";
 /// Drivers read these tables without a schema, to understand the columns of an answer.
-const FOR_DRIVERS: &str = "pg_type pg_am pg_opclass pg_collation";
+const DRIVER_CATALOGS: &str = "pg_type pg_am pg_opclass pg_collation";
 /// They take the name of an object in a literal or a parameter. The body of `do` is a literal too.
-const TAKE_NAMES: &str = "do nextval currval setval regclass regtype regproc regprocedure regnamespace to_regclass \
+const TAKES_OBJECT_NAME: &str = "do nextval currval setval regclass regtype regproc regprocedure regnamespace to_regclass \
     to_regtype to_regproc to_regprocedure to_regnamespace has_table_privilege has_schema_privilege";
 /// In a `do` without a schema, they would change one database or its session.
-const NOT_IN_DO: &str = "create alter drop grant revoke set reset listen notify execute";
+const FORBIDDEN_IN_DO: &str = "create alter drop grant revoke set reset listen notify execute";
 /// With them, the rows of several servers are not the answer of one.
-const COMBINE: &str =
+const COMBINING_KEYWORDS: &str =
     "select from join distinct group having order limit offset fetch union intersect except";
 
 impl Router {
-    pub(super) fn without_schema(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
-        let all = || tokens.iter().filter_map(name);
-        let is_first = qualifiers(tokens).any(|name| is_in(name, "public pg_temp"));
+    pub(super) fn route_without_schema(
+        &self,
+        tokens: Tokens<'_>,
+        names: &Names,
+    ) -> Result<Plan, Report> {
+        let identifiers = || tokens.iter().filter_map(name);
+        let uses_default_schema = qualifiers(tokens).any(|name| is_in(name, "public pg_temp"));
         let command = tokens.first();
         // In `alter role app set app.tenant = 1`, the dot is part of a setting.
         let is_global = |token| is_in(token, "database role user system");
         let has_schema =
             qualifiers(tokens).next().is_some() && !tokens.iter().nth(1).is_some_and(is_global);
-        if !is_in(command, QUERIES) && !has_schema {
+        if !is_in(command, SCHEMALESS_COMMANDS) && !has_schema {
             return Err(unsupported(command.to_uppercase() + " without a schema"));
         }
         let is_catalog = |name: &str| {
             let is_own = name.starts_with("pg_") || name == "information_schema";
-            is_own && !is_in(name, NO_CATALOG) && !is_advisory_lock(name)
+            is_own && !is_in(name, NON_CATALOG_NAMES) && !is_advisory_lock(name)
         };
         let is_table = |name: &&str| is_catalog(name) && calls(tokens).all(|call| call != *name);
-        let catalog = all().find(|name| is_catalog(name));
-        let catalog = catalog.map(|first| all().find(is_table).unwrap_or(first));
-        let has = |wanted| tokens.mentions(wanted) && all().any(|name| name == wanted);
+        let catalog = identifiers().find(|name| is_catalog(name));
+        let catalog = catalog.map(|first| identifiers().find(is_table).unwrap_or(first));
+        let has = |wanted| tokens.mentions(wanted) && identifiers().any(|name| name == wanted);
         let fallback = if has("pg_prepared_xacts") {
-            return self.prepared_transactions(tokens);
+            return self.route_prepared_xacts(tokens);
         } else if command == "update" && has("pg_settings") {
             return Err(unsupported("UPDATE of pg_settings"));
         } else if let Some(name) = catalog {
-            match is_in(name, FOR_DRIVERS) || tokens.windows().any(is_by_oid) {
+            match is_in(name, DRIVER_CATALOGS) || tokens.windows().any(is_oid_lookup) {
                 true => Fallback::Current,
                 false => Fallback::Refuse(name.into()),
             }
-        } else if is_first || tokens.mentions("advisory") && all().any(is_advisory_lock) {
-            return Ok(Plan::at(0, is_first));
-        } else if command == "do" && all().any(|name| is_in(name, NOT_IN_DO)) {
+        } else if uses_default_schema
+            || tokens.mentions("advisory") && identifiers().any(is_advisory_lock)
+        {
+            return Ok(Plan::at(0, uses_default_schema));
+        } else if command == "do" && identifiers().any(|name| is_in(name, FORBIDDEN_IN_DO)) {
             Fallback::Refuse("DO".into())
-        } else if all().any(|name| is_in(name, TAKE_NAMES)) {
+        } else if identifiers().any(|name| is_in(name, TAKES_OBJECT_NAME)) {
             Fallback::First
         } else if has("lastval") {
             return Ok(Plan::at(names.current.unwrap_or(0), false));
         } else {
-            let is_anywhere = calls(tokens).all(|name| is_in(name, ANYWHERE))
+            let is_portable = calls(tokens).all(|name| is_in(name, PORTABLE_FUNCTIONS))
                 && qualifiers(tokens).all(|name| name == "pg_catalog");
-            let place = if is_anywhere { names.reachable } else { 0 };
-            return Ok(Plan::at(place, false));
+            let index = if is_portable { names.reachable } else { 0 };
+            return Ok(Plan::at(index, false));
         };
         let literals: String = tokens.literals().map(|literal| literal + " ").collect();
         let is_parameter = |token: &str| token.starts_with('$') && !token.ends_with('$');
@@ -86,8 +92,8 @@ impl Router {
     ) -> Result<Plan, Report> {
         let is_separator = |c: char| !c.is_alphanumeric() && c != '_';
         let words = values.iter().flat_map(|value| value.split(is_separator));
-        match (self.participant(words)?, fallback) {
-            (Some(place), _) => Ok(Plan::at(place, true)),
+        match (self.find_participant(words)?, fallback) {
+            (Some(index), _) => Ok(Plan::at(index, true)),
             (None, Fallback::First) => Ok(Plan::at(0, true)),
             (None, Fallback::Current) => {
                 Ok(Plan::at(names.current.unwrap_or(names.reachable), false))
@@ -97,13 +103,17 @@ impl Router {
     }
 
     /// `pg_prepared_xacts` of all servers: its rows, or their number.
-    fn prepared_transactions(&self, tokens: Tokens<'_>) -> Result<Plan, Report> {
-        let words: Vec<&str> = tokens.iter().take(super::HEAD).collect();
+    fn route_prepared_xacts(&self, tokens: Tokens<'_>) -> Result<Plan, Report> {
+        let words: Vec<&str> = tokens.iter().take(super::MAX_HEAD_TOKENS).collect();
         let counts = matches!(&words[..], ["select", "count", "(", "*", ")", rest @ ..]
             if matches!(rest, ["from", ..] | [_, "from", ..] | ["as", _, "from", ..]));
         let mut calls = calls(tokens).skip(usize::from(counts));
         let is_plain = calls.all(|name| is_in(name, "age now in any and or not where"))
-            && tokens.iter().filter(|word| is_in(word, COMBINE)).count() == 2;
+            && tokens
+                .iter()
+                .filter(|word| is_in(word, COMBINING_KEYWORDS))
+                .count()
+                == 2;
         match self.has_one_server {
             true => Ok(Plan::at(0, false)),
             false if is_plain => Ok(Plan::new(Place::Servers { counts }, Effect::None)),
@@ -115,14 +125,14 @@ impl Router {
 }
 
 /// `select set_config(…)` is a `set` with parameters. It runs in each database, so it must do nothing else.
-pub(super) fn set_config(tokens: Tokens<'_>) -> Result<Plan, Report> {
-    let is_alone = tokens.first() == "select"
+pub(super) fn route_set_config(tokens: Tokens<'_>) -> Result<Plan, Report> {
+    let does_nothing_else = tokens.first() == "select"
         && calls(tokens).all(|name| is_in(name, "set_config current_setting cast"))
         && qualifiers(tokens).all(|name| name == "pg_catalog");
-    let is_local = |three: &[&str; 3]| three[1..] == ["true", ")"];
+    let is_local = |window: &[&str; 3]| window[1..] == ["true", ")"];
     let settings = calls(tokens).filter(|name| *name == "set_config").count();
     let lasts = tokens.windows().filter(is_local).count() < settings;
-    match is_alone {
+    match does_nothing_else {
         true => Ok(Plan::new(Place::All, Effect::Set { lasts })),
         false => Err(unsupported("set_config together with other work")),
     }
@@ -134,7 +144,7 @@ pub(super) fn is_advisory_lock(name: &str) -> bool {
 }
 
 /// Whether three tokens select by the number of an object, which an earlier answer has given: `t.oid = $1`.
-fn is_by_oid([column, operator, value]: [&str; 3]) -> bool {
+fn is_oid_lookup([column, operator, value]: [&str; 3]) -> bool {
     let is_word = name(value) == Some(value);
     let is_value = !value.is_empty() && (!is_word || value == "any");
     let is_oid =

@@ -6,22 +6,22 @@ use crate::wire::Report;
 
 impl Session {
     /// Whether a statement is accepted now. In a transaction that has failed, only its end is.
-    pub(super) fn admits(&mut self, plan: &Plan) -> Result<(), Report> {
+    pub(super) fn admit(&mut self, plan: &Plan) -> Result<(), Report> {
         let may_follow_error = plan.effect == Effect::RollbackTo || plan.ends_transaction();
         if self.transaction.has_failed && !may_follow_error {
             let message =
                 "current transaction is aborted, commands ignored until end of transaction block";
             return Err(Report::error("25P02", message));
         }
-        if let (Place::One(place), true) = (&plan.place, plan.uses_data) {
-            let last = self.names.current.replace(*place);
-            self.names.has_used_several |= last.is_some_and(|last| last != *place);
+        if let (Place::One(index), true) = (&plan.place, plan.uses_data) {
+            let previous = self.names.current.replace(*index);
+            self.names.has_used_several |= previous.is_some_and(|previous| previous != *index);
         }
         Ok(())
     }
 
     /// Refuses a second prepared statement of this name, which another database would accept.
-    pub(super) fn check_unused(&self, name: &str) -> Result<(), Report> {
+    pub(super) fn check_name_unused(&self, name: &str) -> Result<(), Report> {
         let message = || format!("prepared statement \"{name}\" already exists");
         match !name.is_empty() && self.names.statements.contains_key(name) {
             true => Err(Report::error("42P05", message())),
@@ -30,8 +30,8 @@ impl Session {
     }
 
     /// A statement is about to run.
-    pub(super) async fn before(&mut self, plan: &Plan) -> Result<(), End> {
-        self.admits(plan)?;
+    pub(super) async fn before_statement(&mut self, plan: &Plan) -> Result<(), End> {
+        self.admit(plan)?;
         let is_elsewhere = |current| plan.place != Place::One(current);
         match &plan.effect {
             Effect::Savepoint | Effect::RollbackTo if !self.transaction.is_explicit() => {
@@ -44,20 +44,20 @@ impl Session {
                 let what = "lastval() after work in several databases (use RETURNING or currval)";
                 return Err(unsupported(what).into());
             }
-            Effect::Prepare(name) => self.check_unused(name)?,
+            Effect::Prepare(name) => self.check_name_unused(name)?,
             Effect::Set { lasts } => {
                 self.may_have_snapshot = true;
                 if *lasts {
                     // If one database refuses the value, the others must not keep it.
                     self.transaction.begin_implicitly();
-                    self.transaction.has_set = true;
+                    self.transaction.has_changed_settings = true;
                 }
             }
             _ => {}
         }
-        if let (&Place::One(place), true) = (&plan.place, plan.uses_data) {
-            let first = *self.transaction.first_used.get_or_insert(place);
-            if first != place && self.may_have_snapshot && self.interrupt_series().await? {
+        if let (&Place::One(index), true) = (&plan.place, plan.uses_data) {
+            let first = *self.transaction.first_used.get_or_insert(index);
+            if first != index && self.may_have_snapshot && self.interrupt_series().await? {
                 self.check_isolation(first).await?;
             }
         }
@@ -78,21 +78,21 @@ impl Session {
     }
 
     /// A statement has ended without an error.
-    pub(super) fn after(&mut self, plan: &Plan) {
+    pub(super) fn after_statement(&mut self, plan: &Plan) {
         let names = &mut self.names;
-        let inner = || Plan {
+        let without_effect = || Plan {
             effect: Effect::None,
             ..plan.clone()
         };
         match &plan.effect {
             Effect::RollbackTo => self.transaction.has_failed = false,
-            Effect::Prepare(name) => _ = names.statements.insert(name.clone(), inner()),
+            Effect::Prepare(name) => _ = names.statements.insert(name.clone(), without_effect()),
             Effect::Deallocate(Some(name)) => _ = names.statements.remove(name),
             Effect::Deallocate(None) | Effect::Discard => {
                 names.statements.retain(|name, _| name.is_empty());
             }
             Effect::Declare(name, is_held) => {
-                let mut cursor = Portal::new(inner());
+                let mut cursor = Portal::new(without_effect());
                 cursor.is_held = *is_held;
                 names.portals.insert(name.clone(), cursor);
             }

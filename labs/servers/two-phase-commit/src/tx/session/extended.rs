@@ -4,13 +4,13 @@
 //! has begun no transaction, the session begins one and commits it at the `Sync`: a series is one transaction, as at
 //! PostgreSQL.
 
-use super::{End, Question, Session};
+use super::{Batch, End, Session};
 use crate::tx::route::{Effect, Place, Plan, Portal};
 use crate::wire::{Format, Message, Reply, Report, Request, Status, Target};
 use bytes::BytesMut;
 
 /// Messages that are collected before they are sent, in bytes.
-const MANY: usize = 32 << 10;
+const MAX_BUFFERED_BYTES: usize = 32 << 10;
 
 /// What has come since the last `Sync`.
 #[derive(Default)]
@@ -22,25 +22,25 @@ pub(super) struct Series {
     /// How many they are.
     count: usize,
     /// There is a `Bind` or an `Execute` among them, which needs a transaction that lasts until the `Sync`.
-    binds: bool,
+    needs_transaction: bool,
     /// There is a `copy` among them. A participant would ignore a `Sync` behind it, or not, if it fails early.
-    copies: bool,
-    executes: bool,
+    has_copy: bool,
+    has_execute: bool,
     /// The format of the first column of what is executed.
     format: Format,
     /// There was an error: everything up to the `Sync` is ignored.
-    skips: bool,
+    has_failed: bool,
     /// A participant that has begun a transaction by itself, outside of a `begin`, and commits it at its next `Sync`.
     unsynced: Option<usize>,
 }
 
 impl Session {
     /// Takes a message of the extended protocol.
-    pub(super) async fn extended(&mut self, message: &Message) -> Result<(), End> {
+    pub(super) async fn handle_extended(&mut self, message: &Message) -> Result<(), End> {
         if message.kind() == b'S' {
             return self.sync().await;
         }
-        if self.series.skips {
+        if self.series.has_failed {
             // The client may wait for the error before it sends its `Sync`.
             if message.kind() == b'H' {
                 self.client.flush().await?;
@@ -50,10 +50,10 @@ impl Session {
         if message.kind() == b'F' {
             // `FunctionCall`, which libpq uses for large objects, is answered without a `Sync`.
             let report = Report::error("0A000", "function calls are not supported");
-            self.refuse(report).await?;
+            self.reject(report).await?;
             return self.sync().await;
         }
-        let taken = match Request::read(message) {
+        let result = match Request::read(message) {
             Ok(Some(Request::Parse { name, sql, .. })) => self.parse(name, sql, message).await,
             Ok(Some(Request::Bind {
                 portal,
@@ -80,12 +80,12 @@ impl Session {
                 let text = format!("messages of type {kind:?} are not supported");
                 Err(Report::error("0A000", text).into())
             }
-            Err(why) => Err(Report::from(&why).into()),
+            Err(err) => Err(Report::from(&err).into()),
         };
-        match taken {
+        match result {
             // The session goes on behind the error of a statement.
-            Err(End::Says(report)) if !report.is_fatal() => self.refuse(report).await,
-            taken => taken,
+            Err(End::Says(report)) if !report.is_fatal() => self.reject(report).await,
+            result => result,
         }
     }
 
@@ -101,9 +101,9 @@ impl Session {
                 return Err(Report::error("42601", message).into());
             }
         };
-        self.admits(&plan)?;
-        self.check_unused(name)?;
-        self.hand_on(&plan, message, &[Reply::ParseComplete])
+        self.admit(&plan)?;
+        self.check_name_unused(name)?;
+        self.enqueue(&plan, message, &[Reply::ParseComplete])
             .await?;
         // A name is taken only if the participant has accepted the statement.
         if name.is_empty() || self.send_series().await? {
@@ -134,10 +134,10 @@ impl Session {
             _ => {}
         }
         bound.format = format;
-        self.admits(&bound.plan)?;
-        self.hand_on(&bound.plan, message, &[Reply::BindComplete])
+        self.admit(&bound.plan)?;
+        self.enqueue(&bound.plan, message, &[Reply::BindComplete])
             .await?;
-        self.series.binds = self.series.place.is_some();
+        self.series.needs_transaction = self.series.place.is_some();
         self.names.portals.insert(portal.into(), bound);
         Ok(())
     }
@@ -147,36 +147,36 @@ impl Session {
         let mut replies = Vec::new();
         if let Place::Here(own) = &plan.place {
             if let Target::Statement(_) = target {
-                replies.push(Reply::ParameterDescription(own.parameters()));
+                replies.push(Reply::ParameterDescription(own.parameter_types()));
             }
             let column = own.column(format).map(|column| vec![column]);
             replies.push(column.map_or(Reply::NoData, Reply::RowDescription));
         }
-        self.hand_on(&plan, message, &replies).await
+        self.enqueue(&plan, message, &replies).await
     }
 
     async fn execute(&mut self, name: &str, message: &Message) -> Result<(), End> {
         let portal = self.find(Target::Portal(name))?;
         let plan = &portal.plan;
         // The session must know how such a statement has ended before it takes the next one.
-        let is_alone = plan.effect != Effect::None || !matches!(plan.place, Place::One(_));
-        if is_alone && self.series.executes && !self.send_series().await? {
+        let needs_result = plan.effect != Effect::None || !matches!(plan.place, Place::One(_));
+        if needs_result && self.series.has_execute && !self.send_series().await? {
             return Ok(());
         }
-        self.before(plan).await?;
+        self.before_statement(plan).await?;
         if let Place::Here(own) = &plan.place {
             if self.interrupt_series().await? {
                 let value = portal.value.as_deref();
                 self.run_own(own, value, Some(portal.format)).await?;
             }
         } else {
-            self.hand_on(plan, message, &[]).await?;
-            self.series.binds = plan.effect != Effect::Discard;
-            self.series.copies = plan.effect == Effect::Copy;
-            (self.series.executes, self.series.format) = (true, portal.format);
+            self.enqueue(plan, message, &[]).await?;
+            self.series.needs_transaction = plan.effect != Effect::Discard;
+            self.series.has_copy = plan.effect == Effect::Copy;
+            (self.series.has_execute, self.series.format) = (true, portal.format);
         }
-        if is_alone && self.send_series().await? {
-            self.after(plan);
+        if needs_result && self.send_series().await? {
+            self.after_statement(plan);
         }
         Ok(())
     }
@@ -185,7 +185,7 @@ impl Session {
         // To close what is not there is no error; the participant knows that too.
         let unknown = |_| Plan::at(self.names.reachable, false);
         let plan = self.find(target).map_or_else(unknown, |found| found.plan);
-        self.hand_on(&plan, message, &[Reply::CloseComplete])
+        self.enqueue(&plan, message, &[Reply::CloseComplete])
             .await?;
         match target {
             Target::Portal(name) => _ = self.names.portals.remove(name),
@@ -214,24 +214,26 @@ impl Session {
 
     /// Takes a message for its participant. If the coordinator answers it, it does so with `own`, behind the answers to the
     /// messages before it.
-    async fn hand_on(
+    async fn enqueue(
         &mut self,
         plan: &Plan,
         message: &Message,
-        own: &[Reply<'_>],
+        own_replies: &[Reply<'_>],
     ) -> Result<(), End> {
         if matches!(plan.place, Place::Here(_)) {
             if self.send_series().await? {
-                own.iter().for_each(|reply| self.client.say(reply));
+                own_replies.iter().for_each(|reply| self.client.say(reply));
             }
             return Ok(());
         }
         let goes_elsewhere = |place: &Place| *place != plan.place;
-        let ends = self.series.place.as_ref().is_some_and(goes_elsewhere);
-        if ends || self.series.messages.len() + message.as_bytes().len() > MANY {
+        let changes_place = self.series.place.as_ref().is_some_and(goes_elsewhere);
+        if changes_place
+            || self.series.messages.len() + message.as_bytes().len() > MAX_BUFFERED_BYTES
+        {
             self.send_series().await?;
         }
-        if !self.series.skips {
+        if !self.series.has_failed {
             self.series.place = Some(plan.place.clone());
             self.series.count += 1;
             self.series.messages.extend_from_slice(message.as_bytes());
@@ -241,76 +243,76 @@ impl Session {
 
     /// Sends what has been collected before the `Sync` has come. False if the series has failed.
     async fn send_series(&mut self) -> Result<bool, End> {
-        self.send_collected(false).await?;
-        Ok(!self.series.skips)
+        self.send_buffered(false).await?;
+        Ok(!self.series.has_failed)
     }
 
     /// As [`Session::send_series`], before the session itself asks participants or ends the transaction.
     pub(super) async fn interrupt_series(&mut self) -> Result<bool, End> {
         self.send_series().await?;
-        self.adopt().await?;
-        Ok(!self.series.skips)
+        self.adopt_unsynced().await?;
+        Ok(!self.series.has_failed)
     }
 
     /// Makes the transaction of [`Series::unsynced`] the session's. A `begin` takes in what has run before it.
-    async fn adopt(&mut self) -> Result<(), End> {
-        if let Some(place) = self.series.unsynced.take() {
+    async fn adopt_unsynced(&mut self) -> Result<(), End> {
+        if let Some(index) = self.series.unsynced.take() {
             self.transaction.begin_implicitly();
-            self.ask_each(&[place], "BEGIN").await?;
+            self.run_on_each(&[index], "BEGIN").await?;
         }
         Ok(())
     }
 
-    async fn send_collected(&mut self, is_last: bool) -> Result<(), End> {
+    async fn send_buffered(&mut self, is_sync: bool) -> Result<(), End> {
         let unsynced = self.series.unsynced.map(Place::One);
         let place = self.series.place.take();
-        let Some(place) = place.or(unsynced.clone().filter(|_| is_last)) else {
+        let Some(place) = place.or(unsynced.clone().filter(|_| is_sync)) else {
             return Ok(());
         };
         if unsynced.is_some_and(|unsynced| unsynced != place) {
-            self.adopt().await?;
+            self.adopt_unsynced().await?;
         }
         let mut series = std::mem::take(&mut self.series);
-        let needs_transaction = series.binds || series.unsynced.is_some();
+        let needs_transaction = series.needs_transaction || series.unsynced.is_some();
         if let Place::One(place) = place {
             // A `Sync` would commit too early, and a `begin` would forbid statements such as `vacuum`.
             let is_idle = self.transaction.status() == Status::Idle;
-            self.series.unsynced = (needs_transaction && is_idle && !is_last).then_some(place);
+            self.series.unsynced = (needs_transaction && is_idle && !is_sync).then_some(place);
         } else if needs_transaction {
             self.transaction.begin_implicitly();
         }
-        let flushes = self.series.unsynced.is_some() || series.copies;
-        let end = if flushes {
+        let use_flush = self.series.unsynced.is_some() || series.has_copy;
+        let end = if use_flush {
             Request::Flush
         } else {
             Request::Sync
         };
         end.write(&mut series.messages);
-        let question = Question {
+        let batch = Batch {
             place: &place,
             messages: &series.messages,
-            answers: flushes.then_some(series.count),
+            expected_responses: use_flush.then_some(series.count),
             extended: Some(series.format),
         };
-        if !self.exchange(question).await? {
-            (self.series.skips, self.series.unsynced) = (true, None);
+        if !self.exchange(batch).await? {
+            (self.series.has_failed, self.series.unsynced) = (true, None);
         }
         Ok(())
     }
 
     /// Answers a message with an error, behind the answers to those before it.
-    async fn refuse(&mut self, report: Report) -> Result<(), End> {
+    async fn reject(&mut self, report: Report) -> Result<(), End> {
         if self.interrupt_series().await? {
-            self.series.skips = true;
-            self.survive(Err(report.into()))?;
+            self.series.has_failed = true;
+            self.report_nonfatal(Err(report.into()))?;
         }
         Ok(())
     }
 
     async fn sync(&mut self) -> Result<(), End> {
-        self.send_collected(true).await?;
+        self.send_buffered(true).await?;
         self.series = Series::default();
         self.end_implicitly().await?;
-        self.ready().await
+        self.send_ready().await
     }
 }

@@ -1,13 +1,13 @@
 //! How a session begins: the client's settings, a connection to each participant, and what the client is told of them.
 
-use super::{Client, End, Link, Names, Session, Shared, is_format};
+use super::{Client, End, Link, Names, Session, Shared, is_format_setting};
 use crate::tx::participant::Participant;
 use crate::wire::{Opening, Reply, Report, Startup};
 use std::rc::Rc;
 use tokio::task::spawn_local;
 
 /// The version of the protocol, 3.0, as a server names it.
-const VERSION: u32 = 3 << 16;
+const PROTOCOL_VERSION: u32 = 3 << 16;
 
 /// How long a statement waits for a lock, if neither the client nor the database has a `lock_timeout`. It ends deadlocks
 /// across databases: each database sees only its own locks.
@@ -37,7 +37,7 @@ impl Session {
             links,
             transaction: Default::default(),
             series: Default::default(),
-            told: Default::default(),
+            reported_settings: Default::default(),
             may_have_snapshot,
         };
         session.client.say(&Reply::Authentication(0));
@@ -46,7 +46,7 @@ impl Session {
         session
             .client
             .say(&Reply::BackendKeyData { process, secret });
-        session.ready().await.ok().map(|()| session)
+        session.send_ready().await.ok().map(|()| session)
     }
 }
 
@@ -65,32 +65,41 @@ async fn connect(
         }
         Opening::Ssl | Opening::Gss => return Err(End::Gone),
     };
-    let settings = settings(client, &startup)?;
-    let probe = |each: &Rc<Participant>| spawn_local(probe(Rc::clone(each), settings.clone()));
+    let settings = negotiate(client, &startup)?;
+    let probe = |participant: &Rc<Participant>| {
+        spawn_local(probe(Rc::clone(participant), settings.clone()))
+    };
     let probes: Vec<_> = shared.participants.iter().map(probe).collect();
-    let (mut opening, mut formats, mut is_strict) = (Vec::new(), None, false);
+    let (mut connecting, mut formats, mut has_snapshot) = (Vec::new(), None, false);
     for (participant, probe) in shared.participants.iter().cloned().zip(probes) {
-        let mut found = probe.await.map_err(|_| End::Gone)?;
-        if let Ok(Probe { link, more, .. }) = &mut found {
+        let mut probed = probe.await.map_err(|_| End::Gone)?;
+        if let Ok(Probe {
+            link, overrides, ..
+        }) = &mut probed
+        {
             // The client is told the formats of the first database, so the others must use them too.
             let first = formats.get_or_insert_with(|| link.settings.clone()).clone();
             let differs = |(name, value): &(String, String)| link.settings.get(name) != Some(value);
-            more.extend(
-                first
-                    .into_iter()
-                    .filter(|each| is_format(&each.0) && differs(each)),
+            overrides.extend(
+                first.into_iter().filter(|participant| {
+                    is_format_setting(&participant.0) && differs(participant)
+                }),
             );
         }
-        is_strict |= found.as_ref().is_ok_and(|found| found.is_strict);
-        opening.push(spawn_local(adjust(participant, settings.clone(), found)));
+        has_snapshot |= probed.as_ref().is_ok_and(|probed| probed.has_snapshot);
+        connecting.push(spawn_local(apply_overrides(
+            participant,
+            settings.clone(),
+            probed,
+        )));
     }
     let mut links = Vec::new();
-    for link in opening {
+    for link in connecting {
         links.push(link.await.map_err(|_| End::Gone)?);
     }
     match links.first() {
-        Some(Err(why)) if links.iter().all(Result::is_err) => Err(why.clone().into()),
-        _ => Ok((links, is_strict)),
+        Some(Err(err)) if links.iter().all(Result::is_err) => Err(err.clone().into()),
+        _ => Ok((links, has_snapshot)),
     }
 }
 
@@ -98,44 +107,46 @@ async fn connect(
 struct Probe {
     link: Link,
     /// The settings that the session must add.
-    more: Settings,
-    is_strict: bool,
+    overrides: Settings,
+    has_snapshot: bool,
 }
 
 async fn probe(participant: Rc<Participant>, settings: Settings) -> Result<Probe, Report> {
     let mut link = Link::open(participant, &settings).await?;
     // It can also be inside of another parameter: `options=-c lock_timeout=0`.
-    let is_chosen = |(name, value): &(String, String)| {
+    let sets_lock_timeout = |(name, value): &(String, String)| {
         name.eq_ignore_ascii_case("lock_timeout") || value.contains("lock_timeout")
     };
-    let mut more = Vec::new();
-    if !settings.iter().any(is_chosen) && link.show("lock_timeout").await? == "0" {
-        more.push(("lock_timeout".into(), LOCK_TIMEOUT.into()));
+    let mut overrides = Vec::new();
+    if !settings.iter().any(sets_lock_timeout) && link.show("lock_timeout").await? == "0" {
+        overrides.push(("lock_timeout".into(), LOCK_TIMEOUT.into()));
     }
-    let is_strict = link.show("transaction_isolation").await? != "read committed";
+    let has_snapshot = link.show("transaction_isolation").await? != "read committed";
     Ok(Probe {
         link,
-        more,
-        is_strict,
+        overrides,
+        has_snapshot,
     })
 }
 
 /// Connects again if settings must be added: `reset` and `discard all` keep only those that a connection began with.
-async fn adjust(
+async fn apply_overrides(
     participant: Rc<Participant>,
     settings: Settings,
     probe: Result<Probe, Report>,
 ) -> Result<Link, Report> {
-    let Probe { link, more, .. } = probe?;
-    if more.is_empty() {
+    let Probe {
+        link, overrides, ..
+    } = probe?;
+    if overrides.is_empty() {
         return Ok(link);
     }
     link.close().await;
-    Link::open(participant, &[settings, more].concat()).await
+    Link::open(participant, &[settings, overrides].concat()).await
 }
 
 /// The client's settings, without those that say which user and which database: the participants have their own.
-fn settings(client: &mut Client, startup: &Startup) -> Result<Settings, End> {
+fn negotiate(client: &mut Client, startup: &Startup) -> Result<Settings, End> {
     let is_on = |value: &str| !matches!(value, "false" | "off" | "no" | "0");
     if startup.get("replication").is_some_and(is_on) {
         let message = "the coordinator has no log to replicate: connect to a participant";
@@ -149,7 +160,7 @@ fn settings(client: &mut Client, startup: &Startup) -> Result<Settings, End> {
         .partition(|(name, _)| name.starts_with("_pq_."));
     if startup.minor > 0 || !options.is_empty() {
         let options = options.iter().map(|(name, _)| name.as_str()).collect();
-        client.say(&Reply::NegotiateProtocolVersion(VERSION, options));
+        client.say(&Reply::NegotiateProtocolVersion(PROTOCOL_VERSION, options));
     }
     Ok(settings)
 }

@@ -15,7 +15,7 @@ impl Own {
     }
 
     /// The types of its parameters.
-    pub(super) fn parameters(&self) -> Vec<u32> {
+    pub(super) fn parameter_types(&self) -> Vec<u32> {
         match self {
             Own::Outcome(_, None) => vec![oid::TEXT],
             _ => Vec::new(),
@@ -42,12 +42,12 @@ impl Session {
             }
             Own::Id(_) => {
                 let gid = self.gid().await?;
-                self.row(own, &self.shared.manager.id_of(gid), extended)
+                self.send_row(own, &self.shared.manager.id_of(gid), extended)
             }
             Own::Outcome(_, id) => {
                 let id = id.as_deref().or(value).unwrap_or_default();
                 let outcome = self.outcome(id).await?;
-                self.row(own, outcome, extended)
+                self.send_row(own, outcome, extended)
             }
         };
         self.client.say(&Reply::CommandComplete(tag));
@@ -62,7 +62,7 @@ impl Session {
         if !modes.is_empty() {
             self.may_have_snapshot |= modes.contains("isolation");
             let command = format!("SET TRANSACTION{modes}");
-            self.ask_each(&self.enlisted(), &command).await?;
+            self.run_on_each(&self.enlisted(), &command).await?;
         }
         Ok(())
     }
@@ -75,8 +75,8 @@ impl Session {
             }
             self.warn("25P01", "there is no transaction in progress");
         }
-        let next = if chain {
-            Some(self.modes().await?)
+        let next_modes = if chain {
+            Some(self.current_modes().await?)
         } else {
             None
         };
@@ -84,20 +84,20 @@ impl Session {
             true => self.commit().await?,
             false => self.roll_back().await?,
         };
-        if let Some(modes) = next {
+        if let Some(modes) = next_modes {
             self.transaction.begin(&modes);
         }
         Ok(tag)
     }
 
     /// The modes of the transaction. A participant knows them best, because `set` can have changed them.
-    async fn modes(&mut self) -> Result<String, End> {
+    async fn current_modes(&mut self) -> Result<String, End> {
         let mut modes = self.transaction.modes.clone();
-        if let (Some(place), false) = (self.enlisted().first(), self.transaction.has_failed) {
-            let link = link_to(&mut self.links, *place)?;
+        if let (Some(index), false) = (self.enlisted().first(), self.transaction.has_failed) {
+            let link = link_to(&mut self.links, *index)?;
             let level = link.show("transaction_isolation").await?;
-            let reads = link.show("transaction_read_only").await? == "on";
-            let access = if reads { "only" } else { "write" };
+            let is_read_only = link.show("transaction_read_only").await? == "on";
+            let access = if is_read_only { "only" } else { "write" };
             let defers = modes.contains("deferrable") && !modes.contains("not deferrable");
             let defers = if defers { " deferrable" } else { "" };
             modes = format!(" isolation level {level} read {access}{defers}");
@@ -126,7 +126,7 @@ impl Session {
     }
 
     /// Adds a row with one text. The result is the command tag.
-    fn row(&mut self, own: &Own, text: &str, extended: Option<Format>) -> &'static str {
+    fn send_row(&mut self, own: &Own, text: &str, extended: Option<Format>) -> &'static str {
         if extended.is_none() {
             let column = own.column(Format::Text);
             let columns = column.into_iter().collect();

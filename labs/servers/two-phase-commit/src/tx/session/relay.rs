@@ -4,20 +4,20 @@ use super::{Client, End, Link};
 use crate::tx::route::Place;
 use crate::wire::{Format, Message, Reply, Report, Request};
 
-/// Passes one participant's answer on, up to `ReadyForQuery`, or as many `answers` as are due before a `Sync`. False if it was
+/// Passes one participant's answer on, up to `ReadyForQuery`, or as many `remaining` as are due before a `Sync`. False if it was
 /// an error.
 pub(super) async fn relay(
     link: &mut Link,
     client: &mut Client,
-    mut answers: Option<usize>,
+    mut remaining: Option<usize>,
 ) -> Result<bool, End> {
-    let (mut is_good, mut copies) = (true, false);
-    while answers != Some(0) {
+    let (mut succeeded, mut is_copying) = (true, false);
+    while remaining != Some(0) {
         let message = tokio::select! {
             biased;
             message = link.next() => message?,
-            rows = client.next(), if copies => {
-                copies = copy_in(link, &rows?).await?;
+            rows = client.next(), if is_copying => {
+                is_copying = copy_in(link, &rows?).await?;
                 continue;
             }
         };
@@ -25,17 +25,17 @@ pub(super) async fn relay(
             b'Z' => break,
             // The session reports settings, once for all participants.
             b'S' => continue,
-            b'G' => copies = true,
+            b'G' => is_copying = true,
             b'E' => {
-                (is_good, copies) = (false, false);
-                if answers.take().is_some() {
+                (succeeded, is_copying) = (false, false);
+                if remaining.take().is_some() {
                     link.send(&Request::Sync);
                     // If the error was fatal, the client must still get it.
-                    let _lost = link.flush().await;
+                    let _ = link.flush().await;
                 }
             }
             b'1' | b'2' | b'3' | b'T' | b'n' | b'C' | b'I' | b's' => {
-                answers = answers.map(|due| due - 1);
+                remaining = remaining.map(|count| count - 1);
             }
             _ => {}
         }
@@ -45,7 +45,7 @@ pub(super) async fn relay(
             _ => client.make_room().await?,
         }
     }
-    Ok(is_good)
+    Ok(succeeded)
 }
 
 /// Takes a client's message during `copy … from stdin`. False if it ends the rows.
@@ -66,13 +66,13 @@ async fn copy_in(link: &mut Link, message: &Message) -> Result<bool, End> {
 #[derive(Default)]
 pub(super) struct Merge {
     /// The end of the first answer, from its `CommandComplete` on: `SELECT 2`.
-    end: Vec<Message>,
+    trailer: Vec<Message>,
     /// Whether the rows of all answers are wanted.
-    unites: bool,
+    combines_rows: bool,
     rows: usize,
     /// The sum so far and its format, if the rows are numbers to be added.
     sum: Option<(i64, Format)>,
-    answers: usize,
+    responses: usize,
     has_failed: bool,
 }
 
@@ -80,7 +80,7 @@ impl Merge {
     /// For the answers of this place, whose first column has this format.
     pub fn new(place: &Place, format: Format) -> Merge {
         Merge {
-            unites: matches!(place, Place::Servers { .. }),
+            combines_rows: matches!(place, Place::Servers { .. }),
             sum: (*place == Place::Servers { counts: true }).then_some((0, format)),
             ..Merge::default()
         }
@@ -88,7 +88,7 @@ impl Merge {
 
     /// Adds a participant's answer, up to `ReadyForQuery`.
     pub async fn add(&mut self, link: &mut Link, client: &mut Client) -> Result<(), End> {
-        self.answers += 1;
+        self.responses += 1;
         loop {
             let message = link.next().await?;
             match message.kind() {
@@ -98,10 +98,10 @@ impl Merge {
                     self.has_failed = true;
                     client.forward(&message);
                 }
-                b'D' if self.unites => self.add_row(&message, client),
-                _ if self.answers > 1 => {}
-                b'C' => self.end.push(message),
-                _ if !self.end.is_empty() => self.end.push(message),
+                b'D' if self.combines_rows => self.add_row(&message, client),
+                _ if self.responses > 1 => {}
+                b'C' => self.trailer.push(message),
+                _ if !self.trailer.is_empty() => self.trailer.push(message),
                 _ => client.forward(&message),
             }
             client.make_room().await?;
@@ -109,10 +109,10 @@ impl Merge {
     }
 
     /// A participant has refused to begin the transaction, so it has no other answer.
-    pub fn refuse(&mut self, why: Report, client: &mut Client) {
+    pub fn fail(&mut self, err: Report, client: &mut Client) {
         if !self.has_failed {
             self.has_failed = true;
-            client.say(&Reply::ErrorResponse(why));
+            client.say(&Reply::ErrorResponse(err));
         }
     }
 
@@ -133,7 +133,7 @@ impl Merge {
     }
 
     /// Ends the answer. False if it was an error.
-    pub fn end(self, client: &mut Client) -> bool {
+    pub fn finish(self, client: &mut Client) -> bool {
         if self.has_failed {
             return false;
         }
@@ -144,7 +144,7 @@ impl Merge {
             };
             client.say(&Reply::DataRow(vec![Some(&value)]));
         }
-        for message in &self.end {
+        for message in &self.trailer {
             let tag = format!("SELECT {}", self.rows);
             match message.kind() == b'C' && self.rows > 0 && self.sum.is_none() {
                 true => client.say(&Reply::CommandComplete(&tag)),

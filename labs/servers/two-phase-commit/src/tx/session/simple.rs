@@ -1,6 +1,6 @@
 //! The simple protocol: one message with one or more statements.
 
-use super::{End, Link, Question, Session, link_to};
+use super::{Batch, End, Link, Session, link_to};
 use crate::sql::Source;
 use crate::tx::route::{Effect, Place, Plan};
 use crate::wire::{Message, Reply, Report, Request, Status};
@@ -9,48 +9,50 @@ use std::rc::Rc;
 
 impl Session {
     /// Answers `Query`. It ends a series of the extended protocol that has had no `Sync`.
-    pub(super) async fn query(&mut self, message: &Message) -> Result<(), End> {
+    pub(super) async fn handle_query(&mut self, message: &Message) -> Result<(), End> {
         if !self.interrupt_series().await? {
             return Ok(());
         }
         self.names.statements.remove("");
-        let done = match Request::read(message) {
-            Ok(Some(Request::Query(sql))) => self.run_all(sql, message).await,
+        let result = match Request::read(message) {
+            Ok(Some(Request::Query(sql))) => self.run_query(sql, message).await,
             Ok(_) => Ok(()),
-            Err(why) => Err(Report::from(&why).into()),
+            Err(err) => Err(Report::from(&err).into()),
         };
-        self.survive(done)?;
+        self.report_nonfatal(result)?;
         self.end_implicitly().await?;
-        self.ready().await
+        self.send_ready().await
     }
 
-    async fn run_all(&mut self, sql: &str, message: &Message) -> Result<(), End> {
+    async fn run_query(&mut self, sql: &str, message: &Message) -> Result<(), End> {
         let source = self.source(sql);
         let is_plain =
             |plan: &Plan| matches!(plan.place, Place::One(_)) && plan.effect == Effect::None;
         // The first plan. If every plan is the same plain one, the whole query is sent in one piece.
-        let (mut first, mut is_one_piece) = (None, true);
-        let (mut has_ended, mut ends_early) = (false, false);
+        let (mut first_plan, mut can_forward_whole) = (None, true);
+        let (mut has_ended, mut ends_midway) = (false, false);
         for statement in source.statements() {
             let plan = match self.shared.router.plan(&statement?, &self.names) {
                 Err(report) if report.sqlstate() == "42601" => return Err(report.into()),
                 // Any other refusal comes when the statements before it have run.
                 plan => plan.ok(),
             };
-            ends_early |= has_ended;
+            ends_midway |= has_ended;
             has_ended = plan.as_ref().is_some_and(Plan::ends_transaction);
-            match &first {
-                None => first = Some(plan),
-                Some(first) => {
-                    is_one_piece &= plan == *first && plan.as_ref().is_some_and(is_plain)
+            match &first_plan {
+                None => first_plan = Some(plan),
+                Some(first_plan) => {
+                    can_forward_whole &= plan == *first_plan && plan.as_ref().is_some_and(is_plain)
                 }
             }
         }
-        match first {
+        match first_plan {
             None => self.client.say(&Reply::EmptyQueryResponse),
-            Some(Some(plan)) if is_one_piece => _ = self.run(&plan, message.as_bytes()).await?,
+            Some(Some(plan)) if can_forward_whole => {
+                _ = self.run(&plan, message.as_bytes()).await?
+            }
             Some(_) => {
-                if ends_early {
+                if ends_midway {
                     self.check_syntax(&source).await?;
                 }
                 self.run_each(&source).await?;
@@ -65,33 +67,33 @@ impl Session {
         for statement in source.statements() {
             let statement = statement?;
             let plan = self.shared.router.plan(&statement, &self.names);
-            let place = match plan.map(|plan| plan.place) {
-                Ok(Place::One(place)) => place,
+            let index = match plan.map(|plan| plan.place) {
+                Ok(Place::One(index)) => index,
                 Ok(Place::Here(_)) | Err(_) => continue,
                 Ok(_) => self.names.reachable,
             };
-            texts[place].extend([statement.text, "\n;"]);
+            texts[index].extend([statement.text, "\n;"]);
         }
-        for (place, sql) in texts.into_iter().enumerate() {
+        for (index, sql) in texts.into_iter().enumerate() {
             if sql.is_empty() {
                 continue;
             }
             // A database refuses to prepare several statements, but only after it has parsed them. That refusal has no
             // position in the text. It would end a transaction, so a connection without one is asked.
             let sql = sql + "select 1";
-            let link = link_to(&mut self.links, place)?;
-            let answer = if link.status == Status::Idle {
+            let link = link_to(&mut self.links, index)?;
+            let result = if link.status == Status::Idle {
                 link.ask(&sql).await?
             } else {
-                let participant = Rc::clone(&self.shared.participants[place]);
-                let settings = self.told.clone().into_iter();
+                let participant = Rc::clone(&self.shared.participants[index]);
+                let settings = self.reported_settings.clone().into_iter();
                 let settings: Vec<_> = settings
-                    .filter(|(name, _)| super::is_format(name))
+                    .filter(|(name, _)| super::is_format_setting(name))
                     .collect();
                 Link::open(participant, &settings).await?.ask(&sql).await?
             };
-            if let Some(why) = answer.err().filter(|why| why.get(b'P').is_some()) {
-                return Err(Report::error(why.sqlstate(), why.message()).into());
+            if let Some(err) = result.err().filter(|err| err.get(b'P').is_some()) {
+                return Err(Report::error(err.sqlstate(), err.message()).into());
             }
         }
         Ok(())
@@ -116,21 +118,21 @@ impl Session {
 
     /// Runs one statement; `query` is the message with it. False if a participant has answered with an error.
     async fn run(&mut self, plan: &Plan, query: &[u8]) -> Result<bool, End> {
-        self.before(plan).await?;
+        self.before_statement(plan).await?;
         if let Place::Here(own) = &plan.place {
             self.run_own(own, None, None).await?;
         } else {
-            let question = Question {
+            let batch = Batch {
                 place: &plan.place,
                 messages: query,
                 extended: None,
-                answers: None,
+                expected_responses: None,
             };
-            if !self.exchange(question).await? {
+            if !self.exchange(batch).await? {
                 return Ok(false);
             }
         }
-        self.after(plan);
+        self.after_statement(plan);
         Ok(true)
     }
 }

@@ -30,7 +30,7 @@ pub(super) struct Transaction {
     /// The first participant whose data it has used.
     pub first_used: Option<usize>,
     /// Whether it has changed a setting of the session.
-    pub has_set: bool,
+    pub has_changed_settings: bool,
     /// Its identifier, if the client has asked for it.
     pub id: Option<Gid>,
 }
@@ -73,9 +73,9 @@ impl Session {
     /// The participants at which the transaction has begun.
     pub(super) fn enlisted(&self) -> Vec<usize> {
         let has_begun = |link: &Link| link.status != Status::Idle;
-        let places = 0..self.links.len();
-        let places = places.filter(|place| self.links[*place].as_ref().is_ok_and(has_begun));
-        places.collect()
+        let indexes = 0..self.links.len();
+        let indexes = indexes.filter(|index| self.links[*index].as_ref().is_ok_and(has_begun));
+        indexes.collect()
     }
 
     /// Ends the transaction that the session has begun, if there is one.
@@ -83,8 +83,8 @@ impl Session {
         if self.transaction.mode != Mode::Implicit {
             return Ok(());
         }
-        let done = self.commit().await;
-        self.survive(done.map(|_tag| ()))
+        let result = self.commit().await;
+        self.report_nonfatal(result.map(|_tag| ()))
     }
 
     /// Commits the transaction. The result is the command tag; an error says why the transaction was rolled back.
@@ -95,92 +95,96 @@ impl Session {
         if self.transaction.has_failed {
             return self.roll_back().await;
         }
-        let (key, places) = (Rc::clone(&self.key), self.enlisted());
-        let _busy = key.is_used_at(&places);
-        let done = match self.writers(&places).await {
+        let (key, indexes) = (Rc::clone(&self.key), self.enlisted());
+        let _busy = key.is_used_at(&indexes);
+        let result = match self.find_writers(&indexes).await {
             Ok(writers) if writers.len() > 1 || self.transaction.id.is_some() => {
-                self.commit_everywhere(&writers).await
+                self.commit_two_phase(&writers).await
             }
-            Ok(writers) if writers.is_empty() => self.commit_at(&places).await,
-            Ok(writers) => self.commit_at(&writers).await,
+            Ok(writers) if writers.is_empty() => self.commit_one_phase(&indexes).await,
+            Ok(writers) => self.commit_one_phase(&writers).await,
             Err(end) => Err(end),
         };
-        if done.is_err() {
+        if result.is_err() {
             // The client needs the first error, and a lost connection shows at its next use.
-            let _lost = self.roll_back().await;
-            return done.map(|()| "ROLLBACK");
+            let _ = self.roll_back().await;
+            return result.map(|()| "ROLLBACK");
         }
         self.transaction = Transaction::default();
-        if let Err(why) = self.ask_each(&self.enlisted(), "COMMIT").await {
+        if let Err(err) = self.run_on_each(&self.enlisted(), "COMMIT").await {
             let message = format!(
-                "the transaction is committed, but a database that it has only read says: {why}"
+                "the transaction is committed, but a database that it has only read says: {err}"
             );
             self.warn("01000", &message);
         }
         Ok("COMMIT")
     }
 
-    /// Those of `places` that have written or locked a row. Only a database knows: a view or a function may do both.
-    async fn writers(&mut self, places: &[usize]) -> Result<Vec<usize>, End> {
-        if self.transaction.id.is_some() && places.is_empty() {
+    /// Those of `indexes` that have written or locked a row. Only a database knows: a view or a function may do both.
+    async fn find_writers(&mut self, indexes: &[usize]) -> Result<Vec<usize>, End> {
+        if self.transaction.id.is_some() && indexes.is_empty() {
             // Its outcome must be known even if it has changed nothing, so a participant must prepare it.
-            self.ask_each(&[self.names.reachable], "BEGIN").await?;
+            self.run_on_each(&[self.names.reachable], "BEGIN").await?;
             return Ok(vec![self.names.reachable]);
         }
-        if self.transaction.id.is_some() || places.len() < 2 {
-            return Ok(places.to_vec());
+        if self.transaction.id.is_some() || indexes.len() < 2 {
+            return Ok(indexes.to_vec());
         }
-        let has_written = |place: &usize| self.links[*place].as_ref().is_ok_and(|l| l.has_written);
+        let has_written = |index: &usize| {
+            self.links[*index]
+                .as_ref()
+                .is_ok_and(|link| link.has_written)
+        };
         let (mut writers, others): (Vec<usize>, Vec<usize>) =
-            places.iter().copied().partition(has_written);
-        let question = "select pg_current_xact_id_if_assigned() is not null";
-        let answers = others.iter().zip(self.ask_each(&others, question).await?);
-        let answers = answers.filter(|(_, answer)| answer.rows != ["f"]);
-        writers.extend(answers.map(|(place, _)| *place));
+            indexes.iter().copied().partition(has_written);
+        let sql = "select pg_current_xact_id_if_assigned() is not null";
+        let responses = others.iter().zip(self.run_on_each(&others, sql).await?);
+        let responses = responses.filter(|(_, response)| response.rows != ["f"]);
+        writers.extend(responses.map(|(index, _)| *index));
         Ok(writers)
     }
 
     /// A plain commit.
-    async fn commit_at(&mut self, places: &[usize]) -> Result<(), End> {
-        match self.ask_each(places, "COMMIT").await {
-            Ok(answers) if answers.iter().all(|answer| answer.tag == "COMMIT") => Ok(()),
+    async fn commit_one_phase(&mut self, indexes: &[usize]) -> Result<(), End> {
+        match self.run_on_each(indexes, "COMMIT").await {
+            Ok(responses) if responses.iter().all(|response| response.tag == "COMMIT") => Ok(()),
             Ok(_) => {
                 Err(Report::error("40000", "a database has rolled the transaction back").into())
             }
-            Err(why) if why.is_fatal() => {
+            Err(err) if err.is_fatal() => {
                 let message = format!(
                     "whether the transaction is committed is not known: {}",
-                    why.message()
+                    err.message()
                 );
                 let hint = "Connect again and look. If a transaction sends \"select tx_id()\" before its commit, \
                             \"select tx_outcome('ID')\" answers this question.";
                 Err(Report::fatal("08007", message).hint(hint).into())
             }
-            Err(why) => Err(why.into()),
+            Err(err) => Err(err.into()),
         }
     }
 
     /// Two-phase commit.
-    async fn commit_everywhere(&mut self, writers: &[usize]) -> Result<(), End> {
+    async fn commit_two_phase(&mut self, writers: &[usize]) -> Result<(), End> {
         let (shared, gid) = (Rc::clone(&self.shared), self.gid().await?);
         let mut lent: Vec<(usize, Link)> = Vec::with_capacity(writers.len());
-        for place in writers {
-            let schema = &shared.participants[*place].schema;
+        for index in writers {
+            let schema = &shared.participants[*index].schema;
             let message =
                 format!("the connection to the database of {schema} was lost during a commit");
             let lost = Err(Report::fatal("08006", message).hint("Connect again."));
-            lent.push((*place, std::mem::replace(&mut self.links[*place], lost)?));
+            lent.push((*index, std::mem::replace(&mut self.links[*index], lost)?));
         }
         self.transaction.id = None;
         let (decided, links) = shared.manager.commit(gid, lent).await;
-        for (place, link) in links {
-            self.links[place] = Ok(link);
+        for (index, link) in links {
+            self.links[index] = Ok(link);
         }
-        self.pass_notices();
+        self.forward_notices();
         match decided {
-            Decided::Committed(open) => {
-                for place in open {
-                    let schema = &shared.participants[place].schema;
+            Decided::Committed(unconfirmed) => {
+                for index in unconfirmed {
+                    let schema = &shared.participants[index].schema;
                     let message = format!(
                         "the transaction is committed, and the database of {schema} has not confirmed it yet: \
                          until then it shows the old rows"
@@ -190,17 +194,17 @@ impl Session {
                 Ok(())
             }
             // `ROLLBACK PREPARED` does not undo `set`, so the databases would differ from now on.
-            Decided::Aborted(why) if self.transaction.has_set => {
+            Decided::Aborted(err) if self.transaction.has_changed_settings => {
                 let hint = "The transaction is rolled back, but its SET cannot be: connect again. SET LOCAL avoids this.";
-                Err(Report::fatal(why.sqlstate(), why.message())
+                Err(Report::fatal(err.sqlstate(), err.message())
                     .hint(hint)
                     .into())
             }
-            Decided::Aborted(why) => Err(why.into()),
-            Decided::Unknown(why) => {
+            Decided::Aborted(err) => Err(err.into()),
+            Decided::Unknown(err) => {
                 let id = shared.manager.id_of(gid);
                 let message = format!(
-                    "the coordinator has stopped, so the outcome of transaction {id} is not known yet: {why}"
+                    "the coordinator has stopped, so the outcome of transaction {id} is not known yet: {err}"
                 );
                 let hint = format!("Connect again and send: select tx_outcome('{id}')");
                 Err(Report::fatal("08007", message).hint(hint).into())
@@ -220,7 +224,7 @@ impl Session {
     /// Rolls the transaction back. The result is the command tag.
     pub(super) async fn roll_back(&mut self) -> Result<&'static str, End> {
         self.forget_transaction();
-        self.ask_each(&self.enlisted(), "ROLLBACK").await?;
+        self.run_on_each(&self.enlisted(), "ROLLBACK").await?;
         Ok("ROLLBACK")
     }
 
@@ -236,7 +240,7 @@ impl Session {
     pub(super) async fn spread_failure(&mut self) -> Result<(), End> {
         for link in self.links.iter_mut().flatten() {
             if link.status == Status::InTransaction {
-                let _refused = link
+                let _expected_error = link
                     .ask("\"tx-server: the transaction has failed\"")
                     .await?;
             }
@@ -245,23 +249,23 @@ impl Session {
     }
 
     /// Sends a command to each of these participants at once, and reads all answers. A lost connection is reported first.
-    pub(super) async fn ask_each(
+    pub(super) async fn run_on_each(
         &mut self,
-        places: &[usize],
+        indexes: &[usize],
         sql: &str,
     ) -> Result<Vec<Answer>, Report> {
-        for place in places {
+        for index in indexes {
             // A connection that is lost has no answer either.
-            let _lost = link_to(&mut self.links, *place)?.start(sql).await;
+            let _ = link_to(&mut self.links, *index)?.start(sql).await;
         }
-        let (mut answers, mut lost) = (Vec::new(), Ok(()));
-        for place in places {
-            match link_to(&mut self.links, *place)?.answer().await {
-                Ok(answer) => answers.push(answer),
-                Err(why) => (self.links[*place], lost) = (Err(why.clone()), Err(why)),
+        let (mut responses, mut lost) = (Vec::new(), Ok(()));
+        for index in indexes {
+            match link_to(&mut self.links, *index)?.answer().await {
+                Ok(response) => responses.push(response),
+                Err(err) => (self.links[*index], lost) = (Err(err.clone()), Err(err)),
             }
         }
-        self.pass_notices();
-        lost.and(answers.into_iter().collect())
+        self.forward_notices();
+        lost.and(responses.into_iter().collect())
     }
 }
