@@ -1,7 +1,7 @@
 //! `cache-server`: a cache server that speaks memcached's text protocol. This file contains only
 //! the options; see `net.rs`.
 
-#![allow(dead_code)] // the tests of the library over the same files use the rest
+#![allow(dead_code)] // The library shares these modules, and only its tests use some items.
 
 mod net;
 mod serve;
@@ -40,13 +40,13 @@ fn main() -> ExitCode {
 }
 
 fn parse_arguments(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
-    let (mut address, mut config) = ("127.0.0.1:11211".to_string(), NetConfig::default());
+    let mut address = "127.0.0.1:11211".to_string();
+    let mut config = NetConfig::default();
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => address = options.text()?,
             "--memory" => {
-                let memory = parse_size(&options.text()?);
-                config.store.memory = memory
+                config.store.memory = parse_size(&options.text()?)
                     .ok_or_else(|| options.needs("a size of at least 1m, such as 64m or 2g"))?;
             }
             "--threads" => {
@@ -76,8 +76,11 @@ fn parse_size(text: &str) -> Option<usize> {
         b'g' | b'G' => (&text[..text.len() - 1], 30),
         _ => return None,
     };
-    let bytes = number.parse::<usize>().ok()?.checked_mul(1 << shift);
-    bytes.filter(|bytes| *bytes > 0)
+    number
+        .parse::<usize>()
+        .ok()?
+        .checked_mul(1 << shift)
+        .filter(|bytes| *bytes > 0)
 }
 
 async fn serve((address, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {

@@ -65,6 +65,7 @@ impl Default for NetConfig {
 
 /// How long a shutdown waits for answers that are being written.
 const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Serves clients of `listener` until `shutdown` is ready. Then it sends the answers that were
 /// already started. Fails if the system cannot create the threads.
 pub async fn run(
@@ -77,12 +78,14 @@ pub async fn run(
     let workers: Vec<Worker> = (0..threads)
         .map(|_| Worker::start(&server))
         .collect::<io::Result<_>>()?;
+
     tokio::select! {
         biased;
         _ = shutdown => {}
         () = server.keep_time() => {}
         () = accept(&listener, &server, &workers) => {}
     }
+
     drop(listener);
     // All threads are notified before the first one is awaited.
     let threads: Vec<_> = workers.into_iter().map(Worker::stop).collect();
@@ -100,6 +103,7 @@ async fn accept(listener: &TcpListener, server: &Arc<Server>, workers: &[Worker]
         let Ok(stream) = stream.into_std() else {
             continue;
         };
+
         let server = Arc::clone(server);
         worker.handle.spawn(async move {
             // From now on, the socket belongs to this thread's event loop.
@@ -123,14 +127,16 @@ impl Worker {
         let handle = runtime.handle().clone();
         let (stop, stopped) = oneshot::channel();
         let server = Arc::clone(server);
-        let thread = std::thread::Builder::new().name("cache-worker".into());
-        let thread = thread.spawn(move || {
-            runtime.block_on(async {
-                let _ = stopped.await;
-                // Clients that still have not read their answers lose them.
-                let _ = timeout(FINAL_WRITE_TIMEOUT, server.wait_for_writers()).await;
-            });
-        })?;
+
+        let thread = std::thread::Builder::new()
+            .name("cache-worker".into())
+            .spawn(move || {
+                runtime.block_on(async {
+                    let _ = stopped.await;
+                    // Clients that still have not read their answers lose them.
+                    let _ = timeout(FINAL_WRITE_TIMEOUT, server.wait_for_writers()).await;
+                });
+            })?;
         Ok(Worker {
             handle,
             stop,
@@ -203,7 +209,8 @@ impl Server {
     /// Counts the seconds. Each request needs the time, and a system call for it would take longer
     /// than finding a key. [`run`] calls this; without it, the store's time stands still.
     pub async fn keep_time(&self) {
-        let (started, mut ticker) = (Instant::now(), interval(Duration::from_secs(1)));
+        let started = Instant::now();
+        let mut ticker = interval(Duration::from_secs(1));
         loop {
             ticker.tick().await;
             self.now.store(started.elapsed().as_secs() as u32, Relaxed);
@@ -222,12 +229,15 @@ impl Shelf for &Server {
     fn with<R>(&mut self, key: &Key, work: impl FnOnce(&mut Store) -> R) -> R {
         (&self.store).with(key, work)
     }
+
     fn flush(&mut self, at: Tick, clock: Clock) {
         (&self.store).flush(at, clock);
     }
+
     fn stats(&mut self) -> Stats {
         (&self.store).stats()
     }
+
     fn facts(&mut self) -> Vec<(&'static str, String)> {
         vec![
             ("pid", std::process::id().to_string()),
@@ -246,10 +256,11 @@ impl Shelf for &Server {
 }
 
 /// The date, in seconds since 1970.
-#[allow(clippy::disallowed_types)] // a server has no simulator whose date it could ask for
+#[allow(clippy::disallowed_types)] // A real server has no simulator to ask for the time.
 fn unix_time() -> i64 {
-    let date = std::time::UNIX_EPOCH.elapsed();
-    date.map_or(0, |date| date.as_secs() as i64)
+    std::time::UNIX_EPOCH
+        .elapsed()
+        .map_or(0, |elapsed| elapsed.as_secs() as i64)
 }
 
 /// Adds to a counter as long as this value exists, however the task that owns it ends.

@@ -5,11 +5,8 @@
 
 mod meta;
 
-use cache::Key;
-use cache::Store;
 use cache::wire::{Command, Keys, Refusal, Request};
-use cache::{Clock, Expiry, Tick, expiry};
-use cache::{Counted, Delta, Item, Mode, Stats, Stored};
+use cache::{Clock, Counted, Delta, Expiry, Item, Key, Mode, Stats, Store, Stored, Tick, expiry};
 
 /// An answer that reaches this length in bytes is sent before it continues.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -42,9 +39,11 @@ impl Shelf for Store {
     fn with<R>(&mut self, _: &Key, work: impl FnOnce(&mut Store) -> R) -> R {
         work(self)
     }
+
     fn flush(&mut self, at: Tick, clock: Clock) {
         Store::flush(self, at, clock);
     }
+
     fn stats(&mut self) -> Stats {
         Store::stats(self)
     }
@@ -98,8 +97,8 @@ fn execute(
             exptime,
             value,
         } => {
-            let (mode, flags, expiry) = (*mode, *flags, expiry(*exptime, clock));
-            let put = |store: &mut Store| store.put(mode, key, value, flags, expiry, clock);
+            let expiry = expiry(*exptime, clock);
+            let put = |store: &mut Store| store.put(*mode, key, value, *flags, expiry, clock);
             match shelf.with(key, put) {
                 Stored::Stored => "STORED",
                 Stored::NotStored => "NOT_STORED",
@@ -116,16 +115,20 @@ fn execute(
             }
             TOO_LARGE
         }
-        Command::Delete { key } => match shelf.with(key, |store| store.delete(key, clock)) {
-            true => "DELETED",
-            false => "NOT_FOUND",
-        },
+        Command::Delete { key } => {
+            if shelf.with(key, |store| store.delete(key, clock)) {
+                "DELETED"
+            } else {
+                "NOT_FOUND"
+            }
+        }
         Command::Count { key, delta } => count(key, *delta, shelf, clock, out),
         Command::Touch { key, exptime } => {
             let expiry = expiry(*exptime, clock);
-            match shelf.with(key, |store| store.touch(key, expiry, clock)) {
-                true => "TOUCHED",
-                false => "NOT_FOUND",
+            if shelf.with(key, |store| store.touch(key, expiry, clock)) {
+                "TOUCHED"
+            } else {
+                "NOT_FOUND"
             }
         }
         Command::Meta(meta) => return meta::serve(meta, shelf, clock, out),
@@ -137,6 +140,7 @@ fn execute(
         Command::Quit => return Then::Close,
         Command::Refused(err) => err.as_str(),
     };
+
     put_line(line, out);
     match command {
         Command::Refused(Refusal::LongLine) => Then::Close,
@@ -166,6 +170,7 @@ fn get(
             return Then::Again;
         }
     }
+
     put_line("END", out);
     Then::Continue
 }
@@ -179,6 +184,7 @@ fn put_item(item: &Item<'_>, cas: bool, out: &mut Vec<u8>) {
     if cas {
         put_number(" ", item.cas.0, out);
     }
+
     out.extend_from_slice(b"\r\n");
     out.extend_from_slice(item.value);
     out.extend_from_slice(b"\r\n");
@@ -222,6 +228,7 @@ fn stats(group: &[u8], shelf: &mut impl Shelf, clock: Clock, out: &mut Vec<u8>) 
             out.extend_from_slice(part.as_bytes());
         }
     };
+
     match group {
         b"" => {
             put("version", &VERSION["VERSION ".len()..]);

@@ -5,9 +5,7 @@
 //! lock is held for one step on one key, and never while a thread waits for a client.
 
 use crate::serve::Shelf;
-use cache::Key;
-use cache::{Clock, Stats, Tick};
-use cache::{Store, StoreConfig};
+use cache::{Clock, Key, Stats, Store, StoreConfig, Tick};
 use hash_ring::hash_key;
 // `lib.rs` of the library can replace the standard library's locks for a test.
 use crate::sync::{Mutex, MutexGuard};

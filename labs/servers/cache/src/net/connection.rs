@@ -131,6 +131,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
             },
             Err(close) => close,
         };
+
         let written = match close {
             Close::Now => return,
             Close::Gracefully => Ok(()),
@@ -150,12 +151,12 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         if self.input.last() != Some(&b'\n') && self.is_line_incomplete() {
             return self.reserve(self.input.capacity());
         }
+
         let input = take(&mut self.input);
-        let (mut output, mut used) = (OUTPUT.take(), 0);
-        let (normal_limit, get_limit) = (
-            self.server.config.store.item_max,
-            self.server.config.buffers_max,
-        );
+        let mut output = OUTPUT.take();
+        let mut used = 0;
+        let normal_limit = self.server.config.store.item_max;
+        let get_limit = self.server.config.buffers_max;
         loop {
             let (consumed, request) = self.decoder.advance(&input[used..]);
             let stuck = consumed == 0
@@ -164,9 +165,11 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
                     .is_some_and(|request| !is_line_too_long(request));
             assert!(
                 consumed <= input.len() - used && !stuck,
-                "`Decoder::advance` (task 1.5) has used up {consumed} of {} bytes: a request uses up at least one",
+                "`Decoder::advance` (task 1.5) has used up {consumed} of {} bytes: a request uses \
+                 up at least one",
                 input.len() - used
             );
+
             if request.as_ref().is_some_and(is_line_too_long)
                 && self.max_line_len < get_limit
                 && is_get(&input[used..])
@@ -174,11 +177,13 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
                 self.reset_decoder(get_limit);
                 continue;
             }
+
             used += consumed;
             let Some(mut request) = request else { break };
             if self.max_line_len != normal_limit {
                 self.reset_decoder(normal_limit);
             }
+
             if is_http(&request, &input[..used]) {
                 self.write(&mut output, input.capacity()).await?;
                 return Err(Close::Gracefully);
@@ -186,6 +191,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
             self.execute(&mut request, &mut output, input.capacity())
                 .await?;
         }
+
         self.keep_partial_request(input, used)?;
         self.write(&mut output, 0).await?;
         recycle(output, &OUTPUT, 2 * FLUSH_BYTES);
@@ -194,22 +200,26 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
 
     /// Starts over with a decoder that has this limit. The next byte has to begin a request.
     fn reset_decoder(&mut self, max_line_len: usize) {
-        (self.decoder, self.max_line_len) = (Decoder::new(max_line_len), max_line_len);
+        self.decoder = Decoder::new(max_line_len);
+        self.max_line_len = max_line_len;
     }
 
     /// Answers the first request of memcached's binary protocol with the error for an unknown
     /// command.
     async fn reject_binary(&mut self) -> Close {
         const TEXT: &[u8] = b"Unknown command: this server speaks the text protocol only";
+        const STATUS_UNKNOWN_COMMAND: u8 = 0x81;
+
         let mut header = [0; 24];
-        let length = self.input.len().min(header.len());
-        let request = &self.input[..length];
-        header[1] = request.get(1).copied().unwrap_or(0);
-        // The client's own mark on the request, which the answer repeats.
-        if let Some(opaque) = request.get(12..16) {
+        header[0] = BINARY_MAGIC + 1;
+        header[7] = STATUS_UNKNOWN_COMMAND;
+        header[11] = TEXT.len() as u8;
+        // A response echoes the request's opcode and its opaque tag.
+        header[1] = self.input.get(1).copied().unwrap_or(0);
+        if let Some(opaque) = self.input.get(12..16) {
             header[12..16].copy_from_slice(opaque);
         }
-        (header[0], header[7], header[11]) = (BINARY_MAGIC + 1, 0x81, TEXT.len() as u8);
+
         let mut response = [&header[..], TEXT].concat();
         match self.write(&mut response, 0).await {
             Ok(()) => Close::Gracefully,
@@ -253,9 +263,11 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
             input.extend_from_slice(buffer.filled());
             Poll::Ready(io::Result::Ok(buffer.filled().len()))
         });
-        let count = match is_mid_request {
-            true => timeout(patience, read).await.map_err(|_| Close::Now)??,
-            false => read.await?,
+
+        let count = if is_mid_request {
+            timeout(patience, read).await.map_err(|_| Close::Now)??
+        } else {
+            read.await?
         };
         if count == 0 { Err(Close::Now) } else { Ok(()) }
     }
@@ -277,6 +289,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
             recycle(input_bytes, &INPUT, SMALL_BUFFER_BYTES);
             return self.reserve(0);
         }
+
         self.input = match used {
             0 => input_bytes,
             _ => input_bytes[used..].to_vec(),
@@ -293,6 +306,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         if output.is_empty() {
             return Ok(());
         }
+
         let first_attempt = poll_fn(|cx| {
             let written = Pin::new(&mut self.stream).poll_write(cx, output);
             Poll::Ready(written)
@@ -302,10 +316,11 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
             Poll::Ready(written) => written?,
             Poll::Pending => 0,
         };
+
         if written < output.len() {
             // An error message in the middle of an answer would be useless.
-            let room = self.reserve(self.input.capacity() + input_bytes + output.capacity());
-            room.map_err(|_| Close::Now)?;
+            self.reserve(self.input.capacity() + input_bytes + output.capacity())
+                .map_err(|_| Close::Now)?;
             let server = self.server;
             let _blocked = CounterGuard::new(&server.blocked_writers, 1);
             while written < output.len() {

@@ -6,10 +6,8 @@
 use super::{NOT_A_NUMBER, OUT_OF_MEMORY, Shelf, TOO_LARGE, Then, put_line, put_number};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD as STANDARD;
-use cache::Store;
 use cache::wire::{Meta, Verb};
-use cache::{Clock, Expiry, expiry};
-use cache::{Counted, Delta, Item, Marks, Mode, Stored};
+use cache::{Clock, Counted, Delta, Expiry, Item, Marks, Mode, Store, Stored, expiry};
 
 pub(super) fn serve(
     meta: &Meta<'_>,
@@ -35,14 +33,17 @@ pub(super) fn serve(
 /// `Z`. `X` means that the value is stale. Like all of these functions, it returns whether a client
 /// with the flag `q` wants no answer.
 fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
-    let (key, options) = (&meta.key, &meta.options);
+    let key = &meta.key;
+    let options = &meta.options;
     let create_with = options.vivify.filter(|_| store.peek(key, clock).is_none());
     if let Some(exptime) = create_with {
         store.put(Mode::Add, key, b"", 0, expiry(exptime, clock), clock);
     }
-    let item = match options.no_use {
-        true => store.peek(key, clock),
-        false => store.get(key, clock),
+
+    let item = if options.no_use {
+        store.peek(key, clock)
+    } else {
+        store.get(key, clock)
     };
     let Some(item) = item else {
         out.extend_from_slice(b"EN");
@@ -50,6 +51,7 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
         out.extend_from_slice(b"\r\n");
         return true;
     };
+
     let marks = item.marks;
     let expires_soon = || match (
         item.expiry,
@@ -59,6 +61,7 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
         _ => false,
     };
     let wins = !marks.won && (create_with.is_some() || marks.stale || expires_soon());
+
     put_code(options.value.then_some(item.value.len()), out);
     put_flags(meta, b"stcflh", Some(&item), clock, out);
     for (is_set, letter) in [(marks.won, b" Z"), (marks.stale, b" X"), (wins, b" W")] {
@@ -71,6 +74,7 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
         out.extend_from_slice(item.value);
         out.extend_from_slice(b"\r\n");
     }
+
     if wins {
         store.mark(key, Marks { won: true, ..marks });
     }
@@ -83,7 +87,8 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
 /// `ms`. With the flag `I`, a value that is older than the existing one is stored, and marked as
 /// stale.
 fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
-    let (key, options) = (&meta.key, &meta.options);
+    let key = &meta.key;
+    let options = &meta.options;
     let mode = match (options.mode.unwrap_or(b'S'), options.cas) {
         (b'S' | b'R', Some(cas)) => Mode::Cas(cas),
         (b'S', None) => Mode::Set,
@@ -91,11 +96,9 @@ fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut
         (b'E', _) => Mode::Add,
         (b'A', _) => Mode::Append,
         (b'P', _) => Mode::Prepend,
-        _ => {
-            put_line("CLIENT_ERROR invalid mode for ms M token", out);
-            return false;
-        }
+        _ => return fail("CLIENT_ERROR invalid mode for ms M token", out),
     };
+
     let expires = options
         .ttl
         .map_or(Expiry::Never, |exptime| expiry(exptime, clock));
@@ -118,6 +121,7 @@ fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut
         }
         _ => store.put(mode, key, value, flags, expires, clock),
     };
+
     let code = match stored {
         Stored::Stored => "HD",
         Stored::NotStored => "NS",
@@ -135,7 +139,8 @@ fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut
 
 /// `md`
 fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
-    let (key, options) = (&meta.key, &meta.options);
+    let key = &meta.key;
+    let options = &meta.options;
     let code = match (store.peek(key, clock).map(|item| item.cas), options.cas) {
         (None, _) => "NF",
         (Some(cas), Some(expected)) if cas != expected => "EX",
@@ -143,8 +148,13 @@ fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -
             if let Some(exptime) = options.ttl {
                 store.touch(key, expiry(exptime, clock), clock);
             }
-            let (stale, won) = (true, false);
-            store.mark(key, Marks { stale, won });
+            store.mark(
+                key,
+                Marks {
+                    stale: true,
+                    won: false,
+                },
+            );
             "HD"
         }
         _ => {
@@ -152,6 +162,7 @@ fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -
             "HD"
         }
     };
+
     out.extend_from_slice(code.as_bytes());
     put_flags(meta, b"", None, clock, out);
     out.extend_from_slice(b"\r\n");
@@ -160,19 +171,18 @@ fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -
 
 /// `ma`
 fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
-    let (key, options) = (&meta.key, &meta.options);
+    let key = &meta.key;
+    let options = &meta.options;
     let amount = options.delta.unwrap_or(1);
     let delta = match options.mode {
         None | Some(b'I' | b'+') => Delta::Up(amount),
         Some(b'D' | b'-') => Delta::Down(amount),
         _ => return fail("CLIENT_ERROR invalid mode for ma M token", out),
     };
+
     let cas = store.peek(key, clock).map(|item| item.cas);
     let cas_mismatch = cas.is_some() && options.cas.is_some() && cas != options.cas;
-    let counted = match cas_mismatch {
-        true => None,
-        false => Some(store.count(key, delta, clock)),
-    };
+    let counted = (!cas_mismatch).then(|| store.count(key, delta, clock));
     let number = match (counted, options.vivify) {
         (Some(Counted::Now(number)), _) => Ok(number),
         (Some(Counted::NotFound), Some(exptime)) => {
@@ -188,6 +198,7 @@ fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
         (Some(Counted::OutOfMemory), _) => return fail(OUT_OF_MEMORY, out),
         (None, _) => Err("EX"),
     };
+
     let text = number.map(|number| number.to_string());
     match &text {
         Ok(text) => put_code(options.value.then_some(text.len()), out),
@@ -196,6 +207,7 @@ fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
     let item = text.is_ok().then(|| store.peek(key, clock)).flatten();
     put_flags(meta, b"ct", item.as_ref(), clock, out);
     out.extend_from_slice(b"\r\n");
+
     let Ok(text) = text else {
         return false;
     };
@@ -213,10 +225,10 @@ fn debug(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
     let Some(item) = store.peek(&meta.key, clock) else {
         return fail("EN", out);
     };
+
     out.extend_from_slice(b"ME ");
     put_key(meta, out);
-    let left = seconds_left(item.expiry, clock);
-    put_number(" exp=", left, out);
+    put_number(" exp=", seconds_left(item.expiry, clock), out);
     put_number(" la=", idle_seconds(&item, clock), out);
     put_number(" cas=", item.cas.0, out);
     let fetched = if item.fetched {
@@ -300,11 +312,10 @@ fn seconds_left(expires: Expiry, clock: Clock) -> i64 {
 
 /// The key as it was sent.
 fn put_key(meta: &Meta<'_>, out: &mut Vec<u8>) {
-    match meta.options.base64 {
-        false => out.extend_from_slice(meta.key.as_bytes()),
-        true => {
-            out.extend_from_slice(STANDARD.encode(meta.key.as_bytes()).as_bytes());
-            out.extend_from_slice(b" b");
-        }
+    if meta.options.base64 {
+        out.extend_from_slice(STANDARD.encode(meta.key.as_bytes()).as_bytes());
+        out.extend_from_slice(b" b");
+    } else {
+        out.extend_from_slice(meta.key.as_bytes());
     }
 }
