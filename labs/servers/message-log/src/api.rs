@@ -117,15 +117,20 @@ pub fn has_records(kind: i16) -> bool {
 /// Answers a request; `None` if it wants no answer. The request comes without its length, and the answer has its own.
 pub async fn answer(host: Rc<Host>, ends: Ends, bytes: Bytes) -> ApiResult<Option<BytesMut>> {
     let request = RequestCtx::new(host, ends, &bytes).ok_or(Unanswerable)?;
-    let (kind, version) = (request.kind, request.version);
+    let kind = request.kind;
+    let version = request.version;
     if kind == ApiKey::ApiVersions {
         return metadata::versions(&request).map(Some);
     }
-    let mut supported = SUPPORTED.iter();
-    match supported.find(|(key, versions, _)| *key == kind && versions.contains(&version)) {
+
+    match SUPPORTED
+        .iter()
+        .find(|(key, versions, _)| *key == kind && versions.contains(&version))
+    {
         Some((.., shape)) => request.check_shape(shape)?,
         None => return refused::reject(&request).map(Some),
     }
+
     let response = match kind {
         ApiKey::Produce => {
             let response = produce::produce(&request, request.decode()?).await?;
@@ -185,8 +190,9 @@ impl RequestCtx {
 
     /// Checks the body against its shape.
     fn check_shape(&self, shape: &str) -> ApiResult<()> {
-        let fits = shape::matches(shape, &self.body);
-        fits.then_some(()).ok_or(Unanswerable)
+        shape::matches(shape, &self.body)
+            .then_some(())
+            .ok_or(Unanswerable)
     }
 
     /// The body, which was checked.
@@ -209,7 +215,7 @@ impl RequestCtx {
 
     fn reply_with_version(&self, version: i16, response: &impl Encodable) -> ApiResult<BytesMut> {
         let mut out = BytesMut::with_capacity(128);
-        out.put_i32(0);
+        out.put_i32(0); // The length is filled in below.
         out.put_slice(&self.correlation_id);
         if self.kind.response_header_version(version) > 0 {
             out.put_u8(0); // No tagged fields.
@@ -217,6 +223,7 @@ impl RequestCtx {
         response
             .encode(&mut out, version)
             .map_err(|_| Unanswerable)?;
+
         let len = i32::try_from(out.len() - 4).map_err(|_| Unanswerable)?;
         out[..4].copy_from_slice(&len.to_be_bytes());
         Ok(out)
@@ -229,8 +236,9 @@ impl RequestCtx {
 
     /// Asks the broker for something that needs the other brokers, and waits for [`MAX_WAIT`].
     async fn ask_cluster(&self, ask: Ask) -> ApiResult<Answer> {
-        let answer = timeout(MAX_WAIT, self.ask(ask)).await;
-        answer.unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))
+        timeout(MAX_WAIT, self.ask(ask))
+            .await
+            .unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))
     }
 
     /// What all brokers agree on. Drop it before you wait for anything: the next change would have to copy it.

@@ -80,6 +80,7 @@ pub struct Broker {
     /// The controller, if it is known, and whether it is this broker.
     controller: Option<Addr>,
     is_controller: bool,
+
     state: Arc<State>,
     /// What this broker knows about its cluster's ID.
     cluster_id: ClusterNumber,
@@ -87,15 +88,18 @@ pub struct Broker {
     /// Bytes of commands behind the last image, and the bytes of that image.
     log_bytes: usize,
     snapshot_bytes: usize,
+
     life: u64,
     envelope_number: u64,
     /// Commands that have not left, with the clients that wait for them.
     queue: CommandQueue,
     in_flight: Option<InFlight>,
+
     /// On the controller: the life and number of each broker's last envelope in this term.
     appended: BTreeMap<Addr, (u64, u64)>,
     /// On the controller: when a broker has sent its last heartbeat.
     last_heartbeat: BTreeMap<Addr, LocalTime>,
+
     /// What [`LOGS`] knows: the id of the topic, and the version of the partition.
     announced: BTreeMap<TopicPartition, (u64, PartitionEpoch)>,
     /// Whether [`LOGS`] has deleted what was deleted while this broker was away.
@@ -106,6 +110,7 @@ pub struct Broker {
     must_report_loss: bool,
     /// Whoever waits until this broker is registered.
     ready_waiters: Vec<OpId>,
+
     /// The groups that this broker coordinates and that have had members, by name.
     groups: BTreeMap<String, GroupEntry>,
     /// The number in the next member's id: no earlier run of this broker has used it.
@@ -145,6 +150,7 @@ impl Node for Broker {
             groups: BTreeMap::new(),
             next_member: cx.wall().as_unix_micros().unsigned_abs(),
         };
+
         broker.with_raft(cx, |raft, cx| raft.on_op(cx, WATCH, Op::Watch));
         cx.set_timer(Clock::Tick, TICK);
         broker.finish_step(cx);
@@ -212,9 +218,12 @@ impl Node for Broker {
                 cx.ret(id, Answer::Done);
             }
             Ask::Groups => {
-                let stored = self.state.offsets.keys();
-                let stored = stored.filter(|name| self.coordinates(cx.me(), name));
-                let stored = stored.map(|name| (name.clone(), CONSUMER.to_owned()));
+                let stored = self
+                    .state
+                    .offsets
+                    .keys()
+                    .filter(|name| self.coordinates(cx.me(), name))
+                    .map(|name| (name.clone(), CONSUMER.to_owned()));
                 let joined = self
                     .groups
                     .iter()
@@ -263,7 +272,8 @@ impl Broker {
 
     /// Asks Raft to append an entry, and returns whether it did.
     fn append_entry(&mut self, cx: &mut Ctx<'_, Self>, bytes: Vec<u8>) -> bool {
-        let (raft, propose) = (&mut self.raft, Op::Propose(bytes.into()));
+        let raft = &mut self.raft;
+        let propose = Op::Propose(bytes.into());
         let mut is_accepted = false;
         for result in cx.scope(&RAFT, |cx| raft.on_op(cx, OTHER, propose)) {
             match result.ret {

@@ -199,7 +199,8 @@ pub struct State {
 impl State {
     /// Applies an envelope; `None` if it does not count.
     pub fn apply(&mut self, envelope: &Envelope) -> Option<Vec<Outcome>> {
-        let (from, life) = (envelope.from, envelope.life);
+        let from = envelope.from;
+        let life = envelope.life;
         if let [command] = &envelope.commands[..]
             && let Command::Start(registration) | Command::Register(registration) = command
         {
@@ -207,14 +208,16 @@ impl State {
             let registered = self.register(from, life, registration, new_epochs);
             return registered.then(|| vec![Outcome::Done]);
         }
+
         let member = self.members.get_mut(&from)?;
         if !member.alive || member.life != life || envelope.number <= member.number {
             return None;
         }
         member.number = envelope.number;
-        let commands = envelope.commands.iter();
         Some(
-            commands
+            envelope
+                .commands
+                .iter()
                 .map(|command| self.apply_command(from, command))
                 .collect(),
         )
@@ -231,6 +234,7 @@ impl State {
         if known.is_some_and(|known| life <= known.life) {
             return false;
         }
+
         let member = Member {
             life,
             number: 0,
@@ -238,6 +242,7 @@ impl State {
             place: place.clone(),
         };
         self.members.insert(broker, member);
+
         let alive = self.alive();
         for (name, topic) in &mut self.topics {
             for (partition, index) in topic.partitions.iter_mut().zip(0..) {
@@ -294,12 +299,10 @@ impl State {
             }
             Command::Alter(target, proposal) => {
                 let alive = self.alive();
-                let partitions = self
+                let partition = self
                     .topics
                     .get_mut(&target.topic)
-                    .map(|topic| &mut topic.partitions);
-                let partition =
-                    partitions.and_then(|partitions| partitions.get_mut(target.partition as usize));
+                    .and_then(|topic| topic.partitions.get_mut(target.partition as usize));
                 if let Some(partition) = partition {
                     partition.propose(from, proposal, &alive);
                 }
@@ -320,7 +323,7 @@ impl State {
             }
             Command::Commit(group, offsets) => return self.commit(group, offsets),
             Command::Roster(group, roster) => {
-                drop(self.rosters.insert(group.clone(), roster.clone()))
+                self.rosters.insert(group.clone(), roster.clone());
             }
             Command::Forget(group) => {
                 self.offsets.remove(group);
@@ -339,14 +342,15 @@ impl State {
                 unknown.insert(partition);
                 continue;
             }
+
             let committed = self.offsets.entry(group.to_owned()).or_default();
             committed.insert(partition.clone(), offset);
-            match metadata.is_empty() {
-                true => self.metadata.remove(&(group.to_owned(), partition)),
-                false => self
-                    .metadata
-                    .insert((group.to_owned(), partition), metadata),
-            };
+            let key = (group.to_owned(), partition);
+            if metadata.is_empty() {
+                self.metadata.remove(&key);
+            } else {
+                self.metadata.insert(key, metadata);
+            }
         }
         Outcome::Committed { unknown }
     }
@@ -357,6 +361,7 @@ impl State {
             return;
         };
         member.alive = false;
+
         let alive = self.alive();
         let partitions = self
             .topics
@@ -372,11 +377,13 @@ impl State {
         let Some(topic) = self.topics.get_mut(name) else {
             return false;
         };
+
         for index in topic.partitions.len()..partitions as usize {
             let mut brokers = topic.brokers.clone();
             let first = (index + topic.id as usize) % brokers.len().max(1);
             brokers.rotate_left(first);
             brokers.truncate(topic.replication);
+
             let min_insync = topic.settings.min_insync.unwrap_or(1);
             let mut partition = Partition::new(brokers.clone(), min_insync, self.first_epoch);
             for broker in brokers.iter().filter(|broker| !alive.contains(broker)) {
@@ -392,22 +399,25 @@ impl State {
     /// `broker` without its data.
     pub fn first_new_producer(&self, broker: Addr) -> u64 {
         let started = self.members.get(&broker).map_or(0, |member| member.life);
-        match self.first_epoch == LeaderEpoch::default() {
-            true => started,
-            false => started.max(self.next_producer + 1),
+        if self.first_epoch == LeaderEpoch::default() {
+            started
+        } else {
+            started.max(self.next_producer + 1)
         }
     }
 
     /// The brokers that have a session.
     pub fn alive(&self) -> BTreeSet<Addr> {
-        let alive = self.members.iter().filter(|(_, member)| member.alive);
-        alive.map(|(broker, _)| *broker).collect()
+        self.members
+            .iter()
+            .filter(|(_, member)| member.alive)
+            .map(|(broker, _)| *broker)
+            .collect()
     }
 
     /// The broker that coordinates a group. If it is lost, its groups are spread over the others.
     pub fn coordinator(&self, group: &str) -> Option<Addr> {
-        let alive = self.alive();
-        alive
+        self.alive()
             .into_iter()
             .max_by_key(|broker| weight(group, *broker))
     }

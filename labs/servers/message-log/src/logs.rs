@@ -155,16 +155,17 @@ impl Logs {
         let (lock, found) = found::scan(data)?;
         found::prepare(data, &found, self.inner.config.replica.log.flush)?;
         self.inner.state.borrow_mut().lock = Some(lock);
+
         for entry in found {
             self.open(&entry.partition, entry.topic, Some(entry.dir));
         }
         self.failure().map_or(Ok(()), Err)?;
+
         let state = self.inner.state.borrow();
-        let complete = state
+        Ok(state
             .partitions
             .iter()
-            .filter(|(_, hosted)| hosted.complete);
-        Ok(complete
+            .filter(|(_, hosted)| hosted.complete)
             .map(|(partition, hosted)| (partition.clone(), hosted.topic))
             .collect())
     }
@@ -181,8 +182,12 @@ impl Logs {
             self.delete(partition);
         }
         self.open(partition, served.topic, None);
-        let tell = |hosted: &mut Hosted| hosted.update(served);
-        let msg = state.borrow_mut().partitions.get_mut(partition).map(tell);
+
+        let msg = state
+            .borrow_mut()
+            .partitions
+            .get_mut(partition)
+            .map(|hosted| hosted.update(served));
         if let Some(msg) = msg {
             self.deliver(partition, CONTROLLER, msg);
         }
@@ -196,9 +201,10 @@ impl Logs {
         let live_topics: BTreeSet<u64> = partitions.iter().filter_map(topic_id).collect();
         for partition in self.partitions().difference(partitions) {
             // If its topic still exists, somebody has copied a directory to this name.
-            match topic_id(partition).is_some_and(|topic_id| live_topics.contains(&topic_id)) {
-                true => drop(self.close(partition)),
-                false => self.delete(partition),
+            if topic_id(partition).is_some_and(|id| live_topics.contains(&id)) {
+                self.close(partition);
+            } else {
+                self.delete(partition);
             }
         }
     }
@@ -220,6 +226,7 @@ impl Logs {
         if state.failure.is_some() || state.partitions.contains_key(partition) {
             return;
         }
+
         let data = self.inner.config.data.as_ref();
         let new_dir = || {
             Some(found::choose_dir(
@@ -326,7 +333,10 @@ impl Logs {
     /// Runs a handler, if the partition is here.
     fn step(&self, partition: &TopicPartition, input: Input<Msg, Timer, Op>) {
         let state = &mut *self.inner.state.borrow_mut();
-        let (Some(hosted), None) = (state.partitions.get_mut(partition), &state.failure) else {
+        if state.failure.is_some() {
+            return;
+        }
+        let Some(hosted) = state.partitions.get_mut(partition) else {
             return;
         };
         match hosted.step(self.moment(), input, &self.inner.links) {
@@ -354,6 +364,7 @@ impl Logs {
         partitions.retain(|partition| {
             !self.inner.state.borrow().partitions[partition].has_unreported_crash()
         });
+
         let stop = |partition| self.start_op(&partition, Op::Stop);
         let stops: Vec<_> = partitions.into_iter().filter_map(stop).collect();
         for (_, stopped) in stops {

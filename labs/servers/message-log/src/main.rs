@@ -1,6 +1,6 @@
 //! `log-server`: a broker that speaks Kafka's protocol. Options only; see `net.rs`.
 
-#![allow(dead_code)] // the tests of the library over the same files use the rest
+#![allow(dead_code)] // The library shares these modules, and only its tests use some items.
 
 mod api;
 mod broker;
@@ -51,7 +51,8 @@ fn main() -> ExitCode {
 
 fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     let mut config = NetConfig::default();
-    let (mut listen, mut id) = ("127.0.0.1:9092".to_string(), None);
+    let mut listen = "127.0.0.1:9092".to_string();
+    let mut id = None;
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => listen = options.text()?,
@@ -62,6 +63,7 @@ fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
             _ => return Err(options.unknown()),
         }
     }
+
     match id {
         Some(id) if config.peers.contains_key(&id) => config.id = id,
         Some(id) => {
@@ -109,6 +111,7 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
         Some(peer_address) => Some(listen(peer_address).await?),
         None => None,
     };
+
     let storage = match &config.data {
         Some(dir) => format!("in {}", dir.display()),
         None => "in memory".into(),
@@ -123,5 +126,6 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     };
     let address = clients.local_addr()?;
     println!("log-server: listening on {address}, {storage}{quorum_note}");
+
     Ok(run(clients, members, config, stop).await?)
 }

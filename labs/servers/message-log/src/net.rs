@@ -84,9 +84,10 @@ impl Default for NetConfig {
 
 impl NetConfig {
     fn members(&self) -> Vec<Addr> {
-        match self.peers.is_empty() {
-            true => vec![Addr(self.id)],
-            false => self.peers.keys().copied().map(Addr).collect(),
+        if self.peers.is_empty() {
+            vec![Addr(self.id)]
+        } else {
+            self.peers.keys().copied().map(Addr).collect()
         }
     }
 
@@ -121,7 +122,8 @@ impl NetConfig {
         if is_alone {
             let millis = Duration::from_millis;
             raft.election_timeout = millis(1)..millis(2);
-            (raft.pre_vote, raft.check_quorum) = (false, false);
+            raft.pre_vote = false;
+            raft.check_quorum = false;
         }
         raft
     }
@@ -186,6 +188,7 @@ async fn serve(
     if let Some(members) = members {
         server.listen(members);
     }
+
     let host = &server.shared.host;
     let mut connections = JoinSet::new();
     tokio::select! {
@@ -198,6 +201,7 @@ async fn serve(
             accept(&listener, &server, &mut connections).await;
         } => {}
     }
+
     drop(listener);
     let result = server.stop().await;
     connections.shutdown().await;
@@ -228,32 +232,20 @@ impl Server {
         if let Some(data) = &config.data {
             claim(data, &config.describe_broker())?;
         }
+
         let mut shell = ShellConfig::new(me);
         shell.data = config.data.as_ref().map(|data| data.join(BROKER_FOLDER));
-        let peers = config.peers.iter();
-        shell.peers = peers
+        shell.peers = config
+            .peers
+            .iter()
             .map(|(id, address)| (Addr(*id), address.clone()))
             .collect();
-        let partitions = logs.clone();
         let fetches = Rc::new(Fetches::default());
-        let queued_fetches = Rc::clone(&fetches);
-        let route: Route<Broker> = Box::new(move |msg| match msg {
-            Msg::Serve(partition, served) => partitions.serve(&partition, *served),
-            Msg::Keep(live) => partitions.keep(&live),
-            Msg::From(from, partition, ReplicaMsg::Fetch(fetch)) => {
-                fetches.push((partition, from), fetch);
-            }
-            Msg::From(from, partition, msg) => partitions.deliver(&partition, from, msg),
-            _ => {}
-        });
+        let route = route_to_logs(logs.clone(), Rc::clone(&fetches));
         let broker = Shell::boot_with_files(shell, node, [(LOGS, route)], FILES)?;
         broker.refuse_strangers("log-server", config.data.as_deref());
-        tokio::task::spawn_local(carry(
-            outgoing,
-            queued_fetches,
-            logs.clone(),
-            broker.clone(),
-        ));
+        tokio::task::spawn_local(carry(outgoing, fetches, logs.clone(), broker.clone()));
+
         let shared = Rc::new(Shared {
             host: Rc::new(Host {
                 me,
@@ -279,14 +271,17 @@ impl Server {
     /// Waits until this broker is registered: it knows all topics, and the others know it.
     pub async fn ready(&self) {
         let registered = self.shared.host.broker.call(Ask::Ready).await;
-        if let (Ok(_), Some(data)) = (registered, &self.shared.config.data) {
+        if registered.is_ok()
+            && let Some(data) = &self.shared.config.data
+        {
             note_boot(data, self.shared.config.flush);
         }
     }
 
     /// Serves one client on this machine until it goes away or is closed.
     pub async fn talk(&self, stream: impl AsyncRead + AsyncWrite + Unpin) {
-        let (client, server) = (Ipv4Addr::LOCALHOST.into(), Ipv4Addr::LOCALHOST.into());
+        let client = Ipv4Addr::LOCALHOST.into();
+        let server = Ipv4Addr::LOCALHOST.into();
         let connection = Connection::new(stream, Ends { client, server }, &self.shared);
         connection.run().await;
     }
@@ -309,6 +304,19 @@ impl Server {
     }
 }
 
+/// Returns the handler for the messages that the broker sends to [`LOGS`].
+fn route_to_logs(logs: Logs, fetches: Rc<Fetches>) -> Route<Broker> {
+    Box::new(move |msg| match msg {
+        Msg::Serve(partition, served) => logs.serve(&partition, *served),
+        Msg::Keep(partitions) => logs.keep(&partitions),
+        Msg::From(from, partition, ReplicaMsg::Fetch(fetch)) => {
+            fetches.push((partition, from), fetch);
+        }
+        Msg::From(from, partition, msg) => logs.deliver(&partition, from, msg),
+        _ => {}
+    })
+}
+
 async fn accept(listener: &TcpListener, server: &Server, connections: &mut JoinSet<()>) {
     let mut spare_files = SpareFiles::default();
     loop {
@@ -320,8 +328,11 @@ async fn accept(listener: &TcpListener, server: &Server, connections: &mut JoinS
                 let shared = &server.shared;
                 let has_room = connections.len() < shared.config.max_clients;
                 if has_room && spare_files.allow(&stream) && let Ok(server) = stream.local_addr() {
-                    let (client, server) = (client.ip().to_canonical(), server.ip().to_canonical());
-                    connections.spawn_local(Connection::new(stream, Ends { client, server }, shared).run());
+                    let ends = Ends {
+                        client: client.ip().to_canonical(),
+                        server: server.ip().to_canonical(),
+                    };
+                    connections.spawn_local(Connection::new(stream, ends, shared).run());
                 }
             }
         }

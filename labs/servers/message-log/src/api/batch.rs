@@ -9,6 +9,7 @@ use kafka_protocol::ResponseError::{self, CorruptMessage, InvalidRecord, Message
 use ruzstd::decoding::StreamingDecoder;
 use std::borrow::Cow;
 use std::io::Read;
+use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// The most bytes of a batch, and of its records without compression.
@@ -17,8 +18,14 @@ const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
 /// How far a record may be in the future: `message.timestamp.after.max.ms` of Kafka. A later one would block retention.
 const MAX_TIMESTAMP_AHEAD: Duration = Duration::from_secs(60 * 60);
 
-/// The header's byte with the attributes, and its bits.
+// The positions of the header's fields.
+const MAGIC: usize = 16;
+const CHECKSUM: Range<usize> = 17..21;
 const ATTRIBUTES: usize = 22;
+const BASE_TIMESTAMP: Range<usize> = 27..35;
+const MAX_TIMESTAMP: Range<usize> = 35..43;
+
+// The bits of the attributes.
 const CODEC_MASK: u8 = 0b111;
 const LOG_APPEND_TIME: u8 = 0b1000;
 const TRANSACTIONAL: u8 = 0b11_0000;
@@ -30,9 +37,10 @@ pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
         return Err(MessageTooLarge);
     }
     // The format of before 2017 has another number here.
-    if bytes.get(16).is_some_and(|magic| *magic < 2) {
+    if bytes.get(MAGIC).is_some_and(|magic| *magic < 2) {
         return Err(ResponseError::UnsupportedForMessageFormat);
     }
+
     let Found::Whole(batch) = next_batch(bytes) else {
         return Err(CorruptMessage);
     };
@@ -47,6 +55,7 @@ pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
     if has_negative_stamp || batch.bytes().len() != bytes.len() {
         return Err(InvalidRecord);
     }
+
     let max_timestamp = timestamps(&batch)?.into_iter().max().ok_or(InvalidRecord)?;
     let limit = UNIX_EPOCH.elapsed().unwrap_or_default() + MAX_TIMESTAMP_AHEAD;
     if u128::try_from(max_timestamp).is_ok_and(|max_timestamp| max_timestamp > limit.as_millis()) {
@@ -55,35 +64,41 @@ pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
     if max_timestamp == batch.max_timestamp() && bytes[ATTRIBUTES] & LOG_APPEND_TIME == 0 {
         return Ok(batch);
     }
+
     // Retention and the search by time rely on the header, so it is corrected, as Kafka does it.
     let mut bytes = bytes.to_vec();
     bytes[ATTRIBUTES] &= !LOG_APPEND_TIME;
-    bytes[35..43].copy_from_slice(&max_timestamp.to_be_bytes());
-    let checksum = crc32c::crc32c(&bytes[21..]);
-    bytes[17..21].copy_from_slice(&checksum.to_be_bytes());
+    bytes[MAX_TIMESTAMP].copy_from_slice(&max_timestamp.to_be_bytes());
+    let checksum = crc32c::crc32c(&bytes[CHECKSUM.end..]);
+    bytes[CHECKSUM].copy_from_slice(&checksum.to_be_bytes());
     Ok(Batch::from_whole(&bytes))
 }
 
 /// The timestamp of each record. An error unless the batch has exactly the records that its header says.
 pub fn timestamps(batch: &Batch) -> Result<Vec<i64>, ResponseError> {
     let (header, records) = batch.bytes().split_at(HEADER);
-    let base_timestamp = i64::from_be_bytes(header[27..35].try_into().expect("eight bytes"));
+    let base_timestamp =
+        i64::from_be_bytes(header[BASE_TIMESTAMP].try_into().expect("eight bytes"));
     let decompressed = decompress(header[ATTRIBUTES] & CODEC_MASK, records)?;
+
     let mut rest = &decompressed[..];
-    let places = 0..i64::from(batch.record_count());
-    let times = places.map(|index| base_timestamp.checked_add(read_record(&mut rest, index)?));
-    let times: Option<Vec<i64>> = times.collect();
+    let times: Option<Vec<i64>> = (0..i64::from(batch.record_count()))
+        .map(|index| base_timestamp.checked_add(read_record(&mut rest, index)?))
+        .collect();
     times.filter(|_| rest.is_empty()).ok_or(InvalidRecord)
 }
 
 /// Takes the record with this place in its batch, and returns its timestamp delta. `Batch::records` would copy the content.
 fn read_record(rest: &mut &[u8], index: i64) -> Option<i64> {
     let body = &mut read_field(rest)??;
-    body.split_off_first()?;
-    let (timestamp_delta, offset_delta) = (read_varint(body)?, read_varint(body)?);
-    let (_key, _value) = (read_field(body)?, read_field(body)?);
+    let _attributes = body.split_off_first()?;
+    let timestamp_delta = read_varint(body)?;
+    let offset_delta = read_varint(body)?;
+    let _key = read_field(body)?;
+    let _value = read_field(body)?;
     for _header in 0..u32::try_from(read_varint(body)?).ok()? {
-        let (_name, _value) = (read_field(body)??, read_field(body)?);
+        let _name = read_field(body)??;
+        let _value = read_field(body)?;
     }
     (offset_delta == index && body.is_empty()).then_some(timestamp_delta)
 }
@@ -120,6 +135,7 @@ fn decompress(codec: u8, mut compressed: &[u8]) -> Result<Cow<'_, [u8]>, Respons
             4 => Box::new(StreamingDecoder::new(&mut compressed).map_err(|_| InvalidRecord)?),
             _ => return Err(ResponseError::UnsupportedCompressionType),
         };
+
         let limit = (MAX_DECOMPRESSED_BYTES + 1 - decompressed.len()) as u64;
         let read = Read::take(frame, limit).read_to_end(&mut decompressed);
         if read.map_err(|_| InvalidRecord)? as u64 == limit {
@@ -135,11 +151,13 @@ fn decompress_snappy(compressed: &[u8]) -> Result<Vec<u8>, ResponseError> {
     let mut rest = compressed
         .get(if is_framed { 16.. } else { 0.. })
         .ok_or(InvalidRecord)?;
+
     let mut decompressed = Vec::new();
     while !rest.is_empty() {
-        let len = match is_framed {
-            true => rest.try_get_u32().map_err(|_| InvalidRecord)? as usize,
-            false => rest.len(),
+        let len = if is_framed {
+            rest.try_get_u32().map_err(|_| InvalidRecord)? as usize
+        } else {
+            rest.len()
         };
         let block = rest.split_off(..len).ok_or(InvalidRecord)?;
         if snap::raw::decompress_len(block)

@@ -27,7 +27,8 @@ const MAX_GATHERED_BYTES: usize = 64 << 20;
 const SEARCH_STEP_BYTES: u32 = 1 << 20;
 /// How long a leader waits until the other brokers confirm that its state is current.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
-/// In place of a time: the end of what consumers can read, and the beginning of the log.
+
+// The special timestamps that ask ListOffsets for the end or the start of the readable records.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 
@@ -40,6 +41,7 @@ pub async fn fetch(cx: &RequestCtx, request: FetchRequest) -> ApiResult<FetchRes
         let code = ResponseError::FetchSessionIdNotFound.code();
         return Ok(FetchResponse::default().with_error_code(code));
     }
+
     let logs = &cx.host.logs;
     let non_negative = |number: i32| u32::try_from(number).unwrap_or(0);
     let mut fetches = Vec::new();
@@ -60,17 +62,20 @@ pub async fn fetch(cx: &RequestCtx, request: FetchRequest) -> ApiResult<FetchRes
         must_respond: fetches.is_empty(),
         gathered: &cx.host.gathered,
     };
+
     let gather = poll_fn(|task| {
         for fetch in &mut fetches {
             fetch.gather(logs, &mut budget, task);
         }
-        match budget.is_enough() {
-            true => Poll::Ready(()),
-            false => Poll::Pending,
+        if budget.is_enough() {
+            Poll::Ready(())
+        } else {
+            Poll::Pending
         }
     });
     let _ = timeout(millis(request.max_wait_ms).min(MAX_WAIT), gather).await;
     confirm_out_of_range(cx, &mut fetches).await?;
+
     let mut fetches = fetches.into_iter().map(|fetch| fetch.into_response(logs));
     let topics = request.topics.into_iter().map(|topic| {
         FetchableTopicResponse::default()
@@ -93,6 +98,7 @@ async fn confirm_out_of_range(cx: &RequestCtx, fetches: &mut [PartitionFetch]) -
     if past_end.is_empty() || cx.host.members.len() == 1 {
         return Ok(());
     }
+
     // This command changes nothing. When it is applied here, so is every earlier election.
     let applied = timeout(CONFIRM_TIMEOUT, cx.change(Command::Identify(0))).await;
     let is_current = applied.ok().transpose()? == Some(Outcome::Done);
@@ -145,13 +151,15 @@ impl PartitionFetch {
     /// Takes the records that the partition has now. If the answer needs more, `task` is woken when they arrive.
     fn gather(&mut self, logs: &Logs, budget: &mut Budget, task: &mut Context<'_>) {
         while budget.bytes_taken == 0 || budget.bytes_left > 0 {
-            let (offset, max_bytes) = (self.next_offset, self.bytes_left.min(budget.bytes_left));
+            let offset = self.next_offset;
+            let max_bytes = self.bytes_left.min(budget.bytes_left);
             let ask = || logs.ask(&self.partition, ReplicaRequest::Fetch { offset, max_bytes });
             let Poll::Ready(reply) = Pin::new(self.pending.get_or_insert_with(ask)).poll(task)
             else {
                 return;
             };
             self.pending = None;
+
             match reply {
                 Some(Reply::Records {
                     batches,
@@ -161,8 +169,8 @@ impl PartitionFetch {
                     budget.must_respond |= self.next_offset < high_watermark;
                 }
                 other => {
-                    (self.batches, budget.must_respond) =
-                        (Err(partition_error(other.as_ref())), true)
+                    self.batches = Err(partition_error(other.as_ref()));
+                    budget.must_respond = true;
                 }
             }
             if budget.is_enough() {
@@ -179,9 +187,13 @@ impl PartitionFetch {
             let fits = budget.bytes_taken == 0 || len <= self.bytes_left.min(budget.bytes_left);
             // A batch that is left out counts too, so that one request never reads much more than its answer.
             budget.bytes_left = budget.bytes_left.saturating_sub(len);
-            let (true, Ok(taken)) = (fits, &mut self.batches) else {
+            if !fits {
+                return;
+            }
+            let Ok(taken) = &mut self.batches else {
                 return;
             };
+
             self.bytes_left = self.bytes_left.saturating_sub(len);
             self.next_offset = batch.next_offset();
             budget.bytes_taken += len;
@@ -193,7 +205,8 @@ impl PartitionFetch {
     fn into_response(self, logs: &Logs) -> PartitionData {
         let mut response =
             PartitionData::default().with_partition_index(self.partition.partition as i32);
-        let (mut records, mut bounds) = (BytesMut::new(), None);
+        let mut records = BytesMut::new();
+        let mut bounds = None;
         match self.batches {
             Ok(batches) => {
                 records.reserve(batches.iter().map(|batch| batch.bytes().len()).sum());
@@ -206,6 +219,7 @@ impl PartitionFetch {
             // error if the high watermark is the offset that it has asked for.
             Err(err) => response.error_code = err.code(),
         }
+
         let (start, end) = bounds.map_or((-1, -1), |range| {
             (wire_offset(range.start), wire_offset(range.end))
         });
@@ -262,10 +276,9 @@ async fn find_offset(
         ..EARLIEST => return Err(ResponseError::UnsupportedVersion),
         0.. => {}
     }
-    let (mut offset, max_bytes) = (
-        logs.first_since(partition, time).unwrap_or(start),
-        SEARCH_STEP_BYTES,
-    );
+
+    let mut offset = logs.first_since(partition, time).unwrap_or(start);
+    let max_bytes = SEARCH_STEP_BYTES;
     while offset < end {
         let batches = match logs
             .ask(partition, ReplicaRequest::Fetch { offset, max_bytes })

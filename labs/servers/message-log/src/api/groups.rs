@@ -36,6 +36,7 @@ pub async fn join(cx: &RequestCtx, request: JoinGroupRequest) -> ApiResult<JoinG
     else {
         return Ok(response.with_error_code(error_code(&joined)));
     };
+
     let members = members.into_iter().map(|(id, metadata)| {
         JoinGroupResponseMember::default()
             .with_member_id(str_bytes(&id.0))
@@ -64,12 +65,14 @@ fn parse_join(cx: &RequestCtx, request: JoinGroupRequest) -> Result<Ask, Respons
     if request.group_instance_id.is_some_and(|id| !id.is_empty()) {
         return Err(ResponseError::UnsupportedVersion);
     }
-    let protocols = request.protocols.iter();
+
     let join = Join {
         member: (!request.member_id.is_empty()).then(|| member_id(&request.member_id)),
         session,
         rebalance: millis(request.rebalance_timeout_ms),
-        protocols: protocols
+        protocols: request
+            .protocols
+            .iter()
             .map(|protocol| (protocol.name.to_string(), Opaque::new(&protocol.metadata)))
             .collect(),
     };
@@ -77,34 +80,32 @@ fn parse_join(cx: &RequestCtx, request: JoinGroupRequest) -> Result<Ask, Respons
         id: String::from_utf8_lossy(&cx.client_id).into_owned(),
         host: format!("/{}", cx.ends.client),
     };
-    let (group, kind) = (
-        request.group_id.to_string(),
-        request.protocol_type.to_string(),
-    );
+    let group = request.group_id.to_string();
+    let kind = request.protocol_type.to_string();
     Ok(Ask::Join(group, kind, client, join))
 }
 
 pub async fn sync(cx: &RequestCtx, request: SyncGroupRequest) -> ApiResult<SyncGroupResponse> {
-    let assignments = request.assignments.iter();
     let sync = GroupRequest::Sync {
         member: member_id(&request.member_id),
         generation: generation(request.generation_id),
-        assignments: assignments
+        assignments: request
+            .assignments
+            .iter()
             .map(|entry| (member_id(&entry.member_id), Opaque::new(&entry.assignment)))
             .collect(),
     };
+    let reply = cx
+        .ask(Ask::Group(request.group_id.to_string(), sync))
+        .await?;
+
     let response = SyncGroupResponse::default();
-    Ok(
-        match cx
-            .ask(Ask::Group(request.group_id.to_string(), sync))
-            .await?
-        {
-            Answer::Group(GroupReply::Synced { assignment }) => {
-                response.with_assignment(to_bytes(&assignment))
-            }
-            other => response.with_error_code(error_code(&other)),
-        },
-    )
+    Ok(match reply {
+        Answer::Group(GroupReply::Synced { assignment }) => {
+            response.with_assignment(to_bytes(&assignment))
+        }
+        other => response.with_error_code(error_code(&other)),
+    })
 }
 
 pub async fn heartbeat(cx: &RequestCtx, request: HeartbeatRequest) -> ApiResult<HeartbeatResponse> {
@@ -117,11 +118,10 @@ pub async fn heartbeat(cx: &RequestCtx, request: HeartbeatRequest) -> ApiResult<
 }
 
 pub async fn leave(cx: &RequestCtx, request: LeaveGroupRequest) -> ApiResult<LeaveGroupResponse> {
-    let member = member_id(&request.member_id);
-    let reply = cx.ask(Ask::Group(
-        request.group_id.to_string(),
-        GroupRequest::Leave { member },
-    ));
+    let leave = GroupRequest::Leave {
+        member: member_id(&request.member_id),
+    };
+    let reply = cx.ask(Ask::Group(request.group_id.to_string(), leave));
     Ok(LeaveGroupResponse::default().with_error_code(error_code(&reply.await?)))
 }
 
@@ -158,18 +158,19 @@ pub async fn describe(
 
 fn describe_group(phase: Phase, protocol: &str, roster: &Roster) -> DescribedGroup {
     let members = roster.members.iter().map(|(id, seat)| {
-        let chosen = seat.protocols.iter().find(|(name, _)| name == protocol);
+        let metadata = seat
+            .protocols
+            .iter()
+            .find(|(name, _)| name == protocol)
+            .map(|(_, metadata)| to_bytes(metadata));
         DescribedGroupMember::default()
             .with_member_id(str_bytes(&id.0))
             .with_client_id(str_bytes(&seat.client.id))
             .with_client_host(str_bytes(&seat.client.host))
-            .with_member_metadata(
-                chosen
-                    .map(|(_, metadata)| to_bytes(metadata))
-                    .unwrap_or_default(),
-            )
+            .with_member_metadata(metadata.unwrap_or_default())
             .with_member_assignment(to_bytes(&seat.assignment))
     });
+
     let state = match phase {
         Phase::Empty => "Empty",
         Phase::Joining => "PreparingRebalance",
@@ -187,10 +188,12 @@ pub async fn delete(
     cx: &RequestCtx,
     request: DeleteGroupsRequest,
 ) -> ApiResult<DeleteGroupsResponse> {
-    let (deadline, mut results) = (Instant::now() + MAX_WAIT, Vec::new());
+    let deadline = Instant::now() + MAX_WAIT;
+    let mut results = Vec::new();
     for name in request.groups_names {
-        let reply = timeout_at(deadline, cx.ask(Ask::Delete(name.to_string()))).await;
-        let reply = reply.unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))?;
+        let reply = timeout_at(deadline, cx.ask(Ask::Delete(name.to_string())))
+            .await
+            .unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))?;
         let result = DeletableGroupResult::default().with_error_code(error_code(&reply));
         results.push(result.with_group_id(name));
     }

@@ -28,9 +28,12 @@ pub fn versions(cx: &RequestCtx) -> ApiResult<BytesMut> {
             _ => apis.push((kind, *versions.start(), *versions.end())),
         }
     }
+
     let apis = apis.into_iter().map(|(kind, min, max)| {
-        let api = ApiVersion::default().with_api_key(kind as i16);
-        api.with_min_version(min).with_max_version(max)
+        ApiVersion::default()
+            .with_api_key(kind as i16)
+            .with_min_version(min)
+            .with_max_version(max)
     });
     let response = ApiVersionsResponse::default().with_api_keys(apis.collect());
     match cx.version {
@@ -41,12 +44,16 @@ pub fn versions(cx: &RequestCtx) -> ApiResult<BytesMut> {
 
 /// The brokers, and the topics that the client names, or all. A topic that is not there is created if the client allows it.
 pub async fn metadata(cx: &RequestCtx, request: MetadataRequest) -> ApiResult<MetadataResponse> {
-    let named = request.topics.iter().flatten();
-    let names = named.filter_map(|topic| topic.name.clone());
+    let names = request
+        .topics
+        .iter()
+        .flatten()
+        .filter_map(|topic| topic.name.clone());
     let mut names: Vec<TopicName> = distinct(names, TopicName::clone).collect();
     if request.allow_auto_topic_creation {
         topics::create_missing(cx, &names).await?;
     }
+
     let Answer::State(controller, state) = cx.ask(Ask::State).await? else {
         return Err(Unanswerable);
     };
@@ -62,6 +69,7 @@ pub async fn metadata(cx: &RequestCtx, request: MetadataRequest) -> ApiResult<Me
     if request.topics.is_none() {
         names.extend(state.topics.keys().map(|name| TopicName(str_bytes(name))));
     }
+
     Ok(MetadataResponse::default()
         .with_cluster_id(Some(str_bytes(&format!("log-server-{:x}", state.id))))
         .with_brokers(brokers.collect())
@@ -81,23 +89,28 @@ fn describe_topic(state: &State, name: TopicName) -> MetadataResponseTopic {
         None if topics::is_valid_name(&name) => ResponseError::UnknownTopicOrPartition.code(),
         None => ResponseError::InvalidTopicException.code(),
     };
+
     let alive = state.alive();
-    let partitions = known.into_iter().flat_map(|topic| &topic.partitions);
-    let partitions = partitions.zip(0..).map(|(partition, index)| {
-        let code = match partition.leader {
-            Some(_) => 0,
-            None => ResponseError::LeaderNotAvailable.code(),
-        };
-        let replicas = partition.replicas.iter().copied();
-        let offline = replicas.clone().filter(|replica| !alive.contains(replica));
-        MetadataResponsePartition::default()
-            .with_error_code(code)
-            .with_partition_index(index)
-            .with_leader_id(partition.leader.map_or(BrokerId(-1), broker_id))
-            .with_replica_nodes(replicas.map(broker_id).collect())
-            .with_offline_replicas(offline.map(broker_id).collect())
-            .with_isr_nodes(partition.isr.iter().copied().map(broker_id).collect())
-    });
+    let partitions = known
+        .into_iter()
+        .flat_map(|topic| &topic.partitions)
+        .zip(0..)
+        .map(|(partition, index)| {
+            let code = match partition.leader {
+                Some(_) => 0,
+                None => ResponseError::LeaderNotAvailable.code(),
+            };
+            let replicas = partition.replicas.iter().copied();
+            let offline = replicas.clone().filter(|replica| !alive.contains(replica));
+            MetadataResponsePartition::default()
+                .with_error_code(code)
+                .with_partition_index(index)
+                .with_leader_id(partition.leader.map_or(BrokerId(-1), broker_id))
+                .with_replica_nodes(replicas.map(broker_id).collect())
+                .with_offline_replicas(offline.map(broker_id).collect())
+                .with_isr_nodes(partition.isr.iter().copied().map(broker_id).collect())
+        });
+
     MetadataResponseTopic::default()
         .with_error_code(code)
         .with_partitions(partitions.collect())
@@ -109,11 +122,13 @@ pub async fn coordinator(
     cx: &RequestCtx,
     request: FindCoordinatorRequest,
 ) -> ApiResult<FindCoordinatorResponse> {
-    let (state, response) = (cx.state().await?, FindCoordinatorResponse::default());
+    let state = cx.state().await?;
+    let response = FindCoordinatorResponse::default();
     let Some(broker) = state.coordinator(&request.key) else {
         let code = ResponseError::CoordinatorNotAvailable.code();
         return Ok(response.with_node_id(BrokerId(-1)).with_error_code(code));
     };
+
     let place = &state.members[&broker].place;
     Ok(response
         .with_node_id(broker_id(broker))
@@ -124,10 +139,15 @@ pub async fn coordinator(
 /// Where this client reaches a broker. No client can connect to "every address" (0.0.0.0): for a broker that listens there,
 /// it gets the broker's host in `--peers`, or else the address by which it has reached this broker.
 fn advertised_host(cx: &RequestCtx, broker: Addr, place: &Place) -> StrBytes {
-    let peer = cx.host.peers.get(&broker.0);
-    let peer = peer.and_then(|socket| Some(socket.rsplit_once(':')?.0));
-    let hosts = [Some(place.host.as_str()), peer].into_iter().flatten();
-    let mut hosts = hosts.map(|host| host.trim_matches(['[', ']']));
-    let found = hosts.find(|host| !host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()));
-    found.map_or_else(|| str_bytes(&cx.ends.server.to_string()), str_bytes)
+    let peer = cx
+        .host
+        .peers
+        .get(&broker.0)
+        .and_then(|socket| Some(socket.rsplit_once(':')?.0));
+    [Some(place.host.as_str()), peer]
+        .into_iter()
+        .flatten()
+        .map(|host| host.trim_matches(['[', ']']))
+        .find(|host| !host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()))
+        .map_or_else(|| str_bytes(&cx.ends.server.to_string()), str_bytes)
 }

@@ -36,11 +36,13 @@ pub async fn commit(
             Some((partition, offset, valid_metadata(entry)?))
         }));
     }
+
     let generation_id = request.generation_id_or_member_epoch;
     let committer =
         (generation_id >= 0).then(|| (member_id(&request.member_id), generation(generation_id)));
     let commit = Ask::Commit(request.group_id.to_string(), committer, offsets);
     let reply = cx.ask_cluster(commit).await?;
+
     let topics = request.topics.into_iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|entry| {
             let partition = topic_partition(&topic.name, entry.partition_index);
@@ -66,11 +68,14 @@ pub async fn commit(
 
 /// The offsets of the partitions that the client names, or all; -1 where nothing is committed.
 pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<OffsetFetchResponse> {
-    let (state, group) = (cx.state().await?, request.group_id.as_str());
-    let (committed, code) = match state.coordinator(group) == Some(cx.host.me) {
-        true => (state.offsets.get(group), 0),
-        false => (None, ResponseError::NotCoordinator.code()),
+    let state = cx.state().await?;
+    let group = request.group_id.as_str();
+    let (committed, code) = if state.coordinator(group) == Some(cx.host.me) {
+        (state.offsets.get(group), 0)
+    } else {
+        (None, ResponseError::NotCoordinator.code())
     };
+
     let mut all_committed: BTreeMap<TopicName, Vec<i32>> = BTreeMap::new();
     if request.topics.is_none() {
         for partition in committed.into_iter().flat_map(BTreeMap::keys) {
@@ -80,10 +85,13 @@ pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<Of
             indexes.push(partition.partition.cast_signed());
         }
     }
-    let named = request.topics.into_iter().flatten();
-    let wanted = named
+    let wanted = request
+        .topics
+        .into_iter()
+        .flatten()
         .map(|topic| (topic.name, topic.partition_indexes))
         .chain(all_committed);
+
     let mut seen = BTreeSet::new();
     let topics = wanted.map(|(name, mut indexes)| {
         // Each copy of a partition would repeat up to 4 KiB of metadata.
@@ -102,6 +110,7 @@ pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<Of
             .with_partitions(partitions.collect())
             .with_name(name)
     });
+
     let response = OffsetFetchResponse::default().with_topics(topics.collect());
     // The first version has no error of the whole answer.
     Ok(response.with_error_code(if cx.version == 1 { 0 } else { code }))

@@ -21,6 +21,7 @@ pub async fn new_producer(
     if request.transactional_id.is_some() {
         return Ok(response.with_error_code(NO_TRANSACTIONS.code()));
     }
+
     match cx.change(Command::NewProducer).await? {
         Outcome::Producer(id) => Ok(response.with_producer_id(ProducerId(id.cast_signed()))),
         Outcome::TimedOut => Ok(response.with_error_code(ResponseError::RequestTimedOut.code())),
@@ -40,25 +41,30 @@ pub async fn produce(
         0 | 1 => Ok(Acks::Leader),
         _ => Err(ResponseError::InvalidRequiredAcks),
     };
+
     // All partitions are asked before the first answer is waited for.
     let mut appends = Vec::new();
     for topic in &request.topic_data {
         appends.extend(topic.partition_data.iter().map(|data| {
-            let (acks, batch) = (acks?, batch::validate(data.records.as_deref())?);
+            let acks = acks?;
+            let batch = batch::validate(data.records.as_deref())?;
             let partition = topic_partition(&topic.name, data.index);
             Ok(logs.ask(&partition, ReplicaRequest::Produce { acks, batch }))
         }));
     }
+
     // The client's timeout limits only the wait for other replicas.
     let deadline = match acks {
         Ok(Acks::All) => Instant::now() + millis(request.timeout_ms).min(MAX_WAIT),
         _ => Instant::now() + MAX_WAIT,
     };
-    let (mut appends, mut responses) = (appends.into_iter(), Vec::new());
+
+    let mut appends = appends.into_iter();
+    let mut responses = Vec::new();
     for topic in request.topic_data {
         let mut partitions = Vec::new();
-        for (data, appends) in topic.partition_data.iter().zip(&mut appends) {
-            let produced = match appends {
+        for (data, append) in topic.partition_data.iter().zip(&mut appends) {
+            let produced = match append {
                 Ok(reply) => match timeout_at(deadline, reply).await {
                     Ok(Some(Reply::Produced { base_offset })) => Ok(base_offset),
                     Ok(other) => Err(partition_error(other.as_ref())),
@@ -66,6 +72,7 @@ pub async fn produce(
                 },
                 Err(err) => Err(err),
             };
+
             let readable = logs.readable(&topic_partition(&topic.name, data.index));
             let response = PartitionProduceResponse::default()
                 .with_index(data.index)
@@ -84,5 +91,6 @@ pub async fn produce(
         let response = TopicProduceResponse::default().with_partition_responses(partitions);
         responses.push(response.with_name(topic.name));
     }
+
     Ok((request.acks != 0).then(|| ProduceResponse::default().with_responses(responses)))
 }

@@ -18,12 +18,15 @@ pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
         "log-server does not serve {:?}",
         cx.kind
     )));
+
     macro_rules! error {
         ($response:ty) => {{
-            let response = <$response>::default().with_error_code(code);
-            response.with_error_message(message.clone())
+            <$response>::default()
+                .with_error_code(code)
+                .with_error_message(message.clone())
         }};
     }
+
     // Both requests that alter settings have this answer, with an error for each resource.
     macro_rules! reject_alter_configs {
         ($request:ty, $shape:literal) => {{
@@ -33,13 +36,14 @@ pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
                 .resources
                 .into_iter()
                 .map(|resource| {
-                    let error = error!(AlterConfigsResourceResponse)
-                        .with_resource_name(resource.resource_name);
-                    error.with_resource_type(resource.resource_type)
+                    error!(AlterConfigsResourceResponse)
+                        .with_resource_name(resource.resource_name)
+                        .with_resource_type(resource.resource_type)
                 });
             cx.reply(&AlterConfigsResponse::default().with_responses(errors.collect()))
         }};
     }
+
     match (cx.kind, cx.version) {
         (AlterConfigs, 0..=1) => reject_alter_configs!(AlterConfigsRequest, "[1s[ss]]1"),
         (IncrementalAlterConfigs, 0) => {
@@ -70,6 +74,10 @@ pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
 
 /// The number of ACLs in a request.
 fn count_acls(cx: &RequestCtx) -> ApiResult<usize> {
-    cx.check_shape(["[1sss11]", "[1s1ss11]"][usize::from(cx.version > 0)])?;
+    cx.check_shape(if cx.version > 0 {
+        "[1s1ss11]"
+    } else {
+        "[1sss11]"
+    })?;
     Ok(usize::try_from(cx.body.clone().get_i32()).unwrap_or(0))
 }

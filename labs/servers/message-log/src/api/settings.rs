@@ -36,10 +36,11 @@ pub fn parse(configs: &[CreatableTopicConfig]) -> Result<Settings, Rejection> {
 fn set(settings: &mut Settings, name: &str, value: &str) -> Result<(), String> {
     // A negative number stands for no limit.
     let parse_at_least = |min: i64| match value.parse::<i64>() {
-        Ok(parse_at_least) if parse_at_least >= min => Ok(u64::try_from(parse_at_least).ok()),
+        Ok(number) if number >= min => Ok(u64::try_from(number).ok()),
         Ok(_) => Err(format!("the value must be at least {min}")),
         Err(_) => Err("this is no number".to_owned()),
     };
+
     match name {
         "retention.ms" => settings.retention = parse_at_least(-1)?.map(Duration::from_millis),
         "retention.bytes" => settings.retention_bytes = parse_at_least(i64::MIN)?,
@@ -64,6 +65,7 @@ pub async fn describe(
         let keys = resource.configuration_keys.clone();
         (resource.resource_type, resource.resource_name.clone(), keys)
     });
+
     let results = resources.map(|resource| {
         let name = resource.resource_name.as_str();
         let topic = match resource.resource_type {
@@ -76,9 +78,8 @@ pub async fn describe(
         match topic {
             Ok(topic) => {
                 let keys = resource.configuration_keys.unwrap_or_default();
-                let configs = effective_configs(topic, request.include_synonyms);
-                let requested =
-                    configs.filter(|config| keys.is_empty() || keys.contains(&config.name));
+                let requested = effective_configs(topic, request.include_synonyms)
+                    .filter(|config| keys.is_empty() || keys.contains(&config.name));
                 response.with_configs(requested.collect())
             }
             Err((error, message)) => response
@@ -105,6 +106,7 @@ fn effective_configs(
     let insync = settings
         .min_insync
         .map(|min| min.min(topic.replication).to_string());
+
     let configs = [
         ("cleanup.policy", None, "delete".to_string()),
         ("compression.type", None, "producer".to_string()),
@@ -113,6 +115,7 @@ fn effective_configs(
         ("retention.bytes", retention_bytes, "-1".to_string()),
         ("segment.bytes", segment, settings.segment().to_string()),
     ];
+
     configs.into_iter().map(move |(name, explicit, default)| {
         let source = if explicit.is_some() {
             SOURCE_TOPIC
@@ -120,8 +123,10 @@ fn effective_configs(
             SOURCE_DEFAULT
         };
         let value = Some(str_bytes(&explicit.unwrap_or(default)));
-        let synonym = DescribeConfigsSynonym::default().with_name(str_bytes(name));
-        let synonym = synonym.with_value(value.clone()).with_source(source);
+        let synonym = DescribeConfigsSynonym::default()
+            .with_name(str_bytes(name))
+            .with_value(value.clone())
+            .with_source(source);
         DescribeConfigsResourceResult::default()
             .with_name(str_bytes(name))
             .with_value(value)

@@ -39,8 +39,10 @@ pub fn is_valid_name(name: &str) -> bool {
 
 /// Creates the topics that a client only names: with one partition, and a replica on up to three brokers.
 pub async fn create_missing(cx: &RequestCtx, names: &[TopicName]) -> ApiResult<()> {
-    let (deadline, mut topic) = (deadline_after(0), CreatableTopic::default());
-    (topic.num_partitions, topic.replication_factor) = (-1, -1);
+    let deadline = deadline_after(0);
+    let mut topic = CreatableTopic::default();
+    topic.num_partitions = -1;
+    topic.replication_factor = -1;
     for name in names {
         topic.name = name.clone();
         let command = create_command(cx, &*cx.state().await?, &topic);
@@ -53,7 +55,8 @@ pub async fn create(
     cx: &RequestCtx,
     request: CreateTopicsRequest,
 ) -> ApiResult<CreateTopicsResponse> {
-    let (deadline, mut results) = (deadline_after(request.timeout_ms), Vec::new());
+    let deadline = deadline_after(request.timeout_ms);
+    let mut results = Vec::new();
     for topic in request.topics {
         let command = create_command(cx, &*cx.state().await?, &topic);
         let (code, message) = submit(cx, command, request.validate_only, deadline).await?;
@@ -72,9 +75,12 @@ fn create_command(
         return Err(already_exists());
     }
     if !is_valid_name(&topic.name) {
-        let message = "a name has 1 to 249 letters, digits, dots, dashes and underscores";
-        return Err((ResponseError::InvalidTopicException, message.into()));
+        return Err((
+            ResponseError::InvalidTopicException,
+            "a name has 1 to 249 letters, digits, dots, dashes and underscores".into(),
+        ));
     }
+
     let brokers = cx.host.members.clone();
     let replication = match topic.replication_factor {
         -1 => brokers.len().min(3),
@@ -85,15 +91,19 @@ fn create_command(
         let message = format!("a partition has 1 to {max} replicas here: one on each broker");
         return Err((ResponseError::InvalidReplicationFactor, message));
     }
+
     let partitions = check_partition_count(match topic.num_partitions {
         -1 => i32::try_from(topic.assignments.len().max(1)).unwrap_or(i32::MAX),
         partitions => partitions,
     })?;
-    let assignment = topic.assignments.iter();
-    let assignment = assignment.map(|entry| (entry.partition_index, &entry.broker_ids[..]));
+    let assignment = topic
+        .assignments
+        .iter()
+        .map(|entry| (entry.partition_index, &entry.broker_ids[..]));
     check_assignment(cx, 0..partitions.cast_signed(), assignment.collect())?;
+
     let new_topic = Topic {
-        id: 0, // The brokers choose it.
+        id: 0, // Assigned when the command is applied.
         settings: settings::parse(&topic.configs)?,
         brokers,
         replication,
@@ -128,15 +138,18 @@ fn check_assignment(
     {
         return Ok(());
     }
-    let message = "log-server places the replicas itself: leave out the replica assignment";
-    Err((ResponseError::InvalidReplicaAssignment, message.into()))
+    Err((
+        ResponseError::InvalidReplicaAssignment,
+        "log-server places the replicas itself: leave out the replica assignment".into(),
+    ))
 }
 
 pub async fn grow(
     cx: &RequestCtx,
     request: CreatePartitionsRequest,
 ) -> ApiResult<CreatePartitionsResponse> {
-    let (deadline, mut results) = (deadline_after(request.timeout_ms), Vec::new());
+    let deadline = deadline_after(request.timeout_ms);
+    let mut results = Vec::new();
     for topic in request.topics {
         let command = match cx.state().await?.topics.get(topic.name.as_str()) {
             Some(known) => grow_command(cx, &topic, known.partitions.len()),
@@ -159,6 +172,7 @@ fn grow_command(
         let message = format!("the topic has {current} partitions already");
         return Err((ResponseError::InvalidPartitions, message));
     }
+
     let assignment = topic
         .assignments
         .iter()
@@ -173,7 +187,8 @@ pub async fn delete(
     cx: &RequestCtx,
     request: DeleteTopicsRequest,
 ) -> ApiResult<DeleteTopicsResponse> {
-    let (deadline, mut responses) = (deadline_after(request.timeout_ms), Vec::new());
+    let deadline = deadline_after(request.timeout_ms);
+    let mut responses = Vec::new();
     for name in request.topic_names {
         let (code, _) = submit(cx, Ok(Command::Delete(name.to_string())), false, deadline).await?;
         let response = DeletableTopicResult::default().with_error_code(code);
@@ -210,11 +225,15 @@ async fn submit(
 }
 
 fn already_exists() -> Rejection {
-    let message = "there is a topic of this name already";
-    (ResponseError::TopicAlreadyExists, message.into())
+    (
+        ResponseError::TopicAlreadyExists,
+        "there is a topic of this name already".into(),
+    )
 }
 
 pub fn unknown_topic() -> Rejection {
-    let message = "there is no topic of this name";
-    (ResponseError::UnknownTopicOrPartition, message.into())
+    (
+        ResponseError::UnknownTopicOrPartition,
+        "there is no topic of this name".into(),
+    )
 }

@@ -31,16 +31,19 @@ impl Broker {
             while let Some(event) = self.inbox.pop_front() {
                 self.on_raft_event(cx, event);
             }
+
             let was_held_back = matches!(self.cluster_id, ClusterNumber::Proposed(_));
             self.update_cluster_id(cx);
             if was_held_back && matches!(self.cluster_id, ClusterNumber::Committed(_)) {
                 self.propose(cx);
             }
+
             self.send_next_envelope(cx);
             if self.inbox.is_empty() {
                 break;
             }
         }
+
         if self.is_registered(cx.me()) && self.state.id != 0 {
             for id in std::mem::take(&mut self.ready_waiters) {
                 cx.ret(id, Answer::Done);
@@ -49,8 +52,10 @@ impl Broker {
     }
 
     pub(super) fn is_registered(&self, me: Addr) -> bool {
-        let member = self.state.members.get(&me);
-        member.is_some_and(|member| member.alive && member.life == self.life)
+        self.state
+            .members
+            .get(&me)
+            .is_some_and(|member| member.alive && member.life == self.life)
     }
 
     fn on_raft_event(&mut self, cx: &mut Ctx<'_, Self>, event: Ret) {
@@ -73,10 +78,15 @@ impl Broker {
             }
             Ret::Role { leader, mine, .. } => {
                 if mine && !self.is_controller {
-                    let members = self.state.members.keys();
-                    self.last_heartbeat = members.map(|broker| (*broker, cx.now())).collect();
+                    self.last_heartbeat = self
+                        .state
+                        .members
+                        .keys()
+                        .map(|broker| (*broker, cx.now()))
+                        .collect();
                 }
-                (self.controller, self.is_controller) = (leader, mine);
+                self.controller = leader;
+                self.is_controller = mine;
                 self.appended.clear();
                 self.propose(cx);
             }
@@ -97,6 +107,7 @@ impl Broker {
                 }
             }
         }
+
         let only_updates_group =
             |command: &Command| command.group().is_some() && !matches!(command, Command::Forget(_));
         if !envelope.commands.iter().all(only_updates_group) {
@@ -145,6 +156,7 @@ impl Broker {
         } else {
             return;
         };
+
         let (commands, clients) = commands.into_iter().unzip();
         let envelope = Envelope {
             from: me,
@@ -165,14 +177,21 @@ impl Broker {
         if let Some(sent) = self.in_flight.take() {
             self.requeue(sent);
         }
+
         let now_micros = u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
-        (self.life, self.envelope_number) = (next_life(now_micros, last_life), 0);
+        self.life = next_life(now_micros, last_life);
+        self.envelope_number = 0;
         self.reset_groups(cx);
+
         let mut complete = cx.cfg().complete.clone();
-        let served = self.announced.iter();
-        complete.extend(served.map(|(partition, (topic, _))| (partition.clone(), *topic)));
+        complete.extend(
+            self.announced
+                .iter()
+                .map(|(partition, (topic, _))| (partition.clone(), *topic)),
+        );
         complete.retain(|partition, topic| self.damaged.get(partition) != Some(&*topic));
         self.must_report_loss = false;
+
         self.queue.push_back((Command::Identify(self.life), None));
         Command::Register(Registration {
             place: cx.cfg().place.clone(),
@@ -236,6 +255,7 @@ impl Broker {
         if is_duplicate || matches!(self.cluster_id, ClusterNumber::Proposed(_)) {
             return;
         }
+
         if self.append_entry(cx, encode(envelope)) {
             self.appended.insert(envelope.from, envelope_id);
             self.update_cluster_id(cx);
@@ -252,7 +272,8 @@ impl Broker {
 
     /// On the controller: declares brokers lost whose session has expired.
     pub(super) fn expire_sessions(&mut self, cx: &mut Ctx<'_, Self>) {
-        let (now, session) = (cx.now(), cx.cfg().session);
+        let now = cx.now();
+        let session = cx.cfg().session;
         for (broker, member) in &self.state.members {
             let last_heartbeat = *self.last_heartbeat.entry(*broker).or_insert(now);
             let lost = Command::Lost(*broker, member.life);
@@ -278,6 +299,7 @@ impl Broker {
         if !self.is_registered(me) {
             return;
         }
+
         let previous = std::mem::take(&mut self.announced);
         for (name, topic) in &self.state.topics {
             for (state, index) in topic.partitions.iter().zip(0..) {
@@ -298,6 +320,7 @@ impl Broker {
                 self.announced.insert(partition, version);
             }
         }
+
         let any_removed = previous
             .keys()
             .any(|partition| !self.announced.contains_key(partition));
@@ -311,8 +334,10 @@ impl Broker {
         if self.log_bytes < MIN_COMPACTION_BYTES.max(2 * self.snapshot_bytes) {
             return;
         }
+
         let image = encode(&*self.state);
-        (self.log_bytes, self.snapshot_bytes) = (0, image.len());
+        self.log_bytes = 0;
+        self.snapshot_bytes = image.len();
         let compact = Op::Compact {
             index: self.applied,
             image: image.into(),

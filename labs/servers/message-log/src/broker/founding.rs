@@ -36,7 +36,8 @@ impl Broker {
 
     /// What the entries that aren't applied yet say about the ID.
     fn id_in_log(&self, cx: &Ctx<'_, Self>) -> ClusterNumber {
-        let (view, mut state) = (self.raft.view(cx.now()), State::clone(&self.state));
+        let view = self.raft.view(cx.now());
+        let mut state = State::clone(&self.state);
         for (_, entry) in view.entries().filter(|(index, _)| *index > self.applied) {
             let Payload::Command(command) = &entry.payload else {
                 continue;
@@ -46,6 +47,7 @@ impl Broker {
             }
             state.apply(&decode(command.bytes()));
         }
+
         match state.id {
             0 => ClusterNumber::Unknown,
             id => ClusterNumber::Proposed(id),

@@ -40,6 +40,7 @@ impl GroupEntry {
             entry.group.phase = Phase::Stable;
             entry.clients.insert(id.clone(), seat.client.clone());
         }
+
         entry.group.generation = roster.generation;
         entry.group.leader = roster.leader.clone();
         entry.kind = roster.kind.clone();
@@ -83,6 +84,7 @@ impl Broker {
         } else if entry.kind != kind {
             return cx.ret(id, rejection(GroupError::InconsistentProtocol));
         }
+
         self.next_member += 1;
         let new_id = MemberId(format!("{:.255}-{}", client.id, self.next_member));
         let member = join.member.clone().unwrap_or_else(|| new_id.clone());
@@ -99,7 +101,8 @@ impl Broker {
         name: &str,
         request: GroupRequest,
     ) {
-        let (now, caller) = (cx.now(), Caller::Client(id));
+        let now = cx.now();
+        let caller = Caller::Client(id);
         let group = &mut self.groups.entry(name.to_owned()).or_default().group;
         let replies = match request {
             GroupRequest::Sync {
@@ -187,6 +190,7 @@ impl Broker {
                 self.groups.insert(name, entry);
                 continue;
             }
+
             for member in entry.group.members.into_values() {
                 for caller in member.joining.into_iter().chain(member.syncing) {
                     if let Caller::Client(id) = caller {
@@ -196,6 +200,7 @@ impl Broker {
             }
             cx.cancel_timer(Clock::Group(name));
         }
+
         for (name, roster) in &self.state.clone().rosters {
             if !self.groups.contains_key(name) && self.coordinates(cx.me(), name) {
                 self.groups
@@ -219,6 +224,7 @@ impl Broker {
                 }
             }
         }
+
         for name in changed {
             self.finish_group_step(cx, &name, Vec::new());
         }
@@ -236,15 +242,18 @@ impl Broker {
                 cx.ret(id, Answer::Group(reply));
             }
         }
+
         let Some(entry) = self.groups.get_mut(name) else {
             return;
         };
-        let (group, timer) = (&entry.group, Clock::Group(name.to_owned()));
+        let group = &entry.group;
+        let timer = Clock::Group(name.to_owned());
         match group.next_deadline() {
             Some(at) => cx.set_timer(timer, at - cx.now()),
             None => cx.cancel_timer(timer),
         }
         entry.clients.retain(|id, _| group.members.contains_key(id));
+
         let current = (group.generation, group.phase);
         if current == Default::default() {
             // No member has ever joined.

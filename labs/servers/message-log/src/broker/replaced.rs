@@ -17,6 +17,7 @@ impl Broker {
         let AppendResult::Conflict(conflict) = &response.result else {
             return false;
         };
+
         let mut matches = self.raft.view(cx.now()).match_index.into_iter();
         conflict.term.is_none()
             && matches.any(|(broker, index)| broker == from && conflict.first_index <= index)

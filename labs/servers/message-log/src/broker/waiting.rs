@@ -56,7 +56,8 @@ impl CommandQueue {
 
     /// Takes the commands for the next envelope.
     pub fn take_envelope(&mut self) -> Vec<Queued> {
-        let (mut taken, initial_bytes) = (Vec::new(), self.bytes);
+        let mut taken = Vec::new();
+        let initial_bytes = self.bytes;
         while taken.len() < ENVELOPE_COMMANDS
             && initial_bytes - self.bytes < ENVELOPE_BYTES
             && let Some((queued, bytes)) = self.entries.pop_front()
@@ -87,6 +88,7 @@ mod tests {
             count += 1;
         }
         assert_eq!(count, 128);
+
         queue.push_front((Command::NewProducer, None));
         let commands: Vec<Command> = queue
             .take_envelope()

@@ -26,11 +26,14 @@ impl Future for Asked {
         let Some((_, receiver)) = &mut self.pending else {
             return Poll::Ready(None);
         };
+
         // An answer that is there is taken, however many the task has taken in this turn.
-        let ret = match receiver.is_empty() {
-            true => ready!(Pin::new(receiver).poll(cx)).ok(),
-            false => receiver.try_recv().ok(),
+        let ret = if receiver.is_empty() {
+            ready!(Pin::new(receiver).poll(cx)).ok()
+        } else {
+            receiver.try_recv().ok()
         };
+
         self.pending = None;
         Poll::Ready(ret.map(|ret| match ret {
             Ret::Reply(reply) => reply,

@@ -15,8 +15,8 @@ use tokio::time::Instant;
 /// search ends there, and does not go on through all segments. Only the first page takes memory.
 static PLACEHOLDER: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let mut bytes = vec![0; MAX_SEGMENT_BYTES as usize];
-    bytes[0] = 0x7f;
-    bytes[11] = (HEADER - 12) as u8;
+    bytes[0] = 0x7f; // The high byte of the base offset.
+    bytes[11] = (HEADER - 12) as u8; // The low byte of the length, for a batch without records.
     bytes
 });
 
@@ -70,8 +70,9 @@ impl Content {
 
     /// Its length.
     pub fn len(&self) -> u64 {
-        let bytes = self.bytes.get();
-        bytes.map_or(self.tail.end(), |bytes| bytes.len() as u64)
+        self.bytes
+            .get()
+            .map_or(self.tail.end(), |bytes| bytes.len() as u64)
     }
 
     /// What hides it, with the same length; `None` if it is longer than a segment.
@@ -92,6 +93,7 @@ impl Content {
             let range = clamp(position)..clamp(position.saturating_add(len));
             return Ok((Cow::Borrowed(&bytes[range]), 0));
         }
+
         let end = position.saturating_add(len).min(self.tail.end());
         let from_disk = self.tail.start().min(end).saturating_sub(position);
         let mut bytes = Vec::with_capacity(end.saturating_sub(position) as usize);
@@ -113,6 +115,7 @@ impl Content {
     pub fn apply(&mut self, op: &DiskOp) {
         self.pending_ops += 1;
         self.modified = Instant::now();
+
         match op {
             DiskOp::Append(new) => match self.bytes.get_mut() {
                 Some(bytes) => bytes.extend_from_slice(new),
@@ -125,6 +128,7 @@ impl Content {
                 None => self.tail = Tail::empty_at(self.tail.end().min(*len)),
             },
         }
+
         match op {
             DiskOp::Append(_) | DiskOp::Replace(_) => self.exists = true,
             DiskOp::Remove => self.exists = false,

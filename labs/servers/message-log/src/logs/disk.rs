@@ -63,8 +63,10 @@ pub(super) fn unused_path(path: &Path) -> PathBuf {
         path.push(number.to_string());
         PathBuf::from(path)
     };
-    let mut paths = (1..).map(numbered);
-    paths.find(|path| !path.exists()).unwrap_or_default()
+    (1..)
+        .map(numbered)
+        .find(|path| !path.exists())
+        .unwrap_or_default()
 }
 
 /// Gives another name to the folder of a partition with records of which nothing says whose they are.
@@ -72,9 +74,9 @@ pub(super) fn set_aside(dir: &Path) -> io::Result<()> {
     let aside = unused_path(&dir.with_file_name("unknown~"));
     fs::rename(dir, &aside)?;
     eprintln!(
-        "log-server: {} had no readable file {TOPIC_FILE:?}, so the partition starts without those records. They were moved to \
-         {}. To serve them again, stop the broker, copy the new file {TOPIC_FILE:?} into that directory, and put that \
-         directory in place of the new one",
+        "log-server: {} had no readable file {TOPIC_FILE:?}, so the partition starts without those \
+         records. They were moved to {}. To serve them again, stop the broker, copy the new file \
+         {TOPIC_FILE:?} into that directory, and put that directory in place of the new one",
         dir.display(),
         aside.display()
     );

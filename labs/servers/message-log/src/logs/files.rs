@@ -85,8 +85,12 @@ impl Files {
 
     /// The files of all segments but the last one, in order.
     pub fn sealed_segments(&self) -> Vec<String> {
-        let segments = self.files.keys().filter(|name| name.ends_with(".log"));
-        let mut sealed: Vec<String> = segments.cloned().collect();
+        let mut sealed: Vec<String> = self
+            .files
+            .keys()
+            .filter(|name| name.ends_with(".log"))
+            .cloned()
+            .collect();
         sealed.pop();
         sealed
     }
@@ -128,6 +132,7 @@ impl Files {
             // It has no records. In place of a summary, the segment is read.
             return;
         }
+
         // The next start reads all of the segment.
         let _ = fs::remove_file(self.path(&Summary::file(file)));
         let reason = format!("{} is damaged: {reason}", self.path(file).display());
@@ -135,8 +140,10 @@ impl Files {
     }
 
     fn path(&self, file: &str) -> PathBuf {
-        let dir = self.dir.as_ref();
-        dir.map(|dir| dir.join(file)).unwrap_or_default()
+        self.dir
+            .as_ref()
+            .map(|dir| dir.join(file))
+            .unwrap_or_default()
     }
 
     /// All bytes of a file, which stay in memory until [`Files::forget`].
@@ -174,14 +181,16 @@ impl Files {
 
     /// How long ago a file was changed last.
     pub fn unchanged_for(&self, file: &str) -> Duration {
-        let content = self.files.get(file);
-        content.map_or(Duration::ZERO, |content| content.modified.elapsed())
+        self.files
+            .get(file)
+            .map_or(Duration::ZERO, |content| content.modified.elapsed())
     }
 
     /// How long ago a file was made.
     pub fn age(&self, file: &str) -> Duration {
-        let content = self.files.get(file);
-        content.map_or(Duration::ZERO, |content| content.created.elapsed())
+        self.files
+            .get(file)
+            .map_or(Duration::ZERO, |content| content.created.elapsed())
     }
 
     /// Gives the memory back of files that can be read again.
@@ -200,6 +209,7 @@ impl Files {
             self.files.remove(&**file);
             return Ok(());
         }
+
         if matches!(op, DiskOp::Truncate(_) | DiskOp::Remove) && file.ends_with(".log") {
             self.drop_summary(file);
         }
@@ -210,6 +220,7 @@ impl Files {
             DiskOp::Remove => self.remove(file, &self.path(file)),
         };
         result.map_err(|err| disk_error(self.path(file), &err))?;
+
         let content = self.files.get_mut(&**file);
         if content.is_some_and(|content| !content.mark_written(op)) {
             self.files.remove(&**file);
@@ -241,6 +252,7 @@ impl Files {
         new.write_all(bytes)?;
         new.sync_all()?;
         drop(new);
+
         // This closes the old file first, because not every file system of Windows replaces an open file.
         self.note_entry_changed(file, path);
         fs::rename(&temporary, path)
@@ -271,17 +283,24 @@ impl Files {
         if let Some(handle) = self.cached_handle(file) {
             return Ok(handle);
         }
+
         let path = self.path(file);
         if !path.exists() {
             self.note_entry_changed(file, &path);
         }
-        let mut options = OpenOptions::new();
-        let handle = options.read(true).append(true).create(true).open(path)?;
-        let handle = Arc::new(handle);
+        let handle = Arc::new(
+            OpenOptions::new()
+                .read(true)
+                .append(true)
+                .create(true)
+                .open(path)?,
+        );
+
         for (name, content) in &mut self.files {
-            match name == file {
-                true => content.handle = Some(Arc::clone(&handle)),
-                false => content.close(),
+            if name == file {
+                content.handle = Some(Arc::clone(&handle));
+            } else {
+                content.close();
             }
         }
         Ok(handle)
@@ -310,16 +329,18 @@ impl Env for Files {
     }
 
     fn list(&self, prefix: &str) -> Vec<String> {
-        let hidden = match self.hides_sealed {
-            true => self.sealed_segments(),
-            false => Vec::new(),
+        let hidden = if self.hides_sealed {
+            self.sealed_segments()
+        } else {
+            Vec::new()
         };
-        let present = self.files.iter().filter(|(_, content)| content.exists);
-        let listed = present.map(|(name, _)| name).filter(|name| {
-            let seen = hidden.binary_search(name).is_err();
-            seen && name.starts_with(prefix)
-        });
-        listed.cloned().collect()
+        self.files
+            .iter()
+            .filter(|(_, content)| content.exists)
+            .map(|(name, _)| name)
+            .filter(|name| hidden.binary_search(name).is_err() && name.starts_with(prefix))
+            .cloned()
+            .collect()
     }
 
     fn free_bytes(&self) -> u64 {
@@ -328,15 +349,20 @@ impl Env for Files {
 
     fn apply(&mut self, file: &FileName, op: &DiskOp) {
         let on_disk = self.dir.is_some();
-        if let (DiskOp::Truncate(_), Some(content)) = (op, self.files.get_mut(&**file)) {
+        if matches!(op, DiskOp::Truncate(_))
+            && let Some(content) = self.files.get_mut(&**file)
+        {
             // What the disk has already can be read up to the cut. After a crash, many partitions wait for theirs at once.
             let is_written = on_disk && content.unload();
             if !is_written {
                 self.load(file, &self.files[&**file]);
             }
         }
-        let known = self.files.entry(file.to_string());
-        let content = known.or_insert_with(|| Content::absent(on_disk));
+
+        let content = self
+            .files
+            .entry(file.to_string())
+            .or_insert_with(|| Content::absent(on_disk));
         content.apply(op);
         if !on_disk && !content.exists {
             self.files.remove(&**file);
@@ -348,8 +374,9 @@ impl Env for Files {
     fn choose(&mut self, _: u32) -> u32 {
         0
     }
-    fn within(&mut self, within: Range<Duration>) -> Duration {
-        within.start
+
+    fn within(&mut self, range: Range<Duration>) -> Duration {
+        range.start
     }
 }
 

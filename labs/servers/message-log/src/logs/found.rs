@@ -32,7 +32,9 @@ pub(super) fn scan(data: &Path) -> Result<(FolderLock, Vec<FoundPartition>), She
     let open_error = |err: io::Error| ShellError::Open(data.to_path_buf(), err.to_string());
     create_directory(data)?;
     let lock = FolderLock::take(data)?;
-    let (mut found, mut dirs) = (Vec::new(), vec![data.to_path_buf()]);
+
+    let mut found = Vec::new();
+    let mut dirs = vec![data.to_path_buf()];
     while let Some(parent) = dirs.pop() {
         for entry in fs::read_dir(parent).map_err(open_error)? {
             let dir = entry.map_err(open_error)?.path();
@@ -41,13 +43,9 @@ pub(super) fn scan(data: &Path) -> Result<(FolderLock, Vec<FoundPartition>), She
                 fs::remove_dir_all(&dir).map_err(open_error)?;
                 continue;
             }
-            let numbered = name.rsplit_once('-').and_then(|(topic, number)| {
-                let partition = TopicPartition::new(topic, number.parse().ok()?);
-                // A name like `orders-01` is somebody else's.
-                let partition = Some(partition).filter(|it| it.to_string() == name)?;
-                Some((partition, read_topic_id(&dir)?))
-            });
-            if let Some((partition, topic)) = numbered {
+            if let Some(partition) = parse_partition(&name)
+                && let Some(topic) = read_topic_id(&dir)
+            {
                 found.push(FoundPartition {
                     partition,
                     topic,
@@ -58,24 +56,35 @@ pub(super) fn scan(data: &Path) -> Result<(FolderLock, Vec<FoundPartition>), She
             }
         }
     }
+
     if !found.is_empty() && !data.join(BROKER_FOLDER).is_dir() {
         let message = format!(
-            "it has partitions, but no directory {BROKER_FOLDER}, which lists the topics. Without it, the broker would delete all \
-             records. Copy that directory too, or give the broker an empty data directory"
+            "it has partitions, but no directory {BROKER_FOLDER}, which lists the topics. Without \
+             it, the broker would delete all records. Copy that directory too, or give the broker \
+             an empty data directory"
         );
         return Err(ShellError::Open(data.to_path_buf(), message));
     }
+
     // A copy of an older topic's partition can have the same name as a partition that was put apart
     // because of it. Only the first directory with a name is opened.
     found.sort_by_key(|entry| Reverse(entry.topic));
     Ok((lock, found))
 }
 
+/// Parses a directory name such as `orders-1`.
+fn parse_partition(name: &str) -> Option<TopicPartition> {
+    let (topic, number) = name.rsplit_once('-')?;
+    let partition = TopicPartition::new(topic, number.parse().ok()?);
+    // A name like `orders-01` is somebody else's.
+    (partition.to_string() == name).then_some(partition)
+}
+
 /// Whether this is a folder above those of one topic's partitions.
 fn is_topic_dir(dir: &Path) -> bool {
     let name = dir.file_name().unwrap_or_default().to_string_lossy();
-    let topic = name.strip_suffix(TOPIC_DIR_SUFFIX);
-    topic.is_some_and(|topic| topic.parse::<u64>().is_ok())
+    name.strip_suffix(TOPIC_DIR_SUFFIX)
+        .is_some_and(|topic| topic.parse::<u64>().is_ok())
 }
 
 /// The directory for a new partition. If its name is taken, it goes into a directory that belongs
@@ -91,10 +100,12 @@ pub(super) fn choose_dir<'a>(
     let is_taken = others.any(|other| {
         other.partition == number && other.topic.eq_ignore_ascii_case(&partition.topic)
     });
+
     let name = partition.to_string();
-    match is_taken || is_foreign(&data.join(&name), topic) {
-        true => data.join(format!("{topic}{TOPIC_DIR_SUFFIX}")).join(name),
-        false => data.join(name),
+    if is_taken || is_foreign(&data.join(&name), topic) {
+        data.join(format!("{topic}{TOPIC_DIR_SUFFIX}")).join(name)
+    } else {
+        data.join(name)
     }
 }
 
@@ -128,6 +139,7 @@ pub fn claim(data: &Path, broker: &str) -> Result<(), ShellError> {
         Err(err) if err.kind() != io::ErrorKind::NotFound => return Err(open_error(err)),
         owner => owner.unwrap_or_default(),
     };
+
     if owner == broker {
         return Ok(());
     }
@@ -135,9 +147,10 @@ pub fn claim(data: &Path, broker: &str) -> Result<(), ShellError> {
     if owner.is_empty() {
         return fs::write(&file, broker).map_err(open_error);
     }
+
     let message = format!(
-        "it belongs to {owner}, but this is {broker}, whose cluster doesn't know the topics in it. Give this broker an empty \
-         directory, or start it with its earlier --id and --peers"
+        "it belongs to {owner}, but this is {broker}, whose cluster doesn't know the topics in it. \
+         Give this broker an empty directory, or start it with its earlier --id and --peers"
     );
     Err(ShellError::Open(data.to_path_buf(), message))
 }
@@ -164,11 +177,11 @@ pub(super) fn prepare(
     let boot_file = data.join(BOOT_FILE);
     let was_synced = fs::read(&boot_file).is_ok_and(|marker| marker == SYNCED);
     let result = match flush {
-        Flush::Synced if !was_synced => {
-            let mut dirs = found.iter().map(|entry| &entry.dir);
-            let all = dirs.try_for_each(|dir| sync_all(dir));
-            all.and_then(|()| sync(data))
-        }
+        Flush::Synced if !was_synced => found
+            .iter()
+            .map(|entry| &entry.dir)
+            .try_for_each(|dir| sync_all(dir))
+            .and_then(|()| sync(data)),
         Flush::Written if was_synced => {
             let boot = boot_id().unwrap_or_default();
             fs::write(&boot_file, boot).and_then(|()| sync(&boot_file))

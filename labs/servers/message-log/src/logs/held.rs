@@ -34,6 +34,7 @@ impl HeldEffects {
         {
             self.appended_bytes += bytes.len();
         }
+
         self.sole_file = match (&effect, self.sole_file.take()) {
             (Effect::Sync { file }, None) if self.effects.is_empty() => Some(Arc::clone(file)),
             (Effect::Sync { file }, Some(sole)) if *file == sole => Some(sole),
@@ -60,6 +61,7 @@ impl HeldEffects {
         if self.covered > 0 {
             return BTreeSet::new();
         }
+
         let mut files = BTreeSet::new();
         for (index, effect) in self.effects.iter().enumerate() {
             match effect {
@@ -76,7 +78,8 @@ impl HeldEffects {
 
     /// Updates [`Held::only`] and [`Held::bytes`] after effects have left.
     pub fn recount(&mut self) {
-        (self.sole_file, self.appended_bytes) = (None, 0);
+        self.sole_file = None;
+        self.appended_bytes = 0;
         for effect in std::mem::take(&mut self.effects) {
             self.push(effect);
         }

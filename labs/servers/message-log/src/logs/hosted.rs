@@ -79,12 +79,16 @@ impl Hosted {
             Some(reason) => Err(reason),
             None => booted.map_err(panic_error)?,
         };
+
         self.unregistered_life = self.replica.as_ref().map(Replica::life);
         if let Err(reason) = result {
-            (self.complete, self.out, self.replica) = (false, Output::default(), None);
+            self.complete = false;
+            self.out = Output::default();
+            self.replica = None;
             let partition = &self.partition;
             eprintln!("log-server: partition {partition} is not served: {reason}");
         }
+
         self.warn_about_torn_batches();
         self.run_effects(links)?;
         self.files.unload();
@@ -96,14 +100,15 @@ impl Hosted {
         let sealed =
             opened::open_sealed(&mut self.files, &self.config.log, at).map_err(describe)?;
         let mut replica = self.boot_last_segment(at);
+
         // The machine went down before all records were forced to the disk. What was written later can be there without them.
         if replica.view(at.now).offline.is_some()
             && !self.complete
             && let Some(backup) = opened::cut_at_gap(&mut self.files)?
         {
             eprintln!(
-                "log-server: partition {}: a power failure left a gap in the last segment. The records after the gap aren't \
-                 served; {} has a copy of the whole segment",
+                "log-server: partition {}: a power failure left a gap in the last segment. The \
+                 records after the gap aren't served; {} has a copy of the whole segment",
                 self.partition,
                 backup.display()
             );
@@ -112,6 +117,7 @@ impl Hosted {
         if let Some(reason) = replica.view(at.now).offline {
             return Err(reason);
         }
+
         if let Some(sealed) = sealed {
             if sealed.end() != replica.log().start() {
                 let file = replica.log().segments()[0].file();
@@ -134,7 +140,8 @@ impl Hosted {
 
     /// The message by which the replica learns the state that all brokers agree on.
     pub fn update(&mut self, served: Served) -> Msg {
-        (self.settings, self.first_new_producer) = (served.settings, served.first_new_producer);
+        self.settings = served.settings;
+        self.first_new_producer = served.first_new_producer;
         let mut partition = served.state;
         // As in Kafka, a leader never waits for more replicas than there are.
         partition.min_insync = partition.min_insync.min(partition.replicas.len());
@@ -157,7 +164,8 @@ impl Hosted {
                 && let torn @ 1.. = self.files.len_on_disk(file).saturating_sub(*len)
             {
                 eprintln!(
-                    "log-server: partition {}: {file} ended in a torn batch: {torn} bytes have been cut off",
+                    "log-server: partition {}: {file} ended in a torn batch: {torn} bytes have \
+                     been cut off",
                     self.partition
                 );
             }
@@ -177,6 +185,7 @@ impl Hosted {
             }
             return Ok(());
         };
+
         if is_duplicate_response(&input, replica.log()) {
             return Ok(());
         }
@@ -192,6 +201,7 @@ impl Hosted {
             self.respond(*id, Ret::Reply(Reply::Refused(Refusal::OutOfOrderSequence)));
             return Ok(());
         }
+
         let mut should_roll = self.segment_to_roll.is_some() && matches!(input, Input::Op(..));
         if let Input::Message(_, Msg::Fetched(fetched)) = &mut input {
             // The late answer of a deleted topic of this name has an earlier epoch.
@@ -211,7 +221,10 @@ impl Hosted {
         } else {
             self.settings.segment()
         };
-        let (config, files, out) = (&self.config, &mut self.files, &mut self.out);
+
+        let config = &self.config;
+        let files = &mut self.files;
+        let out = &mut self.out;
         self.readers.track(&input);
         let old_segment = last_base_offset(replica.log());
         files.hides_segments = can_hide_segments(&input, at.me);
@@ -219,6 +232,7 @@ impl Hosted {
             step(replica, at, config, files, input, out);
         }));
         files.hides_segments = false;
+
         // A handler that was given less than the file can panic for that reason.
         if files.damage()?.is_none() {
             result.map_err(panic_error)?;
@@ -234,6 +248,7 @@ impl Hosted {
             // If a leader has lost its log, new records get offsets that were deleted before.
             self.leader_start = self.leader_start.min(replica.log().end());
         }
+
         match self.files.damage()? {
             Some(reason) => self.take_offline(&reason, links),
             None => self.run_effects(links)?,
@@ -246,15 +261,18 @@ impl Hosted {
     /// The controller learns that records are missing here, and another replica leads.
     fn take_offline(&mut self, reason: &str, links: &Links) {
         eprintln!(
-            "log-server: partition {} is no longer served: {reason}. Start the broker again: it checks the whole file, and says what \
-             to do",
+            "log-server: partition {} is no longer served: {reason}. Start the broker again: it \
+             checks the whole file, and says what to do",
             self.partition
         );
-        (self.out, self.held) = (Output::default(), HeldEffects::default());
+
+        self.out = Output::default();
+        self.held = HeldEffects::default();
         let life = self.replica.take().map_or(0, |replica| replica.life());
         for client in std::mem::take(&mut self.clients).into_values() {
             let _ = client.send(Ret::Reply(Reply::Refused(Refusal::Offline)));
         }
+
         let report = Msg::Register { life, clean: false };
         let _ = links
             .outgoing
@@ -311,8 +329,10 @@ impl Hosted {
     pub fn take_syncs(&mut self) -> Vec<Unsynced> {
         let mut files = self.held.start_sync();
         files.extend(self.early_sync.take());
-        let syncs = files.iter().map(|file| self.files.take_syncs(file));
-        syncs.flatten().collect()
+        files
+            .iter()
+            .flat_map(|file| self.files.take_syncs(file))
+            .collect()
     }
 
     /// The disk is done with what [`Hosted::take_syncs`] has named.
@@ -324,6 +344,7 @@ impl Hosted {
                 self.execute(effect, links)?;
             }
         }
+
         while let Some(effect) = self.held.effects.pop_front() {
             if matches!(effect, Effect::Sync { .. }) {
                 self.held.effects.push_front(effect);
@@ -332,6 +353,7 @@ impl Hosted {
             }
             self.execute(effect, links)?;
         }
+
         self.held.recount();
         self.files.unload();
         Ok(())
@@ -340,7 +362,9 @@ impl Hosted {
     /// The end of the first segment, if all of its records may go. Also notes whether the next batch has to begin another segment.
     pub fn check_retention(&mut self) -> Option<Offset> {
         let log = self.replica.as_ref()?.log();
-        let (first, last) = (log.segments().first()?, log.segments().last()?);
+        let first = log.segments().first()?;
+        let last = log.segments().last()?;
+
         let unchanged = self.files.unchanged_for(&first.file());
         // If this replica leads one day, what its leader has deleted must not come back.
         let is_expired = first.end <= self.leader_start
@@ -348,6 +372,7 @@ impl Hosted {
                 .settings
                 .is_first_segment_expired(log, unchanged, self.opened_at.elapsed());
         let can_delete = is_expired && first.len > 0 && first.end <= log.high_watermark();
+
         let is_too_old =
             last.len > 0 && self.files.age(&last.file()) > self.settings.max_segment_age();
         if is_too_old || (can_delete && log.segments().len() == 1) {
@@ -359,12 +384,15 @@ impl Hosted {
 
 /// The base offset of the last segment.
 fn last_base_offset(log: &Log) -> Offset {
-    let last = log.segments().last();
-    last.map_or(log.end(), |segment| segment.base_offset)
+    log.segments()
+        .last()
+        .map_or(log.end(), |segment| segment.base_offset)
 }
 
 fn panic_error(panic: Box<dyn Any + Send>) -> ShellError {
-    let message = panic.downcast_ref::<&str>().map(ToString::to_string);
-    let message = message.or_else(|| panic.downcast_ref::<String>().cloned());
+    let message = panic
+        .downcast_ref::<&str>()
+        .map(ToString::to_string)
+        .or_else(|| panic.downcast_ref::<String>().cloned());
     ShellError::Panicked(message.unwrap_or_else(|| "with no message".into()))
 }

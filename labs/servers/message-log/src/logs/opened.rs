@@ -13,18 +13,21 @@ use std::time::Duration;
 /// Cuts the last segment before the first byte that does not count, if there are whole batches behind it. Returns the copy of the
 /// segment that it makes before.
 pub(super) fn cut_at_gap(files: &mut Files) -> Result<Option<PathBuf>, String> {
-    let last = files.last_segment();
-    let base = last.as_ref().and_then(|file| file.strip_suffix(".log"));
-    let (Some(file), Some(base)) = (&last, base.and_then(|base| base.parse().ok())) else {
+    let Some(file) = files.last_segment() else {
         return Ok(None);
     };
-    let scan = recover(&files.read_at(file, 0, u64::MAX), Offset(base));
+    let Some(base) = file.strip_suffix(".log").and_then(|base| base.parse().ok()) else {
+        return Ok(None);
+    };
+
+    let scan = recover(&files.read_at(&file, 0, u64::MAX), Offset(base));
     if !scan.damaged {
         return Ok(None);
     }
-    let cut = files.back_up_and_truncate(file, scan.good_len);
-    let cut = cut.map_err(|err| format!("{file} has a gap, and cannot be copied: {err}"));
-    cut.map(Some)
+    files
+        .back_up_and_truncate(&file, scan.good_len)
+        .map(Some)
+        .map_err(|err| format!("{file} has a gap, and cannot be copied: {err}"))
 }
 
 /// The log of all segments but the last one; `None` if there is only one.
@@ -44,13 +47,11 @@ pub(super) fn open_sealed(
             Some(earlier) if earlier.end() == log.start() => earlier.join(log),
             Some(_) => return Err(Damaged { file, at: 0 }),
         }
-        if let Some(joined) = joined
-            .as_mut()
-            .filter(|_| files.unchanged_for(&file) > PRODUCER_EXPIRY)
-        {
-            joined.forget_producers(joined.end());
-        }
-        if let Some(joined) = &joined {
+
+        if let Some(joined) = &mut joined {
+            if files.unchanged_for(&file) > PRODUCER_EXPIRY {
+                joined.forget_producers(joined.end());
+            }
             summary::store_if_missing(files, joined);
         }
     }
@@ -81,22 +82,27 @@ impl Env for SingleSegment {
             _ => None,
         }
     }
+
     fn list(&self, prefix: &str) -> Vec<String> {
-        let segment = Some(self.file.clone());
-        segment
-            .into_iter()
-            .filter(|file| file.starts_with(prefix))
-            .collect()
+        if self.file.starts_with(prefix) {
+            vec![self.file.clone()]
+        } else {
+            Vec::new()
+        }
     }
+
     fn free_bytes(&self) -> u64 {
         0
     }
+
     fn apply(&mut self, _: &FileName, _: &DiskOp) {}
+
     fn choose(&mut self, _: u32) -> u32 {
         0
     }
-    fn within(&mut self, within: Range<Duration>) -> Duration {
-        within.start
+
+    fn within(&mut self, range: Range<Duration>) -> Duration {
+        range.start
     }
 }
 
@@ -116,6 +122,7 @@ impl Node for LogOpener {
         let config = cx.cfg();
         LogOpener(Log::open(cx, config))
     }
+
     fn on_message(&mut self, _: &mut Ctx<'_, Self>, _: Addr, (): ()) {}
     fn on_timer(&mut self, _: &mut Ctx<'_, Self>, (): ()) {}
     fn on_op(&mut self, _: &mut Ctx<'_, Self>, _: OpId, (): ()) {}

@@ -10,9 +10,11 @@ use node::{LocalTime, Node};
 /// The lab's producer repeats a batch exactly as it was, but a real one can use the numbers again for other records. So a
 /// duplicate is acknowledged only if it has the numbers of a batch in the table.
 pub(super) fn admit(replica: &mut Replica, now: LocalTime, batch: &Batch, first_new: u64) -> bool {
-    let (Some(stamp), records) = (batch.stamp(), batch.record_count()) else {
+    let Some(stamp) = batch.stamp() else {
         return true;
     };
+    let records = batch.record_count();
+
     let producers = replica.log().producers();
     let Some(state) = producers.table.get(&stamp.id) else {
         if stamp.id.0 < first_new && stamp.sequence != Sequence(0) {
@@ -20,9 +22,11 @@ pub(super) fn admit(replica: &mut Replica, now: LocalTime, batch: &Batch, first_
         }
         return true;
     };
-    let mut known = state.batches.iter();
-    let is_exact_retry =
-        known.any(|known| (known.sequence, known.records) == (stamp.sequence, records));
+
+    let is_exact_retry = state
+        .batches
+        .iter()
+        .any(|known| (known.sequence, known.records) == (stamp.sequence, records));
     // A replica that does not lead refuses the batch for that reason.
     is_exact_retry
         || !matches!(producers.check(stamp, records), Verdict::Duplicate(_))
@@ -31,13 +35,17 @@ pub(super) fn admit(replica: &mut Replica, now: LocalTime, batch: &Batch, first_
 
 /// Forgets the producers that have written to no new segment. A restart finds the same ones.
 pub(super) fn forget_expired(hosted: &mut Hosted) {
-    let (Some(replica), files) = (&mut hosted.replica, &hosted.files) else {
+    let Some(replica) = &mut hosted.replica else {
         return;
     };
-    let is_expired = |segment: &Segment| files.unchanged_for(&segment.file()) > PRODUCER_EXPIRY;
-    let sealed = replica.log().segments().split_last();
-    let old = sealed.and_then(|(_, sealed)| sealed[..sealed.partition_point(is_expired)].last());
-    if let Some(end) = old.map(|segment| segment.end) {
+    let Some((_, sealed)) = replica.log().segments().split_last() else {
+        return;
+    };
+
+    let is_expired =
+        |segment: &Segment| hosted.files.unchanged_for(&segment.file()) > PRODUCER_EXPIRY;
+    let expired = &sealed[..sealed.partition_point(is_expired)];
+    if let Some(end) = expired.last().map(|segment| segment.end) {
         replica.forget_producers(end);
     }
 }

@@ -32,8 +32,10 @@ pub(super) fn is_duplicate_response(input: &Input<Msg, Timer, Op>, log: &Log) ->
     let Input::Message(_, Msg::Fetched(fetched)) = input else {
         return false;
     };
-    let first = fetched.batches.first();
-    first.is_some_and(|batch| batch.next_offset() <= log.end())
+    fetched
+        .batches
+        .first()
+        .is_some_and(|batch| batch.next_offset() <= log.end())
 }
 
 /// Who reads records of a partition, and from where.
@@ -146,12 +148,14 @@ impl Collector {
         let mut position = segment.index.locate(self.wanted.start);
         // The first wanted batch begins less than `index_interval` behind this position.
         let mut read_len = index_interval + self.bytes_left + HEADER as u64;
+
         while position < segment.len {
             let bytes = files.read_at(&file, position, read_len);
             if bytes.len() < HEADER {
                 files.report_bad_batch(&file, position);
                 return false;
             }
+
             let mut rest = &bytes[..];
             while let Some(header) = BatchHeader::parse(rest) {
                 if header.length < HEADER || header.length as u64 > segment.len - position {
@@ -163,7 +167,9 @@ impl Collector {
                     read_len = read_len.max(length);
                     break;
                 };
-                (rest, position) = (after, position + length);
+                rest = after;
+                position += length;
+
                 if header.next_offset <= self.wanted.start {
                     continue;
                 }
@@ -174,6 +180,7 @@ impl Collector {
                 self.bytes_left = self.bytes_left.saturating_sub(length);
                 self.batches.push(Batch::from_whole(batch));
             }
+
             // What was read ends in the middle of a batch. The answer has no room for that one, unless it is the first.
             if position < segment.len && !self.batches.is_empty() {
                 return false;
@@ -196,13 +203,17 @@ impl BatchHeader {
     pub fn parse(bytes: &[u8]) -> Option<BatchHeader> {
         let header = bytes.first_chunk::<HEADER>()?;
         let u32_at = |at: usize| {
-            let field = header[at..at + 4].iter();
-            field.fold(0, |u32_at, byte| u32_at << 8 | u64::from(*byte))
+            header[at..at + 4]
+                .iter()
+                .fold(0, |value, byte| value << 8 | u64::from(*byte))
         };
-        let base = u32_at(0) << 32 | u32_at(4);
+
+        let base_offset = u32_at(0) << 32 | u32_at(4);
+        let last_offset_delta = u32_at(23);
         Some(BatchHeader {
+            // The length field doesn't count the base offset or itself.
             length: 12 + u32_at(8) as usize,
-            next_offset: Offset(base.saturating_add(u32_at(23) + 1)),
+            next_offset: Offset(base_offset.saturating_add(last_offset_delta + 1)),
         })
     }
 }

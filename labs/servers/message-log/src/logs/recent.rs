@@ -66,7 +66,8 @@ impl Tail {
         for chunk in &self.chunks {
             let clamp =
                 |position: u64| position.saturating_sub(chunk_start).min(chunk.len() as u64);
-            let (first, last) = (clamp(from) as usize, clamp(to) as usize);
+            let first = clamp(from) as usize;
+            let last = clamp(to) as usize;
             out.extend_from_slice(&chunk[first..last.max(first)]);
             chunk_start += chunk.len() as u64;
         }

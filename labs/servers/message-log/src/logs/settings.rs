@@ -41,9 +41,9 @@ pub struct Settings {
 impl Settings {
     /// The largest size of a segment. Records are deleted by the segment, so there are several in what is kept.
     pub fn segment(&self) -> u64 {
-        let limit = self.retention_bytes.map(|limit| (limit / 4).max(64 << 10));
+        let from_retention = self.retention_bytes.map(|limit| (limit / 4).max(64 << 10));
         self.segment_bytes
-            .or(limit)
+            .or(from_retention)
             .unwrap_or(MAX_SEGMENT_BYTES)
             .min(MAX_SEGMENT_BYTES)
     }
@@ -60,7 +60,9 @@ impl Settings {
         unchanged_for: Duration,
         open_for: Duration,
     ) -> bool {
-        let (first, others) = (&log.segments()[0], &log.segments()[1..]);
+        let first = &log.segments()[0];
+        let others = &log.segments()[1..];
+
         let now = UNIX_EPOCH.elapsed().unwrap_or_default();
         let newest = u64::try_from(first.newest).map(Duration::from_millis);
         let age = match newest.map(|newest| now.saturating_sub(newest)) {
@@ -69,8 +71,11 @@ impl Settings {
             Ok(age) => age.min(unchanged_for),
             Err(_) => unchanged_for,
         };
-        let others: u64 = others.iter().map(|segment| segment.len).sum();
+
+        let other_bytes: u64 = others.iter().map(|segment| segment.len).sum();
         self.retention.is_some_and(|limit| age > limit)
-            || self.retention_bytes.is_some_and(|limit| others >= limit)
+            || self
+                .retention_bytes
+                .is_some_and(|limit| other_bytes >= limit)
     }
 }

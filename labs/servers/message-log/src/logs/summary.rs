@@ -55,6 +55,7 @@ pub(super) fn load(files: &mut Files, file: &str) -> Option<Log> {
         let actual = files.read_at(file, *position, HEADER as u64);
         *actual == **header && files.len(file) == summary.segment().len
     });
+
     if summary.is_none() {
         files.drop_summary(file);
     }

@@ -48,7 +48,8 @@ impl Logs {
     }
 
     async fn run_timers(self) {
-        let (state, changed) = (&self.inner.state, &self.inner.links.timers_changed);
+        let state = &self.inner.state;
+        let changed = &self.inner.links.timers_changed;
         loop {
             let first = state.borrow().deadlines.first().cloned();
             match first {
@@ -74,16 +75,19 @@ impl Logs {
                 self.inner.links.sync_requested.notified().await;
                 continue;
             }
+
             let files = self.take_syncs(&partitions);
-            let result = tokio::task::spawn_blocking(move || sync(files)).await;
-            let result = result.unwrap_or_else(|err| Err(ShellError::Panicked(err.to_string())));
+            let result = tokio::task::spawn_blocking(move || sync(files))
+                .await
+                .unwrap_or_else(|err| Err(ShellError::Panicked(err.to_string())));
+
             let state = &mut *self.inner.state.borrow_mut();
             let released = result.and_then(|()| {
-                let mut all = state.partitions.iter_mut();
-                all.try_for_each(|(name, hosted)| match partitions.contains(name) {
-                    true => hosted.on_synced(&self.inner.links),
-                    false => Ok(()),
-                })
+                state
+                    .partitions
+                    .iter_mut()
+                    .filter(|(name, _)| partitions.contains(name))
+                    .try_for_each(|(_, hosted)| hosted.on_synced(&self.inner.links))
             });
             if let Err(err) = released {
                 self.fail(state, err);
@@ -101,6 +105,7 @@ impl Logs {
         for hosted in self.inner.state.borrow_mut().partitions.values_mut() {
             producers::forget_expired(hosted);
         }
+
         let mut previous = Vec::new();
         loop {
             let expired = self.expired_segments();
@@ -108,6 +113,7 @@ impl Logs {
             if expired == previous {
                 return;
             }
+
             let delete = |(partition, end): &(TopicPartition, Offset)| {
                 self.start_op(partition, Op::DeleteBefore(*end))
             };
@@ -121,17 +127,21 @@ impl Logs {
 
     /// The end of the first segment of each partition in which it may go.
     fn expired_segments(&self) -> Vec<(TopicPartition, Offset)> {
-        let all = &mut self.inner.state.borrow_mut().partitions;
-        let expired = all
+        let mut state = self.inner.state.borrow_mut();
+        state
+            .partitions
             .iter_mut()
-            .filter_map(|(partition, hosted)| Some((partition.clone(), hosted.check_retention()?)));
-        expired.collect()
+            .filter_map(|(partition, hosted)| Some((partition.clone(), hosted.check_retention()?)))
+            .collect()
     }
 
     fn take_syncs(&self, partitions: &BTreeSet<TopicPartition>) -> Vec<Unsynced> {
-        let all = &mut self.inner.state.borrow_mut().partitions;
-        let syncs = |partition| all.get_mut(partition).map(|hosted| hosted.take_syncs());
-        partitions.iter().filter_map(syncs).flatten().collect()
+        let mut state = self.inner.state.borrow_mut();
+        partitions
+            .iter()
+            .filter_map(|partition| Some(state.partitions.get_mut(partition)?.take_syncs()))
+            .flatten()
+            .collect()
     }
 }
 

@@ -49,6 +49,7 @@ pub(super) async fn carry(
                 logs.deliver(&partition, from, Msg::Fetch(fetch));
             }
         }
+
         if unsent_bytes > MAX_BURST_BYTES {
             // The broker answers in order, so all earlier messages have left it then.
             drop_stale_until(broker.call(Ask::State), &mut outgoing, forward).await;
@@ -63,9 +64,11 @@ pub(super) async fn carry(
 async fn drop_stale_until(done: impl Future, outgoing: &mut Messages, keep: impl Fn(Outgoing)) {
     let mut done = pin!(done);
     while timeout(STALE_AFTER, &mut done).await.is_err() {
-        let stale = std::iter::from_fn(|| outgoing.try_recv().ok());
-        let reports = stale.filter(|(_, _, msg)| matches!(msg, Msg::Register { .. }));
-        reports.for_each(&keep);
+        while let Ok(message) = outgoing.try_recv() {
+            if matches!(message, (_, _, Msg::Register { .. })) {
+                keep(message);
+            }
+        }
     }
 }
 
@@ -84,8 +87,10 @@ mod tests {
             offset: Offset(0),
             high_watermark: Offset(0),
         });
-        let (life, clean) = (1, false);
-        let report = Msg::Register { life, clean };
+        let report = Msg::Register {
+            life: 1,
+            clean: false,
+        };
         let (sender, mut outgoing) = tokio::sync::mpsc::unbounded_channel();
         for msg in [fetch.clone(), report.clone(), fetch] {
             let partition = TopicPartition::new("orders", 0);
@@ -93,8 +98,10 @@ mod tests {
         }
         let kept = RefCell::new(Vec::new());
         let keep = |(_, _, msg): Outgoing| kept.borrow_mut().push(msg);
+
         drop_stale_until(sleep(STALE_AFTER / 2), &mut outgoing, keep).await;
         assert_eq!(outgoing.len(), 3, "a slow disk loses nothing");
+
         drop_stale_until(sleep(2 * STALE_AFTER), &mut outgoing, keep).await;
         assert_eq!((outgoing.len(), kept.take()), (0, vec![report]));
     }

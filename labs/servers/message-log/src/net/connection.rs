@@ -63,19 +63,21 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             let is_mid_request = !self.input.is_empty();
             let patience = self.shared.config.patience;
             let read = poll_fn(|cx| self.poll_read(cx));
-            match is_mid_request {
-                true => timeout(patience, read).await.map_err(|_| Closed)??,
-                false => read.await?,
+            if is_mid_request {
+                timeout(patience, read).await.map_err(|_| Closed)??
+            } else {
+                read.await?
             }
             self.reserve(0)?;
         };
-        let size = request.len();
-        self.reserve(size)?;
+
+        self.reserve(request.len())?;
         match self.await_response(request).await? {
             Some(response) if self.output.is_empty() => self.output = response,
             Some(response) => self.output.extend_from_slice(&response),
             None => {}
         }
+
         if self.output.len() > MAX_PIPELINED_BYTES {
             self.flush().await?;
         }
@@ -89,9 +91,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         };
         let [a, b, c, d, api_key @ ..] = *prefix;
         let len = usize::try_from(i32::from_be_bytes([a, b, c, d])).map_err(|_| Closed)?;
-        let max_len = match api::has_records(i16::from_be_bytes(api_key)) {
-            true => self.shared.config.max_request,
-            false => MAX_SMALL_REQUEST_BYTES,
+        let max_len = if api::has_records(i16::from_be_bytes(api_key)) {
+            self.shared.config.max_request
+        } else {
+            MAX_SMALL_REQUEST_BYTES
         };
         if len > max_len || len < PREFIX_LEN - 4 {
             return Err(Closed);
@@ -99,6 +102,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         if self.input.len() < 4 + len {
             return Ok(None);
         }
+
         self.input.advance(4);
         let request = self.input.split_to(len).freeze();
         if self.input.is_empty() {
@@ -109,9 +113,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
 
     /// Bytes that are still missing of a request that has begun.
     fn missing_bytes(&self) -> usize {
-        let len = self.input.first_chunk().copied().map(i32::from_be_bytes);
-        let len = len.and_then(|len| usize::try_from(len).ok());
-        len.map_or(0, |len| (4 + len).saturating_sub(self.input.len()))
+        self.input
+            .first_chunk()
+            .copied()
+            .map(i32::from_be_bytes)
+            .and_then(|len| usize::try_from(len).ok())
+            .map_or(0, |len| (4 + len).saturating_sub(self.input.len()))
     }
 
     /// Reads into the shared scratch, and keeps a copy. The rest of a long request is read to where it stays.
@@ -127,6 +134,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 _ => Err(Closed),
             });
         }
+
         let shared = Rc::clone(&self.shared);
         let mut scratch = shared.scratch.borrow_mut();
         let mut buffer = ReadBuf::new(&mut scratch);
@@ -147,11 +155,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             self.ends,
             request
         ));
+
         let first_poll = poll_fn(|cx| Poll::Ready(response.as_mut().poll(cx)));
         match first_poll.await {
             Poll::Ready(response) => return response.map_err(|_| Closed),
             Poll::Pending => self.flush().await?,
         }
+
         let response = poll_fn(|cx| {
             if let Poll::Ready(response) = response.as_mut().poll(cx) {
                 return Poll::Ready(Ok(response));
@@ -172,6 +182,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             return Ok(());
         }
         self.reserve(0)?;
+
         let patience = self.shared.config.patience;
         while !self.output.is_empty() {
             match timeout(patience, self.stream.write(&self.output)).await {
@@ -182,6 +193,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 }
             }
         }
+
         self.output = BytesMut::new();
         self.reserve(0)
     }
@@ -192,9 +204,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         let total = self.shared.buffered.get() - self.reserved + needed;
         self.shared.buffered.set(total);
         self.reserved = needed;
-        match needed > 0 && total > self.shared.config.max_buffered {
-            true => Err(Closed),
-            false => Ok(()),
+
+        if needed > 0 && total > self.shared.config.max_buffered {
+            Err(Closed)
+        } else {
+            Ok(())
         }
     }
 }

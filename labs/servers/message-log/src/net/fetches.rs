@@ -36,12 +36,8 @@ struct SentResponse {
 
 impl Fetches {
     pub fn push(&self, follower: Follower, fetch: Fetch) {
-        if self
-            .latest
-            .borrow_mut()
-            .insert(follower.clone(), fetch)
-            .is_none()
-        {
+        let replaced = self.latest.borrow_mut().insert(follower.clone(), fetch);
+        if replaced.is_none() {
             self.order.borrow_mut().push_back(follower);
             self.arrived.notify_one();
         }
@@ -75,8 +71,12 @@ impl Fetches {
             .iter()
             .map(|batch| batch.bytes().len())
             .sum();
-        if let (mib @ 1.., Some(last)) = (bytes >> 20, response.batches.last()) {
-            let (now, mut sent) = (Instant::now(), self.sent.borrow_mut());
+        let mib = bytes >> 20;
+        if mib > 0
+            && let Some(last) = response.batches.last()
+        {
+            let now = Instant::now();
+            let mut sent = self.sent.borrow_mut();
             sent.retain(|_, sent| now < sent.expires);
             let entry = SentResponse {
                 leader_epoch: response.leader_epoch,
@@ -134,15 +134,18 @@ mod tests {
             start: Offset(0),
         };
         fetches.record_response(&follower(0).0, Addr(2), &response);
+
         fetches.push(follower(0), fetch_at(0));
         fetches.push(follower(1), fetch_at(0));
         assert_eq!(fetches.next().await, (follower(1), fetch_at(0)));
+
         fetches.push(follower(0), fetch_at(1));
         assert_eq!(
             fetches.next().await,
             (follower(0), fetch_at(1)),
             "it has arrived"
         );
+
         tokio::time::advance(2 * TRANSFER_TIME_PER_MIB).await;
         fetches.push(follower(0), fetch_at(0));
         assert_eq!(fetches.next().await, (follower(0), fetch_at(0)));

@@ -24,27 +24,40 @@ impl Files {
             ..Files::default()
         };
         if let Some(dir) = files.dir.clone() {
-            let found = files.scan(&dir, topic);
-            found.map_err(|err| ShellError::Open(dir, err.to_string()))?;
+            files
+                .prepare(&dir, topic)
+                .and_then(|()| files.scan(&dir))
+                .map_err(|err| ShellError::Open(dir, err.to_string()))?;
         }
         Ok(files)
     }
 
-    fn scan(&mut self, dir: &Path, topic: u64) -> io::Result<()> {
+    /// Makes sure that `dir` exists and belongs to `topic`.
+    fn prepare(&mut self, dir: &Path, topic: u64) -> io::Result<()> {
         match read_topic_id(dir) {
             Some(id) if id == topic => {}
             None if has_segments(dir)? => set_aside(dir)?,
             _ => delete(dir)?,
         }
+
         if !dir.is_dir() {
-            let missing = dir.ancestors().take_while(|ancestor| !ancestor.is_dir());
-            let parents = missing.filter_map(Path::parent).map(Path::to_path_buf);
+            let parents = dir
+                .ancestors()
+                .take_while(|ancestor| !ancestor.is_dir())
+                .filter_map(Path::parent)
+                .map(Path::to_path_buf);
             self.unsynced.extend(parents);
             fs::create_dir_all(dir)?;
+
             let topic_file = dir.join(TOPIC_FILE);
             fs::write(&topic_file, topic.to_string())?;
             self.unsynced.extend([topic_file, dir.to_path_buf()]);
         }
+        Ok(())
+    }
+
+    /// Records the size and timestamps of each file in `dir`, without reading it.
+    fn scan(&mut self, dir: &Path) -> io::Result<()> {
         for entry in fs::read_dir(dir)? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
@@ -57,6 +70,7 @@ impl Files {
                 fs::remove_file(entry.path())?;
                 continue;
             }
+
             let metadata = entry.metadata()?;
             let modified = instant_ago(metadata.modified()?.elapsed());
             let created = metadata
@@ -70,8 +84,11 @@ impl Files {
 
     /// The file of the last segment.
     pub fn last_segment(&self) -> Option<String> {
-        let mut names = self.files.keys().rev();
-        names.find(|name| name.ends_with(".log")).cloned()
+        self.files
+            .keys()
+            .rev()
+            .find(|name| name.ends_with(".log"))
+            .cloned()
     }
 
     /// Keeps the first `len` bytes of a file to which no change waits, and a copy of all. Returns the copy.
@@ -79,6 +96,7 @@ impl Files {
         let backup = unused_path(&self.path(&format!("{file}.gap")));
         fs::copy(self.path(file), &backup)?;
         sync(&backup)?;
+
         truncate(&self.path(file), len)?;
         let now = Instant::now();
         self.files

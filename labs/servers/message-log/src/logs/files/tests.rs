@@ -1,3 +1,5 @@
+//! Tests of [`Files`] on a real directory.
+
 use super::super::disk::TOPIC_FILE;
 use super::*;
 use tempfile::TempDir;
@@ -14,6 +16,7 @@ fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
     let mut files = Files::open(Some(dir.clone()), 1).unwrap();
     let file: FileName = SEGMENT.into();
     assert_eq!(files.read(&file), Some(&[7; 100][..]));
+
     files.apply(&file, &DiskOp::Truncate(60));
     files.apply(&file, &DiskOp::Append([8; 5].into()));
     files.unload();
@@ -21,6 +24,7 @@ fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
     let expected = [&[7; 60][..], &[8; 5]].concat();
     assert_eq!(files.read(&file), Some(&expected[..]));
     assert_eq!(files.bytes_read() - read_before, 60, "it was read again");
+
     for op in [DiskOp::Truncate(60), DiskOp::Append([8; 5].into())] {
         files.write(&file, &op).unwrap();
     }
@@ -35,6 +39,7 @@ fn a_folder_that_cannot_be_read_is_not_deleted() {
     let temp_dir = TempDir::new().unwrap();
     let dir = temp_dir.path().join("closed");
     std::os::unix::fs::symlink(&dir, &dir).unwrap();
+
     assert!(Files::open(Some(dir.clone()), 1).is_err());
     assert!(dir.is_symlink());
 }
@@ -51,6 +56,7 @@ fn a_file_that_grows_is_synced_before_anyone_waits_for_it() {
         files.write(&file, &append).unwrap();
         files.take_early_sync()
     };
+
     assert_eq!(
         [EARLY_SYNC_BYTES - 1, 1, 1].map(&mut grow),
         [false, true, false]
