@@ -1,6 +1,7 @@
 //! `bank-server`: a bank that speaks PostgreSQL's protocol. Options only; see `bank.rs`.
 
-#![allow(dead_code, unused_imports)] // the tests of the library over the same files use the rest
+// The library shares these modules, and this program doesn't use all of their items.
+#![allow(dead_code, unused_imports)]
 
 mod bank;
 mod sql;
@@ -31,7 +32,8 @@ fn main() -> ExitCode {
 }
 
 fn parse_arguments(options: &mut Options) -> Result<(String, BankConfig), BadOptions> {
-    let (mut address, mut config) = ("127.0.0.1:5433".to_string(), BankConfig::default());
+    let mut address = "127.0.0.1:5433".to_string();
+    let mut config = BankConfig::default();
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => address = options.text()?,
@@ -52,6 +54,7 @@ async fn serve((address, config): (String, BankConfig), stop: Stop) -> Result<()
         None => "in memory".into(),
     };
     let table = format!("{}.accounts", config.schema);
+
     let run = async {
         // Who reads this line can rely on the folder: it is open, and nobody else has it.
         let server = Server::start(config)?;

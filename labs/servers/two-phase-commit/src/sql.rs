@@ -77,15 +77,18 @@ fn leading_symbol(text: &str) -> Option<&'static str> {
 }
 
 /// The first word of each of PostgreSQL's statements.
-pub const COMMANDS: &str = "abort alter analyse analyze begin call checkpoint close cluster comment commit copy create \
-    deallocate declare delete discard do drop end execute explain fetch grant import insert listen load lock merge move \
-    notify prepare reassign refresh reindex release reset revoke rollback savepoint security select set show start table \
-    truncate unlisten update vacuum values with";
+pub const COMMANDS: &str = "abort alter analyse analyze begin call checkpoint close cluster \
+                            comment commit copy create deallocate declare delete discard do drop \
+                            end execute explain fetch grant import insert listen load lock merge \
+                            move notify prepare reassign refresh reindex release reset revoke \
+                            rollback savepoint security select set show start table truncate \
+                            unlisten update vacuum values with";
 
 /// Whether `word` is in a list of words with spaces between them.
 pub fn is_in(word: &str, list: &str) -> bool {
-    let mut words = list.as_bytes().split(|byte| *byte == b' ');
-    words.any(|entry| entry == word.as_bytes())
+    list.as_bytes()
+        .split(|byte| *byte == b' ')
+        .any(|entry| entry == word.as_bytes())
 }
 
 /// All tokens of a text. The last one is [`Token::End`]. With `escapes`, a backslash is an escape in every literal, as if
@@ -95,7 +98,9 @@ pub fn tokens(sql: &str, escapes: bool) -> Result<Vec<Spot>, Report> {
     let mut spots = Vec::new();
     loop {
         lexer.skip_space()?;
-        let (from, kind, to) = (lexer.position, lexer.skip_token(escapes)?, lexer.position);
+        let from = lexer.position;
+        let kind = lexer.skip_token(escapes)?;
+        let to = lexer.position;
         let source = &sql[from..to];
         let token = match kind {
             Kind::Word => Token::Word(source.to_ascii_lowercase()),
@@ -107,6 +112,7 @@ pub fn tokens(sql: &str, escapes: bool) -> Result<Vec<Spot>, Report> {
             Kind::Operator(operator) => Token::Operator(operator),
             Kind::End => Token::End,
         };
+
         let is_last = token == Token::End;
         spots.push(Spot { token, from, to });
         if is_last {
@@ -127,15 +133,15 @@ fn unquote(source: &str, escapes: bool) -> String {
     if let Some(tag_len) = source.strip_prefix('$').and_then(|rest| rest.find('$')) {
         return source[tag_len + 2..source.len() - tag_len - 2].into();
     }
+
     let prefix_len = usize::from(source.starts_with(['e', 'E']));
     let escapes = (escapes || prefix_len == 1) && !source.starts_with('"');
-    let (mut lexer, mut value) = (
-        Lexer {
-            sql: source,
-            position: prefix_len,
-        },
-        String::new(),
-    );
+    let mut lexer = Lexer {
+        sql: source,
+        position: prefix_len,
+    };
+    let mut value = String::new();
+
     while let Ok(body) = lexer.take_quoted(escapes) {
         let mut chars = body.chars();
         while let Some(c) = chars.next() {
@@ -176,8 +182,10 @@ impl<'a> Lexer<'a> {
     /// Takes the characters for which this is true. It has to say the same about all characters outside of ASCII.
     fn take_while(&mut self, is_part: impl Fn(char) -> bool) -> &'a str {
         let rest = self.rest();
-        let end = rest.bytes().position(|byte| !is_part(byte.into()));
-        let end = end.unwrap_or(rest.len());
+        let end = rest
+            .bytes()
+            .position(|byte| !is_part(byte.into()))
+            .unwrap_or(rest.len());
         self.position += end;
         &rest[..end]
     }
@@ -187,9 +195,13 @@ impl<'a> Lexer<'a> {
         let mut depth = 0;
         loop {
             match &self.sql.as_bytes()[self.position..] {
-                [b'/', b'*', ..] => (depth, self.position) = (depth + 1, self.position + 2),
+                [b'/', b'*', ..] => {
+                    depth += 1;
+                    self.position += 2;
+                }
                 [b'*', b'/', ..] if depth > 0 => {
-                    (depth, self.position) = (depth - 1, self.position + 2)
+                    depth -= 1;
+                    self.position += 2;
                 }
                 [] if depth > 0 => return Err(self.error("unterminated /* comment")),
                 [byte, ..] if depth > 0 || byte.is_ascii_whitespace() || *byte == 0x0b => {
@@ -237,12 +249,16 @@ impl<'a> Lexer<'a> {
         if let Ok(number @ 1..) = self.take_while(|c| c.is_ascii_digit()).parse::<u16>() {
             return Ok(Kind::Parameter(usize::from(number) - 1));
         }
+
         self.take_while(is_word_char);
-        let body = self.rest().strip_prefix('$');
-        let body = body.ok_or_else(|| self.error("there is no such parameter"))?;
+        let body = self
+            .rest()
+            .strip_prefix('$')
+            .ok_or_else(|| self.error("there is no such parameter"))?;
         let delimiter = &self.sql[start..=self.position];
-        let end = body.find(delimiter);
-        let end = end.ok_or_else(|| self.error("unterminated dollar-quoted string"))?;
+        let end = body
+            .find(delimiter)
+            .ok_or_else(|| self.error("unterminated dollar-quoted string"))?;
         self.position += 1 + end + delimiter.len();
         Ok(Kind::Text)
     }
@@ -266,7 +282,8 @@ impl<'a> Lexer<'a> {
     /// as `\'` too.
     fn take_quoted(&mut self, escapes: bool) -> Result<&'a str, Report> {
         let rest = self.rest();
-        let (bytes, mut index) = (rest.as_bytes(), 1);
+        let bytes = rest.as_bytes();
+        let mut index = 1;
         while let Some(byte) = bytes.get(index) {
             let is_quote = *byte == bytes[0];
             if is_quote && bytes.get(index + 1) != Some(byte) {

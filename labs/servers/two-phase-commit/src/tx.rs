@@ -86,15 +86,17 @@ pub struct Shared {
 
 impl Shared {
     fn start(config: &TxConfig) -> Result<Shared, ShellError> {
-        let participants = config.participants.iter().cloned().map(Rc::new);
-        let participants: Vec<Rc<Participant>> = participants.collect();
+        let participants: Vec<Rc<Participant>> =
+            config.participants.iter().cloned().map(Rc::new).collect();
         let schemas = participants
             .iter()
             .map(|participant| participant.schema.clone());
+
         let server = |index: usize| &participants[index].server;
         let all_indexes: Vec<usize> = (0..participants.len()).collect();
         let is_first = |index: &usize| (0..*index).all(|earlier| server(earlier) != server(*index));
         let servers: Vec<usize> = all_indexes.iter().copied().filter(is_first).collect();
+
         Ok(Shared {
             manager: Manager::start(&participants, config.data.as_deref())?,
             router: Router {
@@ -132,17 +134,20 @@ pub async fn serve(
     let shared = Rc::new(Shared::start(&config)?);
     let (stop, stopping) = watch::channel(false);
     let on_connect = |stream, is_full| {
-        let (shared, stopping) = (Rc::clone(&shared), stopping.clone());
+        let shared = Rc::clone(&shared);
+        let stopping = stopping.clone();
         async move {
-            match is_full {
-                true => client::refuse(shared, stream).await,
-                false => session::serve(shared, stream, stopping).await,
+            if is_full {
+                client::refuse(shared, stream).await
+            } else {
+                session::serve(shared, stream, stopping).await
             }
         }
     };
     let failed = shared.manager.stopped();
     let mut sessions =
         serve_clients(listener, config.max_clients, on_connect, failed, shutdown).await?;
+
     // Each session ends behind the statement that it answers now.
     let _ = stop.send(true);
     let drain = async { while sessions.join_next().await.is_some() {} };

@@ -1,6 +1,7 @@
 //! `tx-server`: several databases as one PostgreSQL. Options only; see `tx.rs`.
 
-#![allow(dead_code, unused_imports)] // the other server and the tests use the rest
+// The library shares these modules, and this program doesn't use all of their items.
+#![allow(dead_code, unused_imports)]
 
 mod bank;
 mod sql;
@@ -53,7 +54,8 @@ fn main() -> ExitCode {
 
 fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     let mut address = "127.0.0.1:6432".to_string();
-    let (mut config, mut demo) = (TxConfig::new(Vec::new()), false);
+    let mut config = TxConfig::new(Vec::new());
+    let mut demo = false;
     while let Some(option) = options.next()? {
         match option.as_str() {
             "--listen" => address = options.text()?,
@@ -61,9 +63,8 @@ fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
             "--max-clients" => config.max_clients = options.parse("a number")?,
             "--demo" => demo = true,
             "--participant" => {
-                let text = options.text()?;
-                let participant = Participant::parse(&text);
-                let participant = participant.map_err(|err| format!("--participant {err}"))?;
+                let participant = Participant::parse(&options.text()?)
+                    .map_err(|err| format!("--participant {err}"))?;
                 let has_same_schema = |other: &Participant| other.schema == participant.schema;
                 if config.participants.iter().any(has_same_schema) {
                     let message = format!(
@@ -77,20 +78,21 @@ fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
             _ => return Err(options.unknown()),
         }
     }
-    match (demo, config.participants.is_empty(), &config.data) {
-        (true, false, _) => Err("--demo has its own participants: leave --participant out".into()),
-        (false, true, _) => {
-            Err("--participant is missing: pass at least one, or use --demo".into())
+
+    if demo {
+        if !config.participants.is_empty() {
+            return Err("--demo has its own participants: leave --participant out".into());
         }
-        (false, false, None) => {
-            Err("--data is missing: a coordinator without a log forgets its decisions".into())
-        }
-        _ => Ok(Arguments {
-            address,
-            config,
-            demo,
-        }),
+    } else if config.participants.is_empty() {
+        return Err("--participant is missing: pass at least one, or use --demo".into());
+    } else if config.data.is_none() {
+        return Err("--data is missing: a coordinator without a log forgets its decisions".into());
     }
+    Ok(Arguments {
+        address,
+        config,
+        demo,
+    })
 }
 
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
@@ -101,6 +103,7 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     } = arguments;
     let listener = listen(&address).await?;
     let address = listener.local_addr()?;
+
     if demo {
         println!("tx-server: listening on {address}, with the banks bank_a and bank_b");
         println!(
@@ -111,6 +114,7 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
         println!("     update bank_a.accounts set balance = balance - 10 where id = 'alice';");
         return tx::demo::run(listener, config.data, stop).await;
     }
+
     let schemas: Vec<&str> = config
         .participants
         .iter()

@@ -88,9 +88,9 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
     }
 
     async fn run_session(&mut self, is_full: bool) -> Result<(), Report> {
-        let opening = timeout(self.out.patience, self.read_opening()).await;
-        let opening =
-            opening.unwrap_or_else(|_| Err(WireError::Io(io::ErrorKind::TimedOut.into())));
+        let opening = timeout(self.out.patience, self.read_opening())
+            .await
+            .unwrap_or_else(|_| Err(timed_out()));
         let startup = match opening.map_err(|err| Report::from(&err))? {
             Some(Opening::Startup(startup)) => startup,
             Some(Opening::Cancel { process, secret }) => {
@@ -102,6 +102,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         if is_full {
             return Err(Report::fatal("53300", "sorry, too many clients already"));
         }
+
         let registration = Registration::new(&self.shared);
         let mut session = self
             .start_session(&startup, &registration)
@@ -125,13 +126,16 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         startup: &Startup,
         registration: &Registration,
     ) -> Result<Session, Report> {
-        let user = startup.get("user").filter(|user| !user.is_empty());
-        let user = user.ok_or_else(|| {
-            Report::fatal(
-                "28000",
-                "no PostgreSQL user name specified in startup packet",
-            )
-        })?;
+        let user = startup
+            .get("user")
+            .filter(|user| !user.is_empty())
+            .ok_or_else(|| {
+                Report::fatal(
+                    "28000",
+                    "no PostgreSQL user name specified in startup packet",
+                )
+            })?;
+
         let schema = &self.shared.config.schema;
         let info = SessionInfo {
             user: user.into(),
@@ -142,21 +146,29 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         let parameters = startup.parameters.iter();
         let mut settings =
             Settings::new(user, parameters.map(|(name, value)| (&**name, &**value)))?;
-        let options = startup.parameters.iter().map(|(name, _)| name.as_str());
-        let unknown_options: Vec<&str> = options.filter(|name| name.starts_with("_pq_.")).collect();
+
+        let unknown_options: Vec<&str> = startup
+            .parameters
+            .iter()
+            .map(|(name, _)| name.as_str())
+            .filter(|name| name.starts_with("_pq_."))
+            .collect();
         if startup.minor > 0 || !unknown_options.is_empty() {
             self.out.put(&Reply::NegotiateProtocolVersion(
                 PROTOCOL_VERSION,
                 unknown_options,
             ));
         }
+
         self.out.put(&Reply::Authentication(0));
         for (name, value) in settings.take_changes() {
             self.out.put(&Reply::ParameterStatus(name, &value));
         }
-        let (process, secret) = (registration.process, registration.secret);
+        let process = registration.process;
+        let secret = registration.secret;
         self.out.put(&Reply::BackendKeyData { process, secret });
         self.out.put(&Reply::ReadyForQuery(Status::Idle));
+
         let cancel = Rc::clone(&registration.cancel);
         let transaction = Transaction::new(self.shared.shell.clone(), schema, cancel);
         Ok(Session::new(info, settings, transaction))
@@ -171,6 +183,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
                     format!("the server is stopping: {err}"),
                 ));
             }
+
             let message = self.read_message().await;
             match message.map_err(|err| Report::from(&err))? {
                 Some(message) if session.handle(&message, &mut self.out).await => {}
@@ -188,19 +201,25 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
             if let Some(message) = self.reader.message()? {
                 return Ok(Some(message));
             }
+
             let is_idle = self.reader.is_empty();
             let read = self.reader.fill(&mut self.input);
-            let is_open = match is_idle {
-                true => read.await?,
-                false => timeout(self.out.patience, read)
+            let is_open = if is_idle {
+                read.await?
+            } else {
+                timeout(self.out.patience, read)
                     .await
-                    .map_err(|_| WireError::Io(io::ErrorKind::TimedOut.into()))??,
+                    .map_err(|_| timed_out())??
             };
             if !is_open {
                 return Ok(None);
             }
         }
     }
+}
+
+fn timed_out() -> WireError {
+    WireError::Io(io::ErrorKind::TimedOut.into())
 }
 
 /// The same error, as one that ends the session.

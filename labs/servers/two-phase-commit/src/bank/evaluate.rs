@@ -47,7 +47,8 @@ impl Context<'_> {
                 let index = self.scope.column_index(table.as_deref(), name)?;
                 self.row.get(index).cloned().ok_or_else(|| {
                     let message = format!(
-                        "column \"{name}\" must appear in the GROUP BY clause or be used in an aggregate function"
+                        "column \"{name}\" must appear in the GROUP BY clause or be used in an \
+                         aggregate function"
                     );
                     Report::error("42803", message)
                 })
@@ -105,8 +106,10 @@ impl Context<'_> {
 
     fn aggregate_rows(&self) -> Result<&[Vec<Value>], Report> {
         self.all_rows.ok_or_else(|| {
-            let message = "aggregate functions are allowed only in what a SELECT returns";
-            Report::error("42803", message)
+            Report::error(
+                "42803",
+                "aggregate functions are allowed only in what a SELECT returns",
+            )
         })
     }
 
@@ -176,6 +179,7 @@ fn binary(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
     if *left == Value::Null || *right == Value::Null {
         return Ok(Value::Null);
     }
+
     let order = match op {
         Op::Add | Op::Subtract | Op::Multiply => return arithmetic(op, left, right),
         Op::Like => {
@@ -201,16 +205,20 @@ fn binary(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
 fn arithmetic(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
     let sides = [left, right].map(|side| side.clone().cast(oid::NUMERIC));
     let [Ok(Value::Number(left)), Ok(Value::Number(right))] = sides else {
-        let message = "arithmetic needs numbers on both sides";
-        return Err(Report::error("42883", message));
+        return Err(Report::error(
+            "42883",
+            "arithmetic needs numbers on both sides",
+        ));
     };
+
     let result = match op {
         Op::Add => left.checked_add(right),
         Op::Subtract => left.checked_sub(right),
         _ => left.checked_mul(right),
     };
-    let result = result.map(Value::Number);
-    result.ok_or_else(|| Report::error("22003", "value out of range"))
+    result
+        .map(Value::Number)
+        .ok_or_else(|| Report::error("22003", "value out of range"))
 }
 
 /// `%` is any text, `_` any character, and `\` takes the next character as it is.
@@ -225,8 +233,10 @@ fn matches_like(text: &str, pattern: &str) -> bool {
             other => LikePart::Literal(other),
         });
     }
+
     let text: Vec<char> = text.chars().collect();
-    let (mut position, mut next_part) = (0, 0);
+    let mut position = 0;
+    let mut next_part = 0;
     // Where the last `%` stands, and how much of the text it takes.
     let mut backtrack = None;
     while position < text.len() {
@@ -243,14 +253,16 @@ fn matches_like(text: &str, pattern: &str) -> bool {
                 None => return false,
                 Some((wildcard, match_end)) => {
                     *match_end += 1;
-                    (position, next_part) = (*match_end, *wildcard + 1);
+                    position = *match_end;
+                    next_part = *wildcard + 1;
                 }
             },
         }
     }
+
     parts[next_part..]
         .iter()
-        .all(|next_part| matches!(next_part, LikePart::AnyString))
+        .all(|part| matches!(part, LikePart::AnyString))
 }
 
 enum LikePart {

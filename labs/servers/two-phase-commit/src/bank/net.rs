@@ -65,9 +65,11 @@ impl Default for BankConfig {
 impl BankConfig {
     /// The participant's part of it: PostgreSQL asks nobody how a transaction ended, and has no vote of a reader.
     fn participant_config(&self) -> ParticipantConfig {
-        let accounts = self.accounts.iter();
-        let accounts = accounts.map(|(name, balance)| (Account::from(name.as_str()), *balance));
-        let accounts: Vec<_> = accounts.collect();
+        let accounts: Vec<_> = self
+            .accounts
+            .iter()
+            .map(|(name, balance)| (Account::from(name.as_str()), *balance))
+            .collect();
         ParticipantConfig {
             max_prepared: self.max_prepared,
             log_limit: 16 << 20,
@@ -189,6 +191,7 @@ impl Server {
         let failed = self.shared.shell.stopped();
         let mut connections =
             serve_clients(listener, max_clients, on_connect, failed, shutdown).await?;
+
         let result = self.stop().await;
         connections.shutdown().await;
         result

@@ -145,6 +145,7 @@ impl Bank {
         let results = cx.scope(&PARTICIPANT, |cx| {
             self.participant.serve(cx, Caller::Client(id), gid, request);
         });
+
         let mut reply = None;
         for result in results {
             if result.id == id {
@@ -170,8 +171,10 @@ impl Bank {
                 accounts
             }
         };
-        let statement = |account| Statement { account, action };
-        accounts.into_iter().map(statement).collect()
+        accounts
+            .into_iter()
+            .map(|account| Statement { account, action })
+            .collect()
     }
 
     fn prepare(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, gid: Gid, prepared: Prepared) {
@@ -179,6 +182,7 @@ impl Bank {
             let _ = self.call_participant(cx, id, gid, Request::Finish(Decision::Abort));
             return cx.ret(id, Answer::NameTaken);
         }
+
         self.participant.label(gid, &prepared.to_label());
         let participants = [cx.me()].into();
         let reply = self.call_participant(cx, id, gid, Request::Prepare { participants });
@@ -200,6 +204,7 @@ impl Bank {
         let Some((gid, _)) = self.prepared.remove(name) else {
             return cx.ret(id, Answer::NoSuchName);
         };
+
         let reply = self.call_participant(cx, id, gid, Request::Finish(decision));
         if decision == Decision::Abort {
             // For the lab's participant a crash may undo an abort, because a coordinator would say it again. For the users of
@@ -232,6 +237,7 @@ impl Node for Bank {
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let epoch = next_epoch(cx);
         let participant = cx.scope_boot(&PARTICIPANT);
+
         let branches = participant.view(cx.now()).branches.into_iter();
         let prepared = branches.filter(|branch| branch.prepared).map(|branch| {
             // A participant that has lost the label has still promised: the transaction can be ended by its number.
@@ -242,6 +248,7 @@ impl Node for Bank {
             let prepared = Prepared::from_label(&branch.label).unwrap_or_else(unnamed);
             (prepared.name.clone(), (branch.gid, prepared))
         });
+
         Bank {
             prepared: prepared.collect(),
             participant,
@@ -299,6 +306,6 @@ impl Node for Bank {
 
 /// The rows that are left of a step's answer: without the accounts that it has closed.
 pub fn open_rows(rows: Vec<Row>) -> impl Iterator<Item = (Account, i64)> {
-    let open = |row: Row| row.balance.map(|balance| (row.account, balance));
-    rows.into_iter().filter_map(open)
+    rows.into_iter()
+        .filter_map(|row| Some((row.account, row.balance?)))
 }

@@ -34,6 +34,7 @@ impl Plan {
             Statement::Show(name) => vec![Column::new(name, oid::TEXT)],
             _ => Vec::new(),
         };
+
         for parameter in &mut checker.parameters {
             if matches!(*parameter, 0 | oid::UNKNOWN) {
                 *parameter = oid::TEXT;
@@ -79,11 +80,13 @@ impl Scope {
             let message = format!("missing FROM-clause entry for table \"{table}\"");
             return Err(Report::error("42P01", message));
         }
-        let found = self.columns.iter().position(|column| column.name == name);
-        found.ok_or_else(|| {
-            let message = format!("column \"{name}\" does not exist");
-            Report::error("42703", message)
-        })
+        self.columns
+            .iter()
+            .position(|column| column.name == name)
+            .ok_or_else(|| {
+                let message = format!("column \"{name}\" does not exist");
+                Report::error("42703", message)
+            })
     }
 }
 
@@ -169,6 +172,7 @@ impl TypeChecker {
         let scope = self.scope(&select.source)?;
         self.check_filter(select.filter.as_ref(), &scope)?;
         let columns = self.output_columns(&select.items, &scope)?;
+
         for (key, _) in &select.order {
             if output_column(key, &columns).is_none() {
                 self.infer(key, &scope, None)?;
@@ -177,14 +181,17 @@ impl TypeChecker {
         if let Some(limit) = &select.limit {
             self.infer(limit, &Scope::default(), Some(oid::INT8))?;
         }
+
         if select.lock != Lock::No {
             let lockable = match &select.source {
                 Source::Table(table) => self.resolve_table(table)? == KnownTable::Accounts,
                 _ => false,
             };
             if !lockable || is_aggregate(select) {
-                let message = "FOR SHARE and FOR UPDATE need rows of the table accounts, not what is computed from them";
-                let hint = "To add up locked rows: SELECT sum(balance) FROM (SELECT balance FROM accounts FOR SHARE) AS locked.";
+                let message = "FOR SHARE and FOR UPDATE need rows of the table accounts, not what \
+                               is computed from them";
+                let hint = "To add up locked rows: SELECT sum(balance) FROM (SELECT balance FROM \
+                            accounts FOR SHARE) AS locked.";
                 return Err(Report::error("0A000", message).hint(hint));
             }
         }
@@ -193,14 +200,19 @@ impl TypeChecker {
 
     fn check_change(&mut self, change: &Change) -> Result<Vec<Column>, Report> {
         if self.resolve_table(&change.table)? == KnownTable::Prepared {
-            let message = "the view pg_prepared_xacts cannot be changed";
-            return Err(Report::error("55000", message));
+            return Err(Report::error(
+                "55000",
+                "the view pg_prepared_xacts cannot be changed",
+            ));
         }
+
         let scope = self.table_scope(&change.table)?;
         match &change.action {
             Action::Insert { columns, rows, .. } => {
-                let indexes = columns.iter().map(|name| scope.column_index(None, name));
-                let indexes = indexes.collect::<Result<Vec<usize>, _>>()?;
+                let indexes = columns
+                    .iter()
+                    .map(|name| scope.column_index(None, name))
+                    .collect::<Result<Vec<usize>, _>>()?;
                 for (index, expr) in rows.iter().flat_map(|row| indexes.iter().zip(row)) {
                     self.infer(expr, &Scope::default(), Some(scope.columns[*index].oid))?;
                 }
@@ -218,6 +230,7 @@ impl TypeChecker {
             }
             Action::Delete | Action::Truncate => {}
         }
+
         self.check_filter(change.filter.as_ref(), &scope)?;
         self.output_columns(&change.returning, &scope)
     }
@@ -257,11 +270,10 @@ impl TypeChecker {
         Ok(match expr {
             Expr::Value(Value::Null) => expected.unwrap_or(oid::TEXT),
             Expr::Value(Value::Bool(_)) => oid::BOOL,
-            Expr::Value(Value::Number(number)) => {
-                let types = [oid::INT4, oid::INT8];
-                let narrowest = types.into_iter().find(|oid| fits_in(*number, *oid));
-                narrowest.unwrap_or(oid::NUMERIC)
-            }
+            Expr::Value(Value::Number(number)) => [oid::INT4, oid::INT8]
+                .into_iter()
+                .find(|oid| fits_in(*number, *oid))
+                .unwrap_or(oid::NUMERIC),
             Expr::Value(_) => oid::TEXT,
             Expr::Parameter(index) => self.infer_parameter(*index, expected),
             Expr::Column(table, name) => {
@@ -319,11 +331,13 @@ impl TypeChecker {
         };
         let first = self.infer(first, scope, expected)?;
         let second = self.infer(second, scope, Some(first))?;
+
         Ok(match op {
             Op::Add | Op::Subtract | Op::Multiply => {
-                let types = [oid::NUMERIC, oid::INT8, oid::INT4, oid::INT2];
-                let widest = types.into_iter().find(|oid| [first, second].contains(oid));
-                widest.unwrap_or(oid::INT8)
+                [oid::NUMERIC, oid::INT8, oid::INT4, oid::INT2]
+                    .into_iter()
+                    .find(|oid| [first, second].contains(oid))
+                    .unwrap_or(oid::INT8)
             }
             _ => oid::BOOL,
         })
@@ -331,13 +345,13 @@ impl TypeChecker {
 
     fn infer_call(&mut self, name: &str, arguments: &[Expr], scope: &Scope) -> Result<u32, Report> {
         let mut types = Vec::new();
-        // A `null` has any type.
-        for argument in arguments
-            .iter()
-            .filter(|argument| **argument != Expr::Value(Value::Null))
-        {
-            types.push(self.infer(argument, scope, types.first().copied())?);
+        for argument in arguments {
+            // A `null` fits any type.
+            if *argument != Expr::Value(Value::Null) {
+                types.push(self.infer(argument, scope, types.first().copied())?);
+            }
         }
+
         match (name, types.as_slice()) {
             ("count", [_]) => Ok(oid::INT8),
             ("sum", [oid::INT2 | oid::INT4 | oid::INT8 | oid::NUMERIC]) => Ok(oid::NUMERIC),

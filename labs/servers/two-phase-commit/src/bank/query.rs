@@ -51,6 +51,11 @@ impl<'a> Query<'a> {
         }
     }
 
+    /// Evaluates an expression that can't refer to any column.
+    fn eval_constant(&self, expr: &Expr) -> Result<Value, Report> {
+        self.context(&Scope::default(), &[]).eval(expr)
+    }
+
     /// The rows of a `select` with these columns.
     pub async fn select(
         &mut self,
@@ -68,24 +73,23 @@ impl<'a> Query<'a> {
             Source::Query(query, _) => Box::pin(self.select(query, &scope.columns)).await?,
         };
         let rows = self.apply_filter(rows, filter, &scope)?;
-        let mut result = match is_aggregate(select) {
-            true => {
-                let context = Context {
-                    all_rows: Some(&rows),
-                    ..self.context(&scope, &[])
-                };
-                vec![project(&select.items, context)?]
-            }
-            false => self.project_and_sort(select, rows, &scope, columns)?,
+
+        let mut result = if is_aggregate(select) {
+            let context = Context {
+                all_rows: Some(&rows),
+                ..self.context(&scope, &[])
+            };
+            vec![project(&select.items, context)?]
+        } else {
+            self.project_and_sort(select, rows, &scope, columns)?
         };
-        if let Some(limit) = &select.limit {
-            let limit = self.context(&Scope::default(), &[]).eval(limit)?;
-            if let Value::Number(limit) = limit.cast(oid::INT8)? {
-                let limit = usize::try_from(limit);
-                result.truncate(
-                    limit.map_err(|_| Report::error("2201W", "LIMIT must not be negative"))?,
-                );
-            }
+
+        if let Some(limit) = &select.limit
+            && let Value::Number(limit) = self.eval_constant(limit)?.cast(oid::INT8)?
+        {
+            let limit = usize::try_from(limit)
+                .map_err(|_| Report::error("2201W", "LIMIT must not be negative"))?;
+            result.truncate(limit);
         }
         Ok(result)
     }
@@ -111,13 +115,16 @@ impl<'a> Query<'a> {
             }
             keyed_rows.push((keys, output));
         }
+
         keyed_rows.sort_by(|(a, _), (b, _)| {
-            let keys = a.iter().zip(b).zip(&select.order);
-            let orders = keys.map(|((a, b), (_, descending))| {
-                let order = compare_nulls_last(a, b);
-                if *descending { order.reverse() } else { order }
-            });
-            orders.fold(Ordering::Equal, Ordering::then)
+            a.iter()
+                .zip(b)
+                .zip(&select.order)
+                .map(|((a, b), (_, descending))| {
+                    let order = compare_nulls_last(a, b);
+                    if *descending { order.reverse() } else { order }
+                })
+                .fold(Ordering::Equal, Ordering::then)
         });
         Ok(keyed_rows.into_iter().map(|(_, output)| output).collect())
     }
@@ -131,12 +138,10 @@ impl<'a> Query<'a> {
                 rows,
                 ignore_conflicts,
             } => {
-                let new = self.new_rows(columns, rows, &scope)?;
-                let new = if *ignore_conflicts {
-                    self.skip_conflicts(new).await?
-                } else {
-                    new
-                };
+                let mut new = self.new_rows(columns, rows, &scope)?;
+                if *ignore_conflicts {
+                    new = self.skip_conflicts(new).await?;
+                }
                 let open = |(id, balance): &(Account, i64)| Statement {
                     account: id.clone(),
                     action: Action::Open(*balance),
@@ -151,11 +156,15 @@ impl<'a> Query<'a> {
                 self.plan_changes(action, rows, &scope)?
             }
         };
+
         if !statements.is_empty() {
             self.transaction.change(statements).await?;
         }
-        let returned = rows.iter().filter(|_| !change.returning.is_empty());
-        let returned = returned.map(|row| project(&change.returning, self.context(&scope, row)));
+
+        let returned = rows
+            .iter()
+            .filter(|_| !change.returning.is_empty())
+            .map(|row| project(&change.returning, self.context(&scope, row)));
         Ok((rows.len(), returned.collect::<Result<_, _>>()?))
     }
 
@@ -194,9 +203,10 @@ impl<'a> Query<'a> {
     ) -> Result<Vec<(Account, i64)>, Report> {
         let mut accounts = Vec::new();
         for row in rows {
-            let (mut id, mut balance) = (Value::Null, Value::Null);
+            let mut id = Value::Null;
+            let mut balance = Value::Null;
             for (name, value) in columns.iter().zip(row) {
-                let value = self.context(&Scope::default(), &[]).eval(value)?;
+                let value = self.eval_constant(value)?;
                 match scope.column_index(None, name)? {
                     0 => id = value.cast(oid::TEXT)?,
                     _ => balance = value,
@@ -268,12 +278,13 @@ impl<'a> Query<'a> {
             Expr::In(value, list) if is_id(value) => list,
             _ => return Ok(None),
         };
+
         let mut ids = BTreeSet::new();
         for id in named {
             let (Expr::Value(_) | Expr::Parameter(_)) = id else {
                 return Ok(None);
             };
-            let id = self.context(&Scope::default(), &[]).eval(id)?;
+            let id = self.eval_constant(id)?;
             if let Value::Text(id) = id.cast(oid::TEXT)? {
                 ids.insert(Account::from(id));
             }
@@ -334,8 +345,7 @@ fn project(items: &[Item], context: Context<'_>) -> Result<Row, Report> {
 fn to_balance(value: Value) -> Result<i64, Report> {
     match value.cast(oid::INT8)? {
         Value::Number(balance) => {
-            let balance = i64::try_from(balance);
-            balance.map_err(|_| Report::error("22003", "bigint out of range"))
+            i64::try_from(balance).map_err(|_| Report::error("22003", "bigint out of range"))
         }
         _ => Err(not_null_violation("balance")),
     }

@@ -8,7 +8,8 @@ pub fn to_report(reason: &Refused, statements: &[Statement], schema: &str) -> Re
     let with_table = |report: Report| report.with(b's', schema).with(b't', "accounts");
     match reason {
         Refused::Overdrawn => {
-            let message = "new row for relation \"accounts\" violates check constraint \"accounts_balance_check\"";
+            let message = "new row for relation \"accounts\" violates check constraint \
+                           \"accounts_balance_check\"";
             let report =
                 with_table(Report::error("23514", message)).with(b'n', "accounts_balance_check");
             match statements.iter().find_map(overdrawn_row) {
@@ -25,15 +26,16 @@ pub fn to_report(reason: &Refused, statements: &[Statement], schema: &str) -> Re
             let message = "could not serialize access due to concurrent delete";
             Report::error("40001", message).hint("Run the transaction again.")
         }
-        Refused::Locked => {
-            let message = "could not obtain lock on row in relation \"accounts\"";
-            Report::error("55P03", message)
-                .hint("Another transaction has changed this account and has not ended.")
-        }
+        Refused::Locked => Report::error(
+            "55P03",
+            "could not obtain lock on row in relation \"accounts\"",
+        )
+        .hint("Another transaction has changed this account and has not ended."),
         Refused::Deadlock => {
             let message =
                 "deadlock detected: an older transaction holds the lock, and may wait for this one";
-            let hint = "Run the transaction again. If that does not help, the older one may be prepared and forgotten: see pg_prepared_xacts.";
+            let hint = "Run the transaction again. If that does not help, the older one may be \
+                        prepared and forgotten: see pg_prepared_xacts.";
             Report::error("40P01", message).hint(hint)
         }
         Refused::InUse => Report::error("42710", "the transaction is prepared already"),

@@ -49,9 +49,10 @@ impl Session {
         if self.transaction.status != Status::Failed || ends_transaction {
             return Ok(());
         }
-        let message =
-            "current transaction is aborted, commands ignored until end of transaction block";
-        Err(Report::error("25P02", message))
+        Err(Report::error(
+            "25P02",
+            "current transaction is aborted, commands ignored until end of transaction block",
+        ))
     }
 
     /// Runs a statement with these values of its parameters. The values of its rows have the types of the plan.
@@ -63,13 +64,12 @@ impl Session {
         self.check_not_aborted(&plan.statement)?;
         self.transaction.wait_limit = self.settings.wait_limit();
         self.info.has_written = self.transaction.has_written();
+
         let mut result = self.dispatch(plan, parameters).await?;
-        for (value, column) in result
-            .rows
-            .iter_mut()
-            .flat_map(|row| row.iter_mut().zip(&plan.columns))
-        {
-            *value = std::mem::replace(value, Value::Null).cast(column.oid)?;
+        for row in &mut result.rows {
+            for (value, column) in row.iter_mut().zip(&plan.columns) {
+                *value = std::mem::replace(value, Value::Null).cast(column.oid)?;
+            }
         }
         Ok(result)
     }
@@ -116,8 +116,10 @@ impl Session {
             Action::Truncate => "TRUNCATE TABLE",
         };
         self.transaction.check_writable(command)?;
+
         let mut query = Query::new(&mut self.transaction, plan, parameters, &self.info);
         let (count, rows) = query.change(change).await?;
+
         let tag = match change.action {
             Action::Insert { .. } => format!("INSERT 0 {count}"),
             Action::Truncate => command.into(),
@@ -133,7 +135,7 @@ impl Session {
         &mut self,
         statement: &Statement,
     ) -> Result<StatementResult, Report> {
-        let ended = match statement {
+        let (tag, notice) = match statement {
             Statement::Begin(modes) => self.transaction.begin(*modes)?,
             Statement::Start(modes) => {
                 let (_, notice) = self.transaction.begin(*modes)?;
@@ -162,10 +164,11 @@ impl Session {
             }
             _ => self.transaction.rollback().await?,
         };
-        if matches!(ended.0, "COMMIT" | "PREPARE TRANSACTION" | "ROLLBACK") {
-            self.settings.end_transaction(ended.0 != "ROLLBACK");
+
+        if matches!(tag, "COMMIT" | "PREPARE TRANSACTION" | "ROLLBACK") {
+            self.settings.end_transaction(tag != "ROLLBACK");
         }
-        Ok(ended.into())
+        Ok((tag, notice).into())
     }
 
     async fn run_session_command(
@@ -209,8 +212,10 @@ impl Session {
             }
             _ => {
                 if self.transaction.status != Status::Idle {
-                    let message = "DISCARD ALL cannot run inside a transaction block";
-                    return Err(Report::error("25001", message));
+                    return Err(Report::error(
+                        "25001",
+                        "DISCARD ALL cannot run inside a transaction block",
+                    ));
                 }
                 self.statements.retain(|name, _| name.is_empty());
                 self.settings.reset();
@@ -222,21 +227,23 @@ impl Session {
     /// The schema and the table are there from the beginning.
     fn create(
         &self,
-        name: &Table,
-        schema: bool,
+        target: &Table,
+        is_schema: bool,
         if_not_exists: bool,
     ) -> Result<StatementResult, Report> {
-        let Table {
-            schema: of, name, ..
-        } = name;
-        let is_ours = match schema {
-            true => *name == self.info.schema,
-            false => name == "accounts" && of.as_ref().is_none_or(|of| *of == self.info.schema),
+        let Table { schema, name, .. } = target;
+        let ours = &self.info.schema;
+        let is_ours = if is_schema {
+            name == ours
+        } else {
+            name == "accounts" && schema.as_ref().is_none_or(|schema| schema == ours)
         };
-        let (tag, kind, code) = match schema {
-            true => ("CREATE SCHEMA", "schema", "42P06"),
-            false => ("CREATE TABLE", "relation", "42P07"),
+        let (tag, kind, code) = if is_schema {
+            ("CREATE SCHEMA", "schema", "42P06")
+        } else {
+            ("CREATE TABLE", "relation", "42P07")
         };
+
         if !is_ours {
             let message = format!("bank-server cannot create the {kind} \"{name}\"");
             let hint = format!(
@@ -245,13 +252,15 @@ impl Session {
             );
             return Err(Report::error("0A000", message).hint(hint));
         }
+
         let message = format!("{kind} \"{name}\" already exists");
-        match if_not_exists {
-            false => Err(Report::error(code, message)),
-            true => Ok(StatementResult {
+        if if_not_exists {
+            Ok(StatementResult {
                 notice: Some(Report::notice(code, format!("{message}, skipping"))),
                 ..StatementResult::tagged(tag)
-            }),
+            })
+        } else {
+            Err(Report::error(code, message))
         }
     }
 }

@@ -79,6 +79,7 @@ impl Session {
                 return true;
             }
         };
+
         match request {
             Request::Terminate => return false,
             Request::Sync => {
@@ -141,6 +142,7 @@ impl Session {
         if statements.is_empty() {
             out.put(&Reply::EmptyQueryResponse);
         }
+
         for statement in statements {
             let plan = Plan::new(statement, &[], &self.info.schema)?;
             let result = self.run(&plan, &[]).await?;
@@ -220,11 +222,15 @@ impl Session {
             let message = format!("a session can have {MAX_NAMED} prepared statements");
             return Err(Report::error("53400", message).hint("Close some of them."));
         }
+
         let mut statements = sql::parse(sql)?.into_iter();
         if statements.len() > 1 {
-            let message = "cannot insert multiple commands into a prepared statement";
-            return Err(Report::error("42601", message));
+            return Err(Report::error(
+                "42601",
+                "cannot insert multiple commands into a prepared statement",
+            ));
         }
+
         let plan = match statements.next() {
             None => None,
             Some(statement) => {
@@ -254,12 +260,14 @@ impl Session {
         let types = plan.as_ref().map_or(&[][..], |plan| &plan.parameters);
         if values.len() != types.len() {
             let message = format!(
-                "bind message supplies {} parameters, but prepared statement \"{statement}\" requires {}",
+                "bind message supplies {} parameters, but prepared statement \"{statement}\" \
+                 requires {}",
                 values.len(),
                 types.len()
             );
             return Err(Report::error("08P01", message));
         }
+
         let mut parameters = Vec::new();
         for (index, (value, oid)) in values.iter().zip(types).enumerate() {
             parameters.push(match value {
@@ -284,6 +292,7 @@ impl Session {
             let message = format!("a session can have {MAX_NAMED} portals");
             return Err(Report::error("53400", message).hint("Close some of them."));
         }
+
         self.portals.insert(name.into(), portal);
         Ok(())
     }
@@ -300,6 +309,7 @@ impl Session {
             out.put(&Reply::EmptyQueryResponse);
             return Ok(());
         };
+
         let (mut rows, tag) = match portal.progress.take() {
             Some(progress) => progress,
             None => {
@@ -308,12 +318,14 @@ impl Session {
                 (result.rows.into_iter(), result.tag)
             }
         };
+
         let count = send_rows(&plan.columns, &portal.formats, &mut rows, limit, out).await;
         if rows.len() > 0 {
             out.put(&Reply::PortalSuspended);
         } else {
             out.put(&Reply::CommandComplete(&command_tag(tag.as_deref(), count)));
         }
+
         portal.progress = Some((rows, tag));
         self.portals.insert(name.into(), portal);
         Ok(())
@@ -333,12 +345,15 @@ async fn send_rows(
     } else {
         limit as usize
     };
+
     let mut count = 0;
     for row in rows.take(limit) {
-        let values = row.iter().zip(columns).enumerate();
-        let values = values
-            .map(|(index, (value, column))| value.encode(column.oid, Format::of(formats, index)));
-        let values: Vec<Option<Vec<u8>>> = values.collect();
+        let values: Vec<Option<Vec<u8>>> = row
+            .iter()
+            .zip(columns)
+            .enumerate()
+            .map(|(index, (value, column))| value.encode(column.oid, Format::of(formats, index)))
+            .collect();
         out.put(&Reply::DataRow(
             values.iter().map(Option::as_deref).collect(),
         ));
@@ -361,11 +376,12 @@ fn describe<'p>(plan: Option<&'p Plan>, formats: &[Format]) -> Reply<'p> {
 }
 
 fn row_description<'p>(columns: &'p [plan::Column], formats: &[Format]) -> Reply<'p> {
-    let columns = columns.iter().enumerate();
-    let column = |(index, column): (usize, &'p plan::Column)| {
-        Column::new(&column.name, column.oid, Format::of(formats, index))
-    };
-    Reply::RowDescription(columns.map(column).collect())
+    let columns = columns
+        .iter()
+        .enumerate()
+        .map(|(index, column)| Column::new(&column.name, column.oid, Format::of(formats, index)))
+        .collect();
+    Reply::RowDescription(columns)
 }
 
 fn no_portal(name: &str) -> Report {

@@ -5,8 +5,11 @@ use crate::wire::Report;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The settings that PostgreSQL reports to each client, as it writes their names. True: a client can change it.
-const REPORTED: [(&str, &str, bool); 13] = [
+/// A setting's name as PostgreSQL spells it, its default, and whether clients can change it.
+type Definition = (&'static str, &'static str, bool);
+
+/// The settings that PostgreSQL reports to the client at startup and whenever they change.
+const REPORTED: [Definition; 13] = [
     ("application_name", "", true),
     ("client_encoding", "UTF8", false),
     ("DateStyle", "ISO, MDY", false),
@@ -23,7 +26,7 @@ const REPORTED: [(&str, &str, bool); 13] = [
 ];
 
 /// The others.
-const UNREPORTED: [(&str, &str, bool); 11] = [
+const UNREPORTED: [Definition; 11] = [
     ("bytea_output", "hex", true),
     ("client_min_messages", "notice", true),
     ("default_transaction_isolation", "read committed", false),
@@ -82,6 +85,7 @@ impl Settings {
                 _ => settings.set(name, Some(value), false)?,
             }
         }
+
         settings.initial = settings.session.clone();
         settings.end_transaction(true);
         Ok(settings)
@@ -111,6 +115,7 @@ impl Settings {
     pub fn set(&mut self, name: &str, value: Option<&str>, local: bool) -> Result<(), Report> {
         let (name, default, can_change) = look_up(name)?;
         let value = value.unwrap_or(self.initial.get(name).map_or(default, String::as_str));
+
         if !can_change && !is_equivalent(name, value, self.get(name)?) {
             let message = format!("bank-server has no other value of {name} than {default}");
             return Err(Report::error("0A000", message));
@@ -121,6 +126,7 @@ impl Settings {
                 Report::error("22023", message)
             })?;
         }
+
         if !can_change || IGNORED.contains(&name) {
             return Ok(());
         }
@@ -157,9 +163,10 @@ impl Settings {
     /// The transaction has ended. Unless it is committed, its `set` is undone.
     pub fn end_transaction(&mut self, is_committed: bool) {
         self.local.clear();
-        match is_committed {
-            true => self.committed.clone_from(&self.session),
-            false => self.session.clone_from(&self.committed),
+        if is_committed {
+            self.committed.clone_from(&self.session);
+        } else {
+            self.session.clone_from(&self.committed);
         }
     }
 
@@ -171,25 +178,29 @@ impl Settings {
 
     /// How long a statement may wait; `None` for ever.
     pub fn wait_limit(&self) -> Option<WaitLimit> {
-        let limits = [("lock_timeout", true), ("statement_timeout", false)];
-        let limits = limits.into_iter().filter_map(|(name, is_lock_timeout)| {
-            let duration = self.get(name).ok().and_then(parse_duration)?;
-            (!duration.is_zero()).then_some(WaitLimit {
-                duration,
-                is_lock_timeout,
+        [("lock_timeout", true), ("statement_timeout", false)]
+            .into_iter()
+            .filter_map(|(name, is_lock_timeout)| {
+                let duration = self.get(name).ok().and_then(parse_duration)?;
+                (!duration.is_zero()).then_some(WaitLimit {
+                    duration,
+                    is_lock_timeout,
+                })
             })
-        });
-        limits.min_by_key(|limit| limit.duration)
+            .min_by_key(|limit| limit.duration)
     }
 }
 
-fn look_up(name: &str) -> Result<(&'static str, &'static str, bool), Report> {
-    let mut all = REPORTED.iter().chain(&UNREPORTED);
-    let found = all.find(|(known, ..)| known.eq_ignore_ascii_case(name));
-    found.copied().ok_or_else(|| {
-        let message = format!("unrecognized configuration parameter \"{name}\"");
-        Report::error("42704", message)
-    })
+fn look_up(name: &str) -> Result<Definition, Report> {
+    REPORTED
+        .iter()
+        .chain(&UNREPORTED)
+        .find(|(known, ..)| known.eq_ignore_ascii_case(name))
+        .copied()
+        .ok_or_else(|| {
+            let message = format!("unrecognized configuration parameter \"{name}\"");
+            Report::error("42704", message)
+        })
 }
 
 /// Whether a value that cannot be changed is asked for as it is.

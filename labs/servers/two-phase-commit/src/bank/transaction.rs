@@ -80,12 +80,11 @@ impl Transaction {
 
     /// A transaction that must not change anything refuses it.
     pub fn check_writable(&self, command: &str) -> Result<(), Report> {
-        match self.read_only {
-            false => Ok(()),
-            true => {
-                let message = format!("cannot execute {command} in a read-only transaction");
-                Err(Report::error("25006", message))
-            }
+        if self.read_only {
+            let message = format!("cannot execute {command} in a read-only transaction");
+            Err(Report::error("25006", message))
+        } else {
+            Ok(())
         }
     }
 
@@ -106,12 +105,15 @@ impl Transaction {
     pub fn set_modes(&mut self, modes: Modes) -> Result<Completion, Report> {
         if modes.repeatable {
             let message = "bank-server has READ COMMITTED transactions only";
-            let hint = "Read with FOR SHARE: then no other transaction changes these accounts until yours has ended.";
+            let hint = "Read with FOR SHARE: then no other transaction changes these accounts \
+                        until yours has ended.";
             return Err(Report::error("0A000", message).hint(hint));
         }
         if self.read_only && modes.read_only == Some(false) && self.open.is_some() {
-            let message = "transaction read-write mode must be set before any query";
-            return Err(Report::error("25001", message));
+            return Err(Report::error(
+                "25001",
+                "transaction read-write mode must be set before any query",
+            ));
         }
         self.read_only = modes.read_only.unwrap_or(self.read_only);
         Ok(("SET", None))
@@ -122,14 +124,16 @@ impl Transaction {
         if self.status == Status::Failed {
             return self.rollback().await;
         }
+
         let warning = self.warning_if_idle();
         self.status = Status::Idle;
         self.read_only = false;
         if let Some(open) = self.open.take() {
             // What has changed nothing needs nothing on the disk.
-            let decision = match open.has_written {
-                true => Decision::Commit,
-                false => Decision::Abort,
+            let decision = if open.has_written {
+                Decision::Commit
+            } else {
+                Decision::Abort
             };
             self.call(Ask::Finish(open.gid, decision)).await?;
         }
@@ -164,6 +168,7 @@ impl Transaction {
             let message = format!("transaction identifier \"{}\" is too long", prepared.name);
             return Err(Report::error("22023", message));
         }
+
         let gid = match &self.open {
             Some(open) => open.gid,
             None => self.next_step().await?.0,
@@ -171,6 +176,7 @@ impl Transaction {
         self.status = Status::Idle;
         self.read_only = false;
         self.open = None;
+
         let name = prepared.name.clone();
         match self.call(Ask::Prepare(gid, prepared)).await? {
             Answer::Participant(Reply::Vote(Vote::Yes)) => Ok(("PREPARE TRANSACTION", None)),
@@ -201,6 +207,7 @@ impl Transaction {
             let message = format!("{tag} cannot run inside a transaction block");
             return Err(Report::error("25001", message));
         }
+
         match self
             .call(Ask::FinishPrepared(name.into(), decision))
             .await?
@@ -267,14 +274,19 @@ impl Transaction {
                     biased;
                     answer = answers.next() => answer,
                     () = self.cancel.notified() => {
-                        return Err(Report::error("57014", "canceling statement due to user request"));
+                        return Err(Report::error(
+                            "57014",
+                            "canceling statement due to user request",
+                        ));
                     }
                     err = wait_for_timeout(self.wait_limit) => return Err(err),
                 };
-                let answer = answer.map_err(|err| stopped(&err))?;
-                answer.ok_or_else(|| stopped(&ShellError::Stopped))?
+                answer
+                    .map_err(|err| stopped(&err))?
+                    .ok_or_else(|| stopped(&ShellError::Stopped))?
             }
         };
+
         match answer {
             Answer::Participant(Reply::Rows { rows, .. }) => Ok(rows),
             Answer::Participant(Reply::Refused(err)) => {
@@ -305,9 +317,10 @@ async fn wait_for_timeout(limit: Option<WaitLimit>) -> Report {
         return std::future::pending().await;
     };
     tokio::time::sleep(duration).await;
-    match is_lock_timeout {
-        true => Report::error("55P03", "canceling statement due to lock timeout"),
-        false => Report::error("57014", "canceling statement due to statement timeout"),
+    if is_lock_timeout {
+        Report::error("55P03", "canceling statement due to lock timeout")
+    } else {
+        Report::error("57014", "canceling statement due to statement timeout")
     }
 }
 

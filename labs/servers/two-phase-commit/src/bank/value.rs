@@ -32,10 +32,11 @@ impl Value {
             )
         };
         if format == Format::Text || matches!(oid, oid::TEXT | oid::VARCHAR | oid::NAME) {
-            let text = std::str::from_utf8(bytes);
-            let text = text.map_err(|_| Report::error("22021", "a parameter is not UTF-8"))?;
+            let text = std::str::from_utf8(bytes)
+                .map_err(|_| Report::error("22021", "a parameter is not UTF-8"))?;
             return Value::Text(text.into()).cast(oid);
         }
+
         let number = match oid {
             oid::INT2 => bytes.try_into().map(|b| i16::from_be_bytes(b).into()),
             oid::INT4 => bytes.try_into().map(|b| i32::from_be_bytes(b).into()),
@@ -93,6 +94,7 @@ impl Value {
             let message = format!("invalid input syntax for type {name}: \"{text}\"");
             Report::error("22P02", message)
         };
+
         match self {
             Value::Null => Ok(Value::Null),
             Value::Text(text) if oid == oid::BOOL => match text.trim().to_lowercase().as_str() {
@@ -104,11 +106,9 @@ impl Value {
                 Ok(number) => Value::Number(number).cast(oid),
                 Err(_) => Err(invalid(&text)),
             },
-            Value::Number(number) => match (oid, fits_in(number, oid)) {
-                (oid::BOOL, _) => Ok(Value::Bool(number != 0)),
-                (_, true) => Ok(Value::Number(number)),
-                _ => Err(Report::error("22003", format!("{name} out of range"))),
-            },
+            Value::Number(number) if oid == oid::BOOL => Ok(Value::Bool(number != 0)),
+            Value::Number(number) if fits_in(number, oid) => Ok(Value::Number(number)),
+            Value::Number(_) => Err(Report::error("22003", format!("{name} out of range"))),
             Value::Bool(value) if oid == oid::BOOL => Ok(Value::Bool(value)),
             Value::Bool(_) | Value::Time(_) => {
                 let message = format!("cannot cast this value to type {name}");
@@ -132,8 +132,10 @@ impl Value {
                 return self.compare(&other.clone().cast(oid::NUMERIC)?);
             }
             _ => {
-                let message = "these values have types that cannot be compared";
-                return Err(Report::error("42883", message));
+                return Err(Report::error(
+                    "42883",
+                    "these values have types that cannot be compared",
+                ));
             }
         }))
     }
@@ -161,12 +163,14 @@ impl std::fmt::Display for Value {
                 let (year, month, day) = civil_date(micros.div_euclid(DAY_MICROS));
                 let micros = micros.rem_euclid(DAY_MICROS);
                 let seconds = micros / 1_000_000;
-                let (hour, minute) = (seconds / 3600, seconds / 60 % 60);
+                let hour = seconds / 3600;
+                let minute = seconds / 60 % 60;
                 write!(
                     f,
                     "{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{:02}",
                     seconds % 60
                 )?;
+
                 let fraction = format!("{:06}", micros % 1_000_000);
                 match fraction.trim_end_matches('0') {
                     "" => f.write_str("+00"),
@@ -181,11 +185,13 @@ impl std::fmt::Display for Value {
 fn civil_date(day: i64) -> (i64, i64, i64) {
     // Years that begin in March: then the leap day is the last one.
     let days = day + 719_468;
-    let (era, day_of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
+    let era = days.div_euclid(146_097);
+    let day_of_era = days.rem_euclid(146_097);
     let year = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
     let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
     let month = (5 * day_of_year + 2) / 153;
     let day = day_of_year - (153 * month + 2) / 5 + 1;
+
     let month = if month < 10 { month + 3 } else { month - 9 };
     let year = era * 400 + year + i64::from(month <= 2);
     (year, month, day)
@@ -200,9 +206,13 @@ fn encode_numeric(number: i128) -> Vec<u8> {
         digits.push((rest % 10_000) as u16);
         rest /= 10_000;
     }
+
     let weight = digits.len().saturating_sub(1) as u16;
     let sign = if number < 0 { NEGATIVE } else { 0 };
     let header = [digits.len() as u16, weight, sign, 0];
-    let all = header.into_iter().chain(digits.into_iter().rev());
-    all.flat_map(u16::to_be_bytes).collect()
+    header
+        .into_iter()
+        .chain(digits.into_iter().rev())
+        .flat_map(u16::to_be_bytes)
+        .collect()
 }

@@ -99,19 +99,25 @@ impl<'a> Source<'a> {
 
     /// Takes a statement and the `;` after it. Returns `None` if the statement is empty.
     fn next_statement(&self, lexer: &mut Lexer<'_>) -> Result<Option<Statement<'_>>, Report> {
-        let (start, mut previous) = (lexer.position, "");
-        let (mut head, mut tail_start) = (Vec::with_capacity(32), 0);
+        let start = lexer.position;
+        let mut previous = "";
+        let mut head = Vec::with_capacity(32);
+        let mut tail_start = 0;
         // A `;` between brackets ends nothing, and neither does one in the body of a function: `begin atomic … end`.
-        let (mut paren_depth, mut body_depth) = (0_usize, 0_usize);
+        let mut paren_depth = 0_usize;
+        let mut body_depth = 0_usize;
+
         loop {
             lexer.skip_space()?;
-            let (from, kind) = (lexer.position, lexer.skip_token(self.escapes)?);
+            let from = lexer.position;
+            let kind = lexer.skip_token(self.escapes)?;
             if kind == Kind::End || kind == Kind::Symbol(";") && paren_depth + body_depth == 0 {
                 let text = self.sql[start..from].trim_ascii();
                 let mut tail = self.tokens_between(start, from);
                 tail.tail_start = tail_start;
                 return Ok((!previous.is_empty()).then_some(Statement { text, head, tail }));
             }
+
             let token = match kind {
                 Kind::Word => &self.lower[from..lexer.position],
                 _ => &self.sql[from..lexer.position],
@@ -120,6 +126,7 @@ impl<'a> Source<'a> {
                 head.push(token);
                 tail_start = lexer.position - start;
             }
+
             match token {
                 "(" => paren_depth += 1,
                 ")" => paren_depth = paren_depth.saturating_sub(1),
@@ -163,8 +170,10 @@ impl<'a> Tokens<'a> {
             if let Some(token) = head.next() {
                 return Some(*token);
             }
+
             lexer.skip_space().ok()?;
-            let (from, kind) = (lexer.position, lexer.skip_token(self.escapes).ok()?);
+            let from = lexer.position;
+            let kind = lexer.skip_token(self.escapes).ok()?;
             match kind {
                 Kind::End => None,
                 Kind::Word => Some(&self.lower[from..lexer.position]),
@@ -175,11 +184,13 @@ impl<'a> Tokens<'a> {
 
     /// Each token, between the one before it and the one after it. A missing neighbor is empty.
     pub fn windows(self) -> impl Iterator<Item = [&'a str; 3]> {
-        let windows = self.iter().chain(once("")).scan([""; 3], |window, token| {
-            *window = [window[1], window[2], token];
-            Some(*window)
-        });
-        windows.skip(1)
+        self.iter()
+            .chain(once(""))
+            .scan([""; 3], |window, token| {
+                *window = [window[1], window[2], token];
+                Some(*window)
+            })
+            .skip(1)
     }
 
     /// The first token, or an empty one if there are none.

@@ -65,6 +65,7 @@ impl Shared {
         let keys = &self.keys;
         keys.last_process
             .set(keys.last_process.get().wrapping_add(1));
+
         let links = links
             .iter()
             .map(|link| link.as_ref().ok().map(|link| link.key));
@@ -75,6 +76,7 @@ impl Shared {
             busy: RefCell::default(),
             keys: Rc::clone(keys),
         });
+
         let mut sessions = keys.sessions.borrow_mut();
         sessions.insert(key.process, Rc::downgrade(&key));
         key
@@ -91,6 +93,7 @@ impl Shared {
         let Some(key) = key.filter(|key| key.secret == secret) else {
             return;
         };
+
         let busy = key.busy.borrow().clone();
         for index in busy {
             if let Some((process, secret)) = key.link_keys[index] {
@@ -108,6 +111,7 @@ async fn send_cancel(server: &str, cancel: Opening) -> std::io::Result<()> {
     let mut bytes = BytesMut::new();
     cancel.write(&mut bytes);
     stream.write_all(&bytes).await?;
+
     // The participant closes the connection when it has passed the signal on.
     stream.read(&mut [0]).await.map(|_| ())
 }

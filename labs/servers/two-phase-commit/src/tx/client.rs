@@ -124,9 +124,10 @@ impl Client {
 
     /// Sends what has been added if it is much.
     pub async fn make_room(&mut self) -> Result<(), End> {
-        match self.out.len() > FLUSH_BYTES {
-            true => self.flush().await,
-            false => Ok(()),
+        if self.out.len() > FLUSH_BYTES {
+            self.flush().await
+        } else {
+            Ok(())
         }
     }
 
@@ -137,6 +138,7 @@ impl Client {
         if self.flush().await.is_err() || self.stream.shutdown().await.is_err() {
             return;
         }
+
         let drain = async {
             let mut discard = [0; 4096];
             while matches!(self.stream.read(&mut discard).await, Ok(1..)) {}

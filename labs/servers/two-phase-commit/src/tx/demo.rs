@@ -24,7 +24,8 @@ pub async fn run(
 ) -> Result<(), Box<dyn Error>> {
     let demo = async {
         let (stop, stopping) = watch::channel(false);
-        let (mut participants, mut banks) = (Vec::new(), Vec::new());
+        let mut participants = Vec::new();
+        let mut banks = Vec::new();
         for (schema, account, balance) in BANKS {
             let listener = listen("127.0.0.1:0").await?;
             participants.push(Participant {
@@ -34,6 +35,7 @@ pub async fn run(
                 password: None,
                 database: schema.into(),
             });
+
             let bank = BankConfig {
                 data: data.as_ref().map(|dir| dir.join(schema)),
                 schema: schema.into(),
@@ -46,9 +48,11 @@ pub async fn run(
             };
             banks.push(spawn_local(bank::serve(listener, bank, stopped)));
         }
+
         let mut config = TxConfig::new(participants);
         config.data = data.map(|dir| dir.join("coordinator"));
         serve(listener, config, shutdown).await?;
+
         let _ = stop.send(true);
         for bank in banks {
             bank.await??;

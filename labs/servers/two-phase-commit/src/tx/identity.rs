@@ -43,20 +43,28 @@ impl Identity {
             |err: io::Error| ShellError::Open(dir.join(IDENTITY_FILE), err.to_string());
         create_directory(dir)?;
         let lock = FolderLock::take(dir)?;
+
         if let Some(missing) = find_missing_file(dir) {
-            let message = "it is missing, and without it a committed transaction may be rolled back. Restore it from a copy that has \
-                       all decisions, or end the transactions in pg_prepared_xacts by hand and start with an empty directory";
+            let message = "it is missing, and without it a committed transaction may be rolled \
+                           back. Restore it from a copy that has all decisions, or end the \
+                           transactions in pg_prepared_xacts by hand and start with an empty \
+                           directory";
             return Err(ShellError::Open(missing, message.into()));
         }
         create_decision_file(dir).map_err(open_error)?;
         note_epoch(dir)?;
+
         let stored = match fs::read_to_string(dir.join(IDENTITY_FILE)) {
-            Ok(text) => Identity::parse(&text)
-                .ok_or_else(|| open_error(io::Error::other("it is damaged: restore only this file, from a copy that lists all \
-                     schemas. An old copy of the whole directory is not safe, because it's missing decisions")))?,
+            Ok(text) => Identity::parse(&text).ok_or_else(|| {
+                open_error(io::Error::other(
+                    "it is damaged: restore only this file, from a copy that lists all schemas. An \
+                     old copy of the whole directory is not safe, because it's missing decisions",
+                ))
+            })?,
             Err(err) if err.kind() == io::ErrorKind::NotFound => Identity::new(),
             Err(err) => return Err(open_error(err)),
         };
+
         let mut identity = stored.clone();
         let is_new = |schema: &&String| !stored.schemas.contains(schema);
         identity
@@ -75,11 +83,13 @@ impl Identity {
     fn parse(text: &str) -> Option<Identity> {
         let mut lines = text.lines();
         let owner = lines.next()?.strip_prefix("owner ")?.to_string();
-        let schemas = lines.enumerate().map(|(index, line)| {
-            let (number, schema) = line.split_once(' ')?;
-            (number.parse() == Ok(index + 1)).then(|| schema.to_string())
-        });
-        let schemas = schemas.collect::<Option<_>>()?;
+        let schemas = lines
+            .enumerate()
+            .map(|(index, line)| {
+                let (number, schema) = line.split_once(' ')?;
+                (number.parse() == Ok(index + 1)).then(|| schema.to_string())
+            })
+            .collect::<Option<_>>()?;
         text.ends_with('\n').then_some(Identity { owner, schemas })
     }
 
@@ -89,6 +99,7 @@ impl Identity {
         for (index, schema) in self.schemas.iter().enumerate() {
             text += &format!("{} {schema}\n", index + 1);
         }
+
         let temporary = dir.join("identity.new~");
         let mut file = File::create(&temporary)?;
         file.write_all(text.as_bytes())?;
@@ -101,23 +112,29 @@ impl Identity {
 
 /// The part of a used data folder that is missing, if one is.
 fn find_missing_file(dir: &Path) -> Option<PathBuf> {
-    let (identity, log) = (dir.join(IDENTITY_FILE), dir.join(LOG));
+    let identity = dir.join(IDENTITY_FILE);
+    let log = dir.join(LOG);
     let length = fs::metadata(log.join(DECISION_FILE))
         .map(|file| file.len())
         .ok();
-    let (has_marker, has_decided) = (dir.join(HAS_DECISIONS).exists(), length > Some(0));
+    let has_marker = dir.join(HAS_DECISIONS).exists();
+    let has_decided = length > Some(0);
     if dir.join(HAS_EPOCH).exists() && !log.join(EPOCH_FILE).exists() {
         return Some(log.join(EPOCH_FILE));
     }
+
     // A learner may have chosen another name for the file with the number of the last start.
     let mut files = fs::read_dir(&log).into_iter().flatten().flatten();
     let has_epoch =
         files.any(|file| file.file_name() != DECISION_FILE && file.file_name() != "lock~");
-    match identity.exists() {
-        false => has_decided.then_some(identity),
-        true if has_marker && length.is_none() => Some(log.join(DECISION_FILE)),
-        true => (!has_epoch && (has_decided || !has_marker)).then(|| log.join(EPOCH_FILE)),
+
+    if !identity.exists() {
+        return has_decided.then_some(identity);
     }
+    if has_marker && length.is_none() {
+        return Some(log.join(DECISION_FILE));
+    }
+    (!has_epoch && (has_decided || !has_marker)).then(|| log.join(EPOCH_FILE))
 }
 
 /// Creates the file of decisions if there is none, so that its loss can be noticed.
@@ -135,14 +152,17 @@ fn create_decision_file(dir: &Path) -> io::Result<()> {
 
 /// If the coordinator has written [`EPOCH_FILE`], remembers that, so that its loss can be noticed.
 pub fn note_epoch(dir: &Path) -> Result<(), ShellError> {
-    let (log, marker) = (dir.join(LOG), dir.join(HAS_EPOCH));
+    let log = dir.join(LOG);
+    let marker = dir.join(HAS_EPOCH);
     if marker.exists() || !log.join(EPOCH_FILE).exists() {
         return Ok(());
     }
+
     // Otherwise a power cut could keep the mark and lose the file.
-    let noted = sync_path(&log).and_then(|()| File::create(&marker));
-    let noted = noted.and_then(|_| sync_path(dir));
-    noted.map_err(|err| ShellError::Open(marker, err.to_string()))
+    sync_path(&log)
+        .and_then(|()| File::create(&marker))
+        .and_then(|_| sync_path(dir))
+        .map_err(|err| ShellError::Open(marker, err.to_string()))
 }
 
 impl Default for Identity {

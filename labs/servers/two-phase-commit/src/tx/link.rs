@@ -66,11 +66,13 @@ impl Link {
             Ok(result) => result.map_err(|err: std::io::Error| err.to_string()),
             Err(_) => Err("it does not answer".into()),
         };
-        let (schema, server) = (&participant.schema, &participant.server);
+        let schema = &participant.schema;
+        let server = &participant.server;
         let stream = stream.map_err(|err| {
             let message = format!("the database of {schema} at {server} cannot be reached: {err}");
             Report::fatal("08001", message).hint("Connect again when it is there.")
         })?;
+
         let mut link = Link {
             participant: Rc::clone(&participant),
             stream,
@@ -82,16 +84,16 @@ impl Link {
             notices: Vec::new(),
             key: (0, 0),
         };
-        let begun = timeout(CONNECT_TIMEOUT, link.handshake(settings)).await;
-        let late = |_| link_error(&participant, "08001", "it does not answer");
-        begun.map_err(late)??;
+        timeout(CONNECT_TIMEOUT, link.handshake(settings))
+            .await
+            .map_err(|_| link_error(&participant, "08001", "it does not answer"))??;
         Ok(link)
     }
 
     async fn handshake(&mut self, settings: &[(String, String)]) -> Result<(), Report> {
         let Participant { user, database, .. } = &*self.participant;
-        let login = [("user", user), ("database", database)];
-        let login = login.map(|(name, value)| (name.to_string(), value.clone()));
+        let login = [("user", user), ("database", database)]
+            .map(|(name, value)| (name.to_string(), value.clone()));
         let parameters = login.into_iter().chain(settings.iter().cloned()).collect();
         let startup = Startup {
             minor: 0,
@@ -99,6 +101,7 @@ impl Link {
         };
         Opening::Startup(startup).write(&mut self.out);
         self.flush().await?;
+
         loop {
             let message = self.next().await?;
             match Reply::read(&message).map_err(|err| self.connection_lost(&err))? {
@@ -212,6 +215,7 @@ impl Link {
             Ok(None) => return Err(self.connection_lost(&WireError::Cut)),
             Err(err) => return Err(self.connection_lost(&err)),
         };
+
         if !matches!(message.kind(), b'Z' | b'C' | b'S') {
             return Ok(message);
         }
@@ -251,7 +255,8 @@ impl Link {
 
     /// The answer to a command that has been sent.
     pub async fn answer(&mut self) -> Result<Result<Answer, Report>, Report> {
-        let (mut answer, mut first_error) = (Answer::default(), None);
+        let mut answer = Answer::default();
+        let mut first_error = None;
         loop {
             let message = self.next().await?;
             match Reply::read(&message).map_err(|err| self.connection_lost(&err))? {
@@ -272,11 +277,11 @@ impl Link {
     }
 
     fn connection_lost(&self, err: &WireError) -> Report {
-        let err = match err {
+        let reason = match err {
             WireError::Cut => "it was closed by the database".to_string(),
-            err => err.to_string(),
+            other => other.to_string(),
         };
-        link_error(&self.participant, "08006", &err)
+        link_error(&self.participant, "08006", &reason)
     }
 }
 

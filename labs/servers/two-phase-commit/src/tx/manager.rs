@@ -106,9 +106,11 @@ impl Manager {
             }
             None => (Identity::new(), None),
         };
-        let places = schemas.iter().enumerate();
-        let addresses = places.map(|(index, schema)| identity.number(schema, index));
-        let addresses: Vec<Addr> = addresses.collect();
+        let addresses: Vec<Addr> = schemas
+            .iter()
+            .enumerate()
+            .map(|(index, schema)| identity.number(schema, index))
+            .collect();
         let owner = identity.owner;
 
         let (sender, receiver) = unbounded_channel();
@@ -127,7 +129,7 @@ impl Manager {
         let (agents, queues) = Agents::new(owner.clone(), addresses.clone());
         let agents = Rc::new(agents);
         let mut drivers = Vec::new();
-        for ((index, participant), queues) in participants.iter().enumerate().zip(queues) {
+        for ((index, participant), queue) in participants.iter().enumerate().zip(queues) {
             let config = DriverConfig {
                 server: DATABASE,
                 owner: owner.clone(),
@@ -136,10 +138,11 @@ impl Manager {
             let address = addresses[index];
             let routes = [route(&sender, address, COORDINATOR), agents.route(index)];
             let driver = Shell::boot_with(ShellConfig::new(address), Arc::new(config), routes)?;
-            spawn_local(serve_driver(Rc::clone(participant), driver.clone(), queues));
+            spawn_local(serve_driver(Rc::clone(participant), driver.clone(), queue));
             drivers.push(driver);
         }
-        let manager = Manager {
+
+        let manager = Rc::new(Manager {
             coordinator,
             drivers,
             addresses,
@@ -148,8 +151,7 @@ impl Manager {
             spare_ids: RefCell::default(),
             unmarked_dir: Cell::new(data.map(Path::to_path_buf)),
             _lock: lock,
-        };
-        let manager = Rc::new(manager);
+        });
         spawn_local(deliver(Rc::clone(&manager), receiver));
         Ok(manager)
     }
@@ -163,6 +165,7 @@ impl Manager {
             let next = manager.allocate_id().await.map(|gid| (gid, started));
             manager.spare_ids.borrow_mut().extend(next);
         });
+
         match self.take_spare_id() {
             Some(gid) => Ok(gid),
             None => self.allocate_id().await,
@@ -277,11 +280,13 @@ mod tests {
             while manager.spare_ids.borrow().is_empty() {
                 yield_now().await;
             }
+
             advance(48 * MAX_SPARE_AGE).await;
             let outcome = async |gid| manager.outcome(&manager.id_of(gid)).await.unwrap();
             while outcome(first).await == Some(Outcome::InProgress) {
                 advance(RETRY_INTERVAL).await;
             }
+
             let second = manager.begin().await.unwrap();
             assert_eq!(outcome(second).await, Some(Outcome::InProgress));
         };

@@ -33,6 +33,7 @@ impl Participant {
                 "needs a schema of lowercase letters, digits and _, not {schema:?}"
             ));
         }
+
         let rest = url
             .strip_prefix("postgres://")
             .or(url.strip_prefix("postgresql://"))
@@ -41,13 +42,16 @@ impl Participant {
         if rest.rsplit_once('@').is_some_and(needs_escaping) {
             return Err("needs %2F for / and %3F for ? in a user's name or password".into());
         }
+
         let (rest, options) = rest.split_once('?').unwrap_or((rest, ""));
         let is_supported =
             |option: &str| matches!(option, "" | "sslmode=disable" | "sslmode=prefer");
         if !options.split('&').all(is_supported) {
-            let message = "only accepts the options sslmode=disable and sslmode=prefer: it connects without TLS";
+            let message = "only accepts the options sslmode=disable and sslmode=prefer: it \
+                           connects without TLS";
             return Err(message.into());
         }
+
         let (authority, database) = rest.split_once('/').unwrap_or((rest, ""));
         let (credentials, server) = authority.rsplit_once('@').unwrap_or(("", authority));
         let (user, password) = match credentials.split_once(':') {
@@ -57,6 +61,7 @@ impl Participant {
         if server.is_empty() {
             return Err(usage.into());
         }
+
         let or_default = |text: String, default: &str| {
             if text.is_empty() {
                 default.into()

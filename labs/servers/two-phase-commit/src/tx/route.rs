@@ -134,10 +134,12 @@ impl Router {
     /// # Errors
     /// What the client is told if it can go nowhere.
     pub fn plan(&self, statement: &Statement<'_>, names: &Names) -> Result<Plan, Report> {
-        let (tokens, words) = (statement.tokens(), statement.head(MAX_HEAD_TOKENS));
+        let tokens = statement.tokens();
+        let words = statement.head(MAX_HEAD_TOKENS);
         if let Some(own) = own::parse(statement, words)? {
             return Ok(Plan::new(Place::Here(own), Effect::None));
         }
+
         let declared_name = || {
             words
                 .get(1)
@@ -178,6 +180,7 @@ impl Router {
             }
             _ => Effect::None,
         };
+
         let mut plan = self.route_by_tables(tokens, names)?;
         if effect != Effect::None {
             plan.effect = effect;
@@ -195,6 +198,7 @@ impl Router {
             );
             return Err(Report::error("42P01", message));
         }
+
         if tokens.first() == "do" {
             return self
                 .route_by_schemas(Source::new(&inline_do_body(tokens), false).tokens()?, names);
@@ -210,6 +214,7 @@ impl Router {
         if tokens.mentions("set_config") && runs(|name| name == "set_config") {
             return schemaless::route_set_config(tokens);
         }
+
         match self.find_participant(qualifiers(tokens))? {
             Some(1..) if tokens.mentions("advisory") && runs(schemaless::is_advisory_lock) => Err(
                 unsupported("an advisory lock in a statement for another database than the first"),
@@ -226,14 +231,19 @@ impl Router {
     ) -> Result<Option<usize>, Report> {
         let mut indexes =
             names.filter_map(|name| self.schemas.iter().position(|schema| schema == name));
-        let first = indexes.next();
-        let Some((a, b)) = first.zip(indexes.find(|index| Some(*index) != first)) else {
-            return Ok(first);
+        let Some(first) = indexes.next() else {
+            return Ok(None);
         };
-        let (a, b) = (&self.schemas[a], &self.schemas[b]);
+        let Some(second) = indexes.find(|index| *index != first) else {
+            return Ok(Some(first));
+        };
+
+        let a = &self.schemas[first];
+        let b = &self.schemas[second];
         let message =
             format!("one statement cannot use both {a} and {b}: they are in different databases");
-        let hint = "Send a statement for each of them between \"begin\" and \"commit\": their changes take effect together.";
+        let hint = "Send a statement for each of them between \"begin\" and \"commit\": their \
+                    changes take effect together.";
         Err(Report::error("0A000", message).hint(hint))
     }
 }
@@ -286,6 +296,7 @@ fn route_by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
         _ => tokens.iter().last(),
     };
     let name = &name.and_then(exact_name).unwrap_or_default();
+
     let found = match command {
         "execute" | "deallocate" => names.statements.get(name),
         _ => names.portals.get(name).map(|portal| &portal.plan),
@@ -293,6 +304,7 @@ fn route_by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
     let Some(found) = found else {
         return Ok(Plan::at(names.reachable, false));
     };
+
     let effect = Effect::Deallocate(Some(name.into()));
     match (command, &found.place) {
         ("deallocate", Place::Here(_)) => Ok(Plan::new(Place::Here(Own::Deallocate), effect)),
@@ -311,6 +323,7 @@ fn inline_do_body(tokens: Tokens<'_>) -> String {
             None => text.extend([token, " "]),
         }
     }
+
     for body in tokens.literals() {
         if Source::new(&body, false).tokens().is_ok() {
             text.extend(["\n;", &body]);
@@ -321,6 +334,8 @@ fn inline_do_body(tokens: Tokens<'_>) -> String {
 
 /// The names that stand before a bracket: functions, and some keywords.
 fn calls(tokens: Tokens<'_>) -> impl Iterator<Item = &str> {
-    let before_bracket = tokens.windows().filter(|[.., next]| *next == "(");
-    before_bracket.filter_map(|[_, token, _]| name(token))
+    tokens
+        .windows()
+        .filter(|[.., next]| *next == "(")
+        .filter_map(|[_, token, _]| name(token))
 }

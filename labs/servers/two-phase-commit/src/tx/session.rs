@@ -73,13 +73,16 @@ pub async fn serve(shared: Rc<Shared>, stream: TcpStream, mut stopping: watch::R
     let Some(mut session) = Session::open(shared, Client::new(stream)).await else {
         return;
     };
+
     let end = loop {
         let message = tokio::select! {
             biased;
             message = session.client.next() => message,
             _ = stopping.wait_for(|is_stopping| *is_stopping) => {
-                let report = Report::fatal("57P01", "the coordinator is being stopped: connect again");
-                Err(End::Says(report))
+                Err(End::Says(Report::fatal(
+                    "57P01",
+                    "the coordinator is being stopped: connect again",
+                )))
             }
         };
         let result = match message {
@@ -96,6 +99,7 @@ pub async fn serve(shared: Rc<Shared>, stream: TcpStream, mut stopping: watch::R
             break end;
         }
     };
+
     session.forget_transaction();
     session.client.close(end).await;
 }
@@ -112,6 +116,7 @@ impl Session {
             // A participant that is missing stays so for this session, and needs no settings.
             _ => indexes.retain(|index| self.links[*index].is_ok()),
         }
+
         let mut newly_begun = Vec::new();
         for index in &indexes {
             let link = link_to(&mut self.links, *index)?;
@@ -122,6 +127,7 @@ impl Session {
             link.forward(batch.messages);
             link.flush().await?;
         }
+
         let _busy = self.key.is_used_at(&indexes);
         let mut merge = Merge::new(batch.place, batch.extended.unwrap_or_default());
         let has_sync = batch.extended.is_some() && batch.expected_responses.is_none();
@@ -138,6 +144,7 @@ impl Session {
                 merge.add(link, &mut self.client).await?;
             }
         }
+
         succeeded &= merge.finish(&mut self.client);
         if !succeeded {
             self.transaction.fail();
@@ -196,6 +203,7 @@ impl Session {
             self.names.portals.retain(|_, portal| portal.is_held);
             self.transaction.first_used = None;
         }
+
         self.report_settings();
         self.client.say(&Reply::ReadyForQuery(status));
         self.client.flush().await
@@ -204,8 +212,10 @@ impl Session {
 
 /// Whether this setting says how values are written. It must be the same in all databases.
 fn is_format_setting(setting: &str) -> bool {
-    let formats = "client_encoding DateStyle IntervalStyle TimeZone standard_conforming_strings";
-    is_in(setting, formats)
+    is_in(
+        setting,
+        "client_encoding DateStyle IntervalStyle TimeZone standard_conforming_strings",
+    )
 }
 
 /// The connection to a participant. A session without it ends: the client gets a new one when it connects again.

@@ -11,8 +11,10 @@ pub(super) struct Fields<'a>(pub &'a [u8]);
 
 impl<'a> Fields<'a> {
     fn take(&mut self, length: usize) -> Result<&'a [u8], WireError> {
-        let split = self.0.split_at_checked(length);
-        let (taken, rest) = split.ok_or(WireError::Malformed("a message ends too early"))?;
+        let (taken, rest) = self
+            .0
+            .split_at_checked(length)
+            .ok_or(WireError::Malformed("a message ends too early"))?;
         self.0 = rest;
         Ok(taken)
     }
@@ -26,16 +28,21 @@ impl<'a> Fields<'a> {
     pub fn u8(&mut self) -> Result<u8, WireError> {
         Ok(self.array::<1>()?[0])
     }
+
     pub fn u16(&mut self) -> Result<u16, WireError> {
         Ok(u16::from_be_bytes(self.array()?))
     }
+
     pub fn u32(&mut self) -> Result<u32, WireError> {
         Ok(u32::from_be_bytes(self.array()?))
     }
 
     pub fn string(&mut self) -> Result<&'a str, WireError> {
-        let end = self.0.iter().position(|byte| *byte == 0);
-        let end = end.ok_or(WireError::Malformed("a text in a message has no end"))?;
+        let end = self
+            .0
+            .iter()
+            .position(|byte| *byte == 0)
+            .ok_or(WireError::Malformed("a text in a message has no end"))?;
         let text = self.take(end + 1)?;
         std::str::from_utf8(&text[..end]).map_err(|_| WireError::NotUtf8)
     }

@@ -22,10 +22,12 @@ impl Message {
     pub fn kind(&self) -> u8 {
         self.0[0]
     }
+
     /// What stands behind the length.
     pub fn body(&self) -> &[u8] {
         &self.0[HEADER_LEN..]
     }
+
     /// All of it, for the one who forwards it.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
@@ -137,6 +139,7 @@ impl Reader {
         if self.buffer.len() < length {
             return None;
         }
+
         let taken = self.buffer.split_to(length).freeze();
         if length > MAX_REUSED_BUFFER_BYTES && self.buffer.len() < length {
             self.buffer = BytesMut::from(&self.buffer[..]);

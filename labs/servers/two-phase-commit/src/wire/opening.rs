@@ -40,8 +40,10 @@ pub struct Startup {
 impl Startup {
     /// The value of a parameter.
     pub fn get(&self, name: &str) -> Option<&str> {
-        let found = self.parameters.iter().find(|(key, _)| key == name);
-        found.map(|(_, value)| value.as_str())
+        self.parameters
+            .iter()
+            .find(|(key, _)| key == name)
+            .map(|(_, value)| value.as_str())
     }
 }
 
@@ -72,6 +74,7 @@ impl Opening {
                 Opening::Startup(Startup { minor, parameters })
             }
         };
+
         fields.expect_end()?;
         Ok(opening)
     }

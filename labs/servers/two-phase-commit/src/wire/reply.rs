@@ -133,7 +133,8 @@ impl<'a> Reply<'a> {
             },
             b'S' => Reply::ParameterStatus(fields.string()?, fields.string()?),
             b'v' => {
-                let (version, count) = (fields.u32()?, fields.u32()?);
+                let version = fields.u32()?;
+                let count = fields.u32()?;
                 let options = (0..count)
                     .map(|_| fields.string())
                     .collect::<Result<Vec<_>, _>>();
@@ -163,6 +164,7 @@ impl<'a> Reply<'a> {
             b's' => Reply::PortalSuspended,
             _ => return Ok(None),
         };
+
         fields.expect_end()?;
         Ok(Some(reply))
     }
@@ -182,7 +184,9 @@ impl<'a> Reply<'a> {
             Reply::NegotiateProtocolVersion(version, options) => {
                 out.put_u32(*version);
                 out.put_u32(options.len() as u32);
-                options.iter().for_each(|option| put_string(out, option));
+                for option in options {
+                    put_string(out, option);
+                }
             }
             Reply::ReadyForQuery(status) => out.put_u8(match status {
                 Status::Idle => b'I',

@@ -5,7 +5,7 @@ use super::fields::{Fields, put_string};
 use bytes::{BufMut, BytesMut};
 use std::fmt;
 
-/// The letters of fields, as in PostgreSQL's manual, "Error and Notice Message Fields".
+// The letters from "Error and Notice Message Fields" in PostgreSQL's manual.
 const SEVERITY: u8 = b'S';
 const UNTRANSLATED_SEVERITY: u8 = b'V';
 const CODE: u8 = b'C';
@@ -24,10 +24,12 @@ impl Report {
     pub fn error(sqlstate: &str, message: impl Into<String>) -> Report {
         Report::new("ERROR", sqlstate, message.into())
     }
+
     /// An error that ends the session: severity `FATAL`.
     pub fn fatal(sqlstate: &str, message: impl Into<String>) -> Report {
         Report::new("FATAL", sqlstate, message.into())
     }
+
     /// Something that a client may want to know: severity `WARNING`.
     pub fn warning(sqlstate: &str, message: impl Into<String>) -> Report {
         Report::new("WARNING", sqlstate, message.into())
@@ -52,10 +54,12 @@ impl Report {
     pub fn detail(self, text: impl Into<String>) -> Report {
         self.with(DETAIL, text)
     }
+
     /// The same with what to do about it.
     pub fn hint(self, text: impl Into<String>) -> Report {
         self.with(HINT, text)
     }
+
     /// The same with one more field: `b't'` is the table, `b'n'` the constraint.
     pub fn with(mut self, letter: u8, text: impl Into<String>) -> Report {
         self.fields.push((letter, text.into()));
@@ -66,22 +70,28 @@ impl Report {
     pub fn sqlstate(&self) -> &str {
         self.get(CODE).unwrap_or_default()
     }
+
     /// The message.
     pub fn message(&self) -> &str {
         self.get(MESSAGE).unwrap_or_default()
     }
+
     /// `ERROR`, `FATAL`, `WARNING`, …, perhaps in another language.
     pub fn severity(&self) -> &str {
         self.get(SEVERITY).unwrap_or_default()
     }
+
     /// Whether it ends the session.
     pub fn is_fatal(&self) -> bool {
         matches!(self.get(UNTRANSLATED_SEVERITY), Some("FATAL" | "PANIC"))
     }
+
     /// The field with this letter.
     pub fn get(&self, letter: u8) -> Option<&str> {
-        let found = self.fields.iter().find(|(field, _)| *field == letter);
-        found.map(|(_, text)| text.as_str())
+        self.fields
+            .iter()
+            .find(|(field, _)| *field == letter)
+            .map(|(_, text)| text.as_str())
     }
 
     pub(super) fn read(body: &mut Fields<'_>) -> Result<Report, WireError> {
@@ -105,19 +115,22 @@ impl Report {
 
 impl From<&WireError> for Report {
     fn from(err: &WireError) -> Report {
-        match err.can_go_on() {
-            true => Report::error(err.sqlstate(), err.to_string()),
-            false => Report::fatal(err.sqlstate(), err.to_string()),
+        if err.can_go_on() {
+            Report::error(err.sqlstate(), err.to_string())
+        } else {
+            Report::fatal(err.sqlstate(), err.to_string())
         }
     }
 }
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (severity, code) = (self.severity(), self.sqlstate());
+        let severity = self.severity();
+        let code = self.sqlstate();
         write!(f, "{severity} {code}: {}", self.message())
     }
 }
+
 impl fmt::Debug for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

@@ -91,6 +91,7 @@ impl<'a> Request<'a> {
             b'X' => Request::Terminate,
             _ => return Ok(None),
         };
+
         fields.expect_end()?;
         Ok(Some(request))
     }

@@ -42,7 +42,7 @@ impl Parser<'_> {
     }
 
     fn binary(&mut self, op: Op, left: Expr, right: Expr) -> Result<Expr, Report> {
-        self.count(false)?;
+        self.count_operator()?;
         Ok(Expr::Binary(op, Box::new(left), Box::new(right)))
     }
 
@@ -66,7 +66,7 @@ impl Parser<'_> {
 
     fn not(&mut self) -> Result<Expr, Report> {
         if self.eat_words("not") {
-            self.count(true)?;
+            self.count_nesting()?;
             return Ok(Expr::Not(Box::new(self.not()?)));
         }
         self.comparison()
@@ -96,6 +96,7 @@ impl Parser<'_> {
             self.expect_words("null")?;
             return Ok(negate_if(is_negated, Expr::IsNull(Box::new(left))));
         }
+
         let is_negated = self.eat_words("not");
         if self.eat_words("in") {
             self.expect_symbol("(")?;
@@ -148,7 +149,7 @@ impl Parser<'_> {
         if !self.eat_symbol("-") {
             return self.cast();
         }
-        self.count(true)?;
+        self.count_nesting()?;
         Ok(match self.signed()? {
             Expr::Value(Value::Number(number)) => Expr::Value(Value::Number(-number)),
             other => self.binary(Op::Subtract, Expr::Value(Value::Number(0)), other)?,
@@ -158,7 +159,7 @@ impl Parser<'_> {
     fn cast(&mut self) -> Result<Expr, Report> {
         let mut value = self.primary()?;
         while self.eat_symbol("::") {
-            self.count(false)?;
+            self.count_operator()?;
             value = Expr::Cast(Box::new(value), self.type_name()?);
         }
         Ok(value)
@@ -181,8 +182,9 @@ impl Parser<'_> {
             }
             Token::Number(digits) => {
                 self.advance();
-                let number = digits.parse::<i128>();
-                let number = number.map_err(|_| Report::error("22003", "value out of range"))?;
+                let number = digits
+                    .parse::<i128>()
+                    .map_err(|_| Report::error("22003", "value out of range"))?;
                 return Ok(Expr::Value(Value::Number(number)));
             }
             Token::Text(text) => {
@@ -195,13 +197,14 @@ impl Parser<'_> {
             }
             Token::Symbol("(") => {
                 self.advance();
-                self.count(true)?;
+                self.count_nesting()?;
                 let inner = self.or()?;
                 self.expect_symbol(")")?;
                 return Ok(inner);
             }
             _ => return Err(self.syntax_error()),
         };
+
         if matches!(name.as_str(), "from" | "where" | "select" | "order" | "for") {
             return Err(self.syntax_error());
         }
@@ -221,7 +224,7 @@ impl Parser<'_> {
     /// `cast(value as type)`, behind its first word.
     fn cast_call(&mut self) -> Result<Expr, Report> {
         self.expect_symbol("(")?;
-        self.count(true)?;
+        self.count_nesting()?;
         let value = self.or()?;
         self.expect_words("as")?;
         let oid = self.type_name()?;
@@ -231,7 +234,7 @@ impl Parser<'_> {
 
     /// A function's arguments, behind the parenthesis.
     fn call(&mut self, name: String) -> Result<Expr, Report> {
-        self.count(true)?;
+        self.count_nesting()?;
         if self.eat_symbol(")") {
             return Ok(Expr::Call(name, Vec::new()));
         }
@@ -246,7 +249,8 @@ impl Parser<'_> {
 
     /// `column`, `table.column` or `schema.table.column`, behind the first name.
     fn column(&mut self, first: String) -> Result<Expr, Report> {
-        let (mut table, mut name) = (None, first);
+        let mut table = None;
+        let mut name = first;
         while self.eat_symbol(".") {
             table = Some(std::mem::replace(&mut name, self.name()?));
         }
@@ -255,8 +259,9 @@ impl Parser<'_> {
 }
 
 fn negate_if(is_negated: bool, expr: Expr) -> Expr {
-    match is_negated {
-        true => Expr::Not(Box::new(expr)),
-        false => expr,
+    if is_negated {
+        Expr::Not(Box::new(expr))
+    } else {
+        expr
     }
 }

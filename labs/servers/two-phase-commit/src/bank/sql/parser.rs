@@ -41,8 +41,9 @@ impl<'a> Parser<'a> {
     }
 
     fn peek_at(&self, ahead: usize) -> &Token {
-        let spot = self.tokens.get(self.next + ahead);
-        spot.map_or(&Token::End, |spot| &spot.token)
+        self.tokens
+            .get(self.next + ahead)
+            .map_or(&Token::End, |spot| &spot.token)
     }
 
     pub fn at_end(&self) -> bool {
@@ -83,8 +84,9 @@ impl<'a> Parser<'a> {
     }
 
     pub fn expect_symbol(&mut self, symbol: &str) -> Result<(), Report> {
-        let found = self.eat_symbol(symbol);
-        found.then_some(()).ok_or_else(|| self.syntax_error())
+        self.eat_symbol(symbol)
+            .then_some(())
+            .ok_or_else(|| self.syntax_error())
     }
 
     /// A name.
@@ -133,12 +135,20 @@ impl<'a> Parser<'a> {
         Ok(table)
     }
 
-    /// Counts an operator, or a pair of parentheses.
-    pub fn count(&mut self, nested: bool) -> Result<(), Report> {
-        self.complexity += if nested { NESTING_COST } else { 1 };
-        match self.complexity > MAX_COMPLEXITY {
-            true => Err(Report::error("54001", "the expression is too long")),
-            false => Ok(()),
+    pub fn count_operator(&mut self) -> Result<(), Report> {
+        self.add_complexity(1)
+    }
+
+    pub fn count_nesting(&mut self) -> Result<(), Report> {
+        self.add_complexity(NESTING_COST)
+    }
+
+    fn add_complexity(&mut self, cost: u32) -> Result<(), Report> {
+        self.complexity += cost;
+        if self.complexity > MAX_COMPLEXITY {
+            Err(Report::error("54001", "the expression is too long"))
+        } else {
+            Ok(())
         }
     }
 
@@ -175,6 +185,7 @@ fn check_supported(sql: &str, spot: &Spot) -> Result<(), Report> {
             .skip(1)
             .any(is_unsupported_escape)
     };
+
     let what = match spot.token {
         Token::Operator(_) => "operator",
         Token::Number(_) if !source.bytes().all(|byte| byte.is_ascii_digit()) => "number like",

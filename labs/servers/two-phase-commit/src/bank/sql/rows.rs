@@ -30,25 +30,32 @@ impl Parser<'_> {
         if self.eat_words("distinct") {
             return Err(self.unsupported("DISTINCT"));
         }
+
         let items = self.items()?;
-        let source = match self.eat_words("from") {
-            true => self.source()?,
-            false => Source::Nothing,
+        let source = if self.eat_words("from") {
+            self.source()?
+        } else {
+            Source::Nothing
         };
         let filter = self.filter()?;
+
         let mut order = Vec::new();
         if self.eat_words("order by") {
             order = self.list(|parser| {
                 let key = parser.expression()?;
                 let descending = parser.eat_words("desc");
-                let _smallest_first = !descending && parser.eat_words("asc");
+                if !descending {
+                    parser.eat_words("asc");
+                }
                 Ok((key, descending))
             })?;
         }
-        let limit = match self.eat_words("limit") {
-            true => Some(self.expression()?),
-            false => None,
+        let limit = if self.eat_words("limit") {
+            Some(self.expression()?)
+        } else {
+            None
         };
+
         for keyword in ["group", "having", "union", "offset", "join"] {
             if self.eat_words(keyword) {
                 return Err(self.unsupported(&keyword.to_uppercase()));
@@ -71,9 +78,10 @@ impl Parser<'_> {
                 return Ok(Item::All);
             }
             let value = parser.expression()?;
-            let name = match parser.eat_words("as") {
-                true => Some(parser.name()?),
-                false => parser.bare_alias(),
+            let name = if parser.eat_words("as") {
+                Some(parser.name()?)
+            } else {
+                parser.bare_alias()
             };
             Ok(Item::One(value, name))
         })
@@ -98,31 +106,35 @@ impl Parser<'_> {
             let query = self.select()?;
             self.expect_symbol(")")?;
             self.subquery_depth -= 1;
-            let _as = self.eat_words("as");
+            self.eat_words("as");
             Source::Query(Box::new(query), self.bare_alias().unwrap_or_default())
         } else {
             Source::Table(self.aliased_table()?)
         };
-        match self.eat_symbol(",") {
-            true => Err(self.unsupported("join of tables")),
-            false => Ok(source),
+
+        if self.eat_symbol(",") {
+            Err(self.unsupported("join of tables"))
+        } else {
+            Ok(source)
         }
     }
 
     /// A table, with the name that the statement gives it.
     fn aliased_table(&mut self) -> Result<Table, Report> {
         let mut table = self.table()?;
-        table.alias = match self.eat_words("as") {
-            true => Some(self.name()?),
-            false => self.bare_alias(),
+        table.alias = if self.eat_words("as") {
+            Some(self.name()?)
+        } else {
+            self.bare_alias()
         };
         Ok(table)
     }
 
     fn filter(&mut self) -> Result<Option<Expr>, Report> {
-        match self.eat_words("where") {
-            true => self.expression().map(Some),
-            false => Ok(None),
+        if self.eat_words("where") {
+            self.expression().map(Some)
+        } else {
+            Ok(None)
         }
     }
 
@@ -134,6 +146,7 @@ impl Parser<'_> {
         if !share && !self.eat_words("update") {
             self.expect_words("no key update")?;
         }
+
         for keyword in ["nowait", "skip locked", "of"] {
             if self.eat_words(keyword) {
                 let what = format!("{} of a lock", keyword.to_uppercase());
@@ -163,16 +176,18 @@ impl Parser<'_> {
             (self.aliased_table()?, Action::Delete)
         } else {
             self.expect_words("truncate")?;
-            let _table = self.eat_words("table");
+            self.eat_words("table");
             (self.table()?, Action::Truncate)
         };
+
         let filter = match action {
             Action::Update(_) | Action::Delete => self.filter()?,
             _ => None,
         };
-        let returning = match self.eat_words("returning") {
-            true => self.items()?,
-            false => Vec::new(),
+        let returning = if self.eat_words("returning") {
+            self.items()?
+        } else {
+            Vec::new()
         };
         Ok(Change {
             table,
@@ -184,14 +199,14 @@ impl Parser<'_> {
 
     /// The rest of an `insert`, behind the table.
     fn insert(&mut self) -> Result<Action, Report> {
-        let columns = match self.eat_symbol("(") {
-            true => {
-                let columns = self.list(Self::name)?;
-                self.expect_symbol(")")?;
-                columns
-            }
-            false => vec!["id".into(), "balance".into()],
+        let columns = if self.eat_symbol("(") {
+            let columns = self.list(Self::name)?;
+            self.expect_symbol(")")?;
+            columns
+        } else {
+            vec!["id".into(), "balance".into()]
         };
+
         self.expect_words("values")?;
         let rows = self.list(|parser| {
             parser.expect_symbol("(")?;
@@ -200,10 +215,12 @@ impl Parser<'_> {
             Ok(row)
         })?;
         if let Some(row) = rows.iter().find(|row| row.len() != columns.len()) {
-            let (actual, expected) = (row.len(), columns.len());
+            let actual = row.len();
+            let expected = columns.len();
             let message = format!("INSERT has {expected} columns and {actual} values");
             return Err(Report::error("42601", message));
         }
+
         let ignore_conflicts = self.eat_words("on conflict");
         if ignore_conflicts {
             if self.eat_symbol("(") {

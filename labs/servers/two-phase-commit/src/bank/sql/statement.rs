@@ -22,12 +22,11 @@ impl Parser<'_> {
             "set" | "reset" | "show" => self.setting(),
             "deallocate" => {
                 self.advance();
-                let _prepare = self.eat_words("prepare");
-                let all = self.eat_words("all");
-                Ok(Statement::Deallocate(match all {
-                    true => None,
-                    false => Some(self.name()?),
-                }))
+                self.eat_words("prepare");
+                if self.eat_words("all") {
+                    return Ok(Statement::Deallocate(None));
+                }
+                Ok(Statement::Deallocate(Some(self.name()?)))
             }
             "discard" => {
                 self.expect_words("discard all")?;
@@ -36,7 +35,7 @@ impl Parser<'_> {
             "create" => self.create(),
             other if is_in(other, COMMANDS) => {
                 let hint = "It knows SELECT, INSERT, UPDATE, DELETE and TRUNCATE on its table \
-                             accounts, and transactions.";
+                            accounts, and transactions.";
                 Err(self.unsupported(&first.to_uppercase()).hint(hint))
             }
             _ => Err(self.syntax_error()),
@@ -65,6 +64,7 @@ impl Parser<'_> {
                 .unsupported("PREPARE of statements in SQL")
                 .hint("A client library prepares them by the protocol."));
         }
+
         let is_commit = self.eat_words("commit") || self.eat_words("end");
         if !is_commit && !self.eat_words("rollback") {
             self.expect_words("abort")?;
@@ -76,7 +76,7 @@ impl Parser<'_> {
         if self.eat_words("and chain") {
             return Err(self.unsupported("AND CHAIN"));
         }
-        let _no_chain = self.eat_words("and no chain");
+        self.eat_words("and no chain");
         Ok(if is_commit {
             Statement::Commit
         } else {
@@ -86,7 +86,9 @@ impl Parser<'_> {
 
     /// The words that say nothing.
     fn skip_noise_word(&mut self) {
-        let _nothing = self.eat_words("work") || self.eat_words("transaction");
+        if !self.eat_words("work") {
+            self.eat_words("transaction");
+        }
     }
 
     fn modes(&mut self) -> Result<Modes, Report> {
@@ -105,7 +107,7 @@ impl Parser<'_> {
             } else if !self.eat_words("not deferrable") && !self.eat_words("deferrable") {
                 return Ok(modes);
             }
-            let _comma = self.eat_symbol(",");
+            self.eat_symbol(",");
         }
     }
 
@@ -116,6 +118,7 @@ impl Parser<'_> {
         if self.eat_words("reset") {
             return Ok(Statement::Reset(self.setting_name()?));
         }
+
         let local = self.eat_words("set local");
         if !local {
             self.expect_words("set")?;
@@ -124,18 +127,23 @@ impl Parser<'_> {
             }
             if self.eat_words("session characteristics as transaction") {
                 let modes = self.modes()?;
-                return match !modes.repeatable && modes.read_only != Some(true) {
-                    true => Ok(Statement::SetTransaction(Modes::default())),
-                    false => Err(self.unsupported("other default for transactions")),
+                return if !modes.repeatable && modes.read_only != Some(true) {
+                    Ok(Statement::SetTransaction(Modes::default()))
+                } else {
+                    Err(self.unsupported("other default for transactions"))
                 };
             }
-            let _session = self.eat_words("session");
+            self.eat_words("session");
         }
+
         let name = self.setting_name()?;
-        let _to = self.eat_symbol("=") || self.eat_words("to");
-        let value = match self.eat_words("default") {
-            true => None,
-            false => Some(self.list(Self::setting_value)?.join(", ")),
+        if !self.eat_symbol("=") {
+            self.eat_words("to");
+        }
+        let value = if self.eat_words("default") {
+            None
+        } else {
+            Some(self.list(Self::setting_value)?.join(", "))
         };
         Ok(Statement::Set { name, value, local })
     }
@@ -147,6 +155,7 @@ impl Parser<'_> {
         if self.eat_words("transaction isolation level") {
             return Ok("transaction_isolation".into());
         }
+
         let mut name = self.name()?.to_lowercase();
         while self.eat_symbol(".") {
             name.extend([".", &self.name()?]);
@@ -172,6 +181,7 @@ impl Parser<'_> {
         if !is_schema && !self.eat_words("table") {
             return Err(self.unsupported("other table than accounts, nor anything else to CREATE"));
         }
+
         let if_not_exists = self.eat_words("if not exists");
         let name: Table = self.table()?;
         while !self.at_end() && *self.peek() != Token::Symbol(";") {

@@ -6,7 +6,7 @@ use bytes::BufMut;
 use postgres_protocol::authentication::md5_hash;
 use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
 
-/// The kinds of `Authentication` messages, as in PostgreSQL's manual.
+// The codes at the start of an `Authentication` message, from PostgreSQL's manual.
 const CLEARTEXT: u32 = 3;
 const MD5: u32 = 5;
 const SASL: u32 = 10;
@@ -27,6 +27,7 @@ impl Link {
                 return Err(self.login_error("it asks for a password, and --participant has none"));
             }
         };
+
         match kind {
             CLEARTEXT => self.send_password_message(password.as_bytes(), true).await,
             MD5 => {
@@ -35,28 +36,26 @@ impl Link {
                 let hash = md5_hash(user, password.as_bytes(), salt);
                 self.send_password_message(hash.as_bytes(), true).await
             }
-            SASL if data
-                .split(|byte| *byte == 0)
-                .any(|name| name == SCRAM_SHA_256.as_bytes()) =>
-            {
-                self.scram(&password).await
-            }
+            SASL if offers_scram(data) => self.scram(&password).await,
             _ => Err(self.login_error("it asks for a kind of password that is not supported")),
         }
     }
 
     async fn scram(&mut self, password: &str) -> Result<(), Report> {
         let mut scram = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
+
         let mut initial = SCRAM_SHA_256.as_bytes().to_vec();
         initial.push(0);
         initial.put_u32(scram.message().len() as u32);
         initial.extend(scram.message());
         self.send_password_message(&initial, false).await?;
+
         loop {
             let message = self.next().await?;
             if let Ok(Some(Reply::ErrorResponse(report))) = Reply::read(&message) {
                 return Err(report);
             }
+
             let (kind, data) = message.body().split_at_checked(4).unwrap_or_default();
             let kind = kind.try_into().map_or(0, u32::from_be_bytes);
             let step = match (message.kind(), kind) {
@@ -68,6 +67,7 @@ impl Link {
             if kind == SASL_FINAL {
                 return Ok(());
             }
+
             let response = scram.message().to_vec();
             self.send_password_message(&response, false).await?;
         }
@@ -80,8 +80,8 @@ impl Link {
         null_terminated: bool,
     ) -> Result<(), Report> {
         self.out.put_u8(b'p');
-        self.out
-            .put_u32((4 + data.len() + usize::from(null_terminated)) as u32);
+        let length = 4 + data.len() + usize::from(null_terminated);
+        self.out.put_u32(length as u32);
         self.out.put_slice(data);
         if null_terminated {
             self.out.put_u8(0);
@@ -94,4 +94,11 @@ impl Link {
         let message = format!("the database of {schema} does not let the coordinator in: {reason}");
         Report::fatal("28000", message)
     }
+}
+
+/// Returns true if a list of null-terminated SASL mechanisms includes SCRAM-SHA-256.
+fn offers_scram(mechanisms: &[u8]) -> bool {
+    mechanisms
+        .split(|byte| *byte == 0)
+        .any(|name| name == SCRAM_SHA_256.as_bytes())
 }

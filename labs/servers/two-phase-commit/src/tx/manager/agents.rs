@@ -68,8 +68,8 @@ impl Agents {
             _ => None,
         };
         let lent = self.lent.borrow();
-        let lent = gid.and_then(|gid| lent.get(&(gid, index)));
-        lent.unwrap_or(&self.driver_queues[index])
+        gid.and_then(|gid| lent.get(&(gid, index)))
+            .unwrap_or(&self.driver_queues[index])
             .push((session, query));
     }
 
@@ -125,11 +125,13 @@ impl Loan {
             prepare_error: None,
             has_ended: false,
         };
+
         loop {
             let (session, query) = self.queue.next().await;
             if writer_guard.is_none() && matches!(query, Query::CommitPrepared(_)) {
                 writers.closed().await;
             }
+
             let response = execute(&mut link, &query).await;
             let is_lost = response.is_err();
             let mut is_prepared = false;
@@ -140,6 +142,7 @@ impl Loan {
                 }
                 _ => returned.has_ended = matches!(response, Ok(Ok(_))),
             }
+
             let result = to_sql_result(&query, response);
             deliver(&driver, &self.queue, (session, query), result);
             if is_lost {
@@ -149,6 +152,7 @@ impl Loan {
                 break;
             }
         }
+
         let is_idle =
             link.status == Status::Idle || matches!(link.ask("ROLLBACK").await, Ok(Ok(_)));
         returned.link = is_idle.then_some(link);
@@ -177,6 +181,7 @@ pub(super) async fn serve_driver(
         };
         let is_lost = result == SqlResult::Lost;
         deliver(&driver, &queue, (session, query), result);
+
         // All that waits would wait for the same: the driver asks again.
         while is_lost && let Some(next) = queue.pop() {
             deliver(&driver, &queue, next, SqlResult::Lost);
@@ -188,7 +193,8 @@ pub(super) async fn serve_driver(
 fn deliver(driver: &Shell<Driver>, queue: &Queue, job: Job, result: SqlResult) {
     // This comes first, because the driver may react by asking again.
     queue.finish(&job);
-    driver.deliver(DATABASE, Msg::Result(job.0, job.1, result));
+    let (session, query) = job;
+    driver.deliver(DATABASE, Msg::Result(session, query, result));
 }
 
 /// Asks on the driver's own connection. After an outer error there is none: the next question opens a new one.
@@ -235,6 +241,7 @@ async fn execute(link: &mut Link, query: &Query) -> Result<Result<Answer, Report
         }
         _ => return Ok(response),
     };
+
     let role = link.show("role").await?.replace('"', "\"\"");
     let as_owner = format!(
         "SELECT set_config('role', owner, false) FROM pg_prepared_xacts WHERE gid = '{name}'"

@@ -36,7 +36,8 @@ impl Manager {
         links: Vec<(usize, Link)>,
     ) -> (Decided, Vec<(usize, Link)>) {
         let indexes: Vec<usize> = links.iter().map(|(index, _)| *index).collect();
-        let (mut branches, writers) = (JoinSet::new(), Gate::new(()));
+        let mut branches = JoinSet::new();
+        let writers = Gate::new(());
         for (index, link) in links {
             let driver = &self.drivers[index];
             let loan = self.agents.lend(gid, index);
@@ -48,6 +49,7 @@ impl Manager {
             };
             driver.deliver(COORDINATOR, Msg::Request(gid, work));
         }
+
         let mut returned = Vec::new();
         let decision = self
             .decide(gid, &indexes, &mut branches, &mut returned)
@@ -59,9 +61,11 @@ impl Manager {
         };
         // A connection that is still in use then is closed with its task.
         let _ = timeout(CONFIRM_TIMEOUT, collect_rest).await;
+
         let has_ended = |index: &usize| {
-            let mut returned = returned.iter();
-            returned.any(|branch| branch.index == *index && branch.has_ended)
+            returned
+                .iter()
+                .any(|branch| branch.index == *index && branch.has_ended)
         };
         let unconfirmed: Vec<usize> = indexes
             .iter()
@@ -75,8 +79,9 @@ impl Manager {
             Ok(_) => Decided::Aborted(abort_reason(&returned)),
             Err(err) => Decided::Unknown(err),
         };
-        let links = returned.into_iter();
-        let links = links.filter_map(|branch| Some((branch.index, branch.link?)));
+        let links = returned
+            .into_iter()
+            .filter_map(|branch| Some((branch.index, branch.link?)));
         (decided, links.collect())
     }
 
@@ -88,13 +93,14 @@ impl Manager {
         branches: &mut JoinSet<Returned>,
         returned: &mut Vec<Returned>,
     ) -> Result<Ret, ShellError> {
-        let participants = indexes.iter().map(|index| self.addresses[*index]);
-        let participants: BTreeSet<Addr> = participants.collect();
+        let participants: BTreeSet<Addr> =
+            indexes.iter().map(|index| self.addresses[*index]).collect();
         let commit = Op::Commit(gid, participants.clone());
         let mut pending = match self.coordinator.ask(commit)? {
             Asked::Answered(ret) => return Ok(ret),
             Asked::Waits(pending) => pending,
         };
+
         // The coordinator's own requests wait for the decisions that it writes now. A participant may be asked twice, so the
         // same ones go ahead.
         for index in indexes {
@@ -103,6 +109,7 @@ impl Manager {
             };
             self.drivers[*index].deliver(COORDINATOR, Msg::Request(gid, prepare));
         }
+
         loop {
             tokio::select! {
                 biased;
@@ -116,6 +123,7 @@ impl Manager {
                 }
             }
         }
+
         drop(pending);
         // This participant will not vote any more. If the decision has fallen meanwhile, that is the answer.
         self.coordinator.call(Op::Abort(gid)).await

@@ -62,8 +62,10 @@ mod tests {
             queue.push(commit(name));
         }
         assert_eq!(queue.pop(), Some(commit("a")));
+
         queue.push(commit("a"));
         assert_eq!([queue.pop(), queue.pop()], [Some(commit("b")), None]);
+
         queue.finish(&commit("a"));
         queue.push(commit("a"));
         assert_eq!(queue.pop(), Some(commit("a")));

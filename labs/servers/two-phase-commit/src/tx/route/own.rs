@@ -46,10 +46,12 @@ pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, R
         let commits = is_in(words[0], "commit end");
         Ok(Some(Own::End { commits, chain }))
     };
+
     match (words, rest) {
         (["commit" | "rollback", "prepared", ..] | ["prepare", "transaction", _], _) => {
             let message = format!(
-                "{} is the coordinator's own work: end the transaction with \"commit\" or \"rollback\"",
+                "{} is the coordinator's own work: end the transaction with \"commit\" or \
+                 \"rollback\"",
                 words[..2].join(" ").to_uppercase()
             );
             let hint = "To end a prepared transaction by hand, connect to its database.";
@@ -80,10 +82,11 @@ pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, R
         _ if tokens.mentions("tx_")
             && super::calls(tokens).any(|name| is_in(name, "tx_id tx_outcome")) =>
         {
-            let message = "the coordinator answers tx_id and tx_outcome only in a statement of their own: write \
-                           \"select tx_id()\" or \"select tx_outcome('ID')\"";
-            let own = parse_function(words, tokens);
-            own.map(Some).ok_or_else(|| Report::error("0A000", message))
+            let message = "the coordinator answers tx_id and tx_outcome only in a statement of \
+                           their own: write \"select tx_id()\" or \"select tx_outcome('ID')\"";
+            parse_function(words, tokens)
+                .map(Some)
+                .ok_or_else(|| Report::error("0A000", message))
         }
         _ => Ok(None),
     }
@@ -108,6 +111,7 @@ fn parse_function(words: &[&str], tokens: Tokens<'_>) -> Option<Own> {
     let ["select", function, "(", rest @ ..] = words else {
         return None;
     };
+
     let end = rest.iter().position(|word| *word == ")")?;
     let argument = match &rest[..end] {
         [value @ .., "::", "text" | "varchar"] | value => value,
@@ -120,6 +124,7 @@ fn parse_function(words: &[&str], tokens: Tokens<'_>) -> Option<Own> {
         [name] | ["as", name] => exact_name(name)?,
         _ => return None,
     };
+
     match (*function, argument) {
         ("tx_id", []) => Some(Own::Id(column)),
         ("tx_outcome", ["$1"]) => Some(Own::Outcome(column, None)),

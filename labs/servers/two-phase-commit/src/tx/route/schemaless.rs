@@ -5,17 +5,20 @@ use crate::sql::{Tokens, is_in, name};
 use crate::wire::Report;
 
 /// Commands that need no schema at all. Without one, others such as `create role` or `vacuum` concern a whole database.
-const SCHEMALESS_COMMANDS: &str = "( select with values table show explain declare prepare call do copy insert update delete merge";
+const SCHEMALESS_COMMANDS: &str = "( select with values table show explain declare prepare call do \
+                                   copy insert update delete merge";
 /// Functions that are the same in each database.
 const PORTABLE_FUNCTIONS: &str =
     "cast current_database current_schema current_setting now version pg_sleep pg_typeof";
 /// The names with `pg_` that are no questions to the catalog of one database.
-const NON_CATALOG_NAMES: &str = "pg_catalog pg_temp pg_settings pg_sleep pg_typeof pg_size_pretty pg_backend_pid pg_is_in_recovery pg_get_keywords";
+const NON_CATALOG_NAMES: &str = "pg_catalog pg_temp pg_settings pg_sleep pg_typeof pg_size_pretty \
+                                 pg_backend_pid pg_is_in_recovery pg_get_keywords";
 /// Drivers read these tables without a schema, to understand the columns of an answer.
 const DRIVER_CATALOGS: &str = "pg_type pg_am pg_opclass pg_collation";
 /// They take the name of an object in a literal or a parameter. The body of `do` is a literal too.
-const TAKES_OBJECT_NAME: &str = "do nextval currval setval regclass regtype regproc regprocedure regnamespace to_regclass \
-    to_regtype to_regproc to_regprocedure to_regnamespace has_table_privilege has_schema_privilege";
+const TAKES_OBJECT_NAME: &str = "do nextval currval setval regclass regtype regproc regprocedure \
+                                 regnamespace to_regclass to_regtype to_regproc to_regprocedure \
+                                 to_regnamespace has_table_privilege has_schema_privilege";
 /// In a `do` without a schema, they would change one database or its session.
 const FORBIDDEN_IN_DO: &str = "create alter drop grant revoke set reset listen notify execute";
 /// With them, the rows of several servers are not the answer of one.
@@ -31,6 +34,7 @@ impl Router {
         let identifiers = || tokens.iter().filter_map(name);
         let uses_default_schema = qualifiers(tokens).any(|name| is_in(name, "public pg_temp"));
         let command = tokens.first();
+
         // In `alter role app set app.tenant = 1`, the dot is part of a setting.
         let is_global = |token| is_in(token, "database role user system");
         let has_schema =
@@ -38,22 +42,18 @@ impl Router {
         if !is_in(command, SCHEMALESS_COMMANDS) && !has_schema {
             return Err(unsupported(command.to_uppercase() + " without a schema"));
         }
-        let is_catalog = |name: &str| {
-            let is_own = name.starts_with("pg_") || name == "information_schema";
-            is_own && !is_in(name, NON_CATALOG_NAMES) && !is_advisory_lock(name)
-        };
-        let is_table = |name: &&str| is_catalog(name) && calls(tokens).all(|call| call != *name);
-        let catalog = identifiers().find(|name| is_catalog(name));
-        let catalog = catalog.map(|first| identifiers().find(is_table).unwrap_or(first));
+
+        let catalog = find_catalog(tokens);
         let has = |wanted| tokens.mentions(wanted) && identifiers().any(|name| name == wanted);
         let fallback = if has("pg_prepared_xacts") {
             return self.route_prepared_xacts(tokens);
         } else if command == "update" && has("pg_settings") {
             return Err(unsupported("UPDATE of pg_settings"));
         } else if let Some(name) = catalog {
-            match is_in(name, DRIVER_CATALOGS) || tokens.windows().any(is_oid_lookup) {
-                true => Fallback::Current,
-                false => Fallback::Refuse(name.into()),
+            if is_in(name, DRIVER_CATALOGS) || tokens.windows().any(is_oid_lookup) {
+                Fallback::Current
+            } else {
+                Fallback::Refuse(name.into())
             }
         } else if uses_default_schema
             || tokens.mentions("advisory") && identifiers().any(is_advisory_lock)
@@ -71,12 +71,14 @@ impl Router {
             let index = if is_portable { names.reachable } else { 0 };
             return Ok(Plan::at(index, false));
         };
+
         let literals: String = tokens.literals().map(|literal| literal + " ").collect();
         let is_parameter = |token: &str| token.starts_with('$') && !token.ends_with('$');
         let has_parameters = tokens.iter().any(is_parameter);
-        match has_parameters && !is_in(command, "prepare declare do") {
-            true => Ok(Plan::new(Place::ByValues(literals, fallback), Effect::None)),
-            false => self.by_values(&[literals], &fallback, names),
+        if has_parameters && !is_in(command, "prepare declare do") {
+            Ok(Plan::new(Place::ByValues(literals, fallback), Effect::None))
+        } else {
+            self.by_values(&[literals], &fallback, names)
         }
     }
 
@@ -114,14 +116,30 @@ impl Router {
                 .filter(|word| is_in(word, COMBINING_KEYWORDS))
                 .count()
                 == 2;
-        match self.has_one_server {
-            true => Ok(Plan::at(0, false)),
-            false if is_plain => Ok(Plan::new(Place::Servers { counts }, Effect::None)),
-            false => Err(unsupported(
+
+        if self.has_one_server {
+            Ok(Plan::at(0, false))
+        } else if is_plain {
+            Ok(Plan::new(Place::Servers { counts }, Effect::None))
+        } else {
+            Err(unsupported(
                 "a query of pg_prepared_xacts for more than its rows or count(*)",
-            )),
+            ))
         }
     }
+}
+
+/// Returns the first system catalog that a statement uses, or else its first catalog function.
+fn find_catalog(tokens: Tokens<'_>) -> Option<&str> {
+    let identifiers = || tokens.iter().filter_map(name);
+    let is_catalog = |name: &str| {
+        let is_system = name.starts_with("pg_") || name == "information_schema";
+        is_system && !is_in(name, NON_CATALOG_NAMES) && !is_advisory_lock(name)
+    };
+    let is_table = |name: &&str| is_catalog(name) && calls(tokens).all(|call| call != *name);
+
+    let first = identifiers().find(|name| is_catalog(name))?;
+    Some(identifiers().find(is_table).unwrap_or(first))
 }
 
 /// `select set_config(…)` is a `set` with parameters. It runs in each database, so it must do nothing else.
@@ -129,12 +147,15 @@ pub(super) fn route_set_config(tokens: Tokens<'_>) -> Result<Plan, Report> {
     let does_nothing_else = tokens.first() == "select"
         && calls(tokens).all(|name| is_in(name, "set_config current_setting cast"))
         && qualifiers(tokens).all(|name| name == "pg_catalog");
+
     let is_local = |window: &[&str; 3]| window[1..] == ["true", ")"];
     let settings = calls(tokens).filter(|name| *name == "set_config").count();
     let lasts = tokens.windows().filter(is_local).count() < settings;
-    match does_nothing_else {
-        true => Ok(Plan::new(Place::All, Effect::Set { lasts })),
-        false => Err(unsupported("set_config together with other work")),
+
+    if does_nothing_else {
+        Ok(Plan::new(Place::All, Effect::Set { lasts }))
+    } else {
+        Err(unsupported("set_config together with other work"))
     }
 }
 

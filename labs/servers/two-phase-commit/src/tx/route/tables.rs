@@ -26,14 +26,17 @@ struct Level {
 
 impl Level {
     fn expect(&mut self, is_list: bool, is_target: bool) {
-        (self.expects_table, self.is_list, self.is_target) = (true, is_list, is_target);
+        self.expects_table = true;
+        self.is_list = is_list;
+        self.is_target = is_target;
     }
 }
 
 /// The first table that the statement names without a schema. PostgreSQL's own tables (`pg_…`) need none, and neither do the
 /// names that `with` gives.
 pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
-    let (mut outer, mut level) = (Vec::new(), Level::default());
+    let mut outer = Vec::new();
+    let mut level = Level::default();
     let command = tokens.first();
     for (index, window @ [_, token, next]) in tokens.windows().enumerate() {
         match (token, name(token)) {
@@ -62,7 +65,8 @@ pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
 }
 
 /// Behind them no further table comes in the same list.
-const LIST_TERMINATORS: &str = "where group order having limit offset fetch window union intersect except set values returning for when";
+const LIST_TERMINATORS: &str = "where group order having limit offset fetch window union intersect \
+                                except set values returning for when";
 
 /// Takes note of a keyword that tables follow, or that ends their list. False if it is none of these, and so perhaps a name.
 fn apply_keyword(
@@ -76,6 +80,7 @@ fn apply_keyword(
         previous,
         "" | "(" | ")" | "as" | "explain" | "analyze" | "verbose" | "union" | "all"
     );
+
     match token {
         _ if previous == "." => return false,
         "select" | "delete" | "merge" => {
@@ -100,7 +105,8 @@ fn apply_keyword(
         "on" | "rows" => level.expects_table = false,
         "with" if level.expects_table => *level = Level::default(),
         word if is_in(word, LIST_TERMINATORS) => {
-            (level.expects_table, level.is_list) = (false, false)
+            level.expects_table = false;
+            level.is_list = false;
         }
         word => return level.expects_table && is_in(word, "only lateral if not exists"),
     }

@@ -9,11 +9,15 @@ impl Session {
     pub(super) fn admit(&mut self, plan: &Plan) -> Result<(), Report> {
         let may_follow_error = plan.effect == Effect::RollbackTo || plan.ends_transaction();
         if self.transaction.has_failed && !may_follow_error {
-            let message =
-                "current transaction is aborted, commands ignored until end of transaction block";
-            return Err(Report::error("25P02", message));
+            return Err(Report::error(
+                "25P02",
+                "current transaction is aborted, commands ignored until end of transaction block",
+            ));
         }
-        if let (Place::One(index), true) = (&plan.place, plan.uses_data) {
+
+        if plan.uses_data
+            && let Place::One(index) = &plan.place
+        {
             let previous = self.names.current.replace(*index);
             self.names.has_used_several |= previous.is_some_and(|previous| previous != *index);
         }
@@ -22,16 +26,17 @@ impl Session {
 
     /// Refuses a second prepared statement of this name, which another database would accept.
     pub(super) fn check_name_unused(&self, name: &str) -> Result<(), Report> {
-        let message = || format!("prepared statement \"{name}\" already exists");
-        match !name.is_empty() && self.names.statements.contains_key(name) {
-            true => Err(Report::error("42P05", message())),
-            false => Ok(()),
+        if !name.is_empty() && self.names.statements.contains_key(name) {
+            let message = format!("prepared statement \"{name}\" already exists");
+            return Err(Report::error("42P05", message));
         }
+        Ok(())
     }
 
     /// A statement is about to run.
     pub(super) async fn before_statement(&mut self, plan: &Plan) -> Result<(), End> {
         self.admit(plan)?;
+
         let is_elsewhere = |current| plan.place != Place::One(current);
         match &plan.effect {
             Effect::Savepoint | Effect::RollbackTo if !self.transaction.is_explicit() => {
@@ -55,7 +60,10 @@ impl Session {
             }
             _ => {}
         }
-        if let (&Place::One(index), true) = (&plan.place, plan.uses_data) {
+
+        if plan.uses_data
+            && let Place::One(index) = plan.place
+        {
             let first = *self.transaction.first_used.get_or_insert(index);
             if first != index && self.may_have_snapshot && self.interrupt_series().await? {
                 self.check_isolation(first).await?;
@@ -71,6 +79,7 @@ impl Session {
         if level.starts_with("READ ") {
             return Ok(());
         }
+
         let message =
             format!("a {level} transaction can use one database only: databases share no snapshot");
         let hint = "Use READ COMMITTED, and lock what you read with FOR SHARE or FOR UPDATE.";

@@ -37,22 +37,27 @@ pub(super) struct Series {
 impl Session {
     /// Takes a message of the extended protocol.
     pub(super) async fn handle_extended(&mut self, message: &Message) -> Result<(), End> {
-        if message.kind() == b'S' {
+        const SYNC: u8 = b'S';
+        const FLUSH: u8 = b'H';
+        const FUNCTION_CALL: u8 = b'F';
+
+        if message.kind() == SYNC {
             return self.sync().await;
         }
         if self.series.has_failed {
             // The client may wait for the error before it sends its `Sync`.
-            if message.kind() == b'H' {
+            if message.kind() == FLUSH {
                 self.client.flush().await?;
             }
             return Ok(());
         }
-        if message.kind() == b'F' {
+        if message.kind() == FUNCTION_CALL {
             // `FunctionCall`, which libpq uses for large objects, is answered without a `Sync`.
             let report = Report::error("0A000", "function calls are not supported");
             self.reject(report).await?;
             return self.sync().await;
         }
+
         let result = match Request::read(message) {
             Ok(Some(Request::Parse { name, sql, .. })) => self.parse(name, sql, message).await,
             Ok(Some(Request::Bind {
@@ -82,6 +87,7 @@ impl Session {
             }
             Err(err) => Err(Report::from(&err).into()),
         };
+
         match result {
             // The session goes on behind the error of a statement.
             Err(End::Says(report)) if !report.is_fatal() => self.reject(report).await,
@@ -101,6 +107,7 @@ impl Session {
                 return Err(Report::error("42601", message).into());
             }
         };
+
         self.admit(&plan)?;
         self.check_name_unused(name)?;
         self.enqueue(&plan, message, &[Reply::ParseComplete])
@@ -120,8 +127,10 @@ impl Session {
         message: &Message,
     ) -> Result<(), End> {
         let mut bound = self.find(Target::Statement(statement))?;
-        let values = values.iter().flatten();
-        let mut values = values.map(|value| String::from_utf8_lossy(value).into_owned());
+        let mut values = values
+            .iter()
+            .flatten()
+            .map(|value| String::from_utf8_lossy(value).into_owned());
         match &bound.plan.place {
             Place::Here(_) => bound.value = values.next(),
             Place::ByValues(literals, fallback) => {
@@ -134,6 +143,7 @@ impl Session {
             _ => {}
         }
         bound.format = format;
+
         self.admit(&bound.plan)?;
         self.enqueue(&bound.plan, message, &[Reply::BindComplete])
             .await?;
@@ -158,11 +168,13 @@ impl Session {
     async fn execute(&mut self, name: &str, message: &Message) -> Result<(), End> {
         let portal = self.find(Target::Portal(name))?;
         let plan = &portal.plan;
+
         // The session must know how such a statement has ended before it takes the next one.
         let needs_result = plan.effect != Effect::None || !matches!(plan.place, Place::One(_));
         if needs_result && self.series.has_execute && !self.send_series().await? {
             return Ok(());
         }
+
         self.before_statement(plan).await?;
         if let Place::Here(own) = &plan.place {
             if self.interrupt_series().await? {
@@ -173,8 +185,10 @@ impl Session {
             self.enqueue(plan, message, &[]).await?;
             self.series.needs_transaction = plan.effect != Effect::Discard;
             self.series.has_copy = plan.effect == Effect::Copy;
-            (self.series.has_execute, self.series.format) = (true, portal.format);
+            self.series.has_execute = true;
+            self.series.format = portal.format;
         }
+
         if needs_result && self.send_series().await? {
             self.after_statement(plan);
         }
@@ -187,6 +201,7 @@ impl Session {
         let plan = self.find(target).map_or_else(unknown, |found| found.plan);
         self.enqueue(&plan, message, &[Reply::CloseComplete])
             .await?;
+
         match target {
             Target::Portal(name) => _ = self.names.portals.remove(name),
             Target::Statement(name) if self.send_series().await? => {
@@ -222,10 +237,13 @@ impl Session {
     ) -> Result<(), End> {
         if matches!(plan.place, Place::Here(_)) {
             if self.send_series().await? {
-                own_replies.iter().for_each(|reply| self.client.say(reply));
+                for reply in own_replies {
+                    self.client.say(reply);
+                }
             }
             return Ok(());
         }
+
         let goes_elsewhere = |place: &Place| *place != plan.place;
         let changes_place = self.series.place.as_ref().is_some_and(goes_elsewhere);
         if changes_place
@@ -233,6 +251,7 @@ impl Session {
         {
             self.send_series().await?;
         }
+
         if !self.series.has_failed {
             self.series.place = Some(plan.place.clone());
             self.series.count += 1;
@@ -272,6 +291,7 @@ impl Session {
         if unsynced.is_some_and(|unsynced| unsynced != place) {
             self.adopt_unsynced().await?;
         }
+
         let mut series = std::mem::take(&mut self.series);
         let needs_transaction = series.needs_transaction || series.unsynced.is_some();
         if let Place::One(place) = place {
@@ -281,6 +301,7 @@ impl Session {
         } else if needs_transaction {
             self.transaction.begin_implicitly();
         }
+
         let use_flush = self.series.unsynced.is_some() || series.has_copy;
         let end = if use_flush {
             Request::Flush
@@ -288,6 +309,7 @@ impl Session {
             Request::Sync
         };
         end.write(&mut series.messages);
+
         let batch = Batch {
             place: &place,
             messages: &series.messages,
@@ -295,7 +317,8 @@ impl Session {
             extended: Some(series.format),
         };
         if !self.exchange(batch).await? {
-            (self.series.has_failed, self.series.unsynced) = (true, None);
+            self.series.has_failed = true;
+            self.series.unsynced = None;
         }
         Ok(())
     }

@@ -26,6 +26,7 @@ impl Session {
                 return None;
             }
         };
+
         let mut session = Session {
             key: shared.key(&links),
             names: Names {
@@ -40,9 +41,11 @@ impl Session {
             reported_settings: Default::default(),
             may_have_snapshot,
         };
+
         session.client.say(&Reply::Authentication(0));
         session.report_settings();
-        let (process, secret) = (session.key.process, session.key.secret);
+        let process = session.key.process;
+        let secret = session.key.secret;
         session
             .client
             .say(&Reply::BackendKeyData { process, secret });
@@ -66,11 +69,16 @@ async fn connect(
         Opening::Ssl | Opening::Gss => return Err(End::Gone),
     };
     let settings = negotiate(client, &startup)?;
-    let probe = |participant: &Rc<Participant>| {
-        spawn_local(probe(Rc::clone(participant), settings.clone()))
-    };
-    let probes: Vec<_> = shared.participants.iter().map(probe).collect();
-    let (mut connecting, mut formats, mut has_snapshot) = (Vec::new(), None, false);
+
+    let probes: Vec<_> = shared
+        .participants
+        .iter()
+        .map(|participant| spawn_local(probe(Rc::clone(participant), settings.clone())))
+        .collect();
+
+    let mut connecting = Vec::new();
+    let mut formats = None;
+    let mut has_snapshot = false;
     for (participant, probe) in shared.participants.iter().cloned().zip(probes) {
         let mut probed = probe.await.map_err(|_| End::Gone)?;
         if let Ok(Probe {
@@ -79,12 +87,11 @@ async fn connect(
         {
             // The client is told the formats of the first database, so the others must use them too.
             let first = formats.get_or_insert_with(|| link.settings.clone()).clone();
-            let differs = |(name, value): &(String, String)| link.settings.get(name) != Some(value);
-            overrides.extend(
-                first.into_iter().filter(|participant| {
-                    is_format_setting(&participant.0) && differs(participant)
-                }),
-            );
+            for (name, value) in first {
+                if is_format_setting(&name) && link.settings.get(&name) != Some(&value) {
+                    overrides.push((name, value));
+                }
+            }
         }
         has_snapshot |= probed.as_ref().is_ok_and(|probed| probed.has_snapshot);
         connecting.push(spawn_local(apply_overrides(
@@ -93,6 +100,7 @@ async fn connect(
             probed,
         )));
     }
+
     let mut links = Vec::new();
     for link in connecting {
         links.push(link.await.map_err(|_| End::Gone)?);
@@ -113,6 +121,7 @@ struct Probe {
 
 async fn probe(participant: Rc<Participant>, settings: Settings) -> Result<Probe, Report> {
     let mut link = Link::open(participant, &settings).await?;
+
     // It can also be inside of another parameter: `options=-c lock_timeout=0`.
     let sets_lock_timeout = |(name, value): &(String, String)| {
         name.eq_ignore_ascii_case("lock_timeout") || value.contains("lock_timeout")
@@ -121,6 +130,7 @@ async fn probe(participant: Rc<Participant>, settings: Settings) -> Result<Probe
     if !settings.iter().any(sets_lock_timeout) && link.show("lock_timeout").await? == "0" {
         overrides.push(("lock_timeout".into(), LOCK_TIMEOUT.into()));
     }
+
     let has_snapshot = link.show("transaction_isolation").await? != "read committed";
     Ok(Probe {
         link,
@@ -152,6 +162,7 @@ fn negotiate(client: &mut Client, startup: &Startup) -> Result<Settings, End> {
         let message = "the coordinator has no log to replicate: connect to a participant";
         return Err(Report::fatal("0A000", message).into());
     }
+
     let (options, settings): (Vec<_>, Vec<_>) = startup
         .parameters
         .iter()

@@ -59,6 +59,7 @@ impl Session {
             self.warn("25001", "there is already a transaction in progress");
         }
         self.transaction.begin(modes);
+
         if !modes.is_empty() {
             self.may_have_snapshot |= modes.contains("isolation");
             let command = format!("SET TRANSACTION{modes}");
@@ -75,14 +76,16 @@ impl Session {
             }
             self.warn("25P01", "there is no transaction in progress");
         }
+
         let next_modes = if chain {
             Some(self.current_modes().await?)
         } else {
             None
         };
-        let tag = match commits {
-            true => self.commit().await?,
-            false => self.roll_back().await?,
+        let tag = if commits {
+            self.commit().await?
+        } else {
+            self.roll_back().await?
         };
         if let Some(modes) = next_modes {
             self.transaction.begin(&modes);
@@ -93,14 +96,16 @@ impl Session {
     /// The modes of the transaction. A participant knows them best, because `set` can have changed them.
     async fn current_modes(&mut self) -> Result<String, End> {
         let mut modes = self.transaction.modes.clone();
-        if let (Some(index), false) = (self.enlisted().first(), self.transaction.has_failed) {
+        if let Some(index) = self.enlisted().first()
+            && !self.transaction.has_failed
+        {
             let link = link_to(&mut self.links, *index)?;
             let level = link.show("transaction_isolation").await?;
             let is_read_only = link.show("transaction_read_only").await? == "on";
             let access = if is_read_only { "only" } else { "write" };
-            let defers = modes.contains("deferrable") && !modes.contains("not deferrable");
-            let defers = if defers { " deferrable" } else { "" };
-            modes = format!(" isolation level {level} read {access}{defers}");
+            let is_deferrable = modes.contains("deferrable") && !modes.contains("not deferrable");
+            let deferrable = if is_deferrable { " deferrable" } else { "" };
+            modes = format!(" isolation level {level} read {access}{deferrable}");
         }
         Ok(modes)
     }
@@ -118,7 +123,8 @@ impl Session {
             }
             None => {
                 let message = format!(
-                    "{id:?} is not the identifier of a transaction of this coordinator: \"select tx_id()\" gives it"
+                    "{id:?} is not the identifier of a transaction of this coordinator: \"select \
+                     tx_id()\" gives it"
                 );
                 Err(Report::error("22023", message).into())
             }
@@ -128,8 +134,7 @@ impl Session {
     /// Adds a row with one text. The result is the command tag.
     fn send_row(&mut self, own: &Own, text: &str, extended: Option<Format>) -> &'static str {
         if extended.is_none() {
-            let column = own.column(Format::Text);
-            let columns = column.into_iter().collect();
+            let columns = own.column(Format::Text).into_iter().collect();
             self.client.say(&Reply::RowDescription(columns));
         }
         let values = vec![Some(text.as_bytes())];

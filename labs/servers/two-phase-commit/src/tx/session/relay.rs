@@ -4,6 +4,15 @@ use super::{Client, End, Link};
 use crate::tx::route::Place;
 use crate::wire::{Format, Message, Reply, Report, Request};
 
+const COMMAND_COMPLETE: u8 = b'C';
+const COPY_DATA: u8 = b'd';
+const COPY_IN_RESPONSE: u8 = b'G';
+const DATA_ROW: u8 = b'D';
+const ERROR_RESPONSE: u8 = b'E';
+const NOTICE_RESPONSE: u8 = b'N';
+const PARAMETER_STATUS: u8 = b'S';
+const READY_FOR_QUERY: u8 = b'Z';
+
 /// Passes one participant's answer on, up to `ReadyForQuery`, or as many `remaining` as are due before a `Sync`. False if it was
 /// an error.
 pub(super) async fn relay(
@@ -11,7 +20,8 @@ pub(super) async fn relay(
     client: &mut Client,
     mut remaining: Option<usize>,
 ) -> Result<bool, End> {
-    let (mut succeeded, mut is_copying) = (true, false);
+    let mut succeeded = true;
+    let mut is_copying = false;
     while remaining != Some(0) {
         let message = tokio::select! {
             biased;
@@ -21,13 +31,15 @@ pub(super) async fn relay(
                 continue;
             }
         };
+
         match message.kind() {
-            b'Z' => break,
+            READY_FOR_QUERY => break,
             // The session reports settings, once for all participants.
-            b'S' => continue,
-            b'G' => is_copying = true,
-            b'E' => {
-                (succeeded, is_copying) = (false, false);
+            PARAMETER_STATUS => continue,
+            COPY_IN_RESPONSE => is_copying = true,
+            ERROR_RESPONSE => {
+                succeeded = false;
+                is_copying = false;
                 if remaining.take().is_some() {
                     link.send(&Request::Sync);
                     // If the error was fatal, the client must still get it.
@@ -39,9 +51,10 @@ pub(super) async fn relay(
             }
             _ => {}
         }
+
         client.forward(&message);
         match message.kind() {
-            b'G' | b'N' => client.flush().await?,
+            COPY_IN_RESPONSE | NOTICE_RESPONSE => client.flush().await?,
             _ => client.make_room().await?,
         }
     }
@@ -54,12 +67,13 @@ async fn copy_in(link: &mut Link, message: &Message) -> Result<bool, End> {
     if matches!(message.kind(), b'H' | b'S') {
         return Ok(true);
     }
+
     link.forward(message.as_bytes());
-    if message.kind() != b'd' {
+    if message.kind() != COPY_DATA {
         link.send(&Request::Flush);
     }
     link.flush().await?;
-    Ok(message.kind() == b'd')
+    Ok(message.kind() == COPY_DATA)
 }
 
 /// The answers of several participants, as one: that of the first one, with the rows of all if they are servers.
@@ -92,15 +106,15 @@ impl Merge {
         loop {
             let message = link.next().await?;
             match message.kind() {
-                b'Z' => return Ok(()),
-                kind if self.has_failed || kind == b'S' => {}
-                b'E' => {
+                READY_FOR_QUERY => return Ok(()),
+                kind if self.has_failed || kind == PARAMETER_STATUS => {}
+                ERROR_RESPONSE => {
                     self.has_failed = true;
                     client.forward(&message);
                 }
-                b'D' if self.combines_rows => self.add_row(&message, client),
+                DATA_ROW if self.combines_rows => self.add_row(&message, client),
                 _ if self.responses > 1 => {}
-                b'C' => self.trailer.push(message),
+                COMMAND_COMPLETE => self.trailer.push(message),
                 _ if !self.trailer.is_empty() => self.trailer.push(message),
                 _ => client.forward(&message),
             }
@@ -137,6 +151,7 @@ impl Merge {
         if self.has_failed {
             return false;
         }
+
         if let Some((sum, format)) = self.sum.filter(|_| self.rows > 0) {
             let value = match format {
                 Format::Text => sum.to_string().into_bytes(),
@@ -144,11 +159,12 @@ impl Merge {
             };
             client.say(&Reply::DataRow(vec![Some(&value)]));
         }
+
         for message in &self.trailer {
-            let tag = format!("SELECT {}", self.rows);
-            match message.kind() == b'C' && self.rows > 0 && self.sum.is_none() {
-                true => client.say(&Reply::CommandComplete(&tag)),
-                false => client.forward(message),
+            if message.kind() == COMMAND_COMPLETE && self.rows > 0 && self.sum.is_none() {
+                client.say(&Reply::CommandComplete(&format!("SELECT {}", self.rows)));
+            } else {
+                client.forward(message);
             }
         }
         true

@@ -14,6 +14,7 @@ impl Session {
             return Ok(());
         }
         self.names.statements.remove("");
+
         let result = match Request::read(message) {
             Ok(Some(Request::Query(sql))) => self.run_query(sql, message).await,
             Ok(_) => Ok(()),
@@ -28,9 +29,12 @@ impl Session {
         let source = self.source(sql);
         let is_plain =
             |plan: &Plan| matches!(plan.place, Place::One(_)) && plan.effect == Effect::None;
+
         // The first plan. If every plan is the same plain one, the whole query is sent in one piece.
-        let (mut first_plan, mut can_forward_whole) = (None, true);
-        let (mut has_ended, mut ends_midway) = (false, false);
+        let mut first_plan = None;
+        let mut can_forward_whole = true;
+        let mut has_ended = false;
+        let mut ends_midway = false;
         for statement in source.statements() {
             let plan = match self.shared.router.plan(&statement?, &self.names) {
                 Err(report) if report.sqlstate() == "42601" => return Err(report.into()),
@@ -46,6 +50,7 @@ impl Session {
                 }
             }
         }
+
         match first_plan {
             None => self.client.say(&Reply::EmptyQueryResponse),
             Some(Some(plan)) if can_forward_whole => {
@@ -74,10 +79,12 @@ impl Session {
             };
             texts[index].extend([statement.text, "\n;"]);
         }
+
         for (index, sql) in texts.into_iter().enumerate() {
             if sql.is_empty() {
                 continue;
             }
+
             // A database refuses to prepare several statements, but only after it has parsed them. That refusal has no
             // position in the text. It would end a transaction, so a connection without one is asked.
             let sql = sql + "select 1";
@@ -86,8 +93,10 @@ impl Session {
                 link.ask(&sql).await?
             } else {
                 let participant = Rc::clone(&self.shared.participants[index]);
-                let settings = self.reported_settings.clone().into_iter();
-                let settings: Vec<_> = settings
+                let settings: Vec<_> = self
+                    .reported_settings
+                    .clone()
+                    .into_iter()
                     .filter(|(name, _)| super::is_format_setting(name))
                     .collect();
                 Link::open(participant, &settings).await?.ask(&sql).await?

@@ -73,9 +73,9 @@ impl Session {
     /// The participants at which the transaction has begun.
     pub(super) fn enlisted(&self) -> Vec<usize> {
         let has_begun = |link: &Link| link.status != Status::Idle;
-        let indexes = 0..self.links.len();
-        let indexes = indexes.filter(|index| self.links[*index].as_ref().is_ok_and(has_begun));
-        indexes.collect()
+        (0..self.links.len())
+            .filter(|index| self.links[*index].as_ref().is_ok_and(has_begun))
+            .collect()
     }
 
     /// Ends the transaction that the session has begun, if there is one.
@@ -95,7 +95,9 @@ impl Session {
         if self.transaction.has_failed {
             return self.roll_back().await;
         }
-        let (key, indexes) = (Rc::clone(&self.key), self.enlisted());
+
+        let key = Rc::clone(&self.key);
+        let indexes = self.enlisted();
         let _busy = key.is_used_at(&indexes);
         let result = match self.find_writers(&indexes).await {
             Ok(writers) if writers.len() > 1 || self.transaction.id.is_some() => {
@@ -110,6 +112,7 @@ impl Session {
             let _ = self.roll_back().await;
             return result.map(|()| "ROLLBACK");
         }
+
         self.transaction = Transaction::default();
         if let Err(err) = self.run_on_each(&self.enlisted(), "COMMIT").await {
             let message = format!(
@@ -130,6 +133,7 @@ impl Session {
         if self.transaction.id.is_some() || indexes.len() < 2 {
             return Ok(indexes.to_vec());
         }
+
         let has_written = |index: &usize| {
             self.links[*index]
                 .as_ref()
@@ -138,9 +142,12 @@ impl Session {
         let (mut writers, others): (Vec<usize>, Vec<usize>) =
             indexes.iter().copied().partition(has_written);
         let sql = "select pg_current_xact_id_if_assigned() is not null";
-        let responses = others.iter().zip(self.run_on_each(&others, sql).await?);
-        let responses = responses.filter(|(_, response)| response.rows != ["f"]);
-        writers.extend(responses.map(|(index, _)| *index));
+        let responses = self.run_on_each(&others, sql).await?;
+        for (index, response) in others.iter().zip(responses) {
+            if response.rows != ["f"] {
+                writers.push(*index);
+            }
+        }
         Ok(writers)
     }
 
@@ -156,8 +163,8 @@ impl Session {
                     "whether the transaction is committed is not known: {}",
                     err.message()
                 );
-                let hint = "Connect again and look. If a transaction sends \"select tx_id()\" before its commit, \
-                            \"select tx_outcome('ID')\" answers this question.";
+                let hint = "Connect again and look. If a transaction sends \"select tx_id()\" \
+                            before its commit, \"select tx_outcome('ID')\" answers this question.";
                 Err(Report::fatal("08007", message).hint(hint).into())
             }
             Err(err) => Err(err.into()),
@@ -166,7 +173,9 @@ impl Session {
 
     /// Two-phase commit.
     async fn commit_two_phase(&mut self, writers: &[usize]) -> Result<(), End> {
-        let (shared, gid) = (Rc::clone(&self.shared), self.gid().await?);
+        let shared = Rc::clone(&self.shared);
+        let gid = self.gid().await?;
+
         let mut lent: Vec<(usize, Link)> = Vec::with_capacity(writers.len());
         for index in writers {
             let schema = &shared.participants[*index].schema;
@@ -175,19 +184,21 @@ impl Session {
             let lost = Err(Report::fatal("08006", message).hint("Connect again."));
             lent.push((*index, std::mem::replace(&mut self.links[*index], lost)?));
         }
+
         self.transaction.id = None;
         let (decided, links) = shared.manager.commit(gid, lent).await;
         for (index, link) in links {
             self.links[index] = Ok(link);
         }
         self.forward_notices();
+
         match decided {
             Decided::Committed(unconfirmed) => {
                 for index in unconfirmed {
                     let schema = &shared.participants[index].schema;
                     let message = format!(
-                        "the transaction is committed, and the database of {schema} has not confirmed it yet: \
-                         until then it shows the old rows"
+                        "the transaction is committed, and the database of {schema} has not \
+                         confirmed it yet: until then it shows the old rows"
                     );
                     self.warn("01000", &message);
                 }
@@ -195,7 +206,8 @@ impl Session {
             }
             // `ROLLBACK PREPARED` does not undo `set`, so the databases would differ from now on.
             Decided::Aborted(err) if self.transaction.has_changed_settings => {
-                let hint = "The transaction is rolled back, but its SET cannot be: connect again. SET LOCAL avoids this.";
+                let hint = "The transaction is rolled back, but its SET cannot be: connect again. \
+                            SET LOCAL avoids this.";
                 Err(Report::fatal(err.sqlstate(), err.message())
                     .hint(hint)
                     .into())
@@ -204,7 +216,8 @@ impl Session {
             Decided::Unknown(err) => {
                 let id = shared.manager.id_of(gid);
                 let message = format!(
-                    "the coordinator has stopped, so the outcome of transaction {id} is not known yet: {err}"
+                    "the coordinator has stopped, so the outcome of transaction {id} is not known \
+                     yet: {err}"
                 );
                 let hint = format!("Connect again and send: select tx_outcome('{id}')");
                 Err(Report::fatal("08007", message).hint(hint).into())
@@ -258,13 +271,19 @@ impl Session {
             // A connection that is lost has no answer either.
             let _ = link_to(&mut self.links, *index)?.start(sql).await;
         }
-        let (mut responses, mut lost) = (Vec::new(), Ok(()));
+
+        let mut responses = Vec::new();
+        let mut lost = Ok(());
         for index in indexes {
             match link_to(&mut self.links, *index)?.answer().await {
                 Ok(response) => responses.push(response),
-                Err(err) => (self.links[*index], lost) = (Err(err.clone()), Err(err)),
+                Err(err) => {
+                    self.links[*index] = Err(err.clone());
+                    lost = Err(err);
+                }
             }
         }
+
         self.forward_notices();
         lost.and(responses.into_iter().collect())
     }
