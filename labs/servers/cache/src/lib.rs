@@ -1,18 +1,18 @@
-//! `cache-server`: the cache lab's [`Store`](cache::Store) as a server that speaks memcached's text
-//! protocol. Provided.
+//! A server that puts the cache lab's [`Store`](cache::Store) behind memcached's text protocol.
 //!
-//! The decoding of requests is a task of the lab, so `cache::wire` does it.
+//! We provide everything here. Decoding requests is one of the lab's tasks, so that code is in
+//! `cache::wire`.
 //!
-//! | file | what it contains |
+//! | file | contents |
 //! |---|---|
-//! | `serve.rs`, `serve/meta.rs` | [`serve()`]: carries out a request on a store, and writes its answer |
-//! | `shared.rs` | [`SharedStore`]: a store for several threads |
-//! | `net.rs` | [`net::run`]: connections |
-//! | `main.rs` | the program and its options |
+//! | `serve.rs`, `serve/meta.rs` | [`serve()`] executes a request and writes its response |
+//! | `shared.rs` | [`SharedStore`] lets several threads use the cache |
+//! | `net.rs` | [`net::run`] accepts and serves connections |
+//! | `main.rs` | the command line |
 //!
-//! `main.rs` has the same modules. They are compiled three times: here with the reference, in the
-//! solution's package, and in the lab's package with the learner's code. So this source uses only
-//! the public interface of `cache`.
+//! `main.rs` declares the same modules, and is compiled three times: in this package and the
+//! solution's against the reference solution, and in the lab's package against the learner's code.
+//! That's why the server may only use the public interface of `cache`.
 
 pub mod net;
 mod serve;
@@ -21,8 +21,8 @@ mod shared;
 pub use serve::{Shelf, Then, serve};
 pub use shared::SharedStore;
 
-// The shared store is also tested with a scheduler that tries many orders of the threads:
-// `cargo jobs threads`.
+// `cargo jobs threads` tests the shared store with shuttle, whose locks let it try many thread
+// interleavings.
 #[cfg(feature = "shuttle")]
 use shuttle::sync;
 #[cfg(not(feature = "shuttle"))]

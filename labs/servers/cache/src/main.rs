@@ -1,5 +1,5 @@
-//! `cache-server`: a cache server that speaks memcached's text protocol. This file contains only
-//! the options; see `net.rs`.
+//! The command line of `cache-server`, a cache that speaks memcached's text protocol. This file
+//! parses the options and binds the socket. The server itself starts in `net.rs`.
 
 #![allow(dead_code)] // The library shares these modules, and only its tests use some items.
 
@@ -39,6 +39,7 @@ fn main() -> ExitCode {
     program("cache-server", USAGE, parse_arguments, serve)
 }
 
+/// Returns the address to listen on, and the server's configuration.
 fn parse_arguments(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
     let mut address = "127.0.0.1:11211".to_string();
     let mut config = NetConfig::default();
@@ -69,7 +70,8 @@ fn parse_arguments(options: &mut Options) -> Result<(String, NetConfig), BadOpti
     Ok((address, config))
 }
 
-/// Reads a size such as `64m` or `2g`. The letter is required, because a number alone is ambiguous.
+/// Parses a size such as `64m` or `2g` into bytes. The unit is required, because a bare number is
+/// ambiguous.
 fn parse_size(text: &str) -> Option<usize> {
     let (number, shift) = match text.as_bytes().last()? {
         b'm' | b'M' => (&text[..text.len() - 1], 20),

@@ -1,19 +1,15 @@
-//! Provided: the connections of the cache server.
+//! The cache server's threads and sockets.
 //!
-//! **How it works.** Each new connection is assigned to one of the threads, and stays there. Each
-//! thread has its own event loop, and all threads use one [`SharedStore`]. A connection reads the
-//! bytes that have arrived, carries out all complete requests in them, and writes the answers
-//! together: sixteen requests that arrive at once need one read and one write.
+//! Each worker thread has its own event loop, and they all share one [`SharedStore`]. [`run`] hands
+//! new connections to the workers in turn, and a connection never moves. It reads whatever has
+//! arrived, executes every complete request, and writes the responses together, so sixteen
+//! pipelined requests cost one read and one write. That loop is in `net/connection.rs`.
 //!
-//! **Limits.** The items need at most [`StoreConfig::memory`], including all overhead. A connection
-//! that waits for its client has no buffer. Incomplete requests and unread answers of all
-//! connections together need at most [`NetConfig::buffers_max`]. A connection that makes no
-//! progress with one of them for [`NetConfig::patience`] is closed.
+//! # Limits
 //!
-//! | file | what it contains |
-//! |---|---|
-//! | `net.rs` | [`run`]: accepts connections, assigns them to threads, and stops the server; [`Server`] |
-//! | `net/connection.rs` | one client: reads, carries out, writes |
+//! The items use at most [`StoreConfig::memory`], including all overhead. An idle connection has no
+//! buffer. Incomplete requests and unread responses share a budget of [`NetConfig::buffers_max`],
+//! and a connection that stalls on one for [`NetConfig::patience`] is closed.
 
 mod connection;
 
@@ -35,16 +31,15 @@ use tokio::time::{Instant, interval, sleep, timeout};
 /// The configuration of the server.
 #[derive(Clone, Debug)]
 pub struct NetConfig {
-    /// The store, which all threads use.
+    /// The configuration of the store that all threads share.
     pub store: StoreConfig,
     /// The number of threads that serve clients.
     pub threads: usize,
-    /// The maximum number of connections at one time.
+    /// The maximum number of open connections.
     pub clients_max: usize,
-    /// How long a client may pause within a long request, or leave an answer unread.
+    /// How long a client may stall in the middle of a long request, or leave a response unread.
     pub patience: Duration,
-    /// The memory for incomplete requests and unread answers, of all connections together, in
-    /// bytes.
+    /// How many bytes incomplete requests and unread responses may use, across all connections.
     pub buffers_max: usize,
 }
 
@@ -63,11 +58,11 @@ impl Default for NetConfig {
     }
 }
 
-/// How long a shutdown waits for answers that are being written.
+/// How long we wait for a write at shutdown, or when we turn a client away.
 const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Serves clients of `listener` until `shutdown` is ready. Then it sends the answers that were
-/// already started. Fails if the system cannot create the threads.
+/// Serves the clients of `listener` until `shutdown` completes, and then gives them a second to
+/// read any partly written responses. Fails if the worker threads can't be created.
 pub async fn run(
     listener: TcpListener,
     config: NetConfig,
@@ -87,26 +82,27 @@ pub async fn run(
     }
 
     drop(listener);
-    // All threads are notified before the first one is awaited.
+    // Signal every thread before waiting for any of them.
     let threads: Vec<_> = workers.into_iter().map(Worker::stop).collect();
     for thread in threads {
-        // A thread that has panicked has ended too.
+        // An error means that the thread panicked, so it has stopped either way.
         let _ = thread.join();
     }
     Ok(())
 }
 
+/// Accepts connections forever, and assigns them to the workers round-robin.
 async fn accept(listener: &TcpListener, server: &Arc<Server>, workers: &[Worker]) {
     for worker in workers.iter().cycle() {
         let (stream, _) = node::shell::accept(listener).await;
-        // A socket that cannot be moved to another thread is closed.
+        // If we can't move the socket to another thread, we close it.
         let Ok(stream) = stream.into_std() else {
             continue;
         };
 
         let server = Arc::clone(server);
         worker.handle.spawn(async move {
-            // From now on, the socket belongs to this thread's event loop.
+            // Register the socket with the worker's event loop.
             if let Ok(stream) = TcpStream::from_std(stream) {
                 server.admit(stream).await;
             }
@@ -133,7 +129,7 @@ impl Worker {
             .spawn(move || {
                 runtime.block_on(async {
                     let _ = stopped.await;
-                    // Clients that still have not read their answers lose them.
+                    // A client that hasn't read its responses by then loses them.
                     let _ = timeout(FINAL_WRITE_TIMEOUT, server.wait_for_writers()).await;
                 });
             })?;
@@ -144,26 +140,28 @@ impl Worker {
         })
     }
 
+    /// Tells the thread to stop, and returns a handle for joining it.
     fn stop(self) -> JoinHandle<()> {
-        // An error means that the thread has ended already.
+        // This only fails if the thread has already exited.
         let _ = self.stop.send(());
         self.thread
     }
 }
 
-/// A server without a socket. [`run`] and the tests pass streams to it.
+/// The state that all connections share. It has no listener, because [`run`] and the tests pass it
+/// streams.
 pub struct Server {
     config: NetConfig,
     store: SharedStore,
     /// The current [`Tick`].
     now: AtomicU32,
-    /// The date at tick 0, in seconds since 1970.
+    /// The Unix time at tick 0, in seconds.
     start_time: i64,
     open_connections: AtomicUsize,
     total_connections: AtomicU64,
     /// The bytes that [`NetConfig::buffers_max`] limits.
     buffered: AtomicUsize,
-    /// The number of connections with an unread answer.
+    /// The number of connections that are waiting for their client to read a response.
     blocked_writers: AtomicUsize,
 }
 
@@ -188,7 +186,7 @@ impl Server {
         Connection::new(stream, self).run().await;
     }
 
-    /// Serves one client, unless there are too many.
+    /// Serves one client, or sends it an error if there are too many connections.
     async fn admit(&self, mut stream: TcpStream) {
         let _open = CounterGuard::new(&self.open_connections, 1);
         if self.open_connections.load(Relaxed) > self.config.clients_max {
@@ -206,8 +204,11 @@ impl Server {
         }
     }
 
-    /// Counts the seconds. Each request needs the time, and a system call for it would take longer
-    /// than finding a key. [`run`] calls this; without it, the store's time stands still.
+    /// Advances the store's clock once a second, and never returns. Unless something polls this, as
+    /// [`run`] does, time stands still.
+    ///
+    /// We cache the time because every request needs it, and a system call would take longer than
+    /// looking up a key.
     pub async fn keep_time(&self) {
         let started = Instant::now();
         let mut ticker = interval(Duration::from_secs(1));
@@ -217,7 +218,7 @@ impl Server {
         }
     }
 
-    /// Waits until all clients have read their answers.
+    /// Waits until no connection is blocked on a write.
     async fn wait_for_writers(&self) {
         while self.blocked_writers.load(Relaxed) > 0 {
             sleep(Duration::from_millis(1)).await;
@@ -255,7 +256,7 @@ impl Shelf for &Server {
     }
 }
 
-/// The date, in seconds since 1970.
+/// Returns the number of seconds since 1970.
 #[allow(clippy::disallowed_types)] // A real server has no simulator to ask for the time.
 fn unix_time() -> i64 {
     std::time::UNIX_EPOCH
@@ -263,7 +264,8 @@ fn unix_time() -> i64 {
         .map_or(0, |elapsed| elapsed.as_secs() as i64)
 }
 
-/// Adds to a counter as long as this value exists, however the task that owns it ends.
+/// Adds `count` to a shared counter until it's dropped, so that the counter stays correct no matter
+/// how the owning task ends.
 struct CounterGuard<'c> {
     counter: &'c AtomicUsize,
     count: usize,
@@ -275,10 +277,10 @@ impl<'c> CounterGuard<'c> {
         CounterGuard { counter, count }
     }
 
-    /// Changes the amount. Returns the new total.
+    /// Changes this guard's share, and returns the counter's new total.
     fn set(&mut self, count: usize) -> usize {
         let previous = std::mem::replace(&mut self.count, count);
-        // This wraps around if the amount becomes smaller, and the total is still right.
+        // If the share shrinks, the difference wraps around, which still gives the right total.
         let change = count.wrapping_sub(previous);
         self.counter.fetch_add(change, Relaxed).wrapping_add(change)
     }

@@ -1,34 +1,34 @@
-//! Provided: carries out a request on a store, and writes its answer.
+//! Executes a decoded request against the store, and encodes the response. There's no I/O here,
+//! because the connection sends the bytes.
 //!
-//! The texts are those of memcached, because clients compare them. The meta commands are in
-//! `serve/meta.rs`.
+//! The responses use memcached's exact wording, because clients match on it. The meta commands are
+//! in `serve/meta.rs`.
 
 mod meta;
 
 use cache::wire::{Command, Keys, Refusal, Request};
 use cache::{Clock, Counted, Delta, Expiry, Item, Key, Mode, Stats, Store, Stored, Tick, expiry};
 
-/// An answer that reaches this length in bytes is sent before it continues.
+/// Once a `get` has produced this much output, it pauses so that the caller can send it.
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// The answer to `version`. Clients use the first numbers to find out what a server supports.
+/// The response to `version`. Clients use the number to work out what a server supports.
 const VERSION: &str = "VERSION 1.6.18-workbook";
 
 const TOO_LARGE: &str = "SERVER_ERROR object too large for cache";
 const OUT_OF_MEMORY: &str = "SERVER_ERROR out of memory storing object";
 const NOT_A_NUMBER: &str = "CLIENT_ERROR cannot increment or decrement non-numeric value";
 
-/// The stores on which requests are carried out: one [`Store`], or several that divide the keys,
-/// each with its own lock.
+/// The storage that requests run against: either one [`Store`], or several shards that each have
+/// their own lock.
 pub trait Shelf {
-    /// Carries out `work` on the store that contains `key`, as one step. No other thread uses this
-    /// store meanwhile.
+    /// Runs `work` with exclusive access to the store that's responsible for `key`.
     fn with<R>(&mut self, key: &Key, work: impl FnOnce(&mut Store) -> R) -> R;
-    /// [`Store::flush`] on every store.
+    /// Calls [`Store::flush`] on every store.
     fn flush(&mut self, at: Tick, clock: Clock);
-    /// The sums of all stores' statistics.
+    /// Returns the statistics, summed over all stores.
     fn stats(&mut self) -> Stats;
-    /// More names and values for `stats`, which only a server knows, such as the number of its
+    /// Returns extra names and values for `stats` that only a server knows, such as its number of
     /// connections.
     fn facts(&mut self) -> Vec<(&'static str, String)> {
         Vec::new()
@@ -49,22 +49,21 @@ impl Shelf for Store {
     }
 }
 
-/// What a connection must do after a call of [`serve`].
+/// What the connection has to do after calling [`serve`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[must_use]
 pub enum Then {
     /// The request is done. Continue with the next one.
     Continue,
-    /// The answer is not complete. Send `out`, empty it, and call [`serve`] again with the same
-    /// request. So a client that requests a thousand large items and does not read them needs no
-    /// more memory than for one of them.
+    /// The response isn't complete. Send `out`, clear it, and call [`serve`] again with the same
+    /// request. This way, a client that asks for a thousand large items and never reads them only
+    /// ties up the memory for one.
     Again,
     /// Send `out`, and close the connection.
     Close,
 }
 
-/// Carries out a request, and appends its answer to `out`. Appends nothing if the client wants no
-/// answer.
+/// Executes a request and appends its response to `out`, unless the request has `noreply`.
 pub fn serve(
     request: &mut Request<'_>,
     shelf: &mut impl Shelf,
@@ -109,7 +108,7 @@ fn execute(
             }
         }
         Command::TooLarge { mode, key } => {
-            // After a `set`, no reader may get the earlier value, even if the `set` has failed.
+            // Nobody may read the old value after a `set`, even if the `set` failed.
             if *mode == Mode::Set {
                 shelf.with(key, |store| store.delete(key, clock));
             }
@@ -148,7 +147,8 @@ fn execute(
     }
 }
 
-/// `get` and similar commands: the existing items, in the order of their keys.
+/// Handles `get` and its variants by appending each item that exists, in the order requested. This
+/// consumes `keys`, so a call after [`Then::Again`] picks up where the last one stopped.
 fn get(
     keys: &mut Keys<'_>,
     cas: bool,
@@ -175,6 +175,7 @@ fn get(
     Then::Continue
 }
 
+/// Appends `VALUE <key> <flags> <length> [<cas>]`, followed by the value on a line of its own.
 fn put_item(item: &Item<'_>, cas: bool, out: &mut Vec<u8>) {
     out.reserve(item.key.len() + item.value.len() + 64);
     out.extend_from_slice(b"VALUE ");
@@ -190,7 +191,8 @@ fn put_item(item: &Item<'_>, cas: bool, out: &mut Vec<u8>) {
     out.extend_from_slice(b"\r\n");
 }
 
-/// `incr`, `decr`: appends the number. The caller appends the line end.
+/// Handles `incr` and `decr`. Returns the error line, or appends the new value and returns `""`.
+/// Either way, the caller ends the line.
 fn count(
     key: &Key,
     delta: Delta,
@@ -218,8 +220,10 @@ fn flush(exptime: i64, shelf: &mut impl Shelf, clock: Clock) -> &'static str {
     "OK"
 }
 
-/// `stats` returns the counters, and `stats settings` the settings that clients look for. There are
-/// no slabs here, so their lists are empty.
+/// Handles `stats <group>`, and returns the response's last line.
+///
+/// Plain `stats` lists the counters, and `stats settings` lists what clients look for. We don't
+/// have slabs, so the lists about them are empty.
 fn stats(group: &[u8], shelf: &mut impl Shelf, clock: Clock, out: &mut Vec<u8>) -> &'static str {
     let stats = shelf.stats();
     let now = clock.began + i64::from(clock.now.0);

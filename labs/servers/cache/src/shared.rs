@@ -1,34 +1,35 @@
-//! Provided: a store for several threads.
+//! A store that several threads can use at the same time.
 //!
-//! Each key belongs to one of several [`Store`]s, and each of these has its own lock. So two
-//! threads wait for each other only if they use the same part of the keys at the same moment. A
-//! lock is held for one step on one key, and never while a thread waits for a client.
+//! Keys are sharded by hash over several [`Store`]s, each with its own lock, so two threads only
+//! wait for each other if they need the same shard. A lock is held for a single operation, and
+//! never while a thread waits for a client.
 
 use crate::serve::Shelf;
 use cache::{Clock, Key, Stats, Store, StoreConfig, Tick};
 use hash_ring::hash_key;
-// `lib.rs` of the library can replace the standard library's locks for a test.
+// These are `std`'s locks, unless the `shuttle` feature replaces them for a test.
 use crate::sync::{Mutex, MutexGuard};
 
-/// A part with less memory would often have no room for a large item, although all parts together
-/// have enough.
+/// A smaller shard would often have no room for a large item, even though the cache as a whole
+/// does.
 const MIN_SHARD_BYTES: usize = 16 << 20;
 
-/// Several [`Store`]s that divide the keys.
+/// A cache that's split into independently locked [`Store`]s.
 pub struct SharedStore {
     shards: Vec<Mutex<Store>>,
-    /// The configuration of each part.
+    /// The configuration of a single shard.
     config: StoreConfig,
 }
 
 impl SharedStore {
-    /// An empty store for this number of threads. All parts together use `config.memory` bytes.
+    /// Creates an empty store with two shards per thread, or fewer if they'd be too small. The
+    /// shards split `config.memory` evenly.
     pub fn new(config: StoreConfig, threads: usize) -> SharedStore {
         let shards = (2 * threads).min(config.memory / MIN_SHARD_BYTES).max(1);
         SharedStore::with_parts(config, shards)
     }
 
-    /// An empty store with this number of parts, at least one.
+    /// Creates an empty store with the given number of shards, which must be at least 1.
     pub fn with_parts(config: StoreConfig, shards: usize) -> SharedStore {
         let memory = config.memory / shards;
         let config = StoreConfig { memory, ..config };
@@ -40,10 +41,11 @@ impl SharedStore {
         }
     }
 
+    /// Locks a shard, and empties it if the lock is poisoned.
     fn lock<'s>(&'s self, shard: &'s Mutex<Store>) -> MutexGuard<'s, Store> {
         shard.lock().unwrap_or_else(|poisoned| {
-            // A thread panicked in the middle of a step. A cache may lose its items, but it must
-            // not return a damaged one.
+            // A thread panicked in the middle of an operation. A cache may lose its items, but it
+            // must never return a corrupt one.
             let mut store = poisoned.into_inner();
             *store = Store::new(self.config);
             shard.clear_poison();

@@ -1,4 +1,9 @@
-//! One client: reads, carries out requests, and writes the answers.
+//! The loop that serves one client: read what has arrived, execute the complete requests, and write
+//! the responses.
+//!
+//! Most connections are idle most of the time, so they borrow their buffers from the thread. A
+//! connection only keeps one while a request is incomplete or its client is slow to read, and then
+//! it counts toward [`NetConfig::buffers_max`](super::NetConfig::buffers_max).
 
 use super::{CounterGuard, Server};
 use crate::serve::{Then, serve};
@@ -14,31 +19,29 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::timeout;
 
-/// The maximum number of bytes of one read.
 const MAX_READ_BYTES: usize = 16 << 10;
-/// Answers of this length in bytes are written, although more requests have arrived.
+/// Once this much output has built up, we write it even if more requests are waiting.
 const FLUSH_BYTES: usize = 64 << 10;
-/// In memcached, a line that is followed by data has at most this length in bytes.
+/// memcached's limit for a command line that's followed by data.
 const MAX_STORAGE_LINE_LEN: usize = 2048;
-/// A client may pause for any time within a request of at most this many bytes. People who type do
-/// so, and it costs little memory.
+/// A client may pause indefinitely in a request up to this size. People who type their commands do
+/// that, and it costs little memory.
 const SMALL_BUFFER_BYTES: usize = 2048;
-/// How long a connection that the server closes is still read. If a socket is closed with unread
-/// input, the client may lose the last answer.
+/// How long we keep reading from a connection that we're closing. If a socket is closed with unread
+/// input, the client may lose the last response.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// Incomplete requests and unread answers need all the memory that is allowed for them.
 const BUFFERS_FULL: &str = "SERVER_ERROR too much is held for slow clients: try again later";
 
 thread_local! {
-    /// The buffer for received bytes. The connections of a thread pass it on to each other, so that
-    /// most requests need no allocation.
+    /// A spare input buffer. The connections on a thread take turns with it, so that most requests
+    /// don't allocate.
     static INPUT: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
-    /// The same for answers.
+    /// A spare output buffer.
     static OUTPUT: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-/// Passes an empty buffer on to the next connection, unless it has become too large.
+/// Clears `buffer` and leaves it in `slot` for the next connection, unless it has grown too large.
 fn recycle(mut buffer: Vec<u8>, slot: &'static LocalKey<Cell<Vec<u8>>>, max_capacity: usize) {
     if buffer.capacity() <= max_capacity {
         buffer.clear();
@@ -46,12 +49,13 @@ fn recycle(mut buffer: Vec<u8>, slot: &'static LocalKey<Cell<Vec<u8>>>, max_capa
     }
 }
 
-/// The first byte of a client that uses the binary protocol.
+/// The first byte of a request in memcached's binary protocol.
 const BINARY_MAGIC: u8 = 0x80;
 
-/// Whether a line that is not a command is the first line of an HTTP request. Browsers can be made
-/// to send requests to local ports, and the following lines could contain commands. So the
-/// connection is closed, as in memcached.
+/// Returns true if `request`, the last line of `input`, looks like the start of an HTTP request.
+///
+/// A browser can be tricked into sending a request to a local port, and its later lines could
+/// contain commands. Like memcached, we close such a connection.
 fn is_http(request: &Request<'_>, input: &[u8]) -> bool {
     let unknown = matches!(request.command, Command::Refused(Refusal::Unknown));
     let last_word = || {
@@ -63,23 +67,23 @@ fn is_http(request: &Request<'_>, input: &[u8]) -> bool {
     unknown && last_word().is_some_and(|word| word.starts_with(b"HTTP/"))
 }
 
-/// Whether the connection ends after this request, because the beginning of the next one is unknown.
+/// Returns true if the decoder gave up on a line. We then can't tell where the next request starts.
 fn is_line_too_long(request: &Request<'_>) -> bool {
     matches!(request.command, Command::Refused(Refusal::LongLine))
 }
 
-/// Whether `input` starts with one of the commands whose line memcached doesn't limit.
+/// Returns true if `input` starts with a command whose line length memcached doesn't limit.
 fn is_get(input: &[u8]) -> bool {
     input.starts_with(b"get ") || input.starts_with(b"gets ")
 }
 
-/// Why a connection ends.
+/// How to close a connection.
 enum Close {
-    /// The client has disconnected, or makes no progress.
+    /// The client has disconnected or stalled, so there's nothing to wait for.
     Now,
-    /// All answers were written.
+    /// Every response has been written. Give the client time to read them.
     Gracefully,
-    /// The client gets this line first.
+    /// Send this line, and then close gracefully.
     WithError(&'static str),
 }
 
@@ -95,11 +99,11 @@ pub(super) struct Connection<'s, S> {
     decoder: Decoder,
     /// The decoder's limit for a line, in bytes. It's only raised while a long `get` is arriving.
     max_line_len: usize,
-    /// The received bytes that are not used up: the beginning of one request.
+    /// The bytes that haven't been decoded yet. Between reads, that's at most one partial request.
     input: Vec<u8>,
-    /// The end of the first line, or how far it was searched for.
+    /// The index of the first newline in `input`, or how far we've searched for it.
     line_end: usize,
-    /// The memory that this connection uses for buffers.
+    /// This connection's share of the buffer budget.
     reserved: CounterGuard<'s>,
 }
 
@@ -145,9 +149,9 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         }
     }
 
-    /// Answers all complete requests that have arrived.
+    /// Executes every complete request in `self.input`, and writes the responses.
     async fn handle_input(&mut self) -> Result<(), Close> {
-        // Usually, the last byte shows that the line is complete.
+        // The input usually ends in a newline, which saves us the search.
         if self.input.last() != Some(&b'\n') && self.is_line_incomplete() {
             return self.reserve(self.input.capacity());
         }
@@ -170,6 +174,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
                 input.len() - used
             );
 
+            // A `get` may be longer than other lines, so decode it again with a higher limit.
             if request.as_ref().is_some_and(is_line_too_long)
                 && self.max_line_len < get_limit
                 && is_get(&input[used..])
@@ -198,14 +203,13 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         Ok(())
     }
 
-    /// Starts over with a decoder that has this limit. The next byte has to begin a request.
+    /// Replaces the decoder with one that has this line limit. The next byte must start a request.
     fn reset_decoder(&mut self, max_line_len: usize) {
         self.decoder = Decoder::new(max_line_len);
         self.max_line_len = max_line_len;
     }
 
-    /// Answers the first request of memcached's binary protocol with the error for an unknown
-    /// command.
+    /// Responds to a request in memcached's binary protocol with an "unknown command" error.
     async fn reject_binary(&mut self) -> Close {
         const TEXT: &[u8] = b"Unknown command: this server speaks the text protocol only";
         const STATUS_UNKNOWN_COMMAND: u8 = 0x81;
@@ -227,6 +231,8 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         }
     }
 
+    /// Executes one request, and writes `output` whenever it gets large. `input_bytes` is the
+    /// capacity of the buffer that `request` borrows from.
     async fn execute(
         &mut self,
         request: &mut Request<'_>,
@@ -247,8 +253,8 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         }
     }
 
-    /// Reads into a buffer on the stack, and keeps only the received bytes. So a connection that
-    /// waits has no buffer.
+    /// Reads more bytes into `self.input`. They go through the stack first, so that a connection
+    /// doesn't need a buffer while it waits.
     async fn read(&mut self) -> Result<(), Close> {
         let patience = self.server.config.patience;
         let is_mid_request = self.input.len() > SMALL_BUFFER_BYTES;
@@ -272,8 +278,11 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         if count == 0 { Err(Close::Now) } else { Ok(()) }
     }
 
-    /// Whether the end of the first line has not arrived. Then decoding is useless. Without this
-    /// check, a megabyte that arrives byte by byte would be searched a million times.
+    /// Returns true if the first line is unfinished and still within the limit, so there's no point
+    /// in decoding it yet.
+    ///
+    /// The search resumes where it left off. Otherwise a megabyte that arrives byte by byte would
+    /// be scanned a million times.
     fn is_line_incomplete(&mut self) -> bool {
         let end = self.input[self.line_end..]
             .iter()
@@ -282,7 +291,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         end.is_none() && self.line_end <= self.max_line_len
     }
 
-    /// Keeps the beginning of a request until the rest arrives.
+    /// Keeps whatever follows the first `used` bytes of `input` until the rest of it arrives.
     fn keep_partial_request(&mut self, input_bytes: Vec<u8>, used: usize) -> Result<(), Close> {
         self.line_end = 0;
         if used == input_bytes.len() {
@@ -300,8 +309,8 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         self.reserve(self.input.capacity())
     }
 
-    /// Writes all answers, as fast as the client reads them. `input_bytes` is the size of the other
-    /// buffers that are held meanwhile.
+    /// Writes and clears `output`. If the client makes us wait, our buffers count toward the
+    /// budget, including the `input_bytes` that the caller holds.
     async fn write(&mut self, output: &mut Vec<u8>, input_bytes: usize) -> Result<(), Close> {
         if output.is_empty() {
             return Ok(());
@@ -318,7 +327,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         };
 
         if written < output.len() {
-            // An error message in the middle of an answer would be useless.
+            // An error message in the middle of a response would be useless.
             self.reserve(self.input.capacity() + input_bytes + output.capacity())
                 .map_err(|_| Close::Now)?;
             let server = self.server;
@@ -336,7 +345,8 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         Ok(())
     }
 
-    /// Reserves memory for this connection's buffers, within the limit for all connections.
+    /// Sets this connection's share of the buffer budget. Fails if the budget is exceeded, unless
+    /// the share is small.
     fn reserve(&mut self, bytes: usize) -> Result<(), Close> {
         if bytes == self.reserved.count {
             return Ok(());
@@ -348,10 +358,10 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
         Ok(())
     }
 
+    /// Closes our half of the connection, and discards input until the client closes the other.
     async fn linger(&mut self) -> io::Result<()> {
         self.stream.shutdown().await?;
-        // On the heap, because a future reserves memory for all its local variables for its whole
-        // life.
+        // This is on the heap, because an array would make every connection's future larger.
         let mut discard = vec![0; 4096];
         while self.stream.read(&mut discard).await? > 0 {}
         Ok(())

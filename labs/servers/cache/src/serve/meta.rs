@@ -1,7 +1,10 @@
-//! Carries out the meta commands, each as one step on the store that contains its key.
+//! memcached's meta commands: `mg`, `ms`, `md`, `ma` and `me`.
 //!
-//! An answer starts with a code of two letters. It repeats the letters of some flags of the
-//! request, followed by the information that each of them asks for.
+//! A response starts with a two-letter code, followed by the values that the request's flags asked
+//! for. For example, `mg foo s t` might get `HD s5 t-1`: the item has 5 bytes and never expires.
+//!
+//! Each command's handler returns true if its response is the uninteresting one, which a client can
+//! suppress with the `q` flag. That's a miss for `mg`, and success for the commands that write.
 
 use super::{NOT_A_NUMBER, OUT_OF_MEMORY, Shelf, TOO_LARGE, Then, put_line, put_number};
 use base64::Engine;
@@ -9,6 +12,7 @@ use base64::prelude::BASE64_STANDARD as STANDARD;
 use cache::wire::{Meta, Verb};
 use cache::{Clock, Counted, Delta, Expiry, Item, Marks, Mode, Store, Stored, expiry};
 
+/// Executes a meta command atomically, and appends its response to `out`.
 pub(super) fn serve(
     meta: &Meta<'_>,
     shelf: &mut impl Shelf,
@@ -29,9 +33,10 @@ pub(super) fn serve(
     Then::Continue
 }
 
-/// `mg`. The client that gets `W` must fetch a new value. Until it is stored, the other clients get
-/// `Z`. `X` means that the value is stale. Like all of these functions, it returns whether a client
-/// with the flag `q` wants no answer.
+/// Handles `mg` (get).
+///
+/// The client that gets the `W` flag has won the job of fetching a new value. Until that value is
+/// stored, other clients get `Z`. `X` means that the value is stale.
 fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let key = &meta.key;
     let options = &meta.options;
@@ -84,8 +89,8 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
     false
 }
 
-/// `ms`. With the flag `I`, a value that is older than the existing one is stored, and marked as
-/// stale.
+/// Handles `ms` (set). With the `I` flag, a value whose CAS token is older than the item's is
+/// stored anyway, and marked as stale.
 fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let key = &meta.key;
     let options = &meta.options;
@@ -137,7 +142,7 @@ fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut
     stored == Stored::Stored
 }
 
-/// `md`
+/// Handles `md` (delete). With the `I` flag, it marks the item as stale instead.
 fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let key = &meta.key;
     let options = &meta.options;
@@ -169,7 +174,7 @@ fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -
     code == "HD"
 }
 
-/// `ma`
+/// Handles `ma` (arithmetic), which increments or decrements a number.
 fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let key = &meta.key;
     let options = &meta.options;
@@ -220,7 +225,7 @@ fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
     true
 }
 
-/// `me`: for debugging. There are no slabs here, so there is no `cls`.
+/// Handles `me` (debug). We don't have slabs, so the response has no `cls`.
 fn debug(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> bool {
     let Some(item) = store.peek(&meta.key, clock) else {
         return fail("EN", out);
@@ -242,13 +247,13 @@ fn debug(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
     false
 }
 
-/// Answers with a line that is also sent to a client with the flag `q`.
+/// Appends an error line. Returns false, because the `q` flag doesn't suppress errors.
 fn fail(line: &str, out: &mut Vec<u8>) -> bool {
     put_line(line, out);
     false
 }
 
-/// `VA` and the length of the value, or `HD` if no value follows.
+/// Appends `VA` and the value's length, or `HD` if no value follows.
 fn put_code(length: Option<usize>, out: &mut Vec<u8>) {
     match length {
         Some(length) => put_number("VA ", length, out),
@@ -256,8 +261,8 @@ fn put_code(length: Option<usize>, out: &mut Vec<u8>) {
     }
 }
 
-/// Answers the flags of the request in their order. Only the information in `supported` is returned of
-/// an item.
+/// Appends the value of each of the request's flags, in order. Flags that ask about the item are
+/// skipped unless their letter is in `supported`.
 fn put_flags(
     meta: &Meta<'_>,
     supported: &[u8],
@@ -276,9 +281,9 @@ fn put_flags(
                 out.extend_from_slice(b" k");
                 put_key(meta, out);
             }
-            // For a value that `ms` has not stored.
+            // `ms` reports a CAS token of 0 if it didn't store the value.
             (b'c', None) if supported == b"c" => put_number(" c", 0, out),
-            // The flags after this one refer to the new time.
+            // A `t` after this flag reports the new expiry.
             (b'T', Some(_)) => expires = meta.options.ttl.map(|exptime| expiry(exptime, clock)),
             (_, Some(item)) if supported.contains(&letter) => match letter {
                 b's' => put_number(" s", item.value.len(), out),
@@ -297,8 +302,8 @@ fn put_flags(
     }
 }
 
-/// For how many seconds the item has not been used. Another thread may have used it a second after
-/// this one read the clock.
+/// Returns how long ago the item was last used. This saturates, because another thread may have
+/// used the item a tick after we read the clock.
 fn idle_seconds(item: &Item<'_>, clock: Clock) -> u32 {
     clock.now.0.saturating_sub(item.used.0)
 }
@@ -310,7 +315,7 @@ fn seconds_left(expires: Expiry, clock: Clock) -> i64 {
     }
 }
 
-/// The key as it was sent.
+/// Appends the key in the encoding that the client used.
 fn put_key(meta: &Meta<'_>, out: &mut Vec<u8>) {
     if meta.options.base64 {
         out.extend_from_slice(STANDARD.encode(meta.key.as_bytes()).as_bytes());
