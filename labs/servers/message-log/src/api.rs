@@ -1,17 +1,18 @@
-//! Kafka's requests. Provided.
+//! Translates between Kafka's wire protocol and the broker.
 //!
-//! **How it works.** `SUPPORTED` lists the requests with the versions that are served, and the shape of each. A request is
-//! checked against its shape first (`api/shape.rs`), because the decoder of `kafka-protocol` trusts the counts in it. Then
-//! the module of its family translates it into an operation of the [`Broker`], and the answer back.
+//! [`answer`] is the entry point. It looks a request up in `SUPPORTED`, and checks the body against
+//! the layout listed there (see `api/shape.rs`), because the decoder in `kafka-protocol` trusts the
+//! counts in a request. A handler then passes the request to the [`Broker`] or to the partitions in
+//! [`Logs`], and builds the response.
 //!
 //! | file | requests |
 //! |---|---|
-//! | `api/metadata.rs` | versions, brokers and coordinators |
-//! | `api/topics.rs`, `api/settings.rs` | topics: create, grow, delete; their settings |
-//! | `api/produce.rs`, `api/batch.rs` | producers, and the batches that are accepted |
-//! | `api/fetch.rs` | consumers: records, and offsets by time |
-//! | `api/groups.rs`, `api/offsets.rs` | consumer groups: members and administration; committed offsets |
-//! | `api/refused.rs` | requests that are not served |
+//! | `api/metadata.rs` | API versions, brokers and coordinators |
+//! | `api/topics.rs`, `api/settings.rs` | creating, growing, deleting and describing topics |
+//! | `api/produce.rs`, `api/batch.rs` | producing, and validating batches |
+//! | `api/fetch.rs` | fetching records, and looking up offsets by time |
+//! | `api/groups.rs`, `api/offsets.rs` | consumer groups and their committed offsets |
+//! | `api/refused.rs` | requests that we don't support |
 
 mod batch;
 mod fetch;
@@ -43,43 +44,44 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The longest time that a request waits for records, for replicas, or for the other brokers.
+/// How long a request may wait for records, for replicas, or for the other brokers.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 
-/// The broker behind the requests.
+/// The parts of the server that request handlers use.
 pub struct Host {
-    /// Its number.
+    /// This broker's ID.
     pub me: Addr,
-    /// All brokers of the cluster.
+    /// The IDs of all the brokers in the cluster.
     pub members: Vec<Addr>,
     /// See [`crate::net::NetConfig::peers`].
     pub peers: BTreeMap<u32, String>,
-    /// Topics and groups.
+    /// The node that manages topics and groups.
     pub broker: Shell<Broker>,
-    /// The partitions.
+    /// The partitions on this broker.
     pub logs: Logs,
-    /// The bytes of records that fetches have gathered while they wait for more.
+    /// The total size in bytes of the records that fetches are holding while they wait for more.
     pub gathered: Cell<usize>,
 }
 
-/// The addresses of a connection.
+/// The addresses at the two ends of a connection.
 #[derive(Clone, Copy, Debug)]
 pub struct Ends {
     /// The client's address.
     pub client: IpAddr,
-    /// The address at which the client has reached this broker.
+    /// The address that the client connected to.
     pub server: IpAddr,
 }
 
-/// No answer is possible: the request is malformed or not served, or the broker has stopped. The connection is closed, as
-/// Kafka does it.
+/// The error for a request that can't get a response, because it's malformed or unsupported, or the
+/// broker has stopped. Like Kafka, we then close the connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Unanswerable;
 
-/// The result of a step that can end the connection.
 type ApiResult<T> = Result<T, Unanswerable>;
 
-/// The requests that are served, with their versions and shapes. Clients choose from this list.
+/// The requests that we support, with their versions and the layout of their bodies, in the
+/// notation of [`shape`]. Clients choose a version from this list. Rows for the same key must be
+/// adjacent and ascending, because [`metadata::versions`] merges them.
 const SUPPORTED: [(ApiKey, RangeInclusive<i16>, &str); 25] = [
     (ApiKey::Metadata, 1..=3, "[s]"),
     (ApiKey::Metadata, 4..=5, "[s]1"),
@@ -97,7 +99,7 @@ const SUPPORTED: [(ApiKey, RangeInclusive<i16>, &str); 25] = [
     (ApiKey::DescribeConfigs, 1..=1, "[1s[s]]1"),
     (ApiKey::FindCoordinator, 0..=0, "s"),
     (ApiKey::JoinGroup, 1..=4, "s44ss[sb]"),
-    // Only in this version does a static member say that it is one, so that it can be refused.
+    // A static member only identifies itself from this version on, and we need that to reject it.
     (ApiKey::JoinGroup, 5..=5, "s44sss[sb]"),
     (ApiKey::SyncGroup, 0..=0, "s4s[sb]"),
     (ApiKey::Heartbeat, 0..=0, "s4s"),
@@ -109,12 +111,13 @@ const SUPPORTED: [(ApiKey, RangeInclusive<i16>, &str); 25] = [
     (ApiKey::DeleteGroups, 0..=0, "[s]"),
 ];
 
-/// Whether requests of this kind contain records, and can be long.
+/// Returns true if requests with this API key carry records, and may therefore be large.
 pub fn has_records(kind: i16) -> bool {
     kind == ApiKey::Produce as i16
 }
 
-/// Answers a request; `None` if it wants no answer. The request comes without its length, and the answer has its own.
+/// Handles a request and returns its response, or `None` if the client doesn't want one. `bytes`
+/// doesn't include the length prefix, but the response does.
 pub async fn answer(host: Rc<Host>, ends: Ends, bytes: Bytes) -> ApiResult<Option<BytesMut>> {
     let request = RequestCtx::new(host, ends, &bytes).ok_or(Unanswerable)?;
     let kind = request.kind;
@@ -161,19 +164,20 @@ pub async fn answer(host: Rc<Host>, ends: Ends, bytes: Bytes) -> ApiResult<Optio
     response.map(Some)
 }
 
-/// One request, decoded as far as all have it in common.
+/// A request whose header has been decoded, along with what its handler needs.
 struct RequestCtx {
     host: Rc<Host>,
     ends: Ends,
     kind: ApiKey,
     version: i16,
     correlation_id: [u8; 4],
-    /// What the client calls itself.
     client_id: Bytes,
     body: Bytes,
 }
 
 impl RequestCtx {
+    /// Parses the header: a 2-byte API key, a 2-byte version, a 4-byte correlation ID, and the
+    /// client ID as a string.
     fn new(host: Rc<Host>, ends: Ends, bytes: &Bytes) -> Option<Self> {
         let [k0, k1, v0, v1, correlation @ ..] = *bytes.first_chunk::<8>()?;
         let client = shape::peek_string(&bytes[8..])?;
@@ -188,19 +192,18 @@ impl RequestCtx {
         })
     }
 
-    /// Checks the body against its shape.
     fn check_shape(&self, shape: &str) -> ApiResult<()> {
         shape::matches(shape, &self.body)
             .then_some(())
             .ok_or(Unanswerable)
     }
 
-    /// The body, which was checked.
+    /// Decodes the body. Call [`Self::check_shape`] first.
     fn decode<Q: Decodable>(&self) -> ApiResult<Q> {
         Q::decode(&mut self.body.clone(), self.version).map_err(|_| Unanswerable)
     }
 
-    /// Decodes the body for `handler`, and encodes its answer.
+    /// Decodes the body, passes it to `handler`, and encodes the response.
     async fn serve<Q: Decodable, A: Encodable>(
         &self,
         handler: impl AsyncFnOnce(&Self, Q) -> ApiResult<A>,
@@ -208,7 +211,7 @@ impl RequestCtx {
         self.reply(&handler(self, self.decode()?).await?)
     }
 
-    /// The bytes of an answer to this request.
+    /// Encodes a response to this request, including its length prefix and header.
     fn reply(&self, response: &impl Encodable) -> ApiResult<BytesMut> {
         self.reply_with_version(self.version, response)
     }
@@ -229,19 +232,21 @@ impl RequestCtx {
         Ok(out)
     }
 
-    /// Asks the broker.
+    /// Calls the broker, without a timeout.
     async fn ask(&self, ask: Ask) -> ApiResult<Answer> {
         self.host.broker.call(ask).await.map_err(|_| Unanswerable)
     }
 
-    /// Asks the broker for something that needs the other brokers, and waits for [`MAX_WAIT`].
+    /// Calls the broker for something that depends on the other brokers. After [`MAX_WAIT`], the
+    /// result is [`Outcome::TimedOut`].
     async fn ask_cluster(&self, ask: Ask) -> ApiResult<Answer> {
         timeout(MAX_WAIT, self.ask(ask))
             .await
             .unwrap_or(Ok(Answer::Changed(Outcome::TimedOut)))
     }
 
-    /// What all brokers agree on. Drop it before you wait for anything: the next change would have to copy it.
+    /// Returns this broker's copy of the cluster state. Don't hold it across an `await`, or the
+    /// next change will have to clone it.
     async fn state(&self) -> ApiResult<Arc<State>> {
         match self.ask(Ask::State).await? {
             Answer::State(_, state) => Ok(state),
@@ -249,7 +254,8 @@ impl RequestCtx {
         }
     }
 
-    /// Changes what all brokers agree on.
+    /// Submits a command to the cluster, and waits until this broker has applied it or it times
+    /// out.
     async fn change(&self, command: Command) -> ApiResult<Outcome> {
         match self.ask_cluster(Ask::Change(command)).await? {
             Answer::Changed(outcome) => Ok(outcome),
@@ -258,7 +264,7 @@ impl RequestCtx {
     }
 }
 
-/// Kafka's error for a partition's answer that is not the wanted one; `None` stands for a missing partition.
+/// Converts a replica's rejection to Kafka's error. `None` means that the partition isn't here.
 fn partition_error(reply: Option<&Reply>) -> ResponseError {
     let Some(Reply::Refused(reason)) = reply else {
         return ResponseError::UnknownTopicOrPartition;
@@ -274,13 +280,14 @@ fn partition_error(reply: Option<&Reply>) -> ResponseError {
     }
 }
 
-/// A broker's number in answers.
 fn broker_id(broker: Addr) -> BrokerId {
     BrokerId(broker.0.cast_signed())
 }
 
-/// A negative index becomes one that no topic has. So does a name that's too long, because a
-/// request holds one copy of it for each partition.
+/// Converts a client's topic name and partition index.
+///
+/// A negative index maps to a partition that can't exist. So does a name that's too long, because
+/// we'd otherwise hold a copy of it for each partition in the request.
 fn topic_partition(topic: &TopicName, index: i32) -> TopicPartition {
     let name = if topic.len() <= topics::MAX_NAME_LEN {
         topic.as_str()
@@ -290,8 +297,8 @@ fn topic_partition(topic: &TopicName, index: i32) -> TopicPartition {
     TopicPartition::new(name, index.cast_unsigned())
 }
 
-/// Skips the items whose key has come before. Otherwise a small request could ask for the same
-/// large response many thousands of times.
+/// Keeps only the first item with each key. Otherwise a small request could ask for the same large
+/// response thousands of times.
 fn distinct<T, K: Ord>(
     items: impl IntoIterator<Item = T>,
     key: impl Fn(&T) -> K,
@@ -304,7 +311,7 @@ fn str_bytes(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// A negative time is 0.
+/// Converts a client's timeout, treating a negative one as zero.
 fn millis(millis: i32) -> Duration {
     Duration::from_millis(u64::try_from(millis).unwrap_or(0))
 }

@@ -1,18 +1,19 @@
-//! [`Broker`]: the node of one process: its copy of what all brokers agree on, and its consumer groups. Provided.
+//! The [`Broker`] node, which keeps this process's copy of the cluster state and coordinates its
+//! consumer groups. The records themselves are in [`crate::logs`].
 //!
-//! **How it works.** A client's request that changes something becomes a [`Command`]. The commands that wait leave together,
-//! in one envelope at a time, to the leader of Raft (the controller, as Kafka calls it), which appends it to the log. The
-//! client is answered when its command is applied here. The controller also declares brokers lost that send no heartbeats.
+//! A request that changes the cluster state becomes a [`Command`]. Queued commands are batched into
+//! an envelope and sent to the Raft leader, which Kafka calls the *controller*, to be appended to
+//! the log. Only one envelope is in flight at a time. The client gets its response when this broker
+//! applies the command. The controller also declares a broker lost if its heartbeats stop.
 //!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `broker.rs` | what clients and brokers can ask, and who answers |
-//! | `broker/asks.rs` | the types of requests, answers and messages |
-//! | `broker/commands.rs` | commands on their way into the log, and what is applied |
+//! | `broker/asks.rs` | the node's operations, responses, timers and messages |
+//! | `broker/commands.rs` | getting commands into the log, and applying them |
 //! | `broker/waiting.rs` | the queue of commands, and its limits |
-//! | `broker/founding.rs` | the cluster's ID |
-//! | `broker/groups.rs` | the members of consumer groups |
-//! | `broker/replaced.rs` | a broker that comes back with an empty folder |
+//! | `broker/founding.rs` | agreeing on the cluster's ID |
+//! | `broker/groups.rs` | the group coordinator |
+//! | `broker/replaced.rs` | catching up a broker that lost its disk |
 
 mod asks;
 mod commands;
@@ -37,13 +38,13 @@ use std::sync::Arc;
 use std::time::Duration;
 use waiting::CommandQueue;
 
-/// Where the broker sends what concerns the partitions: see [`crate::logs::Logs`].
+/// The address of this process's [`crate::logs::Logs`], for messages about partitions.
 pub const LOGS: Addr = Addr(0);
 
 /// The files that a broker of any release keeps in its own directory.
 pub const FILES: &[&str] = &[inner_raft::VOTE, inner_raft::LOG, inner_raft::SNAPSHOT];
 
-/// How often a broker sends a heartbeat, and looks for what waits too long.
+/// How often a broker sends a heartbeat and checks its timeouts.
 const TICK: Duration = Duration::from_millis(100);
 
 const RAFT: Role<Broker, Raft> = Role {
@@ -53,67 +54,70 @@ const RAFT: Role<Broker, Raft> = Role {
     timer: Clock::Raft,
 };
 
-/// The operation that Raft answers forever.
+/// The ID of the operation that never finishes, through which Raft reports its events.
 const WATCH: OpId = OpId::inner(0);
-/// All others: the log says what has become of them.
+/// The ID of every other Raft operation. They can share one, because we learn their outcome from
+/// the log.
 const OTHER: OpId = OpId::inner(1);
 
 /// The configuration of a [`Broker`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BrokerConfig {
-    /// The Raft below.
+    /// The configuration of the embedded Raft node.
     pub raft: dist_raft::Config,
     /// Where clients reach this broker.
     pub place: Place,
-    /// A broker that has sent no heartbeat for this long is lost.
+    /// How long a broker may go without a heartbeat before it's declared lost.
     pub session: Duration,
     /// See [`crate::cluster::Registration::complete`].
     pub complete: BTreeMap<TopicPartition, u64>,
 }
 
-/// All that one process does beside the partitions.
+/// The node that handles everything in a broker except its partitions.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Broker {
     raft: Raft,
-    /// What Raft has reported, and was not handled yet.
+    /// The events from Raft that we haven't handled yet.
     inbox: VecDeque<Ret>,
-    /// The controller, if it is known, and whether it is this broker.
     controller: Option<Addr>,
     is_controller: bool,
 
+    /// The cluster state after the log entry at `applied`.
     state: Arc<State>,
-    /// What this broker knows about its cluster's ID.
     cluster_id: ClusterNumber,
     applied: Index,
-    /// Bytes of commands behind the last image, and the bytes of that image.
+    /// The size of the commands applied since we last took a snapshot.
     log_bytes: usize,
     snapshot_bytes: usize,
 
+    /// Identifies our latest registration. See [`crate::cluster::Member::life`].
     life: u64,
+    /// The number of the last envelope that we sent in this life.
     envelope_number: u64,
-    /// Commands that have not left, with the clients that wait for them.
+    /// The commands that we haven't sent yet.
     queue: CommandQueue,
     in_flight: Option<InFlight>,
 
     /// On the controller: the life and number of each broker's last envelope in this term.
     appended: BTreeMap<Addr, (u64, u64)>,
-    /// On the controller: when a broker has sent its last heartbeat.
+    /// On the controller: when we last heard from each broker.
     last_heartbeat: BTreeMap<Addr, LocalTime>,
 
-    /// What [`LOGS`] knows: the id of the topic, and the version of the partition.
+    /// The topic ID and epoch that we last sent to [`LOGS`] for each partition.
     announced: BTreeMap<TopicPartition, (u64, PartitionEpoch)>,
-    /// Whether [`LOGS`] has deleted what was deleted while this broker was away.
+    /// Whether we've told [`LOGS`] to remove the topics that were deleted while we were down.
     has_pruned: bool,
-    /// The replicas here that have lost records while this broker ran, with the ids of their topics.
+    /// The local replicas that have lost records since we started, with their topic IDs.
     damaged: BTreeMap<TopicPartition, u64>,
-    /// Whether the controller has to learn of one of them.
+    /// Whether we have to register again to tell the controller about one of those.
     must_report_loss: bool,
-    /// Whoever waits until this broker is registered.
+    /// The [`Ask::Ready`] operations that are still waiting.
     ready_waiters: Vec<OpId>,
 
     /// The groups that this broker coordinates and that have had members, by name.
     groups: BTreeMap<String, GroupEntry>,
-    /// The number in the next member's id: no earlier run of this broker has used it.
+    /// The counter for group members' IDs. It starts at the wall-clock time, so that a restarted
+    /// broker doesn't reuse an ID.
     next_member: u64,
 }
 
@@ -166,7 +170,8 @@ impl Node for Broker {
                 self.with_raft(cx, |raft, cx| raft.on_message(cx, from, msg));
             }
             Msg::Propose(envelope) if self.is_controller => {
-                // A broker that registers again has sent no heartbeat for a session, and must not be lost at once.
+                // This counts as a heartbeat. A broker that's registering again may have been
+                // silent for a whole session, and would otherwise be declared lost right away.
                 self.last_heartbeat.insert(from, cx.now());
                 self.append(cx, &envelope);
             }
@@ -249,7 +254,7 @@ impl Node for Broker {
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        // A command goes on without its client: an answer that nobody waits for is dropped.
+        // The client's command, if it has one, still goes ahead. Only the response is dropped.
         self.ready_waiters.retain(|waiter| *waiter != id);
         self.cancel_member(cx, id);
     }
@@ -258,7 +263,7 @@ impl Node for Broker {
 }
 
 impl Broker {
-    /// Runs a handler of Raft. What it reports is handled by [`Broker::finish`].
+    /// Runs one of Raft's handlers, and queues its events for [`Broker::finish_step`].
     fn with_raft(
         &mut self,
         cx: &mut Ctx<'_, Self>,
@@ -284,7 +289,8 @@ impl Broker {
         is_accepted
     }
 
-    /// Brings a command into the log. The client is answered when it is applied here.
+    /// Queues a client's command. The client gets its response when we apply the command, or a
+    /// timeout right away if the queue is full.
     fn submit(&mut self, cx: &mut Ctx<'_, Self>, command: Command, id: OpId) {
         if self.queue.is_full() {
             return cx.ret(id, Answer::Changed(Outcome::TimedOut));
@@ -292,7 +298,7 @@ impl Broker {
         self.queue.push_back((command, Some(id)));
     }
 
-    /// Whether this broker is the group's coordinator, as far as it knows.
+    /// Returns true if this broker is the group's coordinator, as far as it knows.
     fn coordinates(&self, me: Addr, group: &str) -> bool {
         self.is_registered(me) && self.state.coordinator(group) == Some(me)
     }

@@ -1,14 +1,18 @@
-//! [`State`]: what all brokers agree on. Each has a copy, and the Raft lab's reference keeps the copies equal. Provided.
+//! The cluster state: the brokers, topics, leaders and consumer groups that everyone agrees on.
 //!
-//! **How it works.** A broker puts its commands into an [`Envelope`] and brings it into Raft's log. Every broker applies the
-//! log in order. The rules for partitions are those of `dist_message_log::Partition`: who may lead, and which change of the
-//! in-sync replicas counts.
+//! [`State`] is a replicated state machine on top of the Raft lab's reference solution. A broker
+//! batches its commands into an [`Envelope`] and gets that into the log, which every broker applies
+//! in order. The lab's [`Partition`] decides who may lead, and which changes to the in-sync
+//! replicas are valid.
 //!
-//! An envelope counts once, however often it is in the log, and only while its broker is alive in the life that wrote it. So
-//! a broker that was declared lost has to register again, and nothing from before counts any more.
+//! Each time a broker registers, it starts a new incarnation, which the code calls a *life*. An
+//! envelope takes effect at most once, however often it's in the log, and only while the life that
+//! sent it lasts. A broker that was declared lost therefore has to register again.
 //!
-//! Commands and the state are stored. So a new command, or a new field of the state, is added at the end.
-//! A command never changes its meaning, because each start applies the stored commands again.
+//! # Compatibility
+//!
+//! Commands and the state are stored on disk, so add new variants and fields at the end. Never
+//! change what a command means, because every restart replays the stored ones.
 
 use crate::logs::Settings;
 use dist_message_log::{
@@ -22,50 +26,52 @@ use std::time::Duration;
 /// Where clients reach a broker.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Place {
-    /// A name or an address.
+    /// A host name or an IP address.
     pub host: String,
-    /// The port.
+    /// The TCP port.
     pub port: u16,
 }
 
 /// A broker that has registered.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Member {
-    /// The number of its registration: larger with each one.
+    /// Identifies its latest registration. It always increases, and is normally the Unix time of
+    /// the registration in microseconds.
     pub life: u64,
-    /// Its last envelope in this life.
+    /// The number of the last envelope applied in this life.
     pub number: u64,
-    /// Whether it has a session.
+    /// False once it has been declared lost.
     pub alive: bool,
     /// Where clients reach it.
     pub place: Place,
 }
 
-/// A topic.
+/// A topic's configuration and partitions.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Topic {
-    /// No other topic has had this number.
+    /// An ID that's never reused, even by a later topic with the same name.
     pub id: u64,
-    /// Its settings.
+    /// The settings that it was created with.
     pub settings: Settings,
     /// The brokers that new partitions are spread over.
     pub brokers: Vec<Addr>,
-    /// The replicas of a partition; at most as many as there are brokers.
+    /// The number of replicas per partition, which is at most the number of brokers.
     pub replication: usize,
-    /// Its partitions.
+    /// The partitions, by index.
     pub partitions: Vec<Partition>,
 }
 
 /// A consumer group, as it was when its last rebalance ended.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Roster {
+    /// The protocol type, such as `consumer`.
     pub(crate) kind: String,
     pub(crate) generation: Generation,
     pub(crate) leader: Option<MemberId>,
     pub(crate) members: BTreeMap<MemberId, Seat>,
 }
 
-/// What is stored of a `dist_message_log::GroupMember`.
+/// The stored part of a [`dist_message_log::GroupMember`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Seat {
     pub client: Client,
@@ -75,7 +81,7 @@ pub(crate) struct Seat {
     pub assignment: Bytes,
 }
 
-/// What a member's client calls itself, and its address.
+/// A group member's client ID and address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Client {
     pub(crate) id: String,
@@ -90,46 +96,49 @@ pub type Commits = Vec<(TopicPartition, Offset, String)>;
 pub struct Registration {
     /// Where clients reach it.
     pub place: Place,
-    /// The partitions of which it has every record that it has acknowledged, with the ids of
-    /// their topics.
+    /// The partitions for which it still has every record that it acknowledged, with their topic
+    /// IDs.
     pub complete: BTreeMap<TopicPartition, u64>,
 }
 
-/// A change that a broker asks for.
+/// A change to the cluster state. A leading `String` is the name of the topic or group.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
-    /// As [`Command::Register`], but other leaders keep their epochs. Logs of earlier releases
-    /// contain this command.
+    /// Like [`Command::Register`], except that other leaders keep their epochs. It only appears in
+    /// logs from earlier releases.
     Start(Registration),
-    /// This broker, in this life, has sent no heartbeat for a session.
+    /// Ends the given life of a broker, because its session has expired.
     Lost(Addr, u64),
-    /// Creates a topic, which has no partition yet.
+    /// Creates a topic with the given number of partitions. [`Topic::partitions`] must be empty.
     Create(String, Topic, u32),
-    /// Gives a topic more partitions, up to this number.
+    /// Adds partitions to a topic until it has the given number.
     Grow(String, u32),
-    /// Deletes a topic.
+    /// Deletes a topic, and the offsets committed for it.
     Delete(String),
-    /// The partition's leader proposes other in-sync replicas.
+    /// Proposes a new set of in-sync replicas, on behalf of the partition's leader.
     Alter(TopicPartition, AlterPartition),
-    /// Takes a number that no other producer has.
+    /// Allocates a unique producer ID.
     NewProducer,
-    /// Offsets without metadata, of any topic. Logs of earlier releases contain this command.
+    /// Commits offsets without metadata, even for unknown topics. It only appears in logs from
+    /// earlier releases.
     BareCommit(String, Vec<(TopicPartition, Offset)>),
-    /// A group's coordinator deletes the group and its offsets.
+    /// Deletes a group and its offsets.
     Forget(String),
-    /// A group's coordinator commits offsets.
+    /// Commits a group's offsets.
     Commit(String, Commits),
-    /// A group's coordinator stores its members.
+    /// Stores a group's members.
     Roster(String, Roster),
-    /// Gives the cluster this id, unless it has one.
+    /// Sets the cluster's ID, unless it already has one.
     Identify(u64),
-    /// The broker has started, was declared lost, or has lost records. Each of its partitions
-    /// that has a leader begins a new leader epoch. This command comes alone.
+    /// Starts a new life for a broker that has started, was declared lost, or has lost records.
+    /// Each of its partitions that has a leader moves to a new leader epoch. This must be the only
+    /// command in its envelope.
     Register(Registration),
 }
 
 impl Command {
-    /// The group, if only its coordinator may give this command.
+    /// Returns the group that this command changes, if any. Only that group's coordinator may send
+    /// it.
     pub fn group(&self) -> Option<&str> {
         match self {
             Command::BareCommit(group, _) | Command::Commit(group, _) => Some(group),
@@ -139,19 +148,20 @@ impl Command {
     }
 }
 
-/// What has become of a command.
+/// The result of a command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Outcome {
-    /// It has its effect.
+    /// The command succeeded.
     Done,
     /// The offsets are stored.
     Committed {
-        /// These partitions do not exist. Their offsets would make the group skip records of a later topic of that name.
+        /// The partitions that were skipped because they don't exist. Storing their offsets would
+        /// make the group miss records in a later topic with the same name.
         unknown: BTreeSet<TopicPartition>,
     },
-    /// The new producer's number.
+    /// The new producer's ID.
     Producer(u64),
-    /// There is a topic of this name already; or the group has members, and stays.
+    /// The topic already exists, or the group can't be deleted because it has members.
     Exists,
     /// There is no such topic or group.
     Missing,
@@ -161,23 +171,23 @@ pub enum Outcome {
     TimedOut,
 }
 
-/// Commands of one broker.
+/// A batch of commands from one broker, which makes up one entry in the Raft log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Envelope {
-    /// The broker.
+    /// The sender.
     pub from: Addr,
-    /// Its life.
+    /// The sender's [`Member::life`].
     pub life: u64,
-    /// The number of the envelope in this life.
+    /// The envelope's sequence number within that life, for detecting duplicates.
     pub number: u64,
-    /// In order.
+    /// The commands, in the order in which they're applied.
     pub commands: Vec<Command>,
 }
 
-/// What all brokers agree on.
+/// The replicated state of the cluster.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct State {
-    /// The brokers.
+    /// Every broker that has ever registered.
     pub members: BTreeMap<Addr, Member>,
     /// The topics, by name.
     pub topics: BTreeMap<String, Topic>,
@@ -185,19 +195,20 @@ pub struct State {
     pub offsets: BTreeMap<String, BTreeMap<TopicPartition, Offset>>,
     next_topic: u64,
     next_producer: u64,
-    /// The leader epoch of a new partition before it has a leader. It is larger than all of the deleted topics: what is
-    /// left of them never counts in a new topic of the same name.
+    /// The leader epoch that a new partition starts from. It's higher than any epoch of a deleted
+    /// topic, so that leftovers from one are never valid in a new topic with the same name.
     first_epoch: LeaderEpoch,
-    /// The metadata of committed offsets, by group and partition, unless it is empty.
+    /// The nonempty metadata of committed offsets, by group and partition.
     pub metadata: BTreeMap<(String, TopicPartition), String>,
     /// The groups that have had members.
     pub rosters: BTreeMap<String, Roster>,
-    /// The id of the cluster; 0 until it has one.
+    /// The cluster's ID, or 0 until it has one.
     pub id: u64,
 }
 
 impl State {
-    /// Applies an envelope; `None` if it does not count.
+    /// Applies an envelope, and returns the outcome of each command. Returns `None` if the envelope
+    /// is a duplicate, or isn't from its sender's current life.
     pub fn apply(&mut self, envelope: &Envelope) -> Option<Vec<Outcome>> {
         let from = envelope.from;
         let life = envelope.life;
@@ -223,6 +234,7 @@ impl State {
         )
     }
 
+    /// Starts a new life for `broker`. Returns false if `life` isn't newer than its last one.
     fn register(
         &mut self,
         broker: Addr,
@@ -252,8 +264,9 @@ impl State {
                 let complete_topic = complete.get(&TopicPartition::new(name, index));
                 let other_leader = partition.leader.filter(|leader| *leader != broker);
                 partition.started(broker, complete_topic == Some(&topic.id), &alive);
-                // The leader remembers fetches for records that this broker may have lost, and
-                // answers to its last run can be under way. Neither counts in a new epoch.
+                // The leader remembers fetches of records that this broker may have lost, and
+                // responses to its previous run may still be in flight. A new epoch invalidates
+                // both.
                 if new_epochs && let Some(leader) = other_leader {
                     partition.appoint(leader, &alive);
                 }
@@ -308,12 +321,14 @@ impl State {
                 }
             }
             Command::NewProducer => {
-                // A life is the time of a start. So a broker that has lost its data gives out no id a second time.
+                // A life is a timestamp, so even a broker that has lost its data won't hand out the
+                // same ID twice.
                 self.next_producer = self.next_producer.max(self.members[&from].life) + 1;
                 return Outcome::Producer(self.next_producer);
             }
             Command::Identify(id) if self.id == 0 => self.id = *id,
             Command::Identify(_) => {}
+            // The remaining commands must come from their group's coordinator.
             _ if command.group().and_then(|group| self.coordinator(group)) != Some(from) => {
                 return Outcome::NotCoordinator;
             }
@@ -372,6 +387,8 @@ impl State {
         }
     }
 
+    /// Adds partitions until the topic has `partitions` of them, and places their replicas
+    /// round-robin. Returns false if the topic doesn't exist.
     fn grow(&mut self, name: &str, partitions: u32) -> bool {
         let alive = self.alive();
         let Some(topic) = self.topics.get_mut(name) else {
@@ -395,8 +412,8 @@ impl State {
         true
     }
 
-    /// Producers with a smaller id can have written to a log that is gone: to a deleted topic, or to an earlier run of
-    /// `broker` without its data.
+    /// Returns the lowest producer ID that can't have written to a log that no longer exists. An
+    /// older producer may have written to a deleted topic, or to `broker` before it lost its data.
     pub fn first_new_producer(&self, broker: Addr) -> u64 {
         let started = self.members.get(&broker).map_or(0, |member| member.life);
         if self.first_epoch == LeaderEpoch::default() {
@@ -406,7 +423,7 @@ impl State {
         }
     }
 
-    /// The brokers that have a session.
+    /// Returns the registered brokers that haven't been declared lost.
     pub fn alive(&self) -> BTreeSet<Addr> {
         self.members
             .iter()
@@ -415,7 +432,8 @@ impl State {
             .collect()
     }
 
-    /// The broker that coordinates a group. If it is lost, its groups are spread over the others.
+    /// Chooses a group's coordinator among the live brokers. This uses rendezvous hashing, so a
+    /// lost broker's groups are spread over the others.
     pub fn coordinator(&self, group: &str) -> Option<Addr> {
         self.alive()
             .into_iter()
@@ -423,7 +441,8 @@ impl State {
     }
 }
 
-/// FNV-1a, with the bits of the last bytes spread over the number.
+/// Hashes a group and a broker with FNV-1a, and mixes the result so that the last bytes affect the
+/// high bits too.
 fn weight(group: &str, broker: Addr) -> u64 {
     let bytes = broker.0.to_le_bytes().into_iter().chain(group.bytes());
     let hash = bytes.fold(0xcbf2_9ce4_8422_2325u64, |hash, byte| {

@@ -1,24 +1,28 @@
-//! `log-server`: the message log behind Kafka's protocol. Provided. `README.md` says what it serves and refuses.
+//! A broker that puts the message-log lab behind Kafka's protocol. We provide all of this code, and
+//! `README.md` lists what it supports.
 //!
-//! | file | what is there |
+//! | module | contents |
 //! |---|---|
-//! | `cluster.rs` | what all brokers agree on: topics, leaders, groups and their offsets |
-//! | `broker.rs` | the node of one process: Raft below, consumer groups above |
-//! | `logs.rs` | the partitions, each with its replica and its files |
-//! | `api.rs` | Kafka's requests: which versions are served, and by whom |
-//! | `net.rs` | connections |
-//! | `main.rs` | the program: its options |
+//! | [`net`] | startup and client connections |
+//! | [`api`] | Kafka's requests and their handlers |
+//! | [`logs`] | the local partitions, each with a replica and its files |
+//! | [`broker`] | the node that runs Raft and coordinates consumer groups |
+//! | [`cluster`] | the replicated state: topics, leaders, groups and their offsets |
 //!
-//! **One request.** A producer's batch comes to `net/connection.rs`, which finds its end. `api/produce.rs` checks it and asks the
-//! partition (`logs.rs`), whose replica appends it. The followers' fetches come through `broker.rs`. When all in-sync replicas
-//! have the batch, the replica answers, and the answer goes the same way back. Creating a topic is a command to all brokers
-//! instead: `broker/commands.rs` brings it into Raft's log.
+//! # The path of a request
 //!
-//! This is the first place in the workbook where one pattern carries another: the controller's storage is the Raft lab's
-//! reference, as Kafka does it with KRaft.
+//! `net/connection.rs` reads a producer's request. `api/produce.rs` validates the batch and passes
+//! it to the partition in `logs.rs`, whose replica appends it. The followers' fetches arrive
+//! through `broker.rs`. Once every in-sync replica has the batch, the response goes back the same
+//! way. Creating a topic concerns all brokers, so `broker/commands.rs` puts it in the Raft log
+//! instead.
 //!
-//! `main.rs` has the same modules and is compiled three times: here over the reference, in the solution's package,
-//! and in the lab's over what a learner wrote. So this source uses the public interface of `dist_message_log` only.
+//! This is the first time in the workbook that one lab builds on another. The controller stores its
+//! state with the Raft lab's reference solution, much as Kafka does with KRaft.
+//!
+//! `main.rs` has the command line and declares the same modules. It's compiled three times: in this
+//! package and the solution's against the reference solution, and in the lab's package against the
+//! learner's code. That's why the server may only use the public interface of `dist_message_log`.
 
 pub mod api;
 pub mod broker;

@@ -1,26 +1,28 @@
-//! [`Logs`]: the partitions of this broker, each a [`Replica`](dist_message_log::Replica) on real files. Provided.
+//! Runs this broker's partitions, each as one of the lab's [`Replica`](dist_message_log::Replica)s
+//! on real files.
 //!
-//! **How it works.** A client's request, another broker's message or a timer runs the replica's handler at once, on the
-//! server's one thread. Then the effects are carried out in order: a write goes to the operating system, an answer to its
-//! client. Effects behind a `sync` wait until a thread of the disk has done it, and one `fsync` serves all that wait for it.
+//! A request, a message or a timer calls the replica's handler directly, on the server's only
+//! thread. Its effects then run in order: writes go to the operating system, and responses go to
+//! clients. The effects after a `sync` are held until a background thread has finished it, and one
+//! `fsync` covers everything that's waiting for it.
 //!
-//! **Trade-offs.** `node::shell` keeps a node's files in memory, which suits a table and no log. Here memory holds the end of each
-//! log, and older records are read from their segment when a consumer or a follower asks for them.
+//! We don't use `node::shell` for this, because it keeps all of a node's files in memory. That
+//! suits a table, but not a log. Here, only the tail of each log is in memory, and older records
+//! are read from their segment on demand.
 //!
-//! | file | what is there |
+//! | file in `logs/` | contents |
 //! |---|---|
-//! | `logs.rs` | [`Logs`]: open, ask, delete |
-//! | `logs/tasks.rs` | timers, the disk's thread, the search for old records |
-//! | `logs/hosted.rs`, `logs/held.rs` | one partition: a step of its replica, and the effects in order |
-//! | `logs/producers.rs` | which batches of idempotent producers it is given |
-//! | `logs/reads.rs` | the records for its consumers and followers |
-//! | `logs/files.rs`, `logs/files/folder.rs`, `logs/disk.rs` | its files, as handlers see them and on the disk |
-//! | `logs/content.rs`, `logs/recent.rs` | one file, and its end in memory |
-//! | `logs/opened.rs` | opening a log one segment at a time |
-//! | `logs/summary.rs` | what a start reads in place of an old segment |
-//! | `logs/found.rs` | what an earlier run has left in the folder |
-//! | `logs/settings.rs` | a topic's settings |
-//! | `logs/asked.rs` | an answer that comes later |
+//! | `tasks.rs` | background tasks for timers, syncs and retention |
+//! | `hosted.rs`, `held.rs` | running one replica's handlers, and ordering their effects |
+//! | `producers.rs` | extra rules for idempotent producers |
+//! | `reads.rs` | reading records for consumers and followers |
+//! | `files.rs`, `files/folder.rs`, `disk.rs` | one partition's files |
+//! | `content.rs`, `recent.rs` | one file, and its cached tail |
+//! | `opened.rs` | opening a log one segment at a time |
+//! | `summary.rs` | the files that save us from reading old segments at startup |
+//! | `found.rs` | the layout of the data directory |
+//! | `settings.rs` | a topic's settings |
+//! | `asked.rs` | the future for a replica's response |
 
 mod asked;
 mod content;
@@ -57,21 +59,22 @@ use std::time::{Duration, UNIX_EPOCH};
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::Instant;
 
-/// The controller, to the replicas. The broker in this process speaks for it.
+/// The address that replicas use for the controller. The local broker stands in for it.
 pub const CONTROLLER: Addr = Addr(0);
 
-/// How partitions are run.
+/// The configuration of [`Logs`].
 #[derive(Clone, Debug)]
 pub struct LogsConfig {
-    /// This broker.
+    /// This broker's ID.
     pub me: Addr,
-    /// The folder above those of the partitions; `None` keeps everything in memory.
+    /// The data directory, or `None` to keep everything in memory.
     pub data: Option<PathBuf>,
-    /// Each partition's replica.
+    /// The configuration that every replica starts with.
     pub replica: ReplicaConfig,
 }
 
-/// The partitions of this broker. Clones are handles to the same ones; they live inside a [`tokio::task::LocalSet`].
+/// A cloneable handle to this broker's partitions. It must be used inside a
+/// [`tokio::task::LocalSet`].
 #[derive(Clone)]
 pub struct Logs {
     inner: Rc<Inner>,
@@ -88,20 +91,22 @@ struct Inner {
 struct State {
     partitions: BTreeMap<TopicPartition, Hosted>,
     next_op: u64,
-    /// Each partition's timers, and all of them in order.
+    /// When each timer fires.
     timers: BTreeMap<(TopicPartition, Timer), Instant>,
+    /// The same timers, earliest first.
     deadlines: BTreeSet<(Instant, (TopicPartition, Timer))>,
     failure: Option<ShellError>,
-    /// Held while this process uses the folder.
+    /// Keeps other processes out of the data directory.
     lock: Option<FolderLock>,
 }
 
-/// A message of a replica to another broker.
+/// A replica's outgoing message, with its partition and its destination.
 pub type Outgoing = (TopicPartition, Addr, Msg);
 
-/// What a partition gives work to.
+/// The channels from the partitions to the broker and the background tasks.
 struct Links {
     outgoing: mpsc::UnboundedSender<Outgoing>,
+    /// The partitions that have asked for a sync.
     unsynced: RefCell<BTreeSet<TopicPartition>>,
     sync_requested: Notify,
     timers_changed: Notify,
@@ -110,7 +115,7 @@ struct Links {
 
 impl Links {
     fn send(&self, partition: &TopicPartition, to: Addr, msg: Msg) {
-        // The broker registers for all its replicas, and knows the state of each.
+        // The broker registers on behalf of all its replicas, and already knows their state.
         if to == CONTROLLER && !matches!(msg, Msg::AlterPartition(_)) {
             return;
         }
@@ -124,7 +129,8 @@ impl Links {
 }
 
 impl Logs {
-    /// No partition yet. The messages of the replicas come out of the other end.
+    /// Creates an empty set of partitions, and starts the background tasks. Also returns the
+    /// receiver for the replicas' outgoing messages.
     pub fn new(config: LogsConfig) -> (Logs, mpsc::UnboundedReceiver<Outgoing>) {
         let (outgoing, messages) = mpsc::unbounded_channel();
         let links = Links {
@@ -146,8 +152,8 @@ impl Logs {
         (logs, messages)
     }
 
-    /// Opens what an earlier run has left in the folder. Returns the partitions of which every record is there that this
-    /// broker has acknowledged, with the ids of their topics.
+    /// Locks the data directory and opens the partitions in it. Returns the ones that still have
+    /// every record that this broker acknowledged, with their topic IDs.
     pub fn find(&self) -> Result<BTreeMap<TopicPartition, u64>, ShellError> {
         let Some(data) = &self.inner.config.data else {
             return Ok(BTreeMap::new());
@@ -170,7 +176,8 @@ impl Logs {
             .collect())
     }
 
-    /// All brokers agree on this state of a partition: serves it accordingly.
+    /// Passes the cluster's latest state for a partition to its replica. This creates the partition
+    /// if necessary, and replaces one from a deleted topic with the same name.
     pub fn serve(&self, partition: &TopicPartition, served: Served) {
         let state = &self.inner.state;
         let known = state
@@ -193,14 +200,15 @@ impl Logs {
         }
     }
 
-    /// Deletes all partitions but these: their topics were deleted.
+    /// Removes every partition except these, to clean up after deleted topics.
     pub fn keep(&self, partitions: &BTreeSet<TopicPartition>) {
         let topic_id = |partition: &TopicPartition| {
             Some(self.inner.state.borrow().partitions.get(partition)?.topic)
         };
         let live_topics: BTreeSet<u64> = partitions.iter().filter_map(topic_id).collect();
         for partition in self.partitions().difference(partitions) {
-            // If its topic still exists, somebody has copied a directory to this name.
+            // If the topic still exists, this is a copy that somebody made, so leave its files
+            // alone.
             if topic_id(partition).is_some_and(|id| live_topics.contains(&id)) {
                 self.close(partition);
             } else {
@@ -219,8 +227,8 @@ impl Logs {
             .collect()
     }
 
-    /// Opens a partition that was found in a folder, or makes it. What is there of an earlier topic of this name goes first: `topic`
-    /// is its id.
+    /// Opens the partition in `dir`, or creates it if `dir` is `None`. `topic` is its topic's ID.
+    /// Does nothing if the partition is already open.
     fn open(&self, partition: &TopicPartition, topic: u64, dir: Option<PathBuf>) {
         let state = &mut *self.inner.state.borrow_mut();
         if state.failure.is_some() || state.partitions.contains_key(partition) {
@@ -250,7 +258,7 @@ impl Logs {
         }
     }
 
-    /// Deletes a partition and its files. Whoever waits for a record of it is told that it is gone.
+    /// Deletes a partition and its files. Its pending requests resolve to `None`.
     fn delete(&self, partition: &TopicPartition) {
         if let Some(Err(err)) = self.close(partition).map(found::delete) {
             self.fail(&mut self.inner.state.borrow_mut(), err);
@@ -266,7 +274,8 @@ impl Logs {
         hosted.files.dir().map(Path::to_path_buf)
     }
 
-    /// Asks a partition's replica, now.
+    /// Sends a request to a partition's replica. The request starts right away, even before the
+    /// returned future is polled.
     pub fn ask(&self, partition: &TopicPartition, request: Request) -> Asked {
         Asked {
             logs: self.clone(),
@@ -275,6 +284,7 @@ impl Logs {
         }
     }
 
+    /// Starts an operation on a replica, or returns `None` if the partition isn't here.
     fn start_op(&self, partition: &TopicPartition, op: Op) -> Option<PendingOp> {
         let (sender, receiver) = oneshot::channel();
         let id = {
@@ -292,7 +302,6 @@ impl Logs {
         Some((id, receiver))
     }
 
-    /// The client of an open request went away.
     fn cancel(&self, partition: &TopicPartition, id: OpId) {
         if let Some(hosted) = self.inner.state.borrow_mut().partitions.get_mut(partition) {
             hosted.clients.remove(&id);
@@ -300,19 +309,21 @@ impl Logs {
         self.step(partition, Input::Cancel(id));
     }
 
-    /// A message of another broker, or of the controller.
+    /// Delivers a message from another broker, or from the controller.
     pub fn deliver(&self, partition: &TopicPartition, from: Addr, msg: Msg) {
         self.step(partition, Input::Message(from, msg));
     }
 
-    /// A partition's records from the first one to the high watermark; `None` if it is not served here.
+    /// Returns the offsets from the start of a partition's log to its high watermark, or `None` if
+    /// we don't serve it.
     pub fn readable(&self, partition: &TopicPartition) -> Option<Range<Offset>> {
         let state = self.inner.state.borrow();
         let log = state.partitions.get(partition)?.log()?;
         Some(log.start()..log.high_watermark())
     }
 
-    /// An offset before which no record of a partition has this timestamp or a later one; `None` if it is not served here.
+    /// Returns an offset before which every record is older than `time`, or `None` if we don't
+    /// serve the partition.
     pub fn first_since(&self, partition: &TopicPartition, time: i64) -> Option<Offset> {
         let state = self.inner.state.borrow();
         let log = state.partitions.get(partition)?.log()?;
@@ -320,7 +331,7 @@ impl Logs {
         Some(segment.map_or(log.end(), |segment| segment.base_offset))
     }
 
-    /// Bytes that were read from the disk since the partitions were opened.
+    /// Returns how many bytes have been read from disk since the partitions were opened.
     pub fn bytes_read(&self) -> u64 {
         let state = self.inner.state.borrow();
         state
@@ -330,7 +341,7 @@ impl Logs {
             .sum()
     }
 
-    /// Runs a handler, if the partition is here.
+    /// Runs a replica's handler, unless the partition isn't here or the server has failed.
     fn step(&self, partition: &TopicPartition, input: Input<Msg, Timer, Op>) {
         let state = &mut *self.inner.state.borrow_mut();
         if state.failure.is_some() {
@@ -355,10 +366,11 @@ impl Logs {
         }
     }
 
-    /// Stops all partitions in an orderly way: what they have is on the disk, and the next start needs no checks.
+    /// Shuts the partitions down cleanly, so that their records are on disk and the next start
+    /// doesn't have to check them.
     ///
-    /// A partition whose crash the controller does not know yet is left as it is. After an orderly
-    /// stop it would count as complete, and could lead without the records that it has lost.
+    /// This skips a partition whose last crash the controller doesn't know about yet. After a clean
+    /// shutdown it would count as complete, and could lead without the records that it lost.
     pub async fn stop(&self) {
         let mut partitions = self.partitions();
         partitions.retain(|partition| {
@@ -368,17 +380,18 @@ impl Logs {
         let stop = |partition| self.start_op(&partition, Op::Stop);
         let stops: Vec<_> = partitions.into_iter().filter_map(stop).collect();
         for (_, stopped) in stops {
-            // An error means that a disk has failed: `stopped` says it.
+            // An error means that a disk failed, which `failure` reports.
             let _ = stopped.await;
         }
     }
 
-    /// Why no partition is served any more, if it is so: a broken or a full disk, a file that cannot be opened, or a panic.
+    /// Returns the error that stopped all partitions, if there was one: a broken or full disk, a
+    /// file that can't be opened, or a panic.
     pub fn failure(&self) -> Option<ShellError> {
         self.inner.state.borrow().failure.clone()
     }
 
-    /// Waits for [`Logs::failure`].
+    /// Waits until there's a [`Logs::failure`], and returns it.
     pub async fn failed(&self) -> ShellError {
         loop {
             let failed = self.inner.links.failed.notified();
@@ -389,6 +402,7 @@ impl Logs {
         }
     }
 
+    /// Stops all partitions and drops their pending requests. Only the first error is kept.
     fn fail(&self, state: &mut State, err: ShellError) {
         state.failure.get_or_insert(err);
         for hosted in state.partitions.values_mut() {

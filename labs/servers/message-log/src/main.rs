@@ -1,4 +1,5 @@
-//! `log-server`: a broker that speaks Kafka's protocol. Options only; see `net.rs`.
+//! The command line of `log-server`, a broker that speaks Kafka's protocol. This file parses the
+//! options and binds the sockets. The server itself starts in `net.rs`.
 
 #![allow(dead_code)] // The library shares these modules, and only its tests use some items.
 
@@ -79,6 +80,7 @@ fn parse_arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     Ok(Arguments { listen, config })
 }
 
+/// Parses `1=HOST:PORT,2=HOST:PORT,…` into each broker's address. IDs start at 1.
 fn parse_peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
     let mut peers = BTreeMap::new();
     for entry in text.split(',') {
@@ -101,6 +103,7 @@ fn parse_peers(text: &str) -> Result<BTreeMap<u32, String>, String> {
     Ok(peers)
 }
 
+/// Binds the listeners for clients and for the other brokers, and runs the server until `stop`.
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     let Arguments {
         listen: address,

@@ -1,19 +1,20 @@
-//! The broker on a socket. Provided.
+//! Starts the broker and connects it to the network.
 //!
-//! **How it works.** One thread. A connection's requests are answered one after another, as Kafka does it, so their
-//! answers have the order of the requests. While an answer is due, the connection goes on reading, so that it notices a
-//! client that has gone away: its request is then cancelled.
+//! Everything runs on one thread. As in Kafka, a connection handles one request at a time, so
+//! responses come back in order. It keeps reading while a request is pending, so that it can cancel
+//! the request if the client disconnects.
 //!
-//! **Bounds.** The length of a request ([`NetConfig::max_request`]), the number of connections, and what all of them
-//! together hold of requests and of answers that were not taken ([`NetConfig::max_buffered`]). A client that stops
-//! in the middle of a request or of an answer is closed after [`NetConfig::patience`]; an idle one may stay, and costs no buffer.
+//! # Limits
 //!
-//! | file | what is there |
+//! [`NetConfig`] limits the size of a request, the number of connections, and the total size of
+//! their buffers. A client that stalls in the middle of a request or a response is disconnected
+//! after [`NetConfig::patience`]. An idle client may stay, and doesn't need a buffer.
+//!
+//! | file | contents |
 //! |---|---|
-//! | `net.rs` | [`run`]: accept, serve, stop; [`Server`] |
-//! | `net/connection.rs` | one client: read, ask, write |
-//! | `net/carry.rs` | the replicas' messages on their way to the broker |
-//! | `net/fetches.rs` | the followers' fetches, without copies |
+//! | `net/connection.rs` | the loop that serves one client |
+//! | `net/carry.rs` | passing messages between the replicas and the broker |
+//! | `net/fetches.rs` | queueing and deduplicating followers' fetches |
 
 mod carry;
 mod connection;
@@ -40,28 +41,30 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio::task::{JoinSet, LocalSet};
 
-/// How the server is run.
+/// The server's configuration.
 #[derive(Clone, Debug)]
 pub struct NetConfig {
-    /// The number of this broker.
+    /// This broker's ID.
     pub id: u32,
-    /// All brokers of the cluster, by number: `host:port` for what they send each other. Empty for a broker that is alone.
+    /// The `host:port` that each broker uses for traffic within the cluster, by ID. It's empty for
+    /// a standalone broker.
     pub peers: BTreeMap<u32, String>,
-    /// A broker that has sent no heartbeat for this long is lost.
+    /// How long a broker may go without a heartbeat before it's declared lost.
     pub session: Duration,
-    /// The smallest time without the controller after which another one is elected; the largest is twice as long.
+    /// The minimum timeout for electing a new controller. The maximum is twice as long.
     pub election: Duration,
-    /// The folder in which its state survives a restart; `None` keeps it in memory.
+    /// The data directory, or `None` to keep everything in memory.
     pub data: Option<PathBuf>,
-    /// The most connections at one time.
+    /// The maximum number of open connections.
     pub max_clients: usize,
-    /// How long a client may take nothing of an answer, or send nothing of the rest of a request, before it is closed.
+    /// How long a client may stall in the middle of a request or a response before it's
+    /// disconnected.
     pub patience: Duration,
-    /// The longest request with records, in bytes. Others have at most 1 MiB.
+    /// The maximum size of a Produce request, in bytes. Other requests are limited to 1 MiB.
     pub max_request: usize,
-    /// Bytes of requests and of answers that were not taken, of all connections together.
+    /// How many bytes requests and unread responses may use, across all connections.
     pub max_buffered: usize,
-    /// What an acknowledgement means.
+    /// Whether a batch is synced before it's acknowledged.
     pub flush: Flush,
 }
 
@@ -91,7 +94,7 @@ impl NetConfig {
         }
     }
 
-    /// This broker and all of its cluster, as in `broker 1 of [1, 2, 3]`.
+    /// Names this broker and its cluster, as in `broker 1 of [1, 2, 3]`.
     fn describe_broker(&self) -> String {
         let members: Vec<u32> = self.members().iter().map(|member| member.0).collect();
         format!("broker {} of {members:?}", self.id)
@@ -104,9 +107,10 @@ impl NetConfig {
         replica.log.index_interval = 16 << 10;
         replica.lag_max = self.session;
         replica.retry_after = self.session / 10;
-        // A request is repeated after this time, so the answers for all partitions that are behind have to fit in it.
+        // A follower retries after `retry_after`, so the responses for all of its lagging
+        // partitions have to be small enough to arrive by then.
         replica.fetch_bytes = 128 << 10;
-        // The broker sends them for all its replicas.
+        // The broker sends heartbeats on behalf of all its replicas.
         replica.heartbeat = Duration::from_secs(3600);
         replica.intact = self.data.as_deref().is_some_and(is_intact);
         replica
@@ -129,24 +133,24 @@ impl NetConfig {
     }
 }
 
-/// Bytes that one read takes at most.
+/// The size of the shared read buffer.
 const SCRATCH_BYTES: usize = 64 << 10;
 
-/// The longest message between brokers: the longest batch, and more.
+/// The limit on a message between brokers. It leaves plenty of room for the largest batch.
 const MAX_FRAME_BYTES: usize = 64 << 20;
 
-/// What all connections share.
+/// The state that all connections share.
 struct Shared {
     host: Rc<Host>,
     config: NetConfig,
-    /// Where bytes are read to: an idle connection has no buffer of its own.
+    /// The buffer that connections read into, so that an idle one doesn't need its own.
     scratch: RefCell<Vec<u8>>,
     /// See [`NetConfig::max_buffered`].
     buffered: Cell<usize>,
 }
 
-/// Serves clients of `clients` until `shutdown` is ready, and the other brokers on `members`. An error if the node could not
-/// start or had to stop: a broken or full disk.
+/// Serves clients on `clients` and the other brokers on `members`, until `shutdown` completes.
+/// Fails if the broker can't start or has to stop, for example because the disk is broken or full.
 pub async fn run(
     clients: TcpListener,
     members: Option<TcpListener>,
@@ -155,7 +159,7 @@ pub async fn run(
 ) -> Result<(), ShellError> {
     prime_allocator();
     let server = async move {
-        // A task of its own: what waits here would be looked at again after every event of a client.
+        // Spawn a separate task, because this future is polled again after every client event.
         let task = tokio::task::spawn_local(serve(clients, members, config, shutdown));
         task.await
             .unwrap_or_else(|err| Err(ShellError::Panicked(err.to_string())))
@@ -163,11 +167,14 @@ pub async fn run(
     LocalSet::new().run_until(server).await
 }
 
-/// Freed memory that the process keeps for the next long requests.
+/// The size of the block that [`prime_allocator`] frees.
 const ALLOCATOR_BLOCK_BYTES: usize = 16 << 20;
 
-/// The C library of Linux returns free memory to the system as soon as there is twice as much as its largest block was. Each batch of
-/// 200 kB would have to fetch its pages again, which takes longer than everything else. So one larger block comes first.
+/// Allocates and frees one large block, so that the allocator holds on to memory between requests.
+///
+/// On Linux, the C library returns free memory to the system once there's twice as much as its
+/// largest block so far. Every 200 kB batch would then have to fault its pages in again, which
+/// takes longer than everything else.
 fn prime_allocator() {
     drop(std::hint::black_box(Vec::<u8>::with_capacity(
         ALLOCATOR_BLOCK_BYTES,
@@ -208,14 +215,15 @@ async fn serve(
     result
 }
 
-/// A server without a socket: [`run`] brings it streams, and so do tests. It lives inside a [`LocalSet`].
+/// A running broker. It has no listener for clients, because [`run`] and the tests pass it streams.
+/// It must be used inside a [`LocalSet`].
 #[derive(Clone)]
 pub struct Server {
     shared: Rc<Shared>,
 }
 
 impl Server {
-    /// Boots the node, which reads its folder if it has one. `place` is where clients reach it.
+    /// Boots the broker, from its data directory if it has one. `place` is where clients reach it.
     pub fn start(config: NetConfig, place: Place) -> Result<Server, ShellError> {
         let me = Addr(config.id);
         let (logs, outgoing) = Logs::new(LogsConfig {
@@ -262,13 +270,14 @@ impl Server {
         Ok(Server { shared })
     }
 
-    /// Takes messages of the other brokers on this listener.
+    /// Starts accepting connections from the other brokers.
     pub fn listen(&self, members: TcpListener) {
         let broker = self.shared.host.broker.clone();
         tokio::task::spawn_local(async move { broker.listen(members, MAX_FRAME_BYTES).await });
     }
 
-    /// Waits until this broker is registered: it knows all topics, and the others know it.
+    /// Waits until this broker is registered, which means that it knows every topic, and the other
+    /// brokers know about it.
     pub async fn ready(&self) {
         let registered = self.shared.host.broker.call(Ask::Ready).await;
         if registered.is_ok()
@@ -278,7 +287,7 @@ impl Server {
         }
     }
 
-    /// Serves one client on this machine until it goes away or is closed.
+    /// Serves one client, which is treated as local, until the connection ends.
     pub async fn talk(&self, stream: impl AsyncRead + AsyncWrite + Unpin) {
         let client = Ipv4Addr::LOCALHOST.into();
         let server = Ipv4Addr::LOCALHOST.into();
@@ -286,19 +295,19 @@ impl Server {
         connection.run().await;
     }
 
-    /// Writes what waits for the disk, and stops the node.
+    /// Flushes pending writes, and stops the broker.
     pub async fn stop(&self) -> Result<(), ShellError> {
         self.logs().stop().await;
         self.shared.host.broker.shutdown().await?;
         self.logs().failure().map_or(Ok(()), Err)
     }
 
-    /// Its partitions.
+    /// Returns this broker's partitions.
     pub fn logs(&self) -> &Logs {
         &self.shared.host.logs
     }
 
-    /// Bytes that all connections hold now: see [`NetConfig::max_buffered`].
+    /// Returns how much of [`NetConfig::max_buffered`] is in use.
     pub fn buffered(&self) -> usize {
         self.shared.buffered.get()
     }
@@ -324,7 +333,7 @@ async fn accept(listener: &TcpListener, server: &Server, connections: &mut JoinS
             biased;
             Some(_) = connections.join_next() => {}
             (stream, client) = node::shell::accept(listener) => {
-                // Kafka's protocol has no word for a full server: the connection is closed.
+                // Kafka's protocol has no error for a full server, so we close the connection.
                 let shared = &server.shared;
                 let has_room = connections.len() < shared.config.max_clients;
                 if has_room && spare_files.allow(&stream) && let Ok(server) = stream.local_addr() {

@@ -1,6 +1,7 @@
-//! Which batches are accepted. Every record is read first, because a consumer cannot get past a malformed one.
+//! Validates the record batches that producers send.
 //!
-//! `dist_message_log::Batch` describes the bytes of the header.
+//! We decompress and parse every record before we store a batch, because a consumer can't get past
+//! a malformed one. See [`Batch`] for the layout of the header.
 
 use super::produce::NO_TRANSACTIONS;
 use bytes::Buf;
@@ -12,10 +13,10 @@ use std::io::Read;
 use std::ops::Range;
 use std::time::{Duration, UNIX_EPOCH};
 
-/// The most bytes of a batch, and of its records without compression.
 const MAX_BATCH_BYTES: usize = 16 << 20;
 const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
-/// How far a record may be in the future: `message.timestamp.after.max.ms` of Kafka. A later one would block retention.
+/// How far in the future a record's timestamp may be (Kafka's `message.timestamp.after.max.ms`). A
+/// later one would hold up retention.
 const MAX_TIMESTAMP_AHEAD: Duration = Duration::from_secs(60 * 60);
 
 // The positions of the header's fields.
@@ -30,13 +31,14 @@ const CODEC_MASK: u8 = 0b111;
 const LOG_APPEND_TIME: u8 = 0b1000;
 const TRANSACTIONAL: u8 = 0b11_0000;
 
-/// The one batch that a request may have for a partition. Its records stay as they are, compressed or not.
+/// Checks that `bytes` is exactly one valid batch, and returns it. The header may be corrected, but
+/// the records stay as they were sent, whether or not they're compressed.
 pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
     let bytes = bytes.ok_or(InvalidRecord)?;
     if bytes.len() > MAX_BATCH_BYTES {
         return Err(MessageTooLarge);
     }
-    // The format of before 2017 has another number here.
+    // Versions 0 and 1 are the message formats from before 2017.
     if bytes.get(MAGIC).is_some_and(|magic| *magic < 2) {
         return Err(ResponseError::UnsupportedForMessageFormat);
     }
@@ -65,7 +67,7 @@ pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
         return Ok(batch);
     }
 
-    // Retention and the search by time rely on the header, so it is corrected, as Kafka does it.
+    // Retention and lookups by time rely on the header, so we correct it, as Kafka does.
     let mut bytes = bytes.to_vec();
     bytes[ATTRIBUTES] &= !LOG_APPEND_TIME;
     bytes[MAX_TIMESTAMP].copy_from_slice(&max_timestamp.to_be_bytes());
@@ -74,7 +76,8 @@ pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
     Ok(Batch::from_whole(&bytes))
 }
 
-/// The timestamp of each record. An error unless the batch has exactly the records that its header says.
+/// Returns each record's timestamp. Fails unless the batch has exactly as many well-formed records
+/// as its header claims.
 pub fn timestamps(batch: &Batch) -> Result<Vec<i64>, ResponseError> {
     let (header, records) = batch.bytes().split_at(HEADER);
     let base_timestamp =
@@ -88,7 +91,8 @@ pub fn timestamps(batch: &Batch) -> Result<Vec<i64>, ResponseError> {
     times.filter(|_| rest.is_empty()).ok_or(InvalidRecord)
 }
 
-/// Takes the record with this place in its batch, and returns its timestamp delta. `Batch::records` would copy the content.
+/// Consumes the batch's record number `index`, and returns its timestamp delta, or `None` if it's
+/// malformed. We don't use `Batch::records`, because it copies the contents.
 fn read_record(rest: &mut &[u8], index: i64) -> Option<i64> {
     let body = &mut read_field(rest)??;
     let _attributes = body.split_off_first()?;
@@ -103,7 +107,8 @@ fn read_record(rest: &mut &[u8], index: i64) -> Option<i64> {
     (offset_delta == index && body.is_empty()).then_some(timestamp_delta)
 }
 
-/// Takes a length and that many bytes. The inner `None` is a field that is absent.
+/// Consumes a length-prefixed field. Returns `None` if it's malformed, and `Some(None)` if it's
+/// null.
 fn read_field<'b>(rest: &mut &'b [u8]) -> Option<Option<&'b [u8]>> {
     match read_varint(rest)? {
         -1 => Some(None),
@@ -111,6 +116,7 @@ fn read_field<'b>(rest: &mut &'b [u8]) -> Option<Option<&'b [u8]>> {
     }
 }
 
+/// Consumes a zigzag-encoded variable-length integer.
 fn read_varint(rest: &mut &[u8]) -> Option<i64> {
     let mut number = 0u64;
     for shift in (0..64).step_by(7) {
@@ -136,6 +142,7 @@ fn decompress(codec: u8, mut compressed: &[u8]) -> Result<Cow<'_, [u8]>, Respons
             _ => return Err(ResponseError::UnsupportedCompressionType),
         };
 
+        // Allow one byte too many, to tell a batch at the limit from one that's over it.
         let limit = (MAX_DECOMPRESSED_BYTES + 1 - decompressed.len()) as u64;
         let read = Read::take(frame, limit).read_to_end(&mut decompressed);
         if read.map_err(|_| InvalidRecord)? as u64 == limit {
@@ -145,7 +152,8 @@ fn decompress(codec: u8, mut compressed: &[u8]) -> Result<Cow<'_, [u8]>, Respons
     Ok(decompressed.into())
 }
 
-/// Snappy comes as one block, or in Java's framing: a header of 16 bytes, then blocks with their lengths.
+/// Decompresses Snappy data, which is either one raw block or in Java's framing: a 16-byte header
+/// followed by length-prefixed blocks.
 fn decompress_snappy(compressed: &[u8]) -> Result<Vec<u8>, ResponseError> {
     let is_framed = compressed.starts_with(b"\x82SNAPPY\0");
     let mut rest = compressed

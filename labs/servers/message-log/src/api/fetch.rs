@@ -1,4 +1,8 @@
-//! Consumers: records, and where a log begins and ends.
+//! The requests that consumers read with: Fetch, which returns records, and ListOffsets, which
+//! finds the start or end of a log, or the first record since some time.
+//!
+//! A fetch polls all of its partitions from one task. Each has a [`PartitionFetch`], and they share
+//! a [`Budget`] that decides when the response is ready.
 
 use super::{ApiResult, MAX_WAIT, RequestCtx, batch, millis, partition_error, topic_partition};
 use crate::cluster::{Command, Outcome};
@@ -19,25 +23,25 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// The most bytes of one answer with records, whatever the client allows. Its first batch may be larger.
+/// The most record data in one response, even if the client allows more. The first batch is exempt.
 const MAX_RESPONSE_BYTES: u32 = 8 << 20;
-/// If the waiting fetches hold this many bytes in total, the next ones return what they have.
+/// Once the waiting fetches hold this much in total, a fetch that has any records stops waiting.
 const MAX_GATHERED_BYTES: usize = 64 << 20;
-/// Bytes of one step when a log is searched by time.
+/// How much of a log we read at a time when we search it for a timestamp.
 const SEARCH_STEP_BYTES: u32 = 1 << 20;
-/// How long a leader waits until the other brokers confirm that its state is current.
+/// How long a leader waits for the other brokers to confirm that its state is current.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
 
 // The special timestamps that ask ListOffsets for the end or the start of the readable records.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 
-/// Reads records. It waits for `min_bytes` as long as the client says.
+/// Handles Fetch. Waits until there are `min_bytes` of records, or `max_wait_ms` has passed.
 ///
-/// No batch belongs to a transaction, so both isolation levels read the same records.
+/// We don't support transactions, so both isolation levels read the same records.
 pub async fn fetch(cx: &RequestCtx, request: FetchRequest) -> ApiResult<FetchResponse> {
     if request.session_epoch > 0 {
-        // Every answer says that no session has begun.
+        // We never open a fetch session, so the client can't be continuing one.
         let code = ResponseError::FetchSessionIdNotFound.code();
         return Ok(FetchResponse::default().with_error_code(code));
     }
@@ -48,7 +52,7 @@ pub async fn fetch(cx: &RequestCtx, request: FetchRequest) -> ApiResult<FetchRes
     for topic in &request.topics {
         fetches.extend(topic.partitions.iter().map(|wanted| PartitionFetch {
             partition: topic_partition(&topic.topic, wanted.partition),
-            // A negative offset becomes one behind the log.
+            // A negative offset wraps around, so it ends up past the end of the log.
             next_offset: Offset(wanted.fetch_offset.cast_unsigned()),
             bytes_left: non_negative(wanted.partition_max_bytes),
             pending: None,
@@ -73,6 +77,7 @@ pub async fn fetch(cx: &RequestCtx, request: FetchRequest) -> ApiResult<FetchRes
             Poll::Pending
         }
     });
+    // On a timeout, we respond with what we have.
     let _ = timeout(millis(request.max_wait_ms).min(MAX_WAIT), gather).await;
     confirm_out_of_range(cx, &mut fetches).await?;
 
@@ -85,8 +90,11 @@ pub async fn fetch(cx: &RequestCtx, request: FetchRequest) -> ApiResult<FetchRes
     Ok(FetchResponse::default().with_responses(topics.collect()))
 }
 
-/// "Out of range" makes a consumer give up its position, so that it skips or repeats records. But
-/// an offset beyond this log can exist at a new leader of which this broker does not know yet.
+/// Checks that we're still the leader before we tell a consumer that its offset is past the end of
+/// the log. If we can't confirm that, the error becomes "not leader".
+///
+/// "Out of range" makes a consumer reset its position, so it skips or repeats records. But the
+/// offset may exist on a new leader that this broker hasn't heard about yet.
 async fn confirm_out_of_range(cx: &RequestCtx, fetches: &mut [PartitionFetch]) -> ApiResult<()> {
     let logs = &cx.host.logs;
     let is_past_end = |fetch: &&mut PartitionFetch| {
@@ -99,7 +107,7 @@ async fn confirm_out_of_range(cx: &RequestCtx, fetches: &mut [PartitionFetch]) -
         return Ok(());
     }
 
-    // This command changes nothing. When it is applied here, so is every earlier election.
+    // This command is a no-op. Once we've applied it, we've also applied every earlier election.
     let applied = timeout(CONFIRM_TIMEOUT, cx.change(Command::Identify(0))).await;
     let is_current = applied.ok().transpose()? == Some(Outcome::Done);
     for fetch in past_end {
@@ -113,14 +121,15 @@ async fn confirm_out_of_range(cx: &RequestCtx, fetches: &mut [PartitionFetch]) -
     Ok(())
 }
 
-/// The bytes of a whole answer.
+/// Tracks the size of a response across all of its partitions.
 struct Budget<'h> {
     bytes_taken: u32,
     min_bytes: u32,
     bytes_left: u32,
-    /// Whether waiting is useless: a partition has an error, or more records than there is room for.
+    /// True if there's no point in waiting, because a partition has an error or more records than
+    /// fit.
     must_respond: bool,
-    /// See [`super::Host::gathered`], which includes `taken`.
+    /// See [`super::Host::gathered`], which includes `bytes_taken` until this budget is dropped.
     gathered: &'h Cell<usize>,
 }
 
@@ -138,17 +147,19 @@ impl Drop for Budget<'_> {
     }
 }
 
-/// One partition of an answer.
+/// The progress of a fetch on one partition.
 struct PartitionFetch {
     partition: TopicPartition,
     next_offset: Offset,
     bytes_left: u32,
+    /// The request that the replica hasn't responded to yet.
     pending: Option<Asked>,
     batches: Result<Vec<Batch>, ResponseError>,
 }
 
 impl PartitionFetch {
-    /// Takes the records that the partition has now. If the answer needs more, `task` is woken when they arrive.
+    /// Collects the records that are available now. If the response needs more, `task` is woken
+    /// when they arrive.
     fn gather(&mut self, logs: &Logs, budget: &mut Budget, task: &mut Context<'_>) {
         while budget.bytes_taken == 0 || budget.bytes_left > 0 {
             let offset = self.next_offset;
@@ -180,12 +191,14 @@ impl PartitionFetch {
         budget.must_respond = true;
     }
 
-    /// Only the first batch of the whole answer may exceed the limits (KIP-74).
+    /// Adds as many batches as fit. Only the response's very first batch may exceed the limits
+    /// (KIP-74).
     fn add_batches(&mut self, batches: Vec<Batch>, budget: &mut Budget) {
         for batch in batches {
             let len = u32::try_from(batch.bytes().len()).unwrap_or(u32::MAX);
             let fits = budget.bytes_taken == 0 || len <= self.bytes_left.min(budget.bytes_left);
-            // A batch that is left out counts too, so that one request never reads much more than its answer.
+            // A batch that doesn't fit counts too, so that a request never reads much more than it
+            // returns.
             budget.bytes_left = budget.bytes_left.saturating_sub(len);
             if !fits {
                 return;
@@ -215,8 +228,9 @@ impl PartitionFetch {
                 }
                 bounds = logs.readable(&self.partition);
             }
-            // As in Kafka, an error comes without a high watermark. librdkafka reports the end of the partition instead of the
-            // error if the high watermark is the offset that it has asked for.
+            // As in Kafka, an error has no high watermark. If the high watermark equaled the
+            // requested offset, librdkafka would report the end of the partition instead of the
+            // error.
             Err(err) => response.error_code = err.code(),
         }
 
@@ -231,7 +245,7 @@ impl PartitionFetch {
     }
 }
 
-/// Offsets by time.
+/// Handles ListOffsets.
 pub async fn list_offsets(
     cx: &RequestCtx,
     request: ListOffsetsRequest,
@@ -256,7 +270,8 @@ pub async fn list_offsets(
     Ok(ListOffsetsResponse::default().with_topics(topics))
 }
 
-/// The first record with this time or a later one: its offset and its time; -1 if there is none.
+/// Returns the offset and timestamp of the first record at or after `time`, or `(-1, -1)` if there
+/// isn't one. For [`EARLIEST`] and [`LATEST`], the returned timestamp is -1.
 async fn find_offset(
     logs: &Logs,
     partition: &TopicPartition,
@@ -272,7 +287,7 @@ async fn find_offset(
     match time {
         EARLIEST => return Ok((wire_offset(start), -1)),
         LATEST => return Ok((wire_offset(end), -1)),
-        // These have a meaning in later versions of the request.
+        // Only later versions of the request define these values.
         ..EARLIEST => return Err(ResponseError::UnsupportedVersion),
         0.. => {}
     }
@@ -301,7 +316,7 @@ async fn find_offset(
             }
             offset = batch.next_offset();
         }
-        // The log can be long, and other clients wait.
+        // The log may be long, so give other clients a turn.
         tokio::task::yield_now().await;
     }
     Ok((-1, -1))

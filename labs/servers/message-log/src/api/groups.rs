@@ -1,4 +1,7 @@
-//! Consumer groups: members and administration.
+//! The requests for consumer groups: joining, syncing, heartbeats and leaving for members, and
+//! listing, describing and deleting for administrators.
+//!
+//! This module only validates and translates. The coordinator is in `broker/groups.rs`.
 
 use super::{ApiResult, MAX_WAIT, RequestCtx, Unanswerable, distinct, millis, str_bytes};
 use crate::broker::{Answer, Ask};
@@ -17,9 +20,9 @@ use kafka_protocol::protocol::StrBytes;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// The longest session that a member may have.
 const MAX_SESSION_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
+/// Handles JoinGroup. If the join starts a rebalance, the response waits for the other members.
 pub async fn join(cx: &RequestCtx, request: JoinGroupRequest) -> ApiResult<JoinGroupResponse> {
     let response = JoinGroupResponse::default().with_member_id(request.member_id.clone());
     let joined = match parse_join(cx, request) {
@@ -50,6 +53,7 @@ pub async fn join(cx: &RequestCtx, request: JoinGroupRequest) -> ApiResult<JoinG
         .with_members(members.collect()))
 }
 
+/// Validates a JoinGroup request, and converts it to an operation for the broker.
 fn parse_join(cx: &RequestCtx, request: JoinGroupRequest) -> Result<Ask, ResponseError> {
     let session = millis(request.session_timeout_ms);
     if request.group_id.is_empty() {
@@ -61,7 +65,8 @@ fn parse_join(cx: &RequestCtx, request: JoinGroupRequest) -> Result<Ask, Respons
     if request.protocol_type.is_empty() || request.protocols.is_empty() {
         return Err(ResponseError::InconsistentGroupProtocol);
     }
-    // A static member stops without leaving. Served as an ordinary one, it would wait for its own session after each restart.
+    // A static member shuts down without leaving its group. If we treated it as an ordinary member,
+    // it would have to wait for its old session to expire after every restart.
     if request.group_instance_id.is_some_and(|id| !id.is_empty()) {
         return Err(ResponseError::UnsupportedVersion);
     }
@@ -85,6 +90,8 @@ fn parse_join(cx: &RequestCtx, request: JoinGroupRequest) -> Result<Ask, Respons
     Ok(Ask::Join(group, kind, client, join))
 }
 
+/// Handles SyncGroup, in which the group's leader submits the assignments and each member gets its
+/// own.
 pub async fn sync(cx: &RequestCtx, request: SyncGroupRequest) -> ApiResult<SyncGroupResponse> {
     let sync = GroupRequest::Sync {
         member: member_id(&request.member_id),
@@ -125,6 +132,7 @@ pub async fn leave(cx: &RequestCtx, request: LeaveGroupRequest) -> ApiResult<Lea
     Ok(LeaveGroupResponse::default().with_error_code(error_code(&reply.await?)))
 }
 
+/// Handles ListGroups, which only covers the groups that this broker coordinates.
 pub async fn list(cx: &RequestCtx, _: ListGroupsRequest) -> ApiResult<ListGroupsResponse> {
     let Answer::Groups(kinds) = cx.ask(Ask::Groups).await? else {
         return Err(Unanswerable);
@@ -145,7 +153,7 @@ pub async fn describe(
     for name in distinct(request.groups, GroupId::clone) {
         let group = match cx.ask(Ask::Describe(name.to_string())).await? {
             Answer::Described(phase, protocol, roster) => describe_group(phase, &protocol, &roster),
-            // Kafka calls a group that it does not know dead, and no error.
+            // Kafka reports an unknown group as dead, without an error.
             Answer::Changed(Outcome::Missing) => {
                 DescribedGroup::default().with_group_state(str_bytes("Dead"))
             }
@@ -200,7 +208,7 @@ pub async fn delete(
     Ok(DeleteGroupsResponse::default().with_results(results))
 }
 
-/// Kafka's number for the reason of a coordinator's refusal; 0 for all other answers.
+/// Returns Kafka's error code for the coordinator's reply, or 0 if it isn't a rejection.
 pub fn error_code(reply: &Answer) -> i16 {
     let error = match reply {
         Answer::Group(GroupReply::Refused(err)) => match err {
@@ -222,7 +230,7 @@ pub fn member_id(id: &StrBytes) -> MemberId {
     MemberId(id.to_string())
 }
 
-/// A negative generation becomes one that no group has.
+/// Converts a client's generation. A negative one wraps around to a generation that no group has.
 pub fn generation(generation: i32) -> Generation {
     Generation(generation.cast_unsigned())
 }

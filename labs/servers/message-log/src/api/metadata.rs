@@ -1,4 +1,5 @@
-//! What a client asks first: which requests are served, and by which brokers.
+//! The requests that a client starts with: which API versions we support, which brokers lead which
+//! partitions, and which broker coordinates a group.
 
 use super::{
     ApiResult, RequestCtx, SUPPORTED, Unanswerable, broker_id, distinct, str_bytes, topics,
@@ -16,14 +17,17 @@ use kafka_protocol::protocol::StrBytes;
 use node::Addr;
 use std::net::IpAddr;
 
-/// Which requests are served. A client that asks in a newer version learns this in the oldest one, and asks again.
+/// Handles ApiVersions. If the request itself is too new for us, we respond in version 0 with an
+/// error, and the client tries again.
 pub fn versions(cx: &RequestCtx) -> ApiResult<BytesMut> {
-    // A consumer of the new group protocol (KIP-848) waits in silence unless it can send its request and is refused.
+    // A consumer that uses the new group protocol (KIP-848) hangs silently unless it can send its
+    // heartbeat and get an error, so we advertise that request too.
     let mut apis = vec![(ApiVersions, 0, 3), (ConsumerGroupHeartbeat, 0, 1)];
     for (kind, versions, _) in SUPPORTED {
         match apis.last_mut() {
             Some((known, _, max)) if *known == kind => *max = *versions.end(),
-            // Versions before 3 are never sent, but some clients compress nothing if they miss them.
+            // Nobody sends a version before 3, but some clients turn off compression unless those
+            // versions are listed.
             _ if kind == Produce => apis.push((kind, 0, *versions.end())),
             _ => apis.push((kind, *versions.start(), *versions.end())),
         }
@@ -42,7 +46,8 @@ pub fn versions(cx: &RequestCtx) -> ApiResult<BytesMut> {
     }
 }
 
-/// The brokers, and the topics that the client names, or all. A topic that is not there is created if the client allows it.
+/// Handles Metadata. Describes the live brokers and the requested topics, or all topics if there's
+/// no list. Missing topics are created first if the client allows it.
 pub async fn metadata(cx: &RequestCtx, request: MetadataRequest) -> ApiResult<MetadataResponse> {
     let names = request
         .topics
@@ -117,7 +122,7 @@ fn describe_topic(state: &State, name: TopicName) -> MetadataResponseTopic {
         .with_name(Some(name))
 }
 
-/// The broker that coordinates a group.
+/// Handles FindCoordinator.
 pub async fn coordinator(
     cx: &RequestCtx,
     request: FindCoordinatorRequest,
@@ -136,8 +141,11 @@ pub async fn coordinator(
         .with_port(i32::from(place.port)))
 }
 
-/// Where this client reaches a broker. No client can connect to "every address" (0.0.0.0): for a broker that listens there,
-/// it gets the broker's host in `--peers`, or else the address by which it has reached this broker.
+/// Returns the host at which this client can reach `broker`.
+///
+/// That's normally the address that the broker listens on, but a client can't connect to a wildcard
+/// such as 0.0.0.0. We then fall back to the broker's host in `--peers`, and finally to the address
+/// that this client connected to.
 fn advertised_host(cx: &RequestCtx, broker: Addr, place: &Place) -> StrBytes {
     let peer = cx
         .host

@@ -1,4 +1,5 @@
-//! The committed offsets of consumer groups.
+//! OffsetCommit and OffsetFetch, which save and restore a consumer group's position in each
+//! partition. The offsets live in the cluster state, and only the group's coordinator serves them.
 
 use super::groups::{error_code, generation, member_id};
 use super::{ApiResult, RequestCtx, str_bytes, topic_partition};
@@ -16,9 +17,11 @@ use kafka_protocol::messages::offset_fetch_response::{
 use kafka_protocol::messages::*;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The longest metadata of an offset: `offset.metadata.max.bytes` of Kafka.
+/// The limit on the metadata that's stored with an offset (Kafka's `offset.metadata.max.bytes`).
 const MAX_METADATA_BYTES: usize = 4096;
 
+/// Handles OffsetCommit. A partition that doesn't exist or has too much metadata gets an error, but
+/// the others are still committed.
 pub async fn commit(
     cx: &RequestCtx,
     request: OffsetCommitRequest,
@@ -30,13 +33,14 @@ pub async fn commit(
     let mut offsets = Vec::new();
     for topic in &request.topics {
         offsets.extend(topic.partitions.iter().filter_map(|entry| {
-            // Kafka stores any number: kafkajs commits -2 to begin at the start.
+            // Like Kafka, we store any number. kafkajs commits -2 to start from the beginning.
             let offset = Offset(entry.committed_offset.cast_unsigned());
             let partition = topic_partition(&topic.name, entry.partition_index);
             Some((partition, offset, valid_metadata(entry)?))
         }));
     }
 
+    // A client that isn't a member of the group sends a negative generation.
     let generation_id = request.generation_id_or_member_epoch;
     let committer =
         (generation_id >= 0).then(|| (member_id(&request.member_id), generation(generation_id)));
@@ -66,7 +70,8 @@ pub async fn commit(
     Ok(OffsetCommitResponse::default().with_topics(topics.collect()))
 }
 
-/// The offsets of the partitions that the client names, or all; -1 where nothing is committed.
+/// Handles OffsetFetch. Returns the offsets of the requested partitions, with -1 where nothing has
+/// been committed. A request without a list of topics gets all of the group's offsets.
 pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<OffsetFetchResponse> {
     let state = cx.state().await?;
     let group = request.group_id.as_str();
@@ -94,7 +99,7 @@ pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<Of
 
     let mut seen = BTreeSet::new();
     let topics = wanted.map(|(name, mut indexes)| {
-        // Each copy of a partition would repeat up to 4 KiB of metadata.
+        // Drop duplicates, because each one would repeat up to 4 KiB of metadata.
         indexes.retain(|index| seen.insert((name.clone(), *index)));
         let partitions = indexes.into_iter().map(|index| {
             let partition = topic_partition(&name, index);
@@ -112,6 +117,6 @@ pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<Of
     });
 
     let response = OffsetFetchResponse::default().with_topics(topics.collect());
-    // The first version has no error of the whole answer.
+    // Version 1 has no top-level error code.
     Ok(response.with_error_code(if cx.version == 1 { 0 } else { code }))
 }

@@ -1,4 +1,5 @@
-//! Producers: their ids and their batches.
+//! The requests that producers send: InitProducerId, which gives an idempotent producer its ID, and
+//! Produce, which appends one batch to each of the partitions that it names.
 
 use super::{
     ApiResult, MAX_WAIT, RequestCtx, Unanswerable, batch, millis, partition_error, topic_partition,
@@ -10,9 +11,11 @@ use kafka_protocol::messages::produce_response::{PartitionProduceResponse, Topic
 use kafka_protocol::messages::*;
 use tokio::time::{Instant, timeout_at};
 
-/// There are no transactions: the client prints that it may not have one.
+/// The error for any use of transactions, which we don't support. Clients report it as a missing
+/// permission.
 pub const NO_TRANSACTIONS: ResponseError = ResponseError::TransactionalIdAuthorizationFailed;
 
+/// Handles InitProducerId. The ID comes from the cluster state, so it's unique across brokers.
 pub async fn new_producer(
     cx: &RequestCtx,
     request: InitProducerIdRequest,
@@ -29,7 +32,7 @@ pub async fn new_producer(
     }
 }
 
-/// Appends batches; `None` if the client wants no answer.
+/// Handles Produce. Returns `None` for `acks=0`, where the client doesn't expect a response.
 pub async fn produce(
     cx: &RequestCtx,
     request: ProduceRequest,
@@ -42,7 +45,7 @@ pub async fn produce(
         _ => Err(ResponseError::InvalidRequiredAcks),
     };
 
-    // All partitions are asked before the first answer is waited for.
+    // Start all the appends before waiting for any of them.
     let mut appends = Vec::new();
     for topic in &request.topic_data {
         appends.extend(topic.partition_data.iter().map(|data| {
@@ -53,7 +56,7 @@ pub async fn produce(
         }));
     }
 
-    // The client's timeout limits only the wait for other replicas.
+    // The client's timeout only applies to waiting for other replicas.
     let deadline = match acks {
         Ok(Acks::All) => Instant::now() + millis(request.timeout_ms).min(MAX_WAIT),
         _ => Instant::now() + MAX_WAIT,
@@ -83,7 +86,8 @@ pub async fn produce(
                 Ok(offset) => {
                     response.with_base_offset(offset.map_or(-1, |offset| offset.0.cast_signed()))
                 }
-                // No answer can report the error. The closed connection does, and the client looks for the leader again.
+                // There's no response to put the error in, so we close the connection. That makes
+                // the client look up the leader again.
                 Err(_) if request.acks == 0 => return Err(Unanswerable),
                 Err(err) => response.with_base_offset(-1).with_error_code(err.code()),
             });

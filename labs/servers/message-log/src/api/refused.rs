@@ -1,5 +1,8 @@
-//! Requests that are not served. Most clients see this in the list of versions, and say so themselves. But kafka-go and sarama
-//! send the request anyway, and would report a closed connection as "unexpected EOF". So the common ones get an error.
+//! Error responses for requests that we don't support.
+//!
+//! Most clients notice that ApiVersions doesn't list a request, and report that themselves. But
+//! kafka-go and sarama send it anyway, and would report a closed connection as "unexpected EOF".
+//! That's why the common requests get a proper error.
 
 use super::{ApiResult, RequestCtx, Unanswerable, str_bytes};
 use bytes::{Buf, BytesMut};
@@ -11,7 +14,8 @@ use kafka_protocol::messages::{ApiKey::*, *};
 
 const NO_SASL: i16 = ResponseError::UnsupportedSaslMechanism.code();
 
-/// The error for a request that is not served, if its answer has a place for one.
+/// Encodes an error response to an unsupported request. Fails if it isn't one of those listed here,
+/// which closes the connection.
 pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
     let code = ResponseError::UnsupportedVersion.code();
     let message = Some(str_bytes(&format!(
@@ -27,7 +31,7 @@ pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
         }};
     }
 
-    // Both requests that alter settings have this answer, with an error for each resource.
+    // Both requests for changing settings get the same response, with one error per resource.
     macro_rules! reject_alter_configs {
         ($request:ty, $shape:literal) => {{
             cx.check_shape($shape)?;
@@ -49,7 +53,8 @@ pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
         (IncrementalAlterConfigs, 0) => {
             reject_alter_configs!(IncrementalAlterConfigsRequest, "[1s[s1s]]1")
         }
-        // The crate lacks version 0 of these three. An error has the same bytes in version 1.
+        // `kafka-protocol` doesn't have version 0 of the three ACL responses, but an error is
+        // encoded the same way in version 1.
         (DescribeAcls, 0..=1) => cx.reply_with_version(1, &error!(DescribeAclsResponse)),
         (CreateAcls, 0..=1) => {
             let errors = vec![error!(AclCreationResult); count_acls(cx)?];
@@ -72,7 +77,7 @@ pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
     }
 }
 
-/// The number of ACLs in a request.
+/// Returns the number of entries in a CreateAcls or DeleteAcls request.
 fn count_acls(cx: &RequestCtx) -> ApiResult<usize> {
     cx.check_shape(if cx.version > 0 {
         "[1s1ss11]"

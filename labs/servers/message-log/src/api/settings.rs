@@ -1,4 +1,5 @@
-//! A topic's settings, under Kafka's names. They are chosen when the topic is created.
+//! Converts a topic's [`Settings`] to and from Kafka's configuration keys, such as `retention.ms`.
+//! Settings are fixed when the topic is created.
 
 use super::topics::{Rejection, unknown_topic};
 use super::{ApiResult, RequestCtx, distinct, str_bytes};
@@ -12,16 +13,17 @@ use kafka_protocol::messages::describe_configs_response::{
 use kafka_protocol::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 use std::time::Duration;
 
-/// Kafka's number for a resource that is a topic.
+/// Kafka's resource type for a topic.
 const RESOURCE_TOPIC: i8 = 2;
-/// Kafka's numbers for where a value comes from.
+/// Kafka's code for a value that was set on the topic.
 const SOURCE_TOPIC: i8 = 1;
+/// Kafka's code for a value that was left at its default.
 const SOURCE_DEFAULT: i8 = 5;
 
-/// The smallest segment: below it there would be more files than records.
+/// With smaller segments, there would be more files than records.
 const MIN_SEGMENT_BYTES: i64 = 1 << 10;
 
-/// The settings that a new topic is to have.
+/// Parses the settings in a CreateTopics request. Unknown keys are an error.
 pub fn parse(configs: &[CreatableTopicConfig]) -> Result<Settings, Rejection> {
     let mut settings = Settings::default();
     for config in configs {
@@ -34,7 +36,7 @@ pub fn parse(configs: &[CreatableTopicConfig]) -> Result<Settings, Rejection> {
 }
 
 fn set(settings: &mut Settings, name: &str, value: &str) -> Result<(), String> {
-    // A negative number stands for no limit.
+    // A negative number means "no limit", and becomes `None`.
     let parse_at_least = |min: i64| match value.parse::<i64>() {
         Ok(number) if number >= min => Ok(u64::try_from(number).ok()),
         Ok(_) => Err(format!("the value must be at least {min}")),
@@ -55,7 +57,7 @@ fn set(settings: &mut Settings, name: &str, value: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// The settings of topics.
+/// Handles DescribeConfigs, which we only support for topics.
 pub async fn describe(
     cx: &RequestCtx,
     request: DescribeConfigsRequest,
@@ -90,7 +92,8 @@ pub async fn describe(
     Ok(DescribeConfigsResponse::default().with_results(results.collect()))
 }
 
-/// All settings of a topic, with the values that are in effect. These can be smaller than the ones that were asked for.
+/// Lists a topic's settings with the values that are in effect, which can be lower than the ones
+/// that it was created with.
 fn effective_configs(
     topic: &Topic,
     include_synonyms: bool,
@@ -107,6 +110,7 @@ fn effective_configs(
         .min_insync
         .map(|min| min.min(topic.replication).to_string());
 
+    // Each row has the key, the value that the topic sets, and the default.
     let configs = [
         ("cleanup.policy", None, "delete".to_string()),
         ("compression.type", None, "producer".to_string()),

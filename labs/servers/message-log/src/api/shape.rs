@@ -1,22 +1,31 @@
-//! Whether some bytes have the layout of a request.
+//! Checks the layout of a request's body before it's decoded.
 //!
-//! The decoder of `kafka-protocol` reserves memory for as many elements as a count in the request says. A request of a few
-//! bytes could ask for gigabytes. So each request is walked through first: a count is true if its elements are there.
+//! The decoder in `kafka-protocol` allocates as many elements as an array's count claims, so a
+//! request of a few bytes could cost gigabytes. We walk the body first to make sure that the
+//! elements are really there.
 //!
-//! A shape is a text: `1`, `2`, `4`, `8` are numbers of so many bytes; `s` a text and `b` bytes, which can both be absent;
-//! `[…]` is an array of what stands inside.
+//! A *shape* lists a body's fields in order:
+//!
+//! | symbol | field |
+//! |---|---|
+//! | `1`, `2`, `4`, `8` | an integer of that many bytes |
+//! | `s` | a nullable string, with a 2-byte length |
+//! | `b` | nullable bytes, with a 4-byte length |
+//! | `[…]` | a nullable array of the enclosed fields, with a 4-byte count |
+//!
+//! For example, `[s[4]]` is a list of topics, each with a name and a list of partition numbers.
 
-/// The most elements in all the arrays of one request. An element of 8 bytes takes 30 times as much
-/// memory once it's decoded and answered. Only a request with records can be long enough for this.
+/// The limit on array elements in one request. An 8-byte element takes 30 times as much memory once
+/// we've decoded it and built its response. Only Produce requests can be long enough to reach this.
 const MAX_ELEMENTS: usize = 1 << 19;
 
-/// Whether `bytes` are one body of this shape, and nothing else.
+/// Returns true if `bytes` has exactly this shape, with nothing left over.
 pub fn matches(shape: &str, bytes: &[u8]) -> bool {
     let mut elements_left = MAX_ELEMENTS;
     skip(shape.as_bytes(), bytes, &mut elements_left).is_some_and(<[u8]>::is_empty)
 }
 
-/// The text at the beginning of `bytes`; empty if it is absent.
+/// Returns the string at the start of `bytes`, or `None` if it's malformed. Null counts as empty.
 pub fn peek_string(bytes: &[u8]) -> Option<&[u8]> {
     let (len, rest) = bytes.split_first_chunk::<2>()?;
     match i16::from_be_bytes(*len) {
@@ -25,7 +34,8 @@ pub fn peek_string(bytes: &[u8]) -> Option<&[u8]> {
     }
 }
 
-/// What is left of `bytes` behind this shape. `elements_left` is the number of elements that may follow.
+/// Skips the fields in `shape`, and returns the remaining bytes. Returns `None` if the fields
+/// aren't there, or if their arrays have more than `elements_left` elements.
 fn skip<'b>(mut shape: &[u8], mut bytes: &'b [u8], elements_left: &mut usize) -> Option<&'b [u8]> {
     while let Some((symbol, rest)) = shape.split_first() {
         shape = rest;
@@ -51,7 +61,7 @@ fn skip<'b>(mut shape: &[u8], mut bytes: &'b [u8], elements_left: &mut usize) ->
     Some(bytes)
 }
 
-/// A length or a count, and what stands behind it. Absent is 0.
+/// Splits a 4-byte length or count off the front of `bytes`. Null counts as 0.
 fn split_count(bytes: &[u8]) -> Option<(usize, &[u8])> {
     let (count, rest) = bytes.split_first_chunk::<4>()?;
     match i32::from_be_bytes(*count) {
@@ -60,7 +70,7 @@ fn split_count(bytes: &[u8]) -> Option<(usize, &[u8])> {
     }
 }
 
-/// Where the bracket closes that was opened before `shape`.
+/// Returns the index of the `]` that matches a `[` right before `shape`.
 fn closing_bracket(shape: &[u8]) -> Option<usize> {
     let mut depth = 1;
     shape.iter().position(|c| {

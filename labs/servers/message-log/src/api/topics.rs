@@ -1,4 +1,7 @@
-//! Topics: create, grow and delete them.
+//! The requests that create, grow and delete topics.
+//!
+//! Each topic in a request is handled separately: we turn it into a [`Command`] or a [`Rejection`],
+//! and [`submit`] turns that into the result for the client.
 
 use super::{ApiResult, MAX_WAIT, RequestCtx, broker_id, millis, settings, str_bytes};
 use crate::cluster::{Command, Outcome, State, Topic};
@@ -15,20 +18,18 @@ use std::ops::Range;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// The most partitions of a topic.
 const MAX_PARTITIONS: u32 = 1_000;
-/// The longest name of a topic.
 pub const MAX_NAME_LEN: usize = 249;
-/// A request waits at least this long for the other brokers. Many clients send the timeout 0.
+/// We wait at least this long for the other brokers, because many clients send a timeout of 0.
 const MIN_WAIT: Duration = Duration::from_secs(10);
 const TIMED_OUT: &str = "too few brokers have answered in time; the change can still happen";
 
-/// Why a request about a topic is refused, in Kafka's number and in a sentence.
+/// Kafka's error for a topic, and a message for the user.
 pub type Rejection = (ResponseError, String);
 /// The brokers that a client wants for each partition.
 type Assignment<'entry> = BTreeMap<i32, &'entry [BrokerId]>;
 
-/// Whether a topic may have this name. It becomes the name of a folder.
+/// Returns true if a topic may have this name, which becomes part of a directory's name.
 pub fn is_valid_name(name: &str) -> bool {
     let is_legal = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     (1..=MAX_NAME_LEN).contains(&name.len())
@@ -37,7 +38,8 @@ pub fn is_valid_name(name: &str) -> bool {
         && name.chars().all(is_legal)
 }
 
-/// Creates the topics that a client only names: with one partition, and a replica on up to three brokers.
+/// Auto-creates the topics in `names` that don't exist, each with one partition and up to three
+/// replicas. Rejections are ignored.
 pub async fn create_missing(cx: &RequestCtx, names: &[TopicName]) -> ApiResult<()> {
     let deadline = deadline_after(0);
     let mut topic = CreatableTopic::default();
@@ -66,6 +68,7 @@ pub async fn create(
     Ok(CreateTopicsResponse::default().with_topics(results))
 }
 
+/// Validates a new topic. A partition count or replication factor of -1 asks for the default.
 fn create_command(
     cx: &RequestCtx,
     state: &State,
@@ -124,7 +127,8 @@ fn check_partition_count(partitions: i32) -> Result<u32, Rejection> {
         .ok_or((ResponseError::InvalidPartitions, message))
 }
 
-/// The brokers place the replicas. So an assignment of the `new` partitions is accepted only if no other is possible.
+/// Checks a client's replica assignment for the `new` partitions. We place replicas ourselves, so
+/// we only accept an assignment that's empty, or the only one possible.
 fn check_assignment(
     cx: &RequestCtx,
     new: Range<i32>,
@@ -144,6 +148,7 @@ fn check_assignment(
     ))
 }
 
+/// Handles CreatePartitions.
 pub async fn grow(
     cx: &RequestCtx,
     request: CreatePartitionsRequest,
@@ -162,6 +167,7 @@ pub async fn grow(
     Ok(CreatePartitionsResponse::default().with_results(results))
 }
 
+/// Validates a request to grow a topic that has `current` partitions.
 fn grow_command(
     cx: &RequestCtx,
     topic: &CreatePartitionsTopic,
@@ -201,7 +207,8 @@ fn deadline_after(timeout_ms: i32) -> Instant {
     Instant::now() + millis(timeout_ms).clamp(MIN_WAIT, MAX_WAIT)
 }
 
-/// Carries out a command that was not refused. Returns the error and the message for the client.
+/// Submits `command` to the cluster, unless it's a rejection or `validate_only` is set. Returns the
+/// error code and message for the client, which are `(0, None)` on success.
 async fn submit(
     cx: &RequestCtx,
     command: Result<Command, Rejection>,

@@ -1,4 +1,5 @@
-//! What clients ask of a broker, and what brokers send each other.
+//! The interface of the [`Broker`](super::Broker) node: its operations and their responses, its
+//! timers, and the messages that it exchanges with other brokers and with the local partitions.
 
 use crate::cluster::{Client, Command, Commits, Envelope, Outcome, Roster, State};
 use crate::logs::Served;
@@ -10,74 +11,78 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// What a client asks of a broker.
+/// An operation on the broker, from a request handler or a local replica. In the operations on a
+/// consumer group, the first field is the group's name.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Ask {
-    /// Answered with [`Answer::Done`] when this broker is registered.
+    /// Waits until this broker is registered and the cluster has an ID. Returns [`Answer::Done`].
     Ready,
-    /// What all brokers agree on, as far as this broker knows.
+    /// Reads this broker's copy of the cluster state, which may be stale.
     State,
-    /// Changes what all brokers agree on.
+    /// Changes the cluster state. Returns [`Answer::Changed`].
     Change(Command),
-    /// A replica on this broker sends a message: to the one on another broker, or to the controller.
+    /// Forwards a local replica's message to the replica on another broker, or to the controller.
     Tell(TopicPartition, Addr, ReplicaMsg),
-    /// A client asks to join a group, which has to be of this kind.
+    /// Joins a group. The second field is the protocol type, such as `consumer`, which has to match
+    /// that of the other members.
     Join(String, String, Client, Join),
     /// A member of a group asks for its assignment, sends a heartbeat, or leaves.
     Group(String, GroupRequest),
-    /// A member of a group commits offsets. While the group has no members, any program may.
+    /// Commits offsets on behalf of a member. While the group is empty, anyone may commit by
+    /// passing `None`.
     Commit(String, Option<(MemberId, Generation)>, Commits),
-    /// The groups that this broker coordinates.
+    /// Lists the groups that this broker coordinates.
     Groups,
-    /// One group.
+    /// Describes a group. Returns [`Answer::Described`] if it exists.
     Describe(String),
-    /// Deletes a group without members, and its offsets.
+    /// Deletes an empty group and its offsets.
     Delete(String),
 }
 
-/// A broker's answer.
+/// The broker's response to an [`Ask`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Answer {
-    /// The controller, if it is known, and what all brokers agree on.
+    /// The controller, if it's known, and the cluster state.
     State(Option<Addr>, Arc<State>),
-    /// What has become of a command, or why there was none.
+    /// The outcome of a command, or the reason why the operation was rejected.
     Changed(Outcome),
-    /// The coordinator's answer to a member.
+    /// The coordinator's response to a member.
     Group(GroupReply),
-    /// The names of groups, with their kinds.
+    /// Each group's protocol type, by group name.
     Groups(BTreeMap<String, String>),
     /// A group's phase, the protocol that all members support, and the members.
     Described(Phase, String, Roster),
-    /// It has its effect.
+    /// The operation succeeded, and has nothing to return.
     Done,
 }
 
-/// A timer of a broker.
+/// The broker's timers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Clock {
-    /// Raft's.
+    /// A timer of the embedded Raft node.
     Raft(dist_raft::Timer),
-    /// A heartbeat is due.
+    /// Fires periodically to send a heartbeat and check for timeouts.
     Tick,
-    /// The members of this group are checked.
+    /// Fires at the named group's next session or rebalance deadline.
     Group(String),
 }
 
 /// A message between brokers, or to [`super::LOGS`] in the same process.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Msg {
-    /// Raft's.
+    /// A message between the embedded Raft nodes.
     Raft(dist_raft::Msg),
-    /// To the controller: append this to the log. There is no answer: the sender sees it in the log, or repeats it.
+    /// Asks the controller to append an envelope to the log. There's no response, so the sender
+    /// retries until it sees the envelope in the log.
     Propose(Envelope),
-    /// To the controller.
+    /// Tells the controller that the sender is alive.
     Heartbeat,
-    /// From a replica to that of the same partition.
+    /// A message between two replicas of a partition.
     Replica(TopicPartition, ReplicaMsg),
-    /// To the partitions here: a message of this broker.
+    /// To `LOGS`: delivers a [`Msg::Replica`] that came from the given broker.
     From(Addr, TopicPartition, ReplicaMsg),
-    /// To the partitions here: serve this one.
+    /// To `LOGS`: starts serving a partition, or updates its state.
     Serve(TopicPartition, Box<Served>),
-    /// To the partitions here: delete all but these.
+    /// To `LOGS`: deletes every partition except these.
     Keep(BTreeSet<TopicPartition>),
 }

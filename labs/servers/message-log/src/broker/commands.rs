@@ -1,4 +1,8 @@
-//! Commands on their way into the log, and what is applied.
+//! Gets the broker's commands into the Raft log, and applies the entries that are committed.
+//!
+//! A command starts in the queue. When nothing is in flight, the next commands go into an
+//! [`Envelope`], which we keep sending to the controller until it shows up in the log. Applying it
+//! produces the clients' responses, and tells the local partitions and groups what changed.
 
 use super::{Answer, Broker, LOGS, Msg, OTHER};
 use crate::cluster::{Command, Envelope, Outcome, Registration};
@@ -10,28 +14,29 @@ use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// An envelope that was not applied for this long is sent again.
+/// How long we wait for an envelope to be applied before we send it again.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Bytes of the log after which an image of the state takes its place.
+/// The log has to be at least this large before we replace it with a snapshot.
 const MIN_COMPACTION_BYTES: usize = 4 << 20;
 
-/// An envelope that has left, and was not applied yet.
+/// An envelope that we've sent, but haven't seen applied yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct InFlight {
     envelope: Envelope,
-    /// Who waits for each command.
+    /// The client that's waiting for each command, if there is one.
     clients: Vec<Option<OpId>>,
     sent_at: LocalTime,
 }
 
 impl Broker {
-    /// Every handler ends with this: handles what Raft has reported, and sends the commands that wait.
+    /// Handles Raft's events and sends queued commands. Every handler must call this last.
     pub(super) fn finish_step(&mut self, cx: &mut Ctx<'_, Self>) {
         loop {
             while let Some(event) = self.inbox.pop_front() {
                 self.on_raft_event(cx, event);
             }
 
+            // The controller drops envelopes until the cluster ID is committed, so retry then.
             let was_held_back = matches!(self.cluster_id, ClusterNumber::Proposed(_));
             self.update_cluster_id(cx);
             if was_held_back && matches!(self.cluster_id, ClusterNumber::Committed(_)) {
@@ -70,7 +75,8 @@ impl Broker {
             Ret::Install { index, image, .. } => {
                 self.applied = index;
                 self.snapshot_bytes = image.bytes().len();
-                // The image of an earlier release lacks the last fields. A zero stands for an empty one.
+                // A snapshot from an earlier release doesn't have the last few fields. The extra
+                // zeros decode as empty values for them.
                 self.state = Arc::new(decode(&[image.bytes(), &[0; 8]].concat()));
                 self.requeue_if_in_snapshot(cx.me());
                 self.reset_groups(cx);
@@ -94,6 +100,7 @@ impl Broker {
         }
     }
 
+    /// Applies a committed envelope. If it's our own, this responds to the waiting clients.
     fn apply(&mut self, cx: &mut Ctx<'_, Self>, bytes: &[u8]) {
         let envelope: Envelope = decode(bytes);
         self.log_bytes += bytes.len();
@@ -116,8 +123,8 @@ impl Broker {
         }
     }
 
-    /// The state was replaced by an image, which can have the effect of the envelope that is under way. Its outcome is not
-    /// known, so its commands leave again.
+    /// Requeues the envelope in flight if the snapshot that we just installed includes it. A
+    /// snapshot doesn't record outcomes, so we have to submit the commands again.
     fn requeue_if_in_snapshot(&mut self, me: Addr) {
         let member = self.state.members.get(&me);
         let Some((life, number)) = member.map(|member| (member.life, member.number)) else {
@@ -130,6 +137,7 @@ impl Broker {
         }
     }
 
+    /// Puts an envelope's commands back at the front of the queue, except for a registration.
     fn requeue(&mut self, sent: InFlight) {
         let commands = sent.envelope.commands.into_iter().zip(sent.clients);
         for (command, client) in commands.rev() {
@@ -139,14 +147,15 @@ impl Broker {
         }
     }
 
-    /// Sends the next envelope, if none is under way. A broker that is not registered registers first, and so does one that has
-    /// lost records.
+    /// Sends the next envelope, unless one is in flight. If this broker isn't registered or has
+    /// lost records, a registration goes first.
     fn send_next_envelope(&mut self, cx: &mut Ctx<'_, Self>) {
         let me = cx.me();
         let must_report = self.must_report_loss && self.in_flight.is_none();
         let commands: Vec<(Command, Option<OpId>)> = if must_report || !self.is_registered(me) {
             let last_life = self.state.members.get(&me).map_or(0, |member| member.life);
             if self.in_flight.is_some() && self.life > last_life {
+                // Our registration is already on its way.
                 return;
             }
             vec![(self.register(cx, last_life), None)]
@@ -172,7 +181,8 @@ impl Broker {
         self.propose(cx);
     }
 
-    /// Begins a life. Nothing of the last one counts any more.
+    /// Starts a new life, and returns the command that registers it. Once that's applied, envelopes
+    /// from earlier lives are ignored.
     fn register(&mut self, cx: &mut Ctx<'_, Self>, last_life: u64) -> Command {
         if let Some(sent) = self.in_flight.take() {
             self.requeue(sent);
@@ -199,8 +209,10 @@ impl Broker {
         })
     }
 
-    /// This broker has missed a part of the log, in which the groups can have had another coordinator. What their members
-    /// have committed there must not be replaced by what waits here.
+    /// Drops our groups' in-memory state, and rejects their queued commands.
+    ///
+    /// Call this when we've missed part of the log. The groups may have had another coordinator in
+    /// the meantime, and our queued commands must not overwrite the offsets committed there.
     fn reset_groups(&mut self, cx: &mut Ctx<'_, Self>) {
         self.reconcile_groups(cx, true);
         let group_commands = self
@@ -213,8 +225,8 @@ impl Broker {
         self.queue.remove_if(|command| command.group().is_some());
     }
 
-    /// A partition's leader proposes other in-sync replicas. It repeats the proposal until the partition's state changes, so
-    /// only the latest one waits.
+    /// Queues a leader's proposal to change a partition's in-sync replicas. The leader repeats it
+    /// until the partition's state changes, so we only keep the latest one.
     pub(super) fn queue_isr_change(&mut self, partition: TopicPartition, proposal: AlterPartition) {
         let is_older =
             |command: &Command| matches!(command, Command::Alter(other, _) if *other == partition);
@@ -223,8 +235,8 @@ impl Broker {
             .push_back((Command::Alter(partition, proposal), None));
     }
 
-    /// A replica here has lost records. If there are others, one of them has to lead. So this broker registers again, and does not
-    /// name the replica as complete.
+    /// Notes that a local replica has lost records. If the partition has other replicas, one of
+    /// them has to lead, so we register again without listing this one as complete.
     pub(super) fn on_records_lost(&mut self, partition: TopicPartition) {
         if let Some(topic) = self.state.topics.get(&partition.topic) {
             self.must_report_loss |= topic.replication > 1;
@@ -232,7 +244,7 @@ impl Broker {
         }
     }
 
-    /// Brings the envelope that is under way to the controller.
+    /// Sends the envelope in flight to the controller, if we know who that is.
     fn propose(&mut self, cx: &mut Ctx<'_, Self>) {
         let Some(sent) = &mut self.in_flight else {
             return;
@@ -262,7 +274,6 @@ impl Broker {
         }
     }
 
-    /// Sends the envelope that is under way again, if it was not applied in time.
     pub(super) fn retry_if_overdue(&mut self, cx: &mut Ctx<'_, Self>) {
         let is_overdue = |sent: &InFlight| cx.now() - sent.sent_at > RETRY_AFTER;
         if self.in_flight.as_ref().is_some_and(is_overdue) {
@@ -270,7 +281,7 @@ impl Broker {
         }
     }
 
-    /// On the controller: declares brokers lost whose session has expired.
+    /// On the controller: queues a [`Command::Lost`] for each broker whose session has expired.
     pub(super) fn expire_sessions(&mut self, cx: &mut Ctx<'_, Self>) {
         let now = cx.now();
         let session = cx.cfg().session;
@@ -292,8 +303,8 @@ impl Broker {
         }
     }
 
-    /// Sends [`LOGS`] what is new about the partitions of this broker. While it is not registered, its copy of the state can be
-    /// old.
+    /// Tells [`LOGS`] which of our partitions are new, changed or deleted. This does nothing until
+    /// we're registered, because our copy of the state may be stale until then.
     fn announce_partitions(&mut self, cx: &mut Ctx<'_, Self>) {
         let me = cx.me();
         if !self.is_registered(me) {
@@ -329,7 +340,7 @@ impl Broker {
         }
     }
 
-    /// Puts an image of the state in place of a log that has become long.
+    /// Replaces the log with a snapshot, if it has grown large enough.
     fn compact(&mut self, cx: &mut Ctx<'_, Self>) {
         if self.log_bytes < MIN_COMPACTION_BYTES.max(2 * self.snapshot_bytes) {
             return;
@@ -346,14 +357,14 @@ impl Broker {
     }
 }
 
-/// The number of a registration at `now_micros`, in microseconds, after the registration `last_life`.
+/// Chooses the number for a new registration. It's always greater than `last_life`.
 fn next_life(now_micros: u64, last_life: u64) -> u64 {
     if now_micros > last_life {
         return now_micros;
     }
-    // The clock was set back. An earlier run can have registered as `past + 1`, in a part of the
-    // log that is not applied yet. This run would take that registration for its own, and delete
-    // the partitions of all later topics. The clock's microseconds serve as a random number.
+    // The clock was set back. An earlier run may have registered as `last_life + 1`, in a part of
+    // the log that we haven't applied yet. We'd mistake that registration for our own, and delete
+    // the partitions of every later topic. The clock's microseconds serve as a random number.
     last_life + 1 + now_micros % 1_000_000
 }
 
@@ -361,8 +372,11 @@ fn encode(value: &impl serde::Serialize) -> Vec<u8> {
     postcard::to_stdvec(value).expect("commands and the state have a postcard encoding")
 }
 
+/// Decodes an envelope or a snapshot.
+///
 /// # Panics
-/// If another program has written it: the server stops and shows this.
+///
+/// Panics if another program wrote the bytes. The server then stops and prints the message.
 pub(super) fn decode<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> T {
     postcard::from_bytes(bytes).expect(
         "the brokers' log wasn't written by this server: is --data another program's directory?",

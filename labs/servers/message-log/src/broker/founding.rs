@@ -25,7 +25,7 @@ impl ClusterMember for Broker {
 }
 
 impl Broker {
-    /// Updates what this broker knows about the ID.
+    /// Updates what we know about the ID, from the applied state or else from the log.
     pub(super) fn update_cluster_id(&mut self, cx: &Ctx<'_, Self>) {
         if self.state.id != 0 {
             self.cluster_id = ClusterNumber::Committed(self.state.id);
@@ -34,7 +34,7 @@ impl Broker {
         }
     }
 
-    /// What the entries that aren't applied yet say about the ID.
+    /// Looks for the ID by replaying the unapplied entries on a copy of the state.
     fn id_in_log(&self, cx: &Ctx<'_, Self>) -> ClusterNumber {
         let view = self.raft.view(cx.now());
         let mut state = State::clone(&self.state);
@@ -42,6 +42,7 @@ impl Broker {
             let Payload::Command(command) = &entry.payload else {
                 continue;
             };
+            // A command that follows the ID proves that the ID was committed.
             if state.id != 0 {
                 return ClusterNumber::Committed(state.id);
             }

@@ -1,5 +1,8 @@
-//! The members of consumer groups. The decisions are those of `dist_message_log::Group`. The committed offsets are in the
-//! state that all brokers agree on, and so is a [`Roster`] of each group: its members go on with the next coordinator.
+//! The coordinator for consumer groups.
+//!
+//! The lab's [`Group`] makes the decisions, and this module connects it to clients, timers and
+//! storage. Committed offsets go into the cluster state. So does a [`Roster`] at the end of each
+//! rebalance, which lets the members keep their assignments when another broker takes over.
 
 use super::waiting::estimated_size;
 use super::{Answer, Broker, Clock};
@@ -11,7 +14,7 @@ use dist_message_log::{
 use node::{Ctx, LocalTime, OpId};
 use std::collections::BTreeMap;
 
-/// The kind of a group that has offsets, and no roster.
+/// The protocol type that we report for a group that has offsets but no roster.
 pub(super) const CONSUMER: &str = "consumer";
 
 /// The largest roster that's stored. It has to fit in one message between brokers. The members of a
@@ -22,14 +25,15 @@ const MAX_ROSTER_BYTES: usize = 60 << 20;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct GroupEntry {
     pub group: Group,
+    /// The protocol type, such as `consumer`.
     pub kind: String,
     clients: BTreeMap<MemberId, Client>,
-    /// The generation and the phase of the last roster.
+    /// The generation and phase of the last roster, so that we don't store it twice.
     stored: (Generation, Phase),
 }
 
 impl GroupEntry {
-    /// The sessions of the members begin `now`.
+    /// Restores a stored group. Its members' sessions start over at `now`.
     fn from_roster(roster: &Roster, now: LocalTime) -> GroupEntry {
         let mut entry = GroupEntry::default();
         for (id, seat) in &roster.members {
@@ -69,7 +73,8 @@ impl GroupEntry {
 }
 
 impl Broker {
-    /// `client` asks to join a group of this `kind`.
+    /// Handles a request to join a group, and creates the group if necessary. The first member sets
+    /// the protocol type, `kind`, and later ones have to match it.
     pub(super) fn join(
         &mut self,
         cx: &mut Ctx<'_, Self>,
@@ -93,7 +98,7 @@ impl Broker {
         self.finish_group_step(cx, name, replies);
     }
 
-    /// A member asks for its assignment, sends a heartbeat, or leaves.
+    /// Handles a member's sync, heartbeat or leave request.
     pub(super) fn serve_member(
         &mut self,
         cx: &mut Ctx<'_, Self>,
@@ -123,7 +128,7 @@ impl Broker {
         self.finish_group_step(cx, name, replies);
     }
 
-    /// See [`super::Ask::Commit`].
+    /// Queues the offsets for the log if `committer` may commit. See [`super::Ask::Commit`].
     pub(super) fn commit(
         &mut self,
         cx: &mut Ctx<'_, Self>,
@@ -133,7 +138,7 @@ impl Broker {
         offsets: Commits,
     ) {
         let allowed = match (committer, self.groups.get_mut(&name)) {
-            // The group only decides. The offsets are stored for all brokers.
+            // We only need the group's permission, because the offsets go into the cluster state.
             (Some((member, generation)), Some(entry)) => {
                 entry.group.commit(&member, generation, Vec::new())
             }
@@ -170,7 +175,7 @@ impl Broker {
         }
     }
 
-    /// Deletes a group without members.
+    /// Deletes a group, unless it has members.
     pub(super) fn delete_group(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, name: String) {
         let outcome = match self.groups.get(&name) {
             Some(entry) if !entry.group.members.is_empty() => Outcome::Exists,
@@ -180,8 +185,11 @@ impl Broker {
         cx.ret(id, Answer::Changed(outcome));
     }
 
-    /// Gives up the groups that have another coordinator now, or `drop_all` groups; their members look for the coordinator. Takes
-    /// over the groups that this broker coordinates now.
+    /// Brings our set of groups in line with the cluster state.
+    ///
+    /// This drops the groups that were deleted or have another coordinator, or every group if
+    /// `drop_all` is set, and sends their waiting members off to find the coordinator. Then it
+    /// loads the groups that are now ours from their rosters.
     pub(super) fn reconcile_groups(&mut self, cx: &mut Ctx<'_, Self>, drop_all: bool) {
         for (name, entry) in std::mem::take(&mut self.groups) {
             let is_deleted =
@@ -210,7 +218,8 @@ impl Broker {
         }
     }
 
-    /// The client of a request went away. Its session goes on.
+    /// Forgets a join or sync request whose client has disconnected. The member stays in the group
+    /// until its session expires.
     pub(super) fn cancel_member(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
         let canceled = Caller::Client(id);
         let mut changed = Vec::new();
@@ -230,7 +239,8 @@ impl Broker {
         }
     }
 
-    /// Sends answers, sets the group's timer, and stores its roster if a rebalance has ended.
+    /// Sends the replies, resets the group's timer, and stores its roster if a rebalance just
+    /// ended.
     pub(super) fn finish_group_step(
         &mut self,
         cx: &mut Ctx<'_, Self>,

@@ -1,15 +1,17 @@
-//! A broker that comes back with an empty folder, because its disk was replaced.
+//! Catches up a broker that comes back with an empty directory, because its disk was replaced.
 //!
-//! Raft's leader never sends an entry again that a follower has acknowledged to it, so this broker
-//! would never get the log. A new leader assumes nothing about its followers, and sends all of it.
+//! A Raft leader never resends an entry that a follower has acknowledged, so that broker would
+//! never get the log. A new leader doesn't assume anything about its followers, though. When the
+//! controller notices the loss, it therefore hands its leadership to another broker.
 
 use super::{Broker, OTHER};
 use dist_raft::{AppendResult, Msg, Op};
 use node::{Addr, Ctx, Node};
 
 impl Broker {
-    /// On the controller: whether `from` says that it lacks an entry that it has acknowledged. A
-    /// late answer can look the same, which only costs a change of the controller.
+    /// On the controller: returns true if `msg` shows that `from` is missing an entry that it
+    /// acknowledged earlier. A delayed response can look the same, but that only costs us a change
+    /// of controller.
     pub(super) fn has_lost_entries(&self, cx: &Ctx<'_, Self>, from: Addr, msg: &Msg) -> bool {
         let Msg::Appended(response) = msg else {
             return false;
@@ -23,7 +25,7 @@ impl Broker {
             && matches.any(|(broker, index)| broker == from && conflict.first_index <= index)
     }
 
-    /// Makes another broker the controller: the one with the latest heartbeat, but not `replaced`.
+    /// Transfers leadership to the broker that we heard from most recently, other than `replaced`.
     pub(super) fn hand_over(&mut self, cx: &mut Ctx<'_, Self>, replaced: Addr) {
         let mut candidates = self.last_heartbeat.clone();
         candidates.retain(|broker, _| *broker != replaced && *broker != cx.me());

@@ -1,4 +1,8 @@
-//! [`CommandQueue`]: the commands that this broker hasn't sent to the controller yet.
+//! The queue of commands that this broker hasn't sent to the controller yet.
+//!
+//! Commands pile up here while the controller is slow or unreachable, so the queue tracks their
+//! size. Pushing always succeeds: the broker checks [`CommandQueue::is_full`] for clients'
+//! commands, but not for its own.
 
 use crate::cluster::Command;
 use node::OpId;
@@ -10,16 +14,17 @@ const MAX_BYTES: usize = 64 << 20;
 const COMMAND_OVERHEAD_BYTES: usize = 1 << 10;
 /// An envelope is full once it has this many bytes. It has to fit in one message between brokers.
 const ENVELOPE_BYTES: usize = 1 << 20;
-/// It's also full once it has this many commands.
+/// An envelope is also full once it has this many commands.
 const ENVELOPE_COMMANDS: usize = 256;
 
-/// A command, and the client that waits for it.
+/// A command and the client that's waiting for it, or `None` for the broker's own commands.
 pub(super) type Queued = (Command, Option<OpId>);
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct CommandQueue {
     /// The commands in order, each with its size.
     entries: VecDeque<(Queued, usize)>,
+    /// The sum of those sizes.
     bytes: usize,
 }
 
@@ -47,14 +52,14 @@ impl CommandQueue {
         self.entries.rotate_right(1);
     }
 
-    /// Removes the commands for which `is_unwanted` is true.
     pub fn remove_if(&mut self, is_unwanted: impl Fn(&Command) -> bool) {
         self.entries
             .retain(|((command, _), _)| !is_unwanted(command));
         self.bytes = self.entries.iter().map(|(_, bytes)| bytes).sum();
     }
 
-    /// Takes the commands for the next envelope.
+    /// Removes commands from the front until they fill an envelope. The last one may take it over
+    /// [`ENVELOPE_BYTES`].
     pub fn take_envelope(&mut self) -> Vec<Queued> {
         let mut taken = Vec::new();
         let initial_bytes = self.bytes;
@@ -69,7 +74,7 @@ impl CommandQueue {
     }
 }
 
-/// About how many bytes a command takes.
+/// Returns roughly how many bytes a command takes up.
 pub(super) fn estimated_size(command: &Command) -> usize {
     COMMAND_OVERHEAD_BYTES + postcard::experimental::serialized_size(command).unwrap_or(0)
 }

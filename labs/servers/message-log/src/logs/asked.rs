@@ -1,4 +1,4 @@
-//! [`Asked`]: the answer of a partition, at once or later.
+//! The future that [`Logs::ask`] returns.
 
 use super::Logs;
 use dist_message_log::{Refusal, Reply, Ret, TopicPartition};
@@ -7,18 +7,20 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use tokio::sync::oneshot;
 
-/// An operation of a replica, and where its answer arrives.
+/// The ID of an operation on a replica, and the channel for its result.
 pub(super) type PendingOp = (OpId, oneshot::Receiver<Ret>);
 
-/// A request to a partition. Dropping it cancels it.
+/// A request to a partition. Dropping it cancels the request.
+///
+/// It resolves to the replica's reply, or to `None` if the partition isn't on this broker, has been
+/// deleted, or the server is about to stop.
 pub struct Asked {
     pub(super) logs: Logs,
     pub(super) partition: TopicPartition,
-    /// `None` if there is no such partition here, or after the answer.
+    /// `None` if the partition isn't here, or once the future has resolved.
     pub(super) pending: Option<PendingOp>,
 }
 
-/// `None` if there is no such partition here, or no longer, or if the server is about to stop.
 impl Future for Asked {
     type Output = Option<Reply>;
 
@@ -27,7 +29,8 @@ impl Future for Asked {
             return Poll::Ready(None);
         };
 
-        // An answer that is there is taken, however many the task has taken in this turn.
+        // `try_recv` ignores tokio's cooperative budget, so we get a reply that's ready no matter
+        // how many this task has already taken since it last yielded.
         let ret = if receiver.is_empty() {
             ready!(Pin::new(receiver).poll(cx)).ok()
         } else {

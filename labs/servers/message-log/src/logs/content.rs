@@ -1,4 +1,9 @@
-//! [`Content`]: one file, as handlers see it, and as the disk has it.
+//! The in-memory view of one of a partition's files.
+//!
+//! A handler has to see its own writes, even while they're held up behind a sync. Each change
+//! therefore arrives twice: [`Content::apply`] makes it visible to reads, and
+//! [`Content::mark_written`] reports that the operating system has it. Normally only the tail of a
+//! file is in memory, and the rest is read on demand.
 
 use super::recent::Tail;
 use super::settings::MAX_SEGMENT_BYTES;
@@ -11,8 +16,9 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::sync::{Arc, LazyLock};
 use tokio::time::Instant;
 
-/// What a handler sees of a hidden segment: zeros of its length, and before them the header of a batch with the largest offset. A
-/// search ends there, and does not go on through all segments. Only the first page takes memory.
+/// What a handler sees instead of a hidden segment (see [`super::reads`]): a batch header with a
+/// huge offset, followed by zeros. That header ends a search, which would otherwise continue
+/// through every segment. Only the first page takes up memory.
 static PLACEHOLDER: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let mut bytes = vec![0; MAX_SEGMENT_BYTES as usize];
     bytes[0] = 0x7f; // The high byte of the base offset.
@@ -20,26 +26,24 @@ static PLACEHOLDER: LazyLock<Vec<u8>> = LazyLock::new(|| {
     bytes
 });
 
-/// One file.
 pub(super) struct Content {
-    /// Whether it is there, for those who read.
+    /// Whether the file exists, taking pending changes into account.
     pub exists: bool,
-    /// All its bytes, with the changes that wait for their turn. Of a file on the disk they are here only while they are needed.
+    /// The entire file, including pending changes. A file on disk is only loaded while it's needed.
     bytes: OnceCell<Vec<u8>>,
-    /// Its end, without what was appended while `bytes` was here.
+    /// The end of the file. It isn't kept up to date while `bytes` is loaded.
     tail: Tail,
-    /// Changes that wait for their turn: until then `bytes` stays if it is here. Without a disk they wait forever.
+    /// The number of changes that have been applied but not written. `bytes` can't be unloaded
+    /// until this is 0. Without a disk, changes stay pending forever.
     pending_ops: usize,
-    /// Only the file that is appended to stays open.
+    /// Only the file that we're appending to stays open.
     pub handle: Option<Arc<File>>,
-    /// When it was made.
     pub created: Instant,
-    /// When it was changed last.
     pub modified: Instant,
 }
 
 impl Content {
-    /// A file that the disk has, with this length.
+    /// Creates the view of a file that's already on disk.
     pub fn stored(len: u64, created: Instant, modified: Instant) -> Content {
         Content {
             exists: true,
@@ -52,7 +56,7 @@ impl Content {
         }
     }
 
-    /// A file that is about to be made.
+    /// Creates the view of a file that doesn't exist yet.
     pub fn absent(on_disk: bool) -> Content {
         let now = Instant::now();
         let mut content = Content::stored(0, now, now);
@@ -63,25 +67,25 @@ impl Content {
         content
     }
 
-    /// All its bytes, which `load` reads if they are not in memory.
+    /// Returns the entire file, and calls `load` if it isn't in memory.
     pub fn get_or_load(&self, load: impl FnOnce() -> Vec<u8>) -> &[u8] {
         self.bytes.get_or_init(load)
     }
 
-    /// Its length.
     pub fn len(&self) -> u64 {
         self.bytes
             .get()
             .map_or(self.tail.end(), |bytes| bytes.len() as u64)
     }
 
-    /// What hides it, with the same length; `None` if it is longer than a segment.
+    /// Returns a [`PLACEHOLDER`] as long as the file, or `None` if the file is longer than a
+    /// segment can be.
     pub fn placeholder(&self) -> Option<&'static [u8]> {
         PLACEHOLDER.get(..usize::try_from(self.len()).ok()?)
     }
 
-    /// At most `len` bytes from `position` on; fewer at its end. Returns also how many of them came from the disk. `opened` opens the
-    /// file.
+    /// Reads `len` bytes at `position`, or fewer at the end of the file. Also returns how many of
+    /// them came from the disk.
     pub fn read_at(
         &self,
         open_file: impl FnOnce() -> io::Result<File>,
@@ -111,7 +115,7 @@ impl Content {
         Ok((Cow::Owned(bytes), from_disk))
     }
 
-    /// Makes a change visible to reads. Its turn comes later.
+    /// Makes a change visible to reads, without writing it.
     pub fn apply(&mut self, op: &DiskOp) {
         self.pending_ops += 1;
         self.modified = Instant::now();
@@ -136,7 +140,8 @@ impl Content {
         }
     }
 
-    /// The disk has the first change that waited. Returns whether the file is still of use.
+    /// Notes that `op`, the oldest pending change, has been written. Returns false if the file is
+    /// gone and nothing else is pending, so the caller can drop this view.
     pub fn mark_written(&mut self, op: &DiskOp) -> bool {
         self.pending_ops -= 1;
         self.modified = Instant::now();
@@ -146,13 +151,13 @@ impl Content {
         self.exists || self.pending_ops > 0
     }
 
-    /// Another file is appended to from now on.
+    /// Closes the file, and frees the part of the tail that has been written.
     pub fn close(&mut self) {
         self.handle = None;
         self.tail.shrink_to(0);
     }
 
-    /// Gives the memory of [`Content::all`] back; `false` if a change still needs it.
+    /// Frees the copy of the entire file. Returns false instead if changes are still pending.
     pub fn unload(&mut self) -> bool {
         if self.pending_ops > 0 {
             return false;

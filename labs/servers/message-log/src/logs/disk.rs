@@ -1,4 +1,7 @@
-//! What the files of all partitions ask of the operating system.
+//! File system helpers for partition directories.
+//!
+//! A partition's directory holds its segments, such as `00000000000000000000.log`, and a
+//! [`TOPIC_FILE`] that distinguishes it from a deleted topic's partition with the same name.
 
 use node::shell::ShellError;
 pub(super) use node::shell::sync_path as sync;
@@ -8,26 +11,29 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The file with the id of the topic.
+/// The file that holds the topic's ID, in decimal.
 pub(super) const TOPIC_FILE: &str = "topic";
 
-/// The name of a folder that is being deleted. No partition has it.
+/// The name that a directory gets while it's being deleted. It isn't a valid partition name.
 pub(super) const TRASH_DIR: &str = "deleted~";
 
-/// The moment that was this long ago. A file from the future was made now.
+/// Converts a file's age to an instant. An error means that its timestamp is in the future, which
+/// we treat as now.
 pub(super) fn instant_ago<E>(age: Result<Duration, E>) -> Instant {
     let now = Instant::now();
     now.checked_sub(age.unwrap_or_default()).unwrap_or(now)
 }
 
-/// The id of the topic whose partition is in this folder.
+/// Returns the topic ID of the partition in `dir`, or `None` if it's missing or unreadable.
 pub(super) fn read_topic_id(dir: &Path) -> Option<u64> {
     let id = fs::read_to_string(dir.join(TOPIC_FILE)).ok()?;
     id.parse().ok()
 }
 
-/// Deletes a partition's folder, which can be gone already. It gets the name [`DELETED`] first. So if this process is killed, the next
-/// start deletes the rest, and never takes it for a partition.
+/// Deletes a partition's directory, if it exists.
+///
+/// We rename it to [`TRASH_DIR`] first. If the process is killed halfway, the next start finishes
+/// the job instead of mistaking the remains for a partition.
 pub(super) fn delete(dir: &Path) -> io::Result<()> {
     let trash = dir.with_file_name(TRASH_DIR);
     match fs::rename(dir, &trash) {
@@ -36,13 +42,14 @@ pub(super) fn delete(dir: &Path) -> io::Result<()> {
     }
 }
 
-/// Whether this is the name of a segment: its first offset in 20 digits, and then `.log`.
+/// Returns true if `name` is a segment's name: a 20-digit base offset followed by `.log`.
 pub(super) fn is_segment(name: &str) -> bool {
     let offset = name.strip_suffix(".log").unwrap_or_default();
     offset.len() == 20 && offset.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Whether a folder has records. It is an error if this cannot be read: a folder without records is deleted.
+/// Returns true if `dir` contains a segment. An unreadable directory is an error rather than
+/// `false`, because a directory without segments may get deleted.
 pub(super) fn has_segments(dir: &Path) -> io::Result<bool> {
     let entries = match fs::read_dir(dir) {
         Err(err) if err.kind() == io::ErrorKind::NotFound => return Ok(false),
@@ -56,7 +63,7 @@ pub(super) fn has_segments(dir: &Path) -> io::Result<bool> {
     Ok(false)
 }
 
-/// This path with the first number behind it that no file or folder has.
+/// Appends the lowest number to `path`, starting from 1, that gives a name that isn't taken.
 pub(super) fn unused_path(path: &Path) -> PathBuf {
     let numbered = |number: u32| {
         let mut path = path.as_os_str().to_owned();
@@ -69,7 +76,8 @@ pub(super) fn unused_path(path: &Path) -> PathBuf {
         .unwrap_or_default()
 }
 
-/// Gives another name to the folder of a partition with records of which nothing says whose they are.
+/// Moves a directory that has records but no topic ID out of the way, and tells the user how to get
+/// the records back.
 pub(super) fn set_aside(dir: &Path) -> io::Result<()> {
     let aside = unused_path(&dir.with_file_name("unknown~"));
     fs::rename(dir, &aside)?;
@@ -83,7 +91,7 @@ pub(super) fn set_aside(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Keeps the first `len` bytes. A file that has no more stays as it is.
+/// Truncates a file to `len` bytes. Does nothing if it's missing or already short enough.
 pub(super) fn truncate(path: &Path, len: u64) -> io::Result<()> {
     if !path.exists() || fs::metadata(path)?.len() <= len {
         return Ok(());
@@ -91,7 +99,7 @@ pub(super) fn truncate(path: &Path, len: u64) -> io::Result<()> {
     OpenOptions::new().write(true).open(path)?.set_len(len)
 }
 
-/// What stops the server: a full disk, or a broken one.
+/// Converts an I/O error to the fatal error for a full or broken disk.
 pub(super) fn disk_error(path: PathBuf, err: &io::Error) -> ShellError {
     match err.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => ShellError::DiskFull(path),

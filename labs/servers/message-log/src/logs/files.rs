@@ -1,7 +1,11 @@
-//! [`Files`]: the files of one partition, as its replica sees them.
+//! One partition's files, which its replica uses through the [`Env`] trait.
 //!
-//! **How it works.** A change counts for reads at once, and reaches the operating system when its turn comes
-//! ([`Files::write`]). Of a file on the disk, memory holds the end. All its bytes are there only while a handler needs them.
+//! A change happens in two steps. [`Env::apply`] makes it visible to reads while the handler runs,
+//! and [`Files::write`] passes it to the operating system once no sync is holding it up. We keep
+//! the tail of each file in memory, and only load all of it while a handler needs it.
+//!
+//! `Env` has no way to report a failed read. We remember the failure instead, so check
+//! [`Files::damage`] after running a handler.
 
 mod folder;
 
@@ -22,51 +26,52 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A replica's files that are never written, because each would take an fsync for each partition.
-/// By `life`, it knows an answer to an earlier start, but here the answer comes from this process.
-/// `synced` says that no crash loses a record, which [`super::is_intact`] knows for all partitions.
+/// The replica's files that we never write, because each would cost an fsync per partition.
+///
+/// A replica uses `life` to recognize a response meant for an earlier run, but here that response
+/// comes from the same process. `synced` says that a crash can't lose records, which
+/// [`super::is_intact`] already tracks for all partitions.
 const UNWRITTEN: [&str; 2] = ["life", "synced"];
 
-/// After so many appended bytes, the disk begins to write them. So when a segment is full and all wait for its sync, little is left.
+/// We start a background sync after this many appended bytes. That leaves little to do when a
+/// segment fills up and everyone has to wait for its sync.
 const EARLY_SYNC_BYTES: u64 = 1 << 20;
 
-/// A file or a folder that has to be synced, with its handle if it is open.
+/// A file or directory that has to be synced, with its handle if it's open.
 pub(super) type Unsynced = (PathBuf, Option<Arc<File>>);
 
-/// The files of one partition.
 #[derive(Default)]
 pub(super) struct Files {
-    /// Where they are; without it everything stays in memory.
+    /// The partition's directory, or `None` to keep everything in memory.
     dir: Option<PathBuf>,
     files: BTreeMap<String, Content>,
-    /// While the log is opened: no segment but the last one is listed.
+    /// Set while the replica boots, so that [`Env::list`] omits all segments but the last.
     pub hides_sealed: bool,
-    /// While a handler runs that needs no bytes of the segments: see [`super::reads`].
+    /// Set while a handler runs that doesn't need the segments' contents. See [`super::reads`].
     pub hides_segments: bool,
-    /// Files on the disk of which all bytes are in memory.
+    /// The files on disk that are also entirely in memory.
     loaded: RefCell<Vec<String>>,
-    /// See [`Files::bytes_read`].
     bytes_read: Cell<u64>,
-    /// See [`Files::damage`].
+    /// The first failed read: `Ok` describes a damaged segment, and `Err` is fatal for the server.
     read_failure: OnceCell<Result<String, ShellError>>,
-    /// What a crash of the machine could undo: folders with a new or a vanished name.
+    /// Extra paths for the next sync, mostly directories whose entries have changed.
     unsynced: Vec<PathBuf>,
-    /// Bytes that were appended since the last sync.
+    /// The number of bytes appended since the last sync.
     unsynced_bytes: u64,
 }
 
 impl Files {
-    /// Where they are; `None` if they are in memory.
     pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
     }
 
-    /// The length of a file; 0 if there is none.
+    /// Returns the length of a file including pending changes, or 0 if it doesn't exist.
     pub fn len(&self, file: &str) -> u64 {
         self.files.get(file).map_or(0, Content::len)
     }
 
-    /// Writes a file that may get lost, at once.
+    /// Immediately writes a file that we can afford to lose. It isn't synced, and errors are
+    /// ignored.
     pub fn write_best_effort(&mut self, file: &str, bytes: &[u8]) {
         if fs::write(self.path(file), bytes).is_ok() {
             let now = Instant::now();
@@ -75,7 +80,7 @@ impl Files {
         }
     }
 
-    /// A segment is about to change: deletes its summary.
+    /// Deletes the summary of a segment, if it has one.
     pub fn drop_summary(&mut self, segment: &str) {
         let file = Summary::file(segment);
         if self.files.remove(&file).is_some() {
@@ -83,7 +88,7 @@ impl Files {
         }
     }
 
-    /// The files of all segments but the last one, in order.
+    /// Returns the names of all segments but the last, in order.
     pub fn sealed_segments(&self) -> Vec<String> {
         let mut sealed: Vec<String> = self
             .files
@@ -95,7 +100,8 @@ impl Files {
         sealed
     }
 
-    /// At most `len` bytes of a file from `position` on; fewer at its end. Nothing else of it is read.
+    /// Reads `len` bytes at `position`, or fewer at the end of the file, without loading the rest.
+    /// The result is empty if the read fails.
     pub fn read_at(&self, file: &str, position: u64, len: u64) -> Cow<'_, [u8]> {
         let Some(content) = self.files.get(file) else {
             return Cow::default();
@@ -109,8 +115,9 @@ impl Files {
         bytes
     }
 
-    /// A file that is there and cannot be opened is no damage. The process can have too many open files, for example, and the next
-    /// start can serve the partition. So the server stops.
+    /// Opens a file, and records a fatal error if it exists but can't be opened. That doesn't count
+    /// as damage: we may have run out of file handles, and a restart could serve the partition
+    /// again.
     fn open_to_read(&self, file: &str) -> io::Result<File> {
         let path = self.path(file);
         File::open(&path).inspect_err(|err| {
@@ -122,18 +129,18 @@ impl Files {
         })
     }
 
-    /// A segment is not as it was written: no batch begins at `position`.
+    /// Marks a segment as damaged, because there's no batch at `position`.
     pub fn report_bad_batch(&self, file: &str, position: u64) {
         self.report_damage(file, &format!("no whole batch begins at byte {position}"));
     }
 
     fn report_damage(&self, file: &str, reason: &str) {
         if !file.ends_with(".log") {
-            // It has no records. In place of a summary, the segment is read.
+            // Other files don't hold records. Without a summary, we read the segment instead.
             return;
         }
 
-        // The next start reads all of the segment.
+        // Make the next start read the entire segment.
         let _ = fs::remove_file(self.path(&Summary::file(file)));
         let reason = format!("{} is damaged: {reason}", self.path(file).display());
         let _ = self.read_failure.set(Ok(reason));
@@ -146,7 +153,7 @@ impl Files {
             .unwrap_or_default()
     }
 
-    /// All bytes of a file, which stay in memory until [`Files::forget`].
+    /// Returns an entire file, which stays in memory until [`Files::unload`].
     fn load<'a>(&'a self, file: &str, content: &'a Content) -> &'a [u8] {
         content.get_or_load(|| {
             self.loaded.borrow_mut().push(file.to_owned());
@@ -154,53 +161,53 @@ impl Files {
         })
     }
 
-    /// Bytes that were read from the disk since the partition was opened.
+    /// Returns how many bytes have been read from disk since the partition was opened.
     pub fn bytes_read(&self) -> u64 {
         self.bytes_read.get()
     }
 
-    /// Whether a file is there.
     pub fn contains(&self, file: &str) -> bool {
         self.files.contains_key(file)
     }
 
-    /// The length of a file as the operating system has it.
+    /// Returns the length of a file without its pending changes.
     pub fn len_on_disk(&self, file: &str) -> u64 {
         fs::metadata(self.path(file)).map_or(0, |metadata| metadata.len())
     }
 
-    /// What a read has found to be damaged. What a handler has made of it is wrong. An error if a file could not be opened.
+    /// Describes the damage that a read has found, if any. In that case, the handler's output can't
+    /// be trusted. Fails if a file couldn't be opened.
     pub fn damage(&self) -> Result<Option<String>, ShellError> {
         self.read_failure.get().cloned().transpose()
     }
 
-    /// Whether a `sync` has a meaning.
+    /// Returns false if the files are only in memory, so there's nothing to sync.
     pub fn are_durable(&self) -> bool {
         self.dir.is_some()
     }
 
-    /// How long ago a file was changed last.
+    /// Returns how long ago a file was last modified.
     pub fn unchanged_for(&self, file: &str) -> Duration {
         self.files
             .get(file)
             .map_or(Duration::ZERO, |content| content.modified.elapsed())
     }
 
-    /// How long ago a file was made.
+    /// Returns how long ago a file was created.
     pub fn age(&self, file: &str) -> Duration {
         self.files
             .get(file)
             .map_or(Duration::ZERO, |content| content.created.elapsed())
     }
 
-    /// Gives the memory back of files that can be read again.
+    /// Frees the loaded files that can be read from disk again.
     pub fn unload(&mut self) {
         let files = &mut self.files;
         let in_use = |file: &String| files.get_mut(file).is_some_and(|content| !content.unload());
         self.loaded.get_mut().retain(in_use);
     }
 
-    /// A change's turn has come: hands it to the operating system.
+    /// Passes a change to the operating system. It must have gone through [`Env::apply`] first.
     pub fn write(&mut self, file: &FileName, op: &DiskOp) -> Result<(), ShellError> {
         if self.dir.is_none() {
             return Ok(());
@@ -234,7 +241,8 @@ impl Files {
         (&*handle).write_all(bytes)
     }
 
-    /// Whether the file that is appended to should be synced before anyone waits for it.
+    /// Returns true if a background sync is due, and then resets the count. See
+    /// [`EARLY_SYNC_BYTES`].
     pub fn take_early_sync(&mut self) -> bool {
         let is_due = self.unsynced_bytes >= EARLY_SYNC_BYTES;
         if is_due {
@@ -243,7 +251,7 @@ impl Files {
         is_due
     }
 
-    /// Temporary file, fsync, rename: a crash leaves the old content or the new one.
+    /// Replaces a file atomically, so that a crash leaves either the old or the new contents.
     fn replace(&mut self, file: &str, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let mut name = path.as_os_str().to_os_string();
         name.push(TEMPORARY_SUFFIX);
@@ -253,7 +261,8 @@ impl Files {
         new.sync_all()?;
         drop(new);
 
-        // This closes the old file first, because not every file system of Windows replaces an open file.
+        // This closes the old file first, because some Windows file systems can't replace an open
+        // file.
         self.note_entry_changed(file, path);
         fs::rename(&temporary, path)
     }
@@ -266,7 +275,8 @@ impl Files {
         }
     }
 
-    /// A name stands for another file, or for none.
+    /// Prepares for `file` to be created, replaced or removed: closes it, and adds its directory to
+    /// the next sync.
     fn note_entry_changed(&mut self, file: &str, path: &Path) {
         if let Some(content) = self.files.get_mut(file) {
             content.handle = None;
@@ -278,7 +288,7 @@ impl Files {
         self.files.get(file)?.handle.clone()
     }
 
-    /// The open file. Only the one that is appended to stays open.
+    /// Returns a handle for appending to `file`. Opening it closes the partition's other files.
     fn open_to_append(&mut self, file: &str) -> io::Result<Arc<File>> {
         if let Some(handle) = self.cached_handle(file) {
             return Ok(handle);
@@ -306,7 +316,7 @@ impl Files {
         Ok(handle)
     }
 
-    /// What has to be synced so that `file` is durable, with its name or its absence.
+    /// Returns the paths that the caller has to sync to make `file`, or its removal, durable.
     pub fn take_syncs(&mut self, file: &str) -> Vec<Unsynced> {
         let Some(dir) = &self.dir else {
             return Vec::new();
@@ -352,7 +362,9 @@ impl Env for Files {
         if matches!(op, DiskOp::Truncate(_))
             && let Some(content) = self.files.get_mut(&**file)
         {
-            // What the disk has already can be read up to the cut. After a crash, many partitions wait for theirs at once.
+            // If nothing is pending, the disk has everything up to the cut, so we don't keep the
+            // file in memory. After a crash, many partitions are waiting to truncate at the same
+            // time.
             let is_written = on_disk && content.unload();
             if !is_written {
                 self.load(file, &self.files[&**file]);

@@ -1,4 +1,14 @@
-//! What an earlier run has left in the folder.
+//! The layout of the data directory, and how we find an earlier run's partitions in it.
+//!
+//! ```text
+//! broker~        the broker and cluster that own the directory
+//! boot~          tells us whether a power failure may have lost records
+//! cluster/       the Raft log, with the topics and groups
+//! orders-0/      partition 0 of the topic `orders`
+//! 7~/Orders-0/   a partition of topic 7 whose usual name was taken
+//! ```
+//!
+//! The directory may also hold other people's files, which we leave alone.
 
 use super::disk::{self, TRASH_DIR, disk_error, has_segments, read_topic_id, sync};
 use dist_message_log::{Flush, TopicPartition};
@@ -8,26 +18,25 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The folder of topics and groups, beside those of the partitions.
+/// The subdirectory that stores the topics and groups.
 pub const BROKER_FOLDER: &str = "cluster";
-/// The file with the number of the machine's start, or [`SYNCED`].
+/// The file that holds either the machine's boot ID or [`SYNCED`].
 const BOOT_FILE: &str = "boot~";
-/// Says that every record was forced to the disk before it was acknowledged: it is there after any start of the machine.
+/// Means that every record was synced before it was acknowledged, so it survives a reboot.
 const SYNCED: &[u8] = b"synced";
-/// The file that says whose folder this is.
+/// The file that names the directory's owner. See [`claim`].
 const BROKER_FILE: &str = "broker~";
-/// Ends the name of a folder with the partitions of one topic: see [`folder_for`].
+/// Follows the topic ID in the name of a topic's own directory. See [`choose_dir`].
 const TOPIC_DIR_SUFFIX: char = '~';
 
-/// A partition.
 pub(super) struct FoundPartition {
     pub partition: TopicPartition,
-    /// The id of its topic.
+    /// The topic's ID.
     pub topic: u64,
     pub dir: PathBuf,
 }
 
-/// The lock of the folder, and its partitions.
+/// Locks the data directory, finishes any interrupted deletion, and lists the partitions.
 pub(super) fn scan(data: &Path) -> Result<(FolderLock, Vec<FoundPartition>), ShellError> {
     let open_error = |err: io::Error| ShellError::Open(data.to_path_buf(), err.to_string());
     create_directory(data)?;
@@ -66,8 +75,9 @@ pub(super) fn scan(data: &Path) -> Result<(FolderLock, Vec<FoundPartition>), She
         return Err(ShellError::Open(data.to_path_buf(), message));
     }
 
-    // A copy of an older topic's partition can have the same name as a partition that was put apart
-    // because of it. Only the first directory with a name is opened.
+    // A copy of an older topic's partition can share its name with a newer partition, which went
+    // into a topic directory for that reason. Only the first one is opened, so put the newest
+    // first.
     found.sort_by_key(|entry| Reverse(entry.topic));
     Ok((lock, found))
 }
@@ -80,16 +90,16 @@ fn parse_partition(name: &str) -> Option<TopicPartition> {
     (partition.to_string() == name).then_some(partition)
 }
 
-/// Whether this is a folder above those of one topic's partitions.
+/// Returns true for a name such as `7~`.
 fn is_topic_dir(dir: &Path) -> bool {
     let name = dir.file_name().unwrap_or_default().to_string_lossy();
     name.strip_suffix(TOPIC_DIR_SUFFIX)
         .is_some_and(|topic| topic.parse::<u64>().is_ok())
 }
 
-/// The directory for a new partition. If its name is taken, it goes into a directory that belongs
-/// to its topic alone. The name may be taken by somebody else's file, or by `Orders-0`, which some
-/// systems can't tell from `orders-0`.
+/// Chooses the directory for a new partition. If its name is taken, it goes into a directory that
+/// belongs to its topic alone. The name may be taken by somebody else's file, or by `Orders-0`,
+/// which some systems can't tell from `orders-0`.
 pub(super) fn choose_dir<'a>(
     data: &Path,
     partition: &TopicPartition,
@@ -109,7 +119,7 @@ pub(super) fn choose_dir<'a>(
     }
 }
 
-/// Whether something is at this path that a partition of `topic` must not replace.
+/// Returns true if there's something at `path` that a partition of `topic` must not replace.
 fn is_foreign(path: &Path, topic: u64) -> bool {
     match read_topic_id(path) {
         Some(id) => id != topic,
@@ -118,20 +128,23 @@ fn is_foreign(path: &Path, topic: u64) -> bool {
     }
 }
 
-/// Deletes a partition's folder, which can be gone already, and the folder above it if that was for its topic alone.
+/// Deletes a partition's directory if it exists, along with a topic directory that this leaves
+/// empty.
 pub(super) fn delete(dir: PathBuf) -> Result<(), ShellError> {
     if let Err(err) = disk::delete(&dir) {
         return Err(disk_error(dir, &err));
     }
     if let Some(parent) = dir.parent().filter(|parent| is_topic_dir(parent)) {
-        // It stays while the topic has other partitions in it.
+        // This fails as long as the topic has other partitions there.
         let _ = fs::remove_dir(parent);
     }
     Ok(())
 }
 
-/// Notes that the folder belongs to `broker`, which is named with its cluster. An error if it belongs to another one: that
-/// cluster does not know the topics in the folder, and this broker would delete them.
+/// Marks the data directory as belonging to `broker`, a description such as
+/// `broker 1 of [1, 2, 3]`.
+///
+/// Fails if it has another owner. Our cluster wouldn't know the topics in it, so we'd delete them.
 pub fn claim(data: &Path, broker: &str) -> Result<(), ShellError> {
     let file = data.join(BROKER_FILE);
     let open_error = |err: io::Error| ShellError::Open(file.clone(), err.to_string());
@@ -143,7 +156,7 @@ pub fn claim(data: &Path, broker: &str) -> Result<(), ShellError> {
     if owner == broker {
         return Ok(());
     }
-    // A crash can have left the file empty.
+    // A crash may have left the file empty.
     if owner.is_empty() {
         return fs::write(&file, broker).map_err(open_error);
     }
@@ -155,20 +168,22 @@ pub fn claim(data: &Path, broker: &str) -> Result<(), ShellError> {
     Err(ShellError::Open(data.to_path_buf(), message))
 }
 
-/// The number of the machine's present start, if the system has one.
+/// Returns an ID that changes whenever the machine reboots, if the system has one.
 fn boot_id() -> Option<Vec<u8>> {
     fs::read("/proc/sys/kernel/random/boot_id").ok()
 }
 
-/// Whether all that a server has written before [`note_boot`] and since then is there: each record was forced to the disk, or the
-/// machine has not gone down.
+/// Returns true if nothing that the last run wrote can have been lost: either it synced every
+/// record, or the machine hasn't rebooted since [`note_boot`].
 pub fn is_intact(data: &Path) -> bool {
     let marker = fs::read(data.join(BOOT_FILE)).unwrap_or_default();
     marker == SYNCED || boot_id().is_some_and(|boot| boot == marker)
 }
 
-/// Called before the first record is written. If this run forces its records to the disk, it begins with those of earlier runs.
-/// If it does not, the next loss of power can take some, and [`SYNCED`] is no longer true.
+/// Handles a change of `flush` since the last run. Call this before writing any records.
+///
+/// If we now sync records, we start by syncing those from earlier runs. If we no longer do, we
+/// remove the [`SYNCED`] marker, because the next power failure could lose some.
 pub(super) fn prepare(
     data: &Path,
     found: &[FoundPartition],
@@ -191,7 +206,7 @@ pub(super) fn prepare(
     result.map_err(|err| disk_error(data.to_path_buf(), &err))
 }
 
-/// Makes a partition's files durable, and their names.
+/// Syncs a partition's files and its directory.
 fn sync_all(dir: &Path) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         sync(&entry?.path())?;
@@ -199,14 +214,15 @@ fn sync_all(dir: &Path) -> io::Result<()> {
     sync(dir)
 }
 
-/// Called when the other brokers know which logs are not complete: from now on they are as complete as they say.
+/// Writes the marker that [`is_intact`] checks. Only call this once the other brokers know which of
+/// our logs are incomplete, because the next start will trust them all.
 pub fn note_boot(data: &Path, flush: Flush) {
     let marker = match flush {
         Flush::Synced => Some(SYNCED.to_vec()),
         Flush::Written => boot_id(),
     };
     if let Some(marker) = marker {
-        // Without the note, the next start takes its logs for incomplete, which is safe.
+        // Without the marker, the next start assumes that its logs are incomplete, which is safe.
         let _ = fs::write(data.join(BOOT_FILE), marker);
     }
 }

@@ -1,4 +1,9 @@
-//! [`HeldEffects`]: effects of a partition that wait for the disk.
+//! The queue of a partition's effects that are waiting for a sync.
+//!
+//! Effects run in order, so that a response never leaves before the write that it acknowledges is
+//! durable. The one exception gives us group commit. If the queue is `sync(a), reply`, another
+//! append to `a` may go ahead, and only its own sync and reply are queued. A single `fsync` then
+//! releases both replies.
 
 use dist_message_log::{Msg, Ret};
 use node::driver::{DiskOp, Effect, FileName};
@@ -9,15 +14,15 @@ use std::sync::Arc;
 /// times out leaves its batch here, so the limit on the connections' buffers isn't enough.
 const MAX_BYTES: usize = 256 << 20;
 
-/// Effects that wait for the disk. The first one is a sync.
+/// The effects that can't run yet. The first one is always a sync.
 #[derive(Default)]
 pub(super) struct HeldEffects {
     pub effects: VecDeque<Effect<Msg, Ret>>,
-    /// How many of them the running sync releases.
+    /// How many effects at the front will be released by the sync in progress.
     pub covered: usize,
-    /// The file, if all of them wait for the same one, and none changes a file.
+    /// The file being synced, if all the syncs are for the same one and no write is queued.
     sole_file: Option<FileName>,
-    /// The bytes that they append.
+    /// The total size of the queued appends.
     appended_bytes: usize,
 }
 
@@ -44,7 +49,8 @@ impl HeldEffects {
         self.effects.push_back(effect);
     }
 
-    /// Whether an effect need not wait: an append to the file that all others wait for. So one sync serves many appends.
+    /// Returns true if `effect` may skip the queue, because it appends to the only file that the
+    /// queue is waiting for.
     pub fn can_overtake(&self, effect: &Effect<Msg, Ret>) -> bool {
         match effect {
             Effect::Disk {
@@ -56,7 +62,8 @@ impl HeldEffects {
         }
     }
 
-    /// The files whose syncs come before the first change that waits.
+    /// Returns the files to sync next, and sets `covered`. That's every sync before the first
+    /// queued write, or nothing if a sync is already in progress.
     pub fn start_sync(&mut self) -> BTreeSet<FileName> {
         if self.covered > 0 {
             return BTreeSet::new();
@@ -76,7 +83,7 @@ impl HeldEffects {
         files
     }
 
-    /// Updates [`Held::only`] and [`Held::bytes`] after effects have left.
+    /// Recomputes `sole_file` and `appended_bytes`. Call this after removing effects.
     pub fn recount(&mut self) {
         self.sole_file = None;
         self.appended_bytes = 0;

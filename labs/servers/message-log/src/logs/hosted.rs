@@ -1,4 +1,8 @@
-//! [`Hosted`]: one partition's replica, and its effects in order.
+//! The driver for one partition: it runs the replica's handlers and executes their effects in
+//! order.
+//!
+//! There are two kinds of failure. A damaged segment only takes this partition offline, while an
+//! error that a method returns, such as a failed write or a panic, stops the whole server.
 
 use super::files::{Files, Unsynced};
 use super::held::HeldEffects;
@@ -20,35 +24,36 @@ use tokio::time::Instant;
 /// One partition on this broker.
 pub(super) struct Hosted {
     partition: TopicPartition,
-    /// `None` if a segment is damaged that no replica may be without.
+    /// `None` if the partition is offline because of a damaged segment.
     pub replica: Option<Replica>,
     config: ReplicaConfig,
     settings: Settings,
     /// See [`Served::first_new_producer`].
     first_new_producer: u64,
-    /// The id of its topic.
+    /// The topic's ID.
     pub topic: u64,
-    /// Whether it had every record that it has acknowledged when it was opened.
+    /// Whether the log still had every acknowledged record when we opened it.
     pub complete: bool,
-    /// The replica's number, until it has received its first state.
+    /// The replica's incarnation number, until we've confirmed its registration.
     unregistered_life: Option<u64>,
     pub files: Files,
     readers: Readers,
+    /// The effects and timer changes from the last handler.
     pub out: Output<Replica>,
     held: HeldEffects,
-    /// A file to sync, although nobody waits for it.
+    /// A file to sync in the background, even though nobody is waiting for it.
     early_sync: Option<FileName>,
-    /// Whoever waits for an answer.
+    /// Where to send the result of each pending operation.
     pub clients: BTreeMap<OpId, oneshot::Sender<Ret>>,
-    /// The segment that has been written to for long enough: the next batch begins another one.
+    /// The base offset of the last segment, if the next batch should start a new one.
     segment_to_roll: Option<Offset>,
-    /// The leaders have deleted all records before this offset.
+    /// The offset before which a leader has deleted all records.
     leader_start: Offset,
     opened_at: Instant,
 }
 
 impl Hosted {
-    /// A partition of the topic with this id. It has no replica yet.
+    /// Creates a partition without a replica. Call [`Hosted::open`] next.
     pub fn new(partition: TopicPartition, topic: u64, files: Files, config: ReplicaConfig) -> Self {
         Hosted {
             topic,
@@ -71,10 +76,11 @@ impl Hosted {
         }
     }
 
-    /// Boots its replica. Says on standard error what is wrong with the files.
+    /// Boots the replica. If its files are damaged, this prints the reason and leaves the partition
+    /// offline.
     pub fn open(mut self, at: Moment, links: &Links) -> Result<Hosted, ShellError> {
         let booted = catch_unwind(AssertUnwindSafe(|| self.boot(at)));
-        // A handler that was given less than the file can panic for that reason.
+        // Damage takes precedence over a panic, because a failed read may have caused the panic.
         let result = match self.files.damage()? {
             Some(reason) => Err(reason),
             None => booted.map_err(panic_error)?,
@@ -95,13 +101,15 @@ impl Hosted {
         Ok(self)
     }
 
+    /// Boots the replica on the last segment, and then attaches the sealed ones.
     fn boot(&mut self, at: Moment) -> Result<(), String> {
         let describe = |damaged: Damaged| damaged.to_string();
         let sealed =
             opened::open_sealed(&mut self.files, &self.config.log, at).map_err(describe)?;
         let mut replica = self.boot_last_segment(at);
 
-        // The machine went down before all records were forced to the disk. What was written later can be there without them.
+        // If the machine went down with unsynced records, later writes may have reached the disk
+        // without the earlier ones.
         if replica.view(at.now).offline.is_some()
             && !self.complete
             && let Some(backup) = opened::cut_at_gap(&mut self.files)?
@@ -130,7 +138,6 @@ impl Hosted {
         Ok(())
     }
 
-    /// The replica with the last segment only.
     fn boot_last_segment(&mut self, at: Moment) -> Replica {
         self.files.hides_sealed = true;
         let replica = boot(at, &self.config, &mut self.files, &mut self.out);
@@ -138,7 +145,8 @@ impl Hosted {
         replica
     }
 
-    /// The message by which the replica learns the state that all brokers agree on.
+    /// Adopts the cluster's state for this partition, and returns the message that passes it on to
+    /// the replica.
     pub fn update(&mut self, served: Served) -> Msg {
         self.settings = served.settings;
         self.first_new_producer = served.first_new_producer;
@@ -151,12 +159,12 @@ impl Hosted {
         }
     }
 
-    /// Whether it can have lost records, and the controller has not confirmed that it knows.
+    /// Returns true if we may have lost records, and the controller hasn't confirmed that it knows.
     pub fn has_unreported_crash(&self) -> bool {
         !self.complete && self.unregistered_life.is_some()
     }
 
-    /// A crash can have torn the last batch.
+    /// Prints a warning for each file that recovery is about to truncate.
     fn warn_about_torn_batches(&self) {
         for effect in &self.out.effects {
             if let Effect::Disk { file, op, .. } = effect
@@ -172,7 +180,7 @@ impl Hosted {
         }
     }
 
-    /// Runs one handler, and what may run of its effects.
+    /// Runs one handler, and then the effects that don't have to wait for a sync.
     pub fn step(
         &mut self,
         at: Moment,
@@ -204,18 +212,19 @@ impl Hosted {
 
         let mut should_roll = self.segment_to_roll.is_some() && matches!(input, Input::Op(..));
         if let Input::Message(_, Msg::Fetched(fetched)) = &mut input {
-            // The late answer of a deleted topic of this name has an earlier epoch.
+            // Check the epoch to ignore a late response from a deleted topic with the same name.
             if fetched.start > self.leader_start
                 && fetched.leader_epoch == replica.view(at.now).leader_epoch
             {
                 self.leader_start = fetched.start;
             }
             if self.segment_to_roll.is_some() {
-                // Each batch would begin a segment. The replica fetches the others next.
+                // Otherwise every batch would start a segment. The replica fetches the rest next.
                 fetched.batches.truncate(1);
                 should_roll = true;
             }
         }
+        // A size limit of 0 makes the log start a new segment.
         self.config.log.segment_bytes = if should_roll {
             0
         } else {
@@ -233,7 +242,7 @@ impl Hosted {
         }));
         files.hides_segments = false;
 
-        // A handler that was given less than the file can panic for that reason.
+        // Damage takes precedence over a panic, because a failed read may have caused the panic.
         if files.damage()?.is_none() {
             result.map_err(panic_error)?;
             self.readers
@@ -245,10 +254,11 @@ impl Hosted {
             self.segment_to_roll = self
                 .segment_to_roll
                 .filter(|segment| *segment == new_segment);
-            // If a leader has lost its log, new records get offsets that were deleted before.
+            // If a leader has lost its log, new records reuse offsets that were deleted earlier.
             self.leader_start = self.leader_start.min(replica.log().end());
         }
 
+        // Check again, because filling in the records also reads from the disk.
         match self.files.damage()? {
             Some(reason) => self.take_offline(&reason, links),
             None => self.run_effects(links)?,
@@ -257,8 +267,8 @@ impl Hosted {
         Ok(())
     }
 
-    /// Serves the partition no longer, because its files are damaged. As in a crash, no effect happens that has not happened yet.
-    /// The controller learns that records are missing here, and another replica leads.
+    /// Stops serving a partition whose files are damaged. Pending effects are dropped, as in a
+    /// crash. We tell the controller that we've lost records, so that another replica takes over.
     fn take_offline(&mut self, reason: &str, links: &Links) {
         eprintln!(
             "log-server: partition {} is no longer served: {reason}. Start the broker again: it \
@@ -279,11 +289,12 @@ impl Hosted {
             .send((self.partition.clone(), CONTROLLER, report));
     }
 
-    /// Its log, if it is served.
+    /// Returns the log, or `None` if the partition is offline.
     pub fn log(&self) -> Option<&Log> {
         self.replica.as_ref().map(Replica::log)
     }
 
+    /// Executes the last handler's effects, and holds back those that have to wait for a sync.
     fn run_effects(&mut self, links: &Links) -> Result<(), ShellError> {
         let mut effects = std::mem::take(&mut self.out.effects);
         for effect in effects.drain(..) {
@@ -297,7 +308,6 @@ impl Hosted {
         Ok(())
     }
 
-    /// Carries out an effect whose turn has come.
     fn execute(&mut self, effect: Effect<Msg, Ret>, links: &Links) -> Result<(), ShellError> {
         match effect {
             Effect::Disk { file, op, .. } => {
@@ -325,7 +335,7 @@ impl Hosted {
         }
     }
 
-    /// What the disk has to sync now. Everything that this releases leaves with [`Hosted::synced`].
+    /// Returns the paths to sync. Call [`Hosted::on_synced`] when they're done.
     pub fn take_syncs(&mut self) -> Vec<Unsynced> {
         let mut files = self.held.start_sync();
         files.extend(self.early_sync.take());
@@ -335,7 +345,8 @@ impl Hosted {
             .collect()
     }
 
-    /// The disk is done with what [`Hosted::take_syncs`] has named.
+    /// Executes the effects that were waiting for [`Hosted::take_syncs`], up to the next sync that
+    /// it didn't cover.
     pub fn on_synced(&mut self, links: &Links) -> Result<(), ShellError> {
         let covered = std::mem::take(&mut self.held.covered);
         let released: Vec<_> = self.held.effects.drain(..covered).collect();
@@ -359,14 +370,15 @@ impl Hosted {
         Ok(())
     }
 
-    /// The end of the first segment, if all of its records may go. Also notes whether the next batch has to begin another segment.
+    /// Returns the end of the first segment if that segment can be deleted. Also decides whether
+    /// the next batch should start a new segment.
     pub fn check_retention(&mut self) -> Option<Offset> {
         let log = self.replica.as_ref()?.log();
         let first = log.segments().first()?;
         let last = log.segments().last()?;
 
         let unchanged = self.files.unchanged_for(&first.file());
-        // If this replica leads one day, what its leader has deleted must not come back.
+        // Delete what the leader has deleted, or it would come back if this replica took over.
         let is_expired = first.end <= self.leader_start
             || self
                 .settings
@@ -382,7 +394,6 @@ impl Hosted {
     }
 }
 
-/// The base offset of the last segment.
 fn last_base_offset(log: &Log) -> Offset {
     log.segments()
         .last()

@@ -1,4 +1,8 @@
-//! A log that is larger than the memory: each segment but the last one is opened alone.
+//! Opens a log that may be larger than memory.
+//!
+//! The lab's [`Log::open`] reads each segment as a whole, and [`Files`] would keep them all loaded
+//! until it returned. We therefore open the *sealed* segments, which are all but the last, one at a
+//! time and join the results. The replica itself only boots on the last segment.
 
 use super::files::Files;
 use super::settings::PRODUCER_EXPIRY;
@@ -10,8 +14,8 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Cuts the last segment before the first byte that does not count, if there are whole batches behind it. Returns the copy of the
-/// segment that it makes before.
+/// Truncates the last segment at its first invalid byte, if there are valid batches after that.
+/// Returns the path of a backup of the whole segment, or `None` if there's no such gap.
 pub(super) fn cut_at_gap(files: &mut Files) -> Result<Option<PathBuf>, String> {
     let Some(file) = files.last_segment() else {
         return Ok(None);
@@ -30,7 +34,9 @@ pub(super) fn cut_at_gap(files: &mut Files) -> Result<Option<PathBuf>, String> {
         .map_err(|err| format!("{file} has a gap, and cannot be copied: {err}"))
 }
 
-/// The log of all segments but the last one; `None` if there is only one.
+/// Returns the sealed segments as one log, or `None` if there aren't any. Segments with a valid
+/// summary aren't scanned. Fails if a segment is corrupt or doesn't start where the previous one
+/// ends.
 pub(super) fn open_sealed(
     files: &mut Files,
     config: &LogConfig,
@@ -58,7 +64,7 @@ pub(super) fn open_sealed(
     Ok(joined)
 }
 
-/// The log of one segment, all of which is read.
+/// Reads an entire segment, and returns it as a log of its own.
 fn scan_segment(files: &Files, config: &LogConfig, at: Moment, file: &str) -> Result<Log, Damaged> {
     let mut env = SingleSegment {
         file: file.to_owned(),
@@ -68,7 +74,7 @@ fn scan_segment(files: &Files, config: &LogConfig, at: Moment, file: &str) -> Re
     log
 }
 
-/// One segment, which was closed when the next one began.
+/// A fake disk that holds one sealed segment and ignores writes.
 struct SingleSegment {
     file: String,
     bytes: Vec<u8>,
@@ -77,6 +83,8 @@ struct SingleSegment {
 impl Env for SingleSegment {
     fn read(&self, file: &str) -> Option<&[u8]> {
         match file {
+            // A sealed segment was closed when the next one started. Without this marker, the log
+            // would take damage at its end for a torn write.
             CLEAN_FILE => Some(&[]),
             file if file == self.file => Some(&self.bytes),
             _ => None,
@@ -106,7 +114,8 @@ impl Env for SingleSegment {
     }
 }
 
-/// A node that opens a log, and does nothing else.
+/// A dummy node that opens a log when it boots. [`Log::open`] needs a [`Ctx`], which only a node's
+/// handlers get.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct LogOpener(Result<Log, Damaged>);
 

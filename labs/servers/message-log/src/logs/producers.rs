@@ -1,14 +1,16 @@
-//! Kafka's rules for idempotent producers, where they differ from those of the lab.
+//! Kafka's rules for idempotent producers, where they differ from the lab's.
 
 use super::hosted::Hosted;
 use super::settings::PRODUCER_EXPIRY;
 use dist_message_log::{Batch, Offset, Replica, Segment, Sequence, Verdict};
 use node::{LocalTime, Node};
 
-/// Whether the replica may be given a producer's batch. Producers below `first_new` can have written to a log that is gone.
+/// Returns true if `batch` may be passed to the replica, or false if it should be rejected as out
+/// of order.
 ///
-/// The lab's producer repeats a batch exactly as it was, but a real one can use the numbers again for other records. So a
-/// duplicate is acknowledged only if it has the numbers of a batch in the table.
+/// The lab's producer always retries a batch unchanged, but a real one can reuse sequence numbers
+/// for other records. We therefore only acknowledge a duplicate if its first sequence number and
+/// its length match a batch that we remember.
 pub(super) fn admit(replica: &mut Replica, now: LocalTime, batch: &Batch, first_new: u64) -> bool {
     let Some(stamp) = batch.stamp() else {
         return true;
@@ -17,6 +19,8 @@ pub(super) fn admit(replica: &mut Replica, now: LocalTime, batch: &Batch, first_
 
     let producers = replica.log().producers();
     let Some(state) = producers.table.get(&stamp.id) else {
+        // A producer older than `first_new` may have sent its earlier batches to a log that's gone.
+        // Marking the table as incomplete lets it start at any sequence number.
         if stamp.id.0 < first_new && stamp.sequence != Sequence(0) {
             replica.forget_producers(Offset(0));
         }
@@ -27,13 +31,14 @@ pub(super) fn admit(replica: &mut Replica, now: LocalTime, batch: &Batch, first_
         .batches
         .iter()
         .any(|known| (known.sequence, known.records) == (stamp.sequence, records));
-    // A replica that does not lead refuses the batch for that reason.
+    // If the replica isn't the leader, let it reject the batch for that reason instead.
     is_exact_retry
         || !matches!(producers.check(stamp, records), Verdict::Duplicate(_))
         || !replica.view(now).leads
 }
 
-/// Forgets the producers that have written to no new segment. A restart finds the same ones.
+/// Forgets the producers whose last batch is in a sealed segment older than [`PRODUCER_EXPIRY`]. A
+/// restart forgets the same ones.
 pub(super) fn forget_expired(hosted: &mut Hosted) {
     let Some(replica) = &mut hosted.replica else {
         return;

@@ -1,9 +1,9 @@
-//! [`Readers`]: consumers and followers, and the records for them.
+//! Reads records for consumers and followers without loading whole segments.
 //!
-//! **How it works.** `node` gives a handler a file as a whole. For a segment that is too much: an answer with one record would
-//! load all of it. So the segments are hidden from the handlers of a leader. Such a handler says who receives records, and up to
-//! which offset. Then [`Readers::fill`] reads these records: it begins where the segment's index says, and ends where the
-//! answer is full.
+//! `node` only lets a handler read an entire file, so a response with one record would load all of
+//! its segment. We therefore hide the segments from a leader's handlers. The handler still decides
+//! who gets a response, and up to which offset. Afterward, [`Readers::fill`] puts in the real
+//! records, starting from the segment's index and stopping when the response is full.
 
 use super::files::Files;
 use dist_message_log::{
@@ -14,11 +14,12 @@ use node::{Addr, OpId};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// Whether a handler may run without seeing the segments: the replica `me` leads, or refuses.
+/// Returns true if the handler for `input` can run without the segments' contents, because the
+/// replica `me` will either act as the leader or reject the request.
 pub(super) fn can_hide_segments(input: &Input<Msg, Timer, Op>, me: Addr) -> bool {
     match input {
         Input::Op(_, Op::Ask(_)) | Input::Message(_, Msg::Fetch(_)) => true,
-        // A replica that begins to follow may have to look into its log.
+        // A replica that becomes a follower may have to read its log.
         Input::Message(_, Msg::Registered { partition, .. } | Msg::Changed(partition)) => {
             partition.leader == Some(me)
         }
@@ -26,8 +27,11 @@ pub(super) fn can_hide_segments(input: &Input<Msg, Timer, Op>, me: Addr) -> bool
     }
 }
 
-/// Whether this answers a fetch that was answered before, and repeated too early. A replica fetches again after each answer: two
-/// answers with the same records would begin two rows of requests, which copy everything twice.
+/// Returns true if `input` is a fetch response whose first batch we already have, because the
+/// replica retried too early.
+///
+/// A replica fetches again after every response. Delivering a duplicate would start a second chain
+/// of requests, and everything would be copied twice.
 pub(super) fn is_duplicate_response(input: &Input<Msg, Timer, Op>, log: &Log) -> bool {
     let Input::Message(_, Msg::Fetched(fetched)) = input else {
         return false;
@@ -38,17 +42,17 @@ pub(super) fn is_duplicate_response(input: &Input<Msg, Timer, Op>, log: &Log) ->
         .is_some_and(|batch| batch.next_offset() <= log.end())
 }
 
-/// Who reads records of a partition, and from where.
+/// Remembers where each reader wants to start, because the responses don't say.
 #[derive(Default)]
 pub(super) struct Readers {
-    /// Each consumer's open request: the first record that it wants, and about how many bytes.
+    /// The starting offset and byte limit of each pending consumer fetch.
     consumers: BTreeMap<OpId, (Offset, u32)>,
     /// Each follower's last request.
     followers: BTreeMap<Addr, Fetch>,
 }
 
 impl Readers {
-    /// Notes what an input asks for, before its handler runs.
+    /// Records the fetch or cancellation in `input`. Call this before its handler runs.
     pub fn track(&mut self, input: &Input<Msg, Timer, Op>) {
         match input {
             Input::Op(id, Op::Ask(Request::Fetch { offset, max_bytes })) => {
@@ -67,7 +71,7 @@ impl Readers {
         }
     }
 
-    /// Puts the records into the answers of a handler that has just run.
+    /// Puts the records into the fetch responses of the handler that just ran.
     pub fn fill(
         &mut self,
         effects: &mut [Effect<Msg, Ret>],
@@ -109,8 +113,8 @@ impl Readers {
     }
 }
 
-/// The batches from the one with the first wanted record on, all before the end of `wanted`: about `max_bytes`, but at least one
-/// if there is one.
+/// Reads batches, starting with the one that contains `wanted.start`, as long as they end within
+/// `wanted` and fit in `max_bytes`. The first batch may be larger than that.
 fn read_batches(
     log: &Log,
     files: &Files,
@@ -133,20 +137,19 @@ fn read_batches(
     collector.batches
 }
 
-/// An answer that grows.
+/// The state of a read that may span several segments.
 struct Collector {
     wanted: Range<Offset>,
-    /// The bytes that it may still take.
     bytes_left: u64,
     batches: Vec<Batch>,
 }
 
 impl Collector {
-    /// Takes batches of a segment; `false` if the answer is complete.
+    /// Collects batches from `segment`. Returns true if the read should continue in the next one.
     fn read_segment(&mut self, files: &Files, segment: &Segment, index_interval: u64) -> bool {
         let file = segment.file();
         let mut position = segment.index.locate(self.wanted.start);
-        // The first wanted batch begins less than `index_interval` behind this position.
+        // The first batch that we want starts within `index_interval` bytes of this position.
         let mut read_len = index_interval + self.bytes_left + HEADER as u64;
 
         while position < segment.len {
@@ -181,7 +184,8 @@ impl Collector {
                 self.batches.push(Batch::from_whole(batch));
             }
 
-            // What was read ends in the middle of a batch. The answer has no room for that one, unless it is the first.
+            // The read ended in the middle of a batch. There's no room for that batch, unless it's
+            // the first one.
             if position < segment.len && !self.batches.is_empty() {
                 return false;
             }
@@ -190,7 +194,7 @@ impl Collector {
     }
 }
 
-/// What a batch's header says: see `dist_message_log::Batch` for the bytes.
+/// The parts of a batch's header that we need to skip over it. See [`Batch`] for the layout.
 pub(super) struct BatchHeader {
     /// The length of the whole batch.
     pub length: usize,
@@ -199,7 +203,7 @@ pub(super) struct BatchHeader {
 }
 
 impl BatchHeader {
-    /// The header at the beginning of `bytes`; `None` if its end is missing.
+    /// Parses the header at the start of `bytes`, or returns `None` if it's incomplete.
     pub fn parse(bytes: &[u8]) -> Option<BatchHeader> {
         let header = bytes.first_chunk::<HEADER>()?;
         let u32_at = |at: usize| {

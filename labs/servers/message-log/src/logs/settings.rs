@@ -1,45 +1,50 @@
-//! A topic's settings, and all else that a partition is served with.
+//! A topic's settings, and the rules that follow from them: when to start a new segment, and when
+//! to delete an old one.
 
 use dist_message_log::{Log, Partition};
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, UNIX_EPOCH};
 
-/// The largest segment. A start after a crash reads the last one of each partition.
+/// The limit on a segment's size. After a crash, we have to read the last segment of every
+/// partition.
 pub(super) const MAX_SEGMENT_BYTES: u64 = 32 << 20;
 
-/// A producer that has not written for this long is forgotten: `producer.id.expiration.ms` of Kafka.
+/// How long we remember a producer that has stopped writing (Kafka's `producer.id.expiration.ms`).
 pub(super) const PRODUCER_EXPIRY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// A partition that this broker has to serve.
+/// Everything from the cluster state that a broker needs to serve one partition.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Served {
-    /// The id of its topic.
+    /// The topic's ID.
     pub topic: u64,
-    /// The settings of its topic.
+    /// The topic's settings.
     pub settings: Settings,
-    /// What all brokers agree on: its leader, its replicas.
+    /// The partition's leader and replicas.
     pub state: Partition,
     /// See [`crate::cluster::State::first_new_producer`].
     pub first_new_producer: u64,
 }
 
-/// The settings of a topic, chosen when it is created.
+/// A topic's settings, which are fixed when it's created.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
 pub struct Settings {
-    /// `retention.ms`: how long a segment is kept after the time of its newest record; `None` keeps it.
+    /// `retention.ms`: how long a segment is kept after its newest record's timestamp. `None` means
+    /// forever.
     pub retention: Option<Duration>,
-    /// `retention.bytes`: the least size of what is kept of a partition; `None` keeps all.
+    /// `retention.bytes`: the oldest segment is deleted once the others add up to this size. `None`
+    /// means no limit.
     pub retention_bytes: Option<u64>,
-    /// `segment.bytes`: the largest size of a segment.
+    /// `segment.bytes`: the requested size limit for a segment. See [`Settings::segment`].
     pub segment_bytes: Option<u64>,
     /// `min.insync.replicas`: see [`dist_message_log::Partition::min_insync`].
     pub min_insync: Option<usize>,
 }
 
 impl Settings {
-    /// The largest size of a segment. Records are deleted by the segment, so there are several in what is kept.
+    /// Returns the effective size limit for a segment. We can only delete whole segments, so by
+    /// default, several of them fit in `retention.bytes`.
     pub fn segment(&self) -> u64 {
         let from_retention = self.retention_bytes.map(|limit| (limit / 4).max(64 << 10));
         self.segment_bytes
@@ -48,12 +53,14 @@ impl Settings {
             .min(MAX_SEGMENT_BYTES)
     }
 
-    /// How long a segment is appended to. It is deleted as a whole, so it would keep old records and old producers.
+    /// Returns how long we keep appending to a segment. Without this limit, a slowly growing
+    /// segment would keep old records and producers from expiring.
     pub(super) fn max_segment_age(&self) -> Duration {
         PRODUCER_EXPIRY.min(self.retention.unwrap_or(Duration::MAX) / 4)
     }
 
-    /// Whether the first segment of `log` may be deleted. Its file has been `unchanged_for`, and the log `open_for`, for so long.
+    /// Returns true if the first segment of `log` is past either retention limit. `unchanged_for`
+    /// is the time since its file was modified, and `open_for` is the time since we opened the log.
     pub(super) fn is_first_segment_expired(
         &self,
         log: &Log,
@@ -67,8 +74,10 @@ impl Settings {
         let newest = u64::try_from(first.newest).map(Duration::from_millis);
         let age = match newest.map(|newest| now.saturating_sub(newest)) {
             Ok(age) if unchanged_for < open_for => age,
-            // A start deletes nothing that the run before it, which can be of an earlier release, would have kept.
+            // The file is from an earlier run, and maybe an earlier release. A restart must not
+            // delete anything that that run would have kept.
             Ok(age) => age.min(unchanged_for),
+            // The records don't have valid timestamps.
             Err(_) => unchanged_for,
         };
 

@@ -1,14 +1,17 @@
-//! What a log knows of an old segment, in a file beside it: a start reads this file, and not the segment.
+//! Summary files, which let us open a sealed segment without reading it. Each one sits next to its
+//! segment, and holds what the log would learn from a scan.
 //!
-//! **How it works.** The segment can have changed since its summary was written: the log was truncated, and grew again. Therefore
-//! the summary has the header of the segment's last batch. If this header is still there, everything before it is the same too,
-//! because two logs with the same offset of the same leader epoch have the same beginning. Otherwise the segment is read.
+//! A summary can be stale, because the log may have been truncated and then grown again. To detect
+//! that, it includes the header of the segment's last batch. If that header is still in place,
+//! everything before it is unchanged too, because two logs that have the same leader epoch at an
+//! offset are identical up to there.
 
 use super::files::Files;
 use super::reads::BatchHeader;
 use dist_message_log::{HEADER, Log, Segment, Summary};
 
-/// Stores the summary of the segment before the last one.
+/// Writes the summary of the most recently sealed segment, which is the second to last. Failures
+/// are ignored, because we can always scan the segment instead.
 pub(super) fn store(files: &mut Files, log: &Log) {
     if let [.., segment, _] = log.segments()
         && files.are_durable()
@@ -20,7 +23,7 @@ pub(super) fn store(files: &mut Files, log: &Log) {
     }
 }
 
-/// As [`store`], if there is none.
+/// Calls [`store`], unless that segment already has a summary.
 pub(super) fn store_if_missing(files: &mut Files, log: &Log) {
     if let [.., segment, _] = log.segments()
         && !files.contains(&Summary::file(&segment.file()))
@@ -29,7 +32,8 @@ pub(super) fn store_if_missing(files: &mut Files, log: &Log) {
     }
 }
 
-/// The position and the header of a segment's last batch.
+/// Returns the position and header of a segment's last batch, by walking forward from its last
+/// index entry.
 fn last_batch(files: &Files, segment: &Segment) -> Option<(u64, Vec<u8>)> {
     let file = segment.file();
     let mut position = segment
@@ -47,7 +51,8 @@ fn last_batch(files: &Files, segment: &Segment) -> Option<(u64, Vec<u8>)> {
     }
 }
 
-/// The log of one segment; `None` if it has no summary, or has changed since.
+/// Builds the log for the segment `file` from its summary. Returns `None` if the summary is missing
+/// or invalid, and deletes an invalid one.
 pub(super) fn load(files: &mut Files, file: &str) -> Option<Log> {
     let stored = files.read_at(&Summary::file(file), 0, u64::MAX);
     let summary = Summary::from_bytes(&stored).filter(|summary| {

@@ -1,4 +1,5 @@
-//! What runs beside the requests: timers, the disk's thread, and the search for old records.
+//! The three background tasks behind [`Logs`]: one syncs files, one fires the replicas' timers, and
+//! one deletes expired segments.
 
 use super::files::Unsynced;
 use super::{Logs, State, disk, producers};
@@ -10,10 +11,10 @@ use std::io::ErrorKind;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// How often old records are looked for.
+/// How often we look for expired segments.
 const RETENTION_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Starts the tasks.
+/// Spawns the tasks on the current `LocalSet`.
 pub(super) fn start(logs: &Logs) {
     tokio::task::spawn_local(logs.clone().run_syncs());
     tokio::task::spawn_local(logs.clone().run_timers());
@@ -47,6 +48,7 @@ impl Logs {
         }
     }
 
+    /// Fires each timer when it's due, and sleeps until the next deadline or a new timer.
     async fn run_timers(self) {
         let state = &self.inner.state;
         let changed = &self.inner.links.timers_changed;
@@ -65,10 +67,11 @@ impl Logs {
         }
     }
 
-    /// Brings syncs to a thread of their own, and lets go what waited for them.
+    /// Syncs files in rounds on a blocking thread, and releases the effects that were waiting for
+    /// each round. Only returns after a failure.
     async fn run_syncs(self) {
         loop {
-            // The other tasks that are ready have their turn first: their syncs join this round.
+            // Let the other ready tasks run first, so that their syncs join this round.
             tokio::task::yield_now().await;
             let partitions = std::mem::take(&mut *self.inner.links.unsynced.borrow_mut());
             if partitions.is_empty() {
@@ -96,11 +99,12 @@ impl Logs {
         }
     }
 
-    /// Deletes the records that the settings of their topics no longer keep, and forgets old producers.
-    /// It is done every second anyway.
+    /// Deletes the segments that are past their topic's retention limits, and forgets expired
+    /// producers. A background task calls this every second.
     ///
-    /// The disk deletes one segment of a partition after another, so that a crash leaves no gap between them. What comes behind
-    /// a deletion waits for it, so the next one begins when the last one is done: an answer waits for one, and not for all.
+    /// A partition's segments are deleted one at a time, so that a crash can't leave a gap. Later
+    /// effects queue up behind a deletion, so we only start the next one when it's done. That way,
+    /// a response never waits for more than one.
     pub async fn expire(&self) {
         for hosted in self.inner.state.borrow_mut().partitions.values_mut() {
             producers::forget_expired(hosted);
@@ -109,7 +113,7 @@ impl Logs {
         let mut previous = Vec::new();
         loop {
             let expired = self.expired_segments();
-            // A partition that was stopped deletes nothing any more.
+            // Stop when there's no progress, because a stopped partition doesn't delete anything.
             if expired == previous {
                 return;
             }
@@ -125,7 +129,7 @@ impl Logs {
         }
     }
 
-    /// The end of the first segment of each partition in which it may go.
+    /// Returns each partition whose first segment can be deleted, with that segment's end.
     fn expired_segments(&self) -> Vec<(TopicPartition, Offset)> {
         let mut state = self.inner.state.borrow_mut();
         state
@@ -145,16 +149,16 @@ impl Logs {
     }
 }
 
-/// Opens one file at a time: there can be more partitions than files that a process may open.
+/// Syncs files and directories. It opens them one at a time, because there may be more partitions
+/// than the process has file handles.
 fn sync(files: Vec<Unsynced>) -> Result<(), ShellError> {
     for (path, handle) in files {
         let synced = match handle {
             Some(file) => file.sync_all(),
-            // Of a folder, its names are synced.
             None => disk::sync(&path),
         };
         match synced {
-            // It was deleted: the sync of its folder makes that durable.
+            // The file was deleted, and syncing its directory makes that durable.
             Err(err) if err.kind() == ErrorKind::NotFound => {}
             synced => synced.map_err(|err| disk::disk_error(path, &err))?,
         }

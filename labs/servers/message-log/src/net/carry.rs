@@ -1,4 +1,6 @@
-//! [`carry`]: the messages between the replicas and the broker, which has the connections.
+//! The task that passes messages between the local replicas and the broker, which owns the
+//! connections to the rest of the cluster. It applies backpressure, so that a lagging follower or a
+//! hung disk can't fill our memory.
 
 use super::fetches::Fetches;
 use crate::broker::{Ask, Broker};
@@ -11,7 +13,7 @@ use std::time::Duration;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::timeout;
 
-/// Bytes of messages after which their connections get a turn.
+/// After forwarding this much, we pause to let the connections send it.
 const MAX_BURST_BYTES: usize = 4 << 20;
 /// What we count for each message, in addition to its records.
 const MESSAGE_OVERHEAD_BYTES: usize = 1 << 10;
@@ -20,19 +22,18 @@ const STALE_AFTER: Duration = Duration::from_secs(3);
 
 type Messages = UnboundedReceiver<Outgoing>;
 
-/// Brings the messages of the replicas here to the broker, and the fetches of followers to the
-/// replicas.
+/// Forwards the replicas' messages to the broker, and followers' fetches to the replicas.
 ///
-/// A follower that is far behind asks for all its partitions at once, and all answers together
-/// could fill the memory. So the next fetch is served only when the last answers have reached the
-/// connection's queue, which has a limit.
+/// A follower that's far behind fetches all of its partitions at once, and the responses might not
+/// fit in memory together. We therefore only serve more fetches once the earlier responses have
+/// reached the connection's queue, which is bounded.
 pub(super) async fn carry(
     mut outgoing: Messages,
     fetches: Rc<Fetches>,
     logs: Logs,
     broker: Shell<Broker>,
 ) {
-    // An error says that the broker has stopped, and this process stops with it.
+    // An error means that the broker has stopped, in which case the process is about to exit.
     let forward = |(partition, to, msg): Outgoing| drop(broker.ask(Ask::Tell(partition, to, msg)));
     let mut unsent_bytes = 0;
     loop {
@@ -51,7 +52,8 @@ pub(super) async fn carry(
         }
 
         if unsent_bytes > MAX_BURST_BYTES {
-            // The broker answers in order, so all earlier messages have left it then.
+            // The broker responds in order, so this call returns once it has sent the earlier
+            // messages.
             drop_stale_until(broker.call(Ask::State), &mut outgoing, forward).await;
             tokio::task::yield_now().await;
             unsent_bytes = 0;
@@ -59,8 +61,9 @@ pub(super) async fn carry(
     }
 }
 
-/// Waits for `done`. Replicas keep repeating their messages, so these must not pile up meanwhile.
-/// The report of lost records is the only one that's sent just once, so it goes to `keep`.
+/// Waits for `done`, and empties `outgoing` every [`STALE_AFTER`] so that the replicas' retries
+/// don't pile up. A report of lost records is the only message that isn't retried, so it's passed
+/// to `keep`.
 async fn drop_stale_until(done: impl Future, outgoing: &mut Messages, keep: impl Fn(Outgoing)) {
     let mut done = pin!(done);
     while timeout(STALE_AFTER, &mut done).await.is_err() {

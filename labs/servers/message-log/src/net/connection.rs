@@ -1,4 +1,8 @@
-//! One client: read, ask, write.
+//! The loop that serves one Kafka client.
+//!
+//! Each request is a 4-byte big-endian length followed by that many bytes. We handle requests one
+//! at a time, and buffer the responses until we'd have to wait, so that pipelined requests share a
+//! write. The buffers count toward [`NetConfig::max_buffered`](super::NetConfig::max_buffered).
 
 use super::{SCRATCH_BYTES, Shared};
 use crate::api::{self, Ends};
@@ -10,27 +14,29 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::timeout;
 
-/// Bytes that a client may send while an answer is due; then it is not read from.
+/// How much input we read ahead while a request is pending, and how much output we buffer before
+/// writing it.
 const MAX_PIPELINED_BYTES: usize = 64 << 10;
-/// Room that a long request gets when it begins. Later it gets as much again as it has filled.
+/// The buffer space that a large request starts with. After that, it doubles as it fills up.
 const INITIAL_CAPACITY: usize = 256 << 10;
-/// The longest request without records.
+/// The size limit for requests that don't carry records.
 const MAX_SMALL_REQUEST_BYTES: usize = 1 << 20;
-/// The length, and the request's kind.
+/// The size of a request's length and API key.
 const PREFIX_LEN: usize = 6;
 
-/// The connection ends: the client went away, or sent what is no request.
+/// The error that ends a connection: the client disconnected, stalled, exceeded a limit, or sent an
+/// invalid request.
 struct Closed;
 
 pub(super) struct Connection<S> {
     stream: S,
     ends: Ends,
     shared: Rc<Shared>,
-    /// What has come and is not answered.
+    /// The bytes that we've received but haven't handled yet.
     input: BytesMut,
-    /// Answers that have not left: those to requests that came together leave together.
+    /// The responses that we haven't written yet.
     output: BytesMut,
-    /// What this connection has booked of the shared room for buffers.
+    /// This connection's share of the buffer budget, in bytes.
     reserved: usize,
 }
 
@@ -46,14 +52,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         }
     }
 
-    /// Serves the client to the end.
+    /// Serves the client until the connection ends.
     pub async fn run(mut self) {
         while self.serve_request().await.is_ok() {}
-        // What was answered before a wrong request still leaves.
+        // Send the responses to any requests that came before a bad one.
         let _ = self.flush().await;
     }
 
-    /// Answers one request.
+    /// Reads and handles one request.
     async fn serve_request(&mut self) -> Result<(), Closed> {
         let request = loop {
             if let Some(request) = self.take_request()? {
@@ -84,7 +90,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         self.reserve(0)
     }
 
-    /// The next request, without its length, if it is complete.
+    /// Removes the next request from the input, if it's complete, and strips its length.
     fn take_request(&mut self) -> Result<Option<Bytes>, Closed> {
         let Some(prefix) = self.input.first_chunk::<PREFIX_LEN>() else {
             return Ok(None);
@@ -106,12 +112,13 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         self.input.advance(4);
         let request = self.input.split_to(len).freeze();
         if self.input.is_empty() {
+            // An idle connection shouldn't hold on to a buffer.
             self.input = BytesMut::new();
         }
         Ok(Some(request))
     }
 
-    /// Bytes that are still missing of a request that has begun.
+    /// Returns how many bytes of the current request haven't arrived, or 0 if we don't know yet.
     fn missing_bytes(&self) -> usize {
         self.input
             .first_chunk()
@@ -121,11 +128,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             .map_or(0, |len| (4 + len).saturating_sub(self.input.len()))
     }
 
-    /// Reads into the shared scratch, and keeps a copy. The rest of a long request is read to where it stays.
+    /// Reads more input. Small reads go through the shared scratch buffer, while the rest of a
+    /// large request goes straight into `self.input`.
     fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Closed>> {
         let missing = self.missing_bytes();
         if missing > SCRATCH_BYTES {
-            // A client that only announces a long request does not get its room yet.
+            // Grow gradually, so that merely announcing a large request doesn't allocate it.
             let additional = self.input.len().max(INITIAL_CAPACITY).min(missing);
             self.input.reserve(additional);
             let read = ready!(pin!(self.stream.read_buf(&mut self.input)).poll(cx));
@@ -146,8 +154,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         Poll::Ready(Ok(()))
     }
 
-    /// Waits for the answer. If the client goes away meanwhile, the request is cancelled, unless it has records: a producer
-    /// with `acks=0` closes its connection while its last requests still wait here.
+    /// Handles a request, and cancels it if the client disconnects in the meantime.
+    ///
+    /// Produce requests aren't canceled that way, because a producer with `acks=0` closes its
+    /// connection while its last requests are still waiting here.
     async fn await_response(&mut self, request: Bytes) -> Result<Option<BytesMut>, Closed> {
         let has_records = api::has_records(request.clone().get_i16());
         let mut response = pin!(api::answer(
@@ -156,12 +166,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             request
         ));
 
+        // If we have to wait, send the earlier responses first.
         let first_poll = poll_fn(|cx| Poll::Ready(response.as_mut().poll(cx)));
         match first_poll.await {
             Poll::Ready(response) => return response.map_err(|_| Closed),
             Poll::Pending => self.flush().await?,
         }
 
+        // Keep reading, because that's how we notice a disconnect.
         let response = poll_fn(|cx| {
             if let Poll::Ready(response) = response.as_mut().poll(cx) {
                 return Poll::Ready(Ok(response));
@@ -176,7 +188,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         response.await?.map_err(|_| Closed)
     }
 
-    /// Writes all answers, as long as the client takes some of it in time.
+    /// Writes the buffered responses. Fails if the client stops reading for too long.
     async fn flush(&mut self) -> Result<(), Closed> {
         if self.output.is_empty() {
             return Ok(());
@@ -198,7 +210,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         self.reserve(0)
     }
 
-    /// Books the room that this connection takes: its buffers, and `request_bytes` bytes of a request.
+    /// Sets our share of the buffer budget to the size of our buffers plus `request_bytes`. Fails
+    /// if we need memory and the budget is exceeded.
     fn reserve(&mut self, request_bytes: usize) -> Result<(), Closed> {
         let needed = self.input.capacity() + self.output.capacity() + request_bytes;
         let total = self.shared.buffered.get() - self.reserved + needed;

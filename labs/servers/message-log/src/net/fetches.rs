@@ -1,4 +1,4 @@
-//! [`Fetches`]: the followers' requests that wait for their turn.
+//! A queue of followers' fetches that drops duplicates.
 //!
 //! A follower repeats its fetch until the response arrives. Serving every copy would read and send
 //! the same records again, just when the disk or the network is already behind.
@@ -20,6 +20,7 @@ type Follower = (TopicPartition, Addr);
 /// Holds at most one fetch for each follower of each partition.
 #[derive(Default)]
 pub(super) struct Fetches {
+    /// The followers in `latest`, in the order that we'll serve them.
     order: RefCell<VecDeque<Follower>>,
     latest: RefCell<BTreeMap<Follower, Fetch>>,
     /// The large responses that are probably still on their way.
@@ -31,10 +32,12 @@ struct SentResponse {
     leader_epoch: LeaderEpoch,
     /// The offset after the response's last record.
     end: Offset,
+    /// When we assume that the response was lost, and serve a retry.
     expires: Instant,
 }
 
 impl Fetches {
+    /// Queues a fetch. If the follower already has one waiting, the new one takes its place.
     pub fn push(&self, follower: Follower, fetch: Fetch) {
         let replaced = self.latest.borrow_mut().insert(follower.clone(), fetch);
         if replaced.is_none() {
@@ -59,7 +62,8 @@ impl Fetches {
         }
     }
 
-    /// Notes a response that's being sent, and returns the size of its records.
+    /// Returns the size of the records in an outgoing response. If that's at least 1 MiB, retries
+    /// of its fetch are ignored for a while.
     pub fn record_response(
         &self,
         partition: &TopicPartition,

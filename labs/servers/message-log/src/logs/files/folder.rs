@@ -1,4 +1,5 @@
-//! Opening the folder of a partition.
+//! The parts of [`Files`] that run when a partition is opened: preparing its directory, listing the
+//! files in it, and cutting off a segment that a power failure left with a gap.
 
 use super::Files;
 use crate::logs::content::Content;
@@ -12,12 +13,15 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tokio::time::Instant;
 
-/// Ends the name of a file that is being written to take another's place.
+/// The suffix of a file that's being written to replace another one.
 pub(super) const TEMPORARY_SUFFIX: &str = ".new~";
 
 impl Files {
-    /// The files of a folder, which is made if it is not there. Files of another topic go first: it had the same name,
-    /// and was deleted. Records of an unknown topic are set aside.
+    /// Opens the files in `dir` for the topic with the ID `topic`, and creates the directory if
+    /// necessary. Without a directory, the files only exist in memory.
+    ///
+    /// Files with another topic ID are deleted, because they're from an earlier topic with the same
+    /// name. Records without a topic ID are set aside.
     pub fn open(dir: Option<PathBuf>, topic: u64) -> Result<Files, ShellError> {
         let mut files = Files {
             dir,
@@ -62,11 +66,11 @@ impl Files {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
             if name.ends_with(".log") && !is_segment(&name) {
-                // It's somebody else's, and would be taken for the last segment.
+                // This isn't our file, and we'd mistake it for the last segment.
                 continue;
             }
             if name.ends_with(TEMPORARY_SUFFIX) {
-                // A crash fell before its rename: it never counted.
+                // We crashed before renaming it, so it never took effect.
                 fs::remove_file(entry.path())?;
                 continue;
             }
@@ -82,7 +86,7 @@ impl Files {
         Ok(())
     }
 
-    /// The file of the last segment.
+    /// Returns the file name of the last segment.
     pub fn last_segment(&self) -> Option<String> {
         self.files
             .keys()
@@ -91,7 +95,8 @@ impl Files {
             .cloned()
     }
 
-    /// Keeps the first `len` bytes of a file to which no change waits, and a copy of all. Returns the copy.
+    /// Copies `file`, truncates the original to `len` bytes, and returns the copy's path. The file
+    /// must not have any pending changes.
     pub fn back_up_and_truncate(&mut self, file: &str, len: u64) -> io::Result<PathBuf> {
         let backup = unused_path(&self.path(&format!("{file}.gap")));
         fs::copy(self.path(file), &backup)?;

@@ -17,6 +17,7 @@ fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
     let file: FileName = SEGMENT.into();
     assert_eq!(files.read(&file), Some(&[7; 100][..]));
 
+    // While the changes are pending, a read combines the disk's bytes with the appended ones.
     files.apply(&file, &DiskOp::Truncate(60));
     files.apply(&file, &DiskOp::Append([8; 5].into()));
     files.unload();
@@ -25,6 +26,7 @@ fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
     assert_eq!(files.read(&file), Some(&expected[..]));
     assert_eq!(files.bytes_read() - read_before, 60, "it was read again");
 
+    // Writing the changes doesn't affect what a read returns.
     for op in [DiskOp::Truncate(60), DiskOp::Append([8; 5].into())] {
         files.write(&file, &op).unwrap();
     }
@@ -38,6 +40,7 @@ fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
 fn a_folder_that_cannot_be_read_is_not_deleted() {
     let temp_dir = TempDir::new().unwrap();
     let dir = temp_dir.path().join("closed");
+    // A link to itself can't be listed.
     std::os::unix::fs::symlink(&dir, &dir).unwrap();
 
     assert!(Files::open(Some(dir.clone()), 1).is_err());
