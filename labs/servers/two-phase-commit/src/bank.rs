@@ -1,24 +1,31 @@
-//! `bank-server`: the lab's [`Participant`](dist_commit::Participant) behind PostgreSQL's protocol. Provided.
+//! `bank-server`, which puts the lab's [`Participant`](dist_commit::Participant) behind
+//! PostgreSQL's protocol.
 //!
-//! It is a database with one table, `accounts (id text primary key, balance bigint not null check (balance >= 0))`, and with
-//! prepared transactions. `differences.md` lists what PostgreSQL does in another way.
+//! It's a database with prepared transactions and a single table:
 //!
-//! **One statement through the files.** `connection.rs` reads a message and `session.rs` takes it. `sql.rs` parses the text,
-//! `plan.rs` finds the types, `run.rs` chooses by the kind of the statement, and `query.rs` does what concerns rows: through
-//! `transaction.rs` it asks the node in `node.rs`, which asks the participant for locks, balances, votes and decisions.
+//! ```sql
+//! accounts (id text primary key, balance bigint not null check (balance >= 0))
+//! ```
 //!
-//! | file | what is there |
+//! The crate's `README.md` lists what it supports, and the tests' `differences.md` lists where it
+//! differs from PostgreSQL.
+//!
+//! A statement passes through these files, from top to bottom:
+//!
+//! | file in `bank/` | what it does |
 //! |---|---|
-//! | `bank/net.rs` | [`run`], [`BankConfig`]: sockets, bounds |
-//! | `bank/connection.rs` | one client's bytes |
-//! | `bank/session.rs` | the messages of both protocols, prepared statements, portals |
-//! | `bank/settings.rs` | `set` and `show` |
-//! | `bank/sql.rs`, `bank/sql/` | text to statements |
-//! | `bank/plan.rs` | the types of parameters and results |
-//! | `bank/run.rs` | a statement by its kind |
-//! | `bank/query.rs`, `bank/evaluate.rs`, `bank/value.rs` | rows, expressions, values |
-//! | `bank/transaction.rs`, `bank/refusal.rs` | the session's transaction; what PostgreSQL calls a refusal |
-//! | `bank/node.rs` | [`Bank`]: the participant as a node with names for prepared transactions |
+//! | `net.rs` | accepts connections ([`run()`], [`BankConfig`]) |
+//! | `connection.rs` | does the handshake, reads messages and buffers responses |
+//! | `session.rs` | handles the simple and the extended query protocol |
+//! | `sql.rs`, `sql/` | parses the text |
+//! | `plan.rs` | works out the types of the parameters and the result |
+//! | `run.rs` | dispatches on the kind of statement |
+//! | `query.rs` | reads and changes rows |
+//! | `transaction.rs` | tracks the session's transaction, and calls the node |
+//! | `node.rs` | asks the participant for locks, balances, votes and decisions ([`Bank`]) |
+//!
+//! Along the way, `evaluate.rs` and `value.rs` compute expressions, `settings.rs` handles `set` and
+//! `show`, and `refusal.rs` translates the participant's errors.
 
 mod connection;
 mod evaluate;
@@ -37,7 +44,7 @@ mod value;
 pub use self::net::{BankConfig, Server, run, serve};
 pub use self::node::Bank;
 
-/// What clients read as the version of the server: they know by it what it can do.
+/// The `server_version` setting, which clients use to work out what we support.
 const SERVER_VERSION: &str = "15.0 (bank-server)";
-/// What `version()` returns.
+/// The result of `version()`.
 const VERSION: &str = "PostgreSQL 15.0 (bank-server, of the lab on two-phase commit)";

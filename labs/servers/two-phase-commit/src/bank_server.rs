@@ -1,4 +1,5 @@
-//! `bank-server`: a bank that speaks PostgreSQL's protocol. Options only; see `bank.rs`.
+//! The command line of `bank-server`, a bank that speaks PostgreSQL's protocol. This file parses
+//! the options and binds the socket. See `bank.rs` for the server itself.
 
 // The library shares these modules, and this program doesn't use all of their items.
 #![allow(dead_code, unused_imports)]
@@ -31,6 +32,7 @@ fn main() -> ExitCode {
     program("bank-server", USAGE, parse_arguments, serve)
 }
 
+/// Returns the address to listen on, and the bank's configuration.
 fn parse_arguments(options: &mut Options) -> Result<(String, BankConfig), BadOptions> {
     let mut address = "127.0.0.1:5433".to_string();
     let mut config = BankConfig::default();
@@ -56,7 +58,8 @@ async fn serve((address, config): (String, BankConfig), stop: Stop) -> Result<()
     let table = format!("{}.accounts", config.schema);
 
     let run = async {
-        // Who reads this line can rely on the folder: it is open, and nobody else has it.
+        // Start first, so that whoever sees the message knows that the data directory is open and
+        // locked.
         let server = Server::start(config)?;
         println!("bank-server: listening on {address}, {table} {storage}");
         server.serve(listener, stop).await

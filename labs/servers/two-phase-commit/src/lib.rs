@@ -1,16 +1,17 @@
-//! `bank-server` and `tx-server`: the two-phase commit lab's participant and coordinator behind PostgreSQL's protocol. Provided.
+//! Two servers that put the two-phase commit lab behind PostgreSQL's protocol. We provide all of
+//! this code.
 //!
-//! | file | what is there |
+//! | module | contents |
 //! |---|---|
-//! | `wire.rs`, `wire/` | PostgreSQL's protocol, for both servers |
-//! | `sql.rs`, `sql/` | the tokenizer, for both servers |
-//! | `bank.rs`, `bank/` | `bank-server` |
-//! | `bank_server.rs` | its program: the options |
-//! | `tx.rs`, `tx/` | `tx-server` |
-//! | `tx_server.rs` | its program: the options |
+//! | [`bank`] | `bank-server`, a small database built on the lab's participant |
+//! | [`tx`] | `tx-server`, which puts the lab's coordinator in front of several databases |
+//! | [`wire`] | PostgreSQL's wire protocol, which both servers use |
+//! | [`sql`] | the SQL tokenizer, which both servers use |
 //!
-//! The programs have the same modules and are compiled three times: here over the reference, in the solution's package, and in
-//! the lab's over what a learner wrote. So this source uses the public interface of `dist_commit` only.
+//! The programs are `bank_server.rs` and `tx_server.rs`. They declare these modules themselves, and
+//! are compiled three times: in this package and the solution's against the reference solution, and
+//! in the lab's package against the learner's code. That's why the servers may only use the public
+//! interface of `dist_commit`.
 
 pub mod bank;
 pub mod sql;

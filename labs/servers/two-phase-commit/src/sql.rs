@@ -1,7 +1,8 @@
-//! The tokenizer of both servers: words, literals and symbols, and where a statement ends, by PostgreSQL's rules. Provided.
+//! A SQL tokenizer that follows PostgreSQL's rules for words, literals, symbols and comments.
 //!
-//! `bank-server` parses the list that [`tokens`] returns. `tx-server` only looks through a statement, which it does with
-//! a [`Source`] (`sql/source.rs`).
+//! It has two interfaces. `bank-server` parses every statement, and uses the list from [`tokens`].
+//! `tx-server` only scans statements to route them, and uses a [`Source`], which doesn't allocate
+//! for each token.
 
 mod source;
 
@@ -9,20 +10,20 @@ pub use source::{Source, Statement, Tokens, exact_name, name};
 
 use crate::wire::Report;
 
-/// A piece of a statement.
+/// A SQL token, with any quotes and escapes removed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Token {
-    /// A keyword or a name, in lower case.
+    /// A keyword or an unquoted name, in lowercase.
     Word(String),
     /// A name in double quotes.
     Quoted(String),
-    /// A literal in single quotes or between dollar signs.
+    /// A string literal, in single quotes or dollar quotes.
     Text(String),
     /// A number, as it was written.
     Number(String),
-    /// `$1` is 0.
+    /// A parameter's index, counting from 0 for `$1`.
     Parameter(usize),
-    /// A bracket, a separator, or an operator that `bank-server` has.
+    /// A parenthesis, a separator, or an operator that `bank-server` supports.
     Symbol(&'static str),
     /// One character of any other operator.
     Operator(char),
@@ -30,7 +31,7 @@ pub enum Token {
     End,
 }
 
-/// A [`Token`] without the text that would have to be allocated.
+/// A [`Token`] without its text, so that it doesn't allocate.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Word,
@@ -43,17 +44,17 @@ enum Kind {
     End,
 }
 
-/// A token, and the bytes where it stands.
+/// A token and its location in the query.
 pub struct Spot {
     /// The token.
     pub token: Token,
-    /// Its first byte.
+    /// The byte offset where it starts.
     pub from: usize,
-    /// The byte behind it.
+    /// The byte offset right after it.
     pub to: usize,
 }
 
-/// The [`Token::Symbol`] at the start of a text.
+/// Returns the [`Token::Symbol`] that `text` starts with, if any.
 fn leading_symbol(text: &str) -> Option<&'static str> {
     Some(match text.as_bytes() {
         [b':', b':', ..] => "::",
@@ -76,7 +77,7 @@ fn leading_symbol(text: &str) -> Option<&'static str> {
     })
 }
 
-/// The first word of each of PostgreSQL's statements.
+/// The words that a PostgreSQL statement can start with, as a list for [`is_in`].
 pub const COMMANDS: &str = "abort alter analyse analyze begin call checkpoint close cluster \
                             comment commit copy create deallocate declare delete discard do drop \
                             end execute explain fetch grant import insert listen load lock merge \
@@ -84,15 +85,17 @@ pub const COMMANDS: &str = "abort alter analyse analyze begin call checkpoint cl
                             rollback savepoint security select set show start table truncate \
                             unlisten update vacuum values with";
 
-/// Whether `word` is in a list of words with spaces between them.
+/// Returns true if `word` is in a space-separated list.
 pub fn is_in(word: &str, list: &str) -> bool {
     list.as_bytes()
         .split(|byte| *byte == b' ')
         .any(|entry| entry == word.as_bytes())
 }
 
-/// All tokens of a text. The last one is [`Token::End`]. With `escapes`, a backslash is an escape in every literal, as if
-/// `standard_conforming_strings` is off.
+/// Splits `sql` into tokens, ending with [`Token::End`].
+///
+/// If `escapes` is set, backslash escapes work in ordinary literals and not only in `E'…'`, as they
+/// do when `standard_conforming_strings` is off.
 pub fn tokens(sql: &str, escapes: bool) -> Result<Vec<Spot>, Report> {
     let mut lexer = Lexer { sql, position: 0 };
     let mut spots = Vec::new();
@@ -121,14 +124,15 @@ pub fn tokens(sql: &str, escapes: bool) -> Result<Vec<Spot>, Report> {
     }
 }
 
-/// A syntax error at this byte of the text.
+/// Returns a syntax error that points at byte `at` of `sql`.
 pub fn error_at(sql: &str, at: usize, message: impl Into<String>) -> Report {
     let before = sql.get(..at).unwrap_or(sql);
+    // PostgreSQL counts characters, starting from 1.
     let position = before.chars().count() + 1;
     Report::error("42601", message).with(b'P', position.to_string())
 }
 
-/// What a well-formed literal or quoted name stands for.
+/// Returns the contents of a well-formed string literal or quoted name.
 fn unquote(source: &str, escapes: bool) -> String {
     if let Some(tag_len) = source.strip_prefix('$').and_then(|rest| rest.find('$')) {
         return source[tag_len + 2..source.len() - tag_len - 2].into();
@@ -142,6 +146,7 @@ fn unquote(source: &str, escapes: bool) -> String {
     };
     let mut value = String::new();
 
+    // A literal may continue in more quoted parts on later lines.
     while let Ok(body) = lexer.take_quoted(escapes) {
         let mut chars = body.chars();
         while let Some(c) = chars.next() {
@@ -152,7 +157,7 @@ fn unquote(source: &str, escapes: bool) -> String {
                     't' => '\t',
                     other => other,
                 }),
-                // A quote is written twice.
+                // A doubled quote stands for a single one.
                 _ if source.ends_with(c) => chars.next(),
                 _ => Some(c),
             });
@@ -168,6 +173,7 @@ fn is_word_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '_' || !c.is_ascii()
 }
 
+/// A cursor in a query. It finds where tokens end, but doesn't decode them.
 #[derive(Clone, Debug)]
 struct Lexer<'a> {
     sql: &'a str,
@@ -179,7 +185,8 @@ impl<'a> Lexer<'a> {
         &self.sql[self.position..]
     }
 
-    /// Takes the characters for which this is true. It has to say the same about all characters outside of ASCII.
+    /// Consumes characters as long as `is_part` accepts them. This works on bytes, so `is_part`
+    /// must treat all non-ASCII characters alike.
     fn take_while(&mut self, is_part: impl Fn(char) -> bool) -> &'a str {
         let rest = self.rest();
         let end = rest
@@ -190,7 +197,7 @@ impl<'a> Lexer<'a> {
         &rest[..end]
     }
 
-    /// Skips spaces and comments. Comments can be nested.
+    /// Skips whitespace and comments. Block comments can be nested.
     fn skip_space(&mut self) -> Result<(), Report> {
         let mut depth = 0;
         loop {
@@ -213,6 +220,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
+    /// Moves past the token at the cursor, and returns its kind. Call `skip_space` first.
     fn skip_token(&mut self, escapes: bool) -> Result<Kind, Report> {
         let rest = self.rest();
         let Some(first) = rest.chars().next() else {
@@ -242,7 +250,7 @@ impl<'a> Lexer<'a> {
         })
     }
 
-    /// `$1`, or a literal between dollar signs: `$$…$$`, `$name$…$name$`.
+    /// Skips a parameter such as `$1`, or a literal such as `$$…$$` or `$tag$…$tag$`.
     fn skip_dollar(&mut self) -> Result<Kind, Report> {
         let start = self.position;
         self.position += 1;
@@ -263,7 +271,7 @@ impl<'a> Lexer<'a> {
         Ok(Kind::Text)
     }
 
-    /// A literal in single quotes. One on the next line continues it.
+    /// Skips a single-quoted literal, including any continuations on later lines.
     fn skip_literal(&mut self, escapes: bool) -> Result<Kind, Report> {
         loop {
             self.take_quoted(escapes)?;
@@ -278,8 +286,8 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// What stands between the quote that comes next and its partner. A quote in it is written twice, and with `escapes`
-    /// as `\'` too.
+    /// Consumes a quoted string, and returns the raw text between the quotes. A doubled quote
+    /// doesn't end it, and with `escapes`, neither does `\'`.
     fn take_quoted(&mut self, escapes: bool) -> Result<&'a str, Report> {
         let rest = self.rest();
         let bytes = rest.as_bytes();

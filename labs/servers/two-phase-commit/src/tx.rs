@@ -1,28 +1,33 @@
-//! `tx-server`: the lab's coordinator, behind which several databases look like one PostgreSQL. Provided.
+//! `tx-server`, which uses the lab's coordinator to make several databases look like one
+//! PostgreSQL.
 //!
-//! **Idea.** The schemas `bank_a` and `bank_b` are in different databases. An application connects to the coordinator as to
-//! one PostgreSQL and uses both; its `commit` takes effect in both or in none.
+//! Suppose the schemas `bank_a` and `bank_b` are in different databases. An application connects to
+//! us and uses both, and its `commit` takes effect in both or in neither:
 //!
-//! **One transfer through the files.** `begin` is answered here. `update bank_a.accounts …` names a schema, so the
-//! [`Router`] sends it to that database, with `begin` in front of it; so does the update of `bank_b`. The
-//! client's `commit` makes the [`Manager`] ask both for `PREPARE TRANSACTION` at the same time. When both
-//! have answered, the lab's [`Coordinator`](dist_commit::Coordinator) forces its decision to the log; then come
-//! `COMMIT PREPARED`, again at the same time, and the answer to the client.
+//! 1. We respond to `begin` ourselves.
+//! 2. `update bank_a.accounts …` names a schema, so the [`Router`] sends it to that database, with
+//!    a `begin` in front of it. The same happens for `bank_b`.
+//! 3. On `commit`, the [`Manager`] sends `PREPARE TRANSACTION` to both databases in parallel.
+//! 4. Once both have responded, the lab's [`Coordinator`](dist_commit::Coordinator) syncs its
+//!    decision to the log.
+//! 5. We send `COMMIT PREPARED` to both, and then respond to the client. If we responded any
+//!    earlier, the client might not see its own writes.
 //!
-//! **Trade-offs.** The client waits until the databases have carried out the decision, because otherwise it could read its own
-//! old rows. Two databases share no snapshot: who reads one and then the other during a transfer can see a wrong sum, unless
-//! the rows are locked (`select … for share`). `README.md` lists what is served and refused, and the limits.
+//! The databases don't share a snapshot. A client that reads both during a transfer can see a wrong
+//! total, unless it locks the rows with `select … for share`. `README.md` lists what we support,
+//! and the limits.
 //!
-//! | file | what is there |
+//! Throughout this module, a participant is identified by its index in [`TxConfig::participants`].
+//!
+//! | module | contents |
 //! |---|---|
-//! | `tx.rs` | [`run`]: accept, serve, stop |
-//! | `tx/client.rs`, `tx/session.rs` | one client, and what it asks |
-//! | `tx/route.rs` | where a statement goes |
-//! | `tx/participant.rs`, `tx/link.rs` | a database, and a connection to it |
-//! | `tx/manager.rs` | the lab's coordinator and drivers, and the commit of a transaction |
-//! | `tx/identity.rs` | what marks this coordinator's transactions |
-//! | `tx/cancel.rs` | cancelling a statement |
-//! | `tx/demo.rs` | two banks in this process |
+//! | [`client`], [`session`] | a client's connection, and the handling of its messages |
+//! | [`route`] | deciding where a statement runs |
+//! | [`participant`], [`link`] | a database's address, and a connection to it |
+//! | [`manager`] | the lab's coordinator and drivers, and two-phase commit |
+//! | [`identity`] | the name that marks this coordinator's transactions |
+//! | [`cancel`] | canceling a statement |
+//! | [`demo`] | running two banks in this process |
 
 pub mod cancel;
 pub mod client;
@@ -47,22 +52,23 @@ use tokio::sync::watch;
 use tokio::task::LocalSet;
 use tokio::time::timeout;
 
-/// How long a stop waits for statements that are being answered.
+/// How long a shutdown waits for the statements that are still running.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How the coordinator is run.
+/// The configuration of `tx-server`.
 #[derive(Clone, Debug)]
 pub struct TxConfig {
     /// The databases, each with its schema.
     pub participants: Vec<Participant>,
-    /// The folder of the coordinator's log; `None` keeps it in memory, where a crash takes every decision.
+    /// The directory for the coordinator's log. With `None`, the log stays in memory, and a crash
+    /// loses every decision.
     pub data: Option<PathBuf>,
-    /// Sessions at one time. Each has a connection to every database.
+    /// The maximum number of concurrent sessions. Each has a connection to every database.
     pub max_clients: usize,
 }
 
 impl TxConfig {
-    /// A coordinator for these databases, with its log in memory.
+    /// Returns the default configuration for these databases, with the log in memory.
     pub fn new(participants: Vec<Participant>) -> TxConfig {
         TxConfig {
             participants,
@@ -72,14 +78,13 @@ impl TxConfig {
     }
 }
 
-/// What all sessions share.
+/// The state that all sessions share.
 pub struct Shared {
     manager: Rc<Manager>,
     router: Router,
     participants: Vec<Rc<Participant>>,
-    /// The number of each participant.
     all_indexes: Vec<usize>,
-    /// One participant of each database server.
+    /// The index of the first participant on each database server.
     servers: Vec<usize>,
     keys: Rc<Keys>,
 }
@@ -111,10 +116,13 @@ impl Shared {
     }
 }
 
-/// Serves clients of `listener` until `shutdown` is ready, then finishes what was begun.
+/// Serves the clients of `listener` until `shutdown` completes, and then gives the running
+/// statements time to finish.
 ///
 /// # Errors
-/// If the data folder cannot be used, or if the coordinator had to stop because its disk is broken or full.
+///
+/// Fails if the data directory can't be used, or if the coordinator has to stop because its disk is
+/// broken or full.
 pub async fn run(
     listener: TcpListener,
     config: TxConfig,
@@ -125,7 +133,7 @@ pub async fn run(
         .await
 }
 
-/// As [`run`], inside a [`LocalSet`].
+/// Like [`run`], for a caller that's already inside a [`LocalSet`].
 pub async fn serve(
     listener: TcpListener,
     config: TxConfig,
@@ -148,7 +156,7 @@ pub async fn serve(
     let mut sessions =
         serve_clients(listener, config.max_clients, on_connect, failed, shutdown).await?;
 
-    // Each session ends behind the statement that it answers now.
+    // Each session ends after its current statement.
     let _ = stop.send(true);
     let drain = async { while sessions.join_next().await.is_some() {} };
     let _ = timeout(SHUTDOWN_TIMEOUT, drain).await;

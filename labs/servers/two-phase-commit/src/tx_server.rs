@@ -1,4 +1,5 @@
-//! `tx-server`: several databases as one PostgreSQL. Options only; see `tx.rs`.
+//! The command line of `tx-server`, which makes several databases look like one PostgreSQL. This
+//! file parses the options and binds the socket. See `tx.rs` for the server itself.
 
 // The library shares these modules, and this program doesn't use all of their items.
 #![allow(dead_code, unused_imports)]

@@ -1,20 +1,20 @@
-//! PostgreSQL's protocol, version 3.0: bytes to messages and messages to bytes. Provided. Both servers use it.
+//! Encodes and decodes version 3.0 of PostgreSQL's wire protocol, for both servers.
 //!
-//! A [`Reader`] takes messages from whatever pieces arrive. A [`Message`] keeps the bytes that it was read from, so a proxy
-//! can forward it unchanged, and looks inside only where it must: [`Request::read`] for what a client has sent,
-//! [`Reply::read`] for what a server has sent. `write` of both adds the same bytes to a buffer again.
+//! A [`Reader`] splits a byte stream into messages. A [`Message`] keeps its original bytes, so a
+//! proxy can forward it unchanged and only decode it when necessary. Use [`Request::read`] for a
+//! client's message and [`Reply::read`] for a server's. Their `write` methods do the reverse.
 //!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `wire/frame.rs` | [`Message`], [`Reader`] |
-//! | `wire/opening.rs` | [`Opening`]: what a client sends first |
-//! | `wire/request.rs` | [`Request`]: what a client sends from then on |
-//! | `wire/reply.rs` | [`Reply`]: what a server sends |
-//! | `wire/report.rs` | [`Report`]: an error or a notice, with its SQLSTATE |
-//! | `wire/oid.rs` | the numbers of PostgreSQL's types |
-//! | `wire/fields.rs` | the pieces of a message's body |
+//! | `wire/frame.rs` | [`Message`] and [`Reader`] |
+//! | `wire/opening.rs` | [`Opening`], a client's first message |
+//! | `wire/request.rs` | [`Request`], a client's later messages |
+//! | `wire/reply.rs` | [`Reply`], a server's messages |
+//! | `wire/report.rs` | [`Report`], an error or a notice |
+//! | `wire/oid.rs` | the IDs of PostgreSQL's types |
+//! | `wire/fields.rs` | the fields in a message's body |
 //!
-//! The messages are described in PostgreSQL's manual, "Message Formats". All text is UTF-8.
+//! "Message Formats" in PostgreSQL's manual describes the messages. We only support UTF-8 text.
 
 mod fields;
 mod frame;
@@ -34,32 +34,32 @@ use bytes::BytesMut;
 use std::fmt;
 use std::io;
 
-/// A buffer that has held more bytes than this isn't used again. Otherwise a session would keep the memory for its longest
-/// message until it ends.
+/// We don't reuse a buffer that has grown beyond this size. Otherwise a session would hold on to
+/// the memory for its largest message until it ends.
 const MAX_REUSED_BUFFER_BYTES: usize = 1 << 20;
 
 /// Empties a buffer for outgoing messages, and frees its memory if it has grown large.
 pub fn release(buffer: &mut BytesMut) {
     buffer.clear();
-    // `capacity` leaves out the room of the bytes that were sent from the front.
+    // We can't check `capacity`, because it omits the space that was consumed from the front.
     if buffer.try_reclaim(MAX_REUSED_BUFFER_BYTES + 1) {
         *buffer = BytesMut::new();
     }
 }
 
-/// How a value is written.
+/// How a parameter or a result value is encoded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Format {
-    /// As text: `42`.
+    /// As text, such as `42`.
     #[default]
     Text,
-    /// As the type's own bytes: eight for a `bigint`.
+    /// In the type's binary form, such as eight bytes for a `bigint`.
     Binary,
 }
 
 impl Format {
-    /// The format of value number `index`, from 0. A message gives none (then all are text), one for all values, or one for
-    /// each.
+    /// Returns the format of the value at `index`. A message may list no formats, which means text,
+    /// a single format for all values, or one for each value.
     pub fn of(formats: &[Format], index: usize) -> Format {
         match formats {
             [] => Format::Text,
@@ -69,32 +69,32 @@ impl Format {
     }
 }
 
-/// Why bytes are not a message.
+/// An error in reading or decoding a message.
 #[derive(Debug)]
 pub enum WireError {
-    /// The length of a message is more than the reader takes. What follows cannot be read.
+    /// The message is longer than the reader allows.
     TooLong {
         /// The length of the body, in bytes.
         length: usize,
         /// The reader's limit.
         limit: usize,
     },
-    /// A length that no message has. What follows cannot be read.
+    /// The length field is too small to be valid.
     BadLength(u32),
-    /// Another version of the protocol than 3, such as 2.0.
+    /// The client asked for this major and minor version, but we only support major version 3.
     Version(u16, u16),
-    /// The content of a message is wrong; the text says what. The messages behind it can be read.
+    /// The message's body is invalid, for the given reason.
     Malformed(&'static str),
-    /// A text is not UTF-8. The messages behind it can be read.
+    /// A string isn't valid UTF-8.
     NotUtf8,
-    /// The other side has closed the connection in the middle of a message.
+    /// The peer closed the connection in the middle of a message.
     Cut,
-    /// The connection has failed.
+    /// The connection failed.
     Io(io::Error),
 }
 
 impl WireError {
-    /// The SQLSTATE under which PostgreSQL reports it.
+    /// Returns the SQLSTATE that PostgreSQL uses for this error.
     pub fn sqlstate(&self) -> &'static str {
         match self {
             WireError::Version(..) => "0A000",
@@ -104,7 +104,7 @@ impl WireError {
         }
     }
 
-    /// Whether the messages behind this one can still be read.
+    /// Returns true if the error only affects one message, so that later ones can still be read.
     pub fn can_go_on(&self) -> bool {
         matches!(self, WireError::Malformed(_) | WireError::NotUtf8)
     }

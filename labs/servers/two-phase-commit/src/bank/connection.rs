@@ -1,4 +1,5 @@
-//! One client's connection: the beginning of its session, its messages, and the bytes of the answers.
+//! One client's connection to the bank. This module does the startup handshake, reads messages and
+//! buffers the responses. The [`Session`] decides what the messages mean.
 
 use super::evaluate::SessionInfo;
 use super::net::{Registration, Shared};
@@ -13,36 +14,36 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::timeout;
 
-/// Answers that are kept back while there may be more, in bytes.
+/// Once this much output has built up, we write it even if more is coming.
 const FLUSH_BYTES: usize = 64 << 10;
-/// The version of the protocol.
+/// Version 3.0, with the major version in the high 16 bits.
 const PROTOCOL_VERSION: u32 = 3 << 16;
-/// Effects that may wait for the disk before the server takes another message.
+/// We stop reading messages while more than this many of the node's effects are waiting for the
+/// disk.
 const MAX_PENDING_EFFECTS: usize = 10_000;
 
-/// The answers to a client, until they are sent. When the client takes none any more, what is put here is lost.
+/// A buffered writer for responses. It never returns an error. If the client disconnects or stalls,
+/// it sets `broken` and discards everything from then on.
 pub struct Output<W> {
     writer: W,
     buffer: BytesMut,
-    /// How long the client may take nothing.
+    /// How long a write may block.
     patience: Duration,
     broken: bool,
 }
 
 impl<W: AsyncWrite + Unpin> Output<W> {
-    /// Adds an answer.
+    /// Adds a message to the buffer.
     pub fn put(&mut self, reply: &Reply<'_>) {
         reply.write(&mut self.buffer);
     }
 
-    /// Sends what is there if that is much.
     pub async fn flush_if_full(&mut self) {
         if self.buffer.len() >= FLUSH_BYTES {
             self.flush().await;
         }
     }
 
-    /// Sends what is there.
     pub async fn flush(&mut self) {
         while !self.buffer.is_empty() && !self.broken {
             let sent = timeout(self.patience, self.writer.write_buf(&mut self.buffer)).await;
@@ -52,7 +53,6 @@ impl<W: AsyncWrite + Unpin> Output<W> {
     }
 }
 
-/// A client's connection.
 pub struct Connection<S> {
     shared: Rc<Shared>,
     reader: Reader,
@@ -61,7 +61,6 @@ pub struct Connection<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite> Connection<S> {
-    /// A connection that has just been made.
     pub fn new(stream: S, shared: Rc<Shared>) -> Connection<S> {
         let (input, writer) = tokio::io::split(stream);
         Connection {
@@ -77,13 +76,14 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         }
     }
 
-    /// Serves the client until it goes away. A server that is `is_full` says so and closes.
+    /// Serves the client until the session ends. If the server `is_full`, the client can only
+    /// cancel another session's statement.
     pub async fn run(mut self, is_full: bool) {
         if let Err(err) = self.run_session(is_full).await {
             self.out.put(&Reply::ErrorResponse(err));
         }
         self.out.flush().await;
-        // Without it the client may lose the last answer. If it has gone already, there is nothing to do.
+        // Without a shutdown, the client may lose the last response.
         let _ = timeout(self.out.patience, self.out.writer.shutdown()).await;
     }
 
@@ -111,7 +111,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         self.serve(&mut session).await
     }
 
-    /// What the client begins with, behind its questions for encryption.
+    /// Reads the client's first real message, after declining any requests for encryption.
     async fn read_opening(&mut self) -> Result<Option<Opening>, WireError> {
         loop {
             match self.reader.next_opening(&mut self.input).await? {
@@ -121,6 +121,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         }
     }
 
+    /// Creates a session, and buffers the server's side of the handshake.
     fn start_session(
         &mut self,
         startup: &Startup,
@@ -147,6 +148,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         let mut settings =
             Settings::new(user, parameters.map(|(name, value)| (&**name, &**value)))?;
 
+        // Protocol extensions start with `_pq_.`, and we don't support any.
         let unknown_options: Vec<&str> = startup
             .parameters
             .iter()
@@ -195,7 +197,8 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
         Ok(())
     }
 
-    /// The next message. A client may say nothing for as long as it likes, but not in the middle of a message.
+    /// Reads the next message, or returns `None` if the client closed the connection. A client may
+    /// stay idle forever, but not in the middle of a message.
     async fn read_message(&mut self) -> Result<Option<Message>, WireError> {
         loop {
             if let Some(message) = self.reader.message()? {
@@ -222,7 +225,7 @@ fn timed_out() -> WireError {
     WireError::Io(io::ErrorKind::TimedOut.into())
 }
 
-/// The same error, as one that ends the session.
+/// Turns an error into one that ends the session.
 fn into_fatal(err: Report) -> Report {
     Report::fatal(err.sqlstate(), err.message())
 }

@@ -1,4 +1,7 @@
-//! Expressions: their values in a row.
+//! Evaluates SQL expressions, with SQL's three-valued logic for `null`.
+//!
+//! An expression has already been checked by [`super::plan`], so its columns and functions are
+//! known to exist.
 
 use super::plan::Scope;
 use super::sql::{Expr, Op};
@@ -6,36 +9,33 @@ use super::value::Value;
 use crate::wire::{Report, oid};
 use std::cmp::Ordering;
 
-/// What a session says of itself.
+/// The facts about a session that SQL functions such as `current_user` report.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SessionInfo {
-    /// The user.
     pub user: String,
-    /// The database that the client has asked for. There is one, whatever it is called.
+    /// The database name that the client asked for. We only have one, and accept any name for it.
     pub database: String,
-    /// The schema of the table.
+    /// The schema that `accounts` is in.
     pub schema: String,
-    /// Whether the transaction has changed an account before the present statement.
+    /// Whether the transaction changed an account before the current statement.
     pub has_written: bool,
 }
 
-/// What an expression can refer to.
+/// Everything that an expression can refer to.
 #[derive(Clone, Copy)]
 pub struct Context<'a> {
-    /// The names of the row's columns.
+    /// The names of the columns in `row`.
     pub scope: &'a Scope,
-    /// The row.
     pub row: &'a [Value],
-    /// All rows, where `sum` and the like are computed. Then there is no single row.
+    /// In an aggregate query, the rows that `sum` and the like run over. `row` is empty in that
+    /// case.
     pub all_rows: Option<&'a [Vec<Value>]>,
-    /// The statement's parameters.
+    /// The values of `$1`, `$2` and so on.
     pub parameters: &'a [Value],
-    /// The session.
     pub info: &'a SessionInfo,
 }
 
 impl Context<'_> {
-    /// The value of an expression.
     pub fn eval(&self, expr: &Expr) -> Result<Value, Report> {
         match expr {
             Expr::Value(value) => Ok(value.clone()),
@@ -80,7 +80,7 @@ impl Context<'_> {
         }
     }
 
-    /// The value of a condition; `None` is `null`.
+    /// Evaluates a Boolean expression. `None` means `null`.
     pub fn eval_condition(&self, condition: &Expr) -> Result<Option<bool>, Report> {
         match self.eval(condition)?.cast(oid::BOOL)? {
             Value::Bool(is_true) => Ok(Some(is_true)),
@@ -88,7 +88,7 @@ impl Context<'_> {
         }
     }
 
-    /// `and` ends at what is false, `or` at what is true.
+    /// Evaluates `and` or `or`, and skips the right side if the left one decides the result.
     fn eval_and_or(&self, op: Op, left: &Expr, right: &Expr) -> Result<Value, Report> {
         let decisive = Some(op == Op::Or);
         let left = self.eval_condition(left)?;
@@ -113,7 +113,7 @@ impl Context<'_> {
         })
     }
 
-    /// The values of an expression in all rows, without `null`.
+    /// Evaluates an aggregate's argument for every row, and drops the nulls.
     fn non_null_values(&self, argument: &Expr) -> Result<Vec<Value>, Report> {
         let mut values = Vec::new();
         for row in self.aggregate_rows()? {
@@ -162,14 +162,15 @@ impl Context<'_> {
                 }
                 Ok(best)
             }
-            // There are no passwords, so every user can be any other one.
+            // There are no passwords, so any user can act as any other.
             ("pg_has_role", _) => Ok(Value::Bool(true)),
-            // `tx-server` asks only whether it is null.
+            // `tx-server` only checks whether this is null.
             ("pg_current_xact_id_if_assigned", _) if info.has_written => Ok(Value::Number(1)),
             ("pg_current_xact_id_if_assigned", _) => Ok(Value::Null),
             ("version", _) => Ok(Value::Text(super::VERSION.into())),
             ("current_schema", _) => Ok(Value::Text(info.schema.clone())),
             ("current_database" | "current_catalog", _) => Ok(Value::Text(info.database.clone())),
+            // The planner only lets `current_user`, `session_user` and `user` get this far.
             _ => Ok(Value::Text(info.user.clone())),
         }
     }
@@ -221,7 +222,8 @@ fn arithmetic(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
         .ok_or_else(|| Report::error("22003", "value out of range"))
 }
 
-/// `%` is any text, `_` any character, and `\` takes the next character as it is.
+/// Returns true if `text` matches a `like` pattern. `%` matches any string, `_` matches any
+/// character, and `\` escapes the next character.
 fn matches_like(text: &str, pattern: &str) -> bool {
     let mut parts = Vec::new();
     let mut rest = pattern.chars();
@@ -237,7 +239,7 @@ fn matches_like(text: &str, pattern: &str) -> bool {
     let text: Vec<char> = text.chars().collect();
     let mut position = 0;
     let mut next_part = 0;
-    // Where the last `%` stands, and how much of the text it takes.
+    // The last `%`, and where its match ends. After a mismatch, we give it one more character.
     let mut backtrack = None;
     while position < text.len() {
         match parts.get(next_part) {

@@ -1,10 +1,8 @@
-//! The bank on a socket.
+//! Starts the bank and accepts its clients.
 //!
-//! **How it works.** One thread. The messages of a connection are answered one after another. A statement that waits for a lock
-//! holds up its own connection only.
-//!
-//! **Bounds.** The length of a message, the number of connections, and for how long a client may stop in the middle of a message
-//! or take nothing of an answer: [`BankConfig`].
+//! Everything runs on one thread. A connection handles one message at a time, so a statement that's
+//! waiting for a lock only blocks its own client. [`BankConfig`] limits the size of a message, the
+//! number of sessions, and how long a client may stall.
 
 use super::connection::Connection;
 use super::node::{Bank, FILES};
@@ -23,26 +21,26 @@ use tokio::net::TcpListener;
 use tokio::sync::Notify;
 use tokio::task::LocalSet;
 
-/// How the server is run.
+/// The configuration of `bank-server`.
 #[derive(Clone, Debug)]
 pub struct BankConfig {
-    /// The folder in which its state survives a restart; `None` keeps it in memory.
+    /// The data directory, or `None` to keep everything in memory.
     pub data: Option<PathBuf>,
-    /// The schema of the table.
+    /// The schema that the `accounts` table is in.
     pub schema: String,
-    /// The accounts at the first start, with their balances.
+    /// The accounts that the bank has when it first starts, with their balances.
     pub accounts: Vec<(String, i64)>,
-    /// Whether a statement waits for a locked account. If not, it is refused at once.
+    /// Whether a statement waits for a locked account instead of failing right away.
     pub waits: bool,
     /// How long a transaction waits behind an older one before it gives up.
     pub lock_patience: Duration,
-    /// The most transactions that are prepared at one time.
+    /// How many transactions may be prepared at the same time.
     pub max_prepared: usize,
-    /// The most sessions at one time.
+    /// The maximum number of concurrent sessions.
     pub max_clients: usize,
-    /// The longest message, in bytes.
+    /// The maximum size of a client's message, in bytes.
     pub max_message: usize,
-    /// How long a client may stop in the middle of a message, or take nothing of an answer.
+    /// How long a client may stall in the middle of a message, or leave a response unread.
     pub patience: Duration,
 }
 
@@ -63,7 +61,8 @@ impl Default for BankConfig {
 }
 
 impl BankConfig {
-    /// The participant's part of it: PostgreSQL asks nobody how a transaction ended, and has no vote of a reader.
+    /// Configures the participant to act like PostgreSQL, which never asks anyone how a transaction
+    /// ended, and doesn't have a read-only vote.
     fn participant_config(&self) -> ParticipantConfig {
         let accounts: Vec<_> = self
             .accounts
@@ -82,17 +81,17 @@ impl BankConfig {
     }
 }
 
-/// What all connections share.
+/// The state that all connections share.
 pub(super) struct Shared {
     pub shell: Shell<Bank>,
     pub config: BankConfig,
-    /// The sessions' numbers, with what cancels the present statement of each.
+    /// Each session's secret and cancellation signal, by the process ID that we made up for it.
     sessions: RefCell<BTreeMap<u32, (u32, Rc<Notify>)>>,
     last_process: Cell<u32>,
 }
 
 impl Shared {
-    /// Cancels the statement that a session runs now, if the secret is right.
+    /// Cancels a session's current statement, if `secret` matches.
     pub fn cancel(&self, process: u32, secret: u32) {
         match self.sessions.borrow().get(&process) {
             Some((expected, cancel)) if *expected == secret => cancel.notify_waiters(),
@@ -101,7 +100,8 @@ impl Shared {
     }
 }
 
-/// A session's place among the others, until it is dropped.
+/// A session's entry in [`Shared`], which makes it cancelable and counts it toward the limit.
+/// Dropping this removes the entry.
 pub(super) struct Registration {
     shared: Rc<Shared>,
     pub process: u32,
@@ -113,7 +113,7 @@ impl Registration {
     pub fn new(shared: &Rc<Shared>) -> Registration {
         let process = shared.last_process.get().wrapping_add(1);
         shared.last_process.set(process);
-        // The keys of a new `RandomState` are random.
+        // Every new `RandomState` has random keys.
         let secret = RandomState::new().hash_one(process) as u32;
         let cancel = Rc::new(Notify::new());
         let entry = (secret, Rc::clone(&cancel));
@@ -133,8 +133,8 @@ impl Drop for Registration {
     }
 }
 
-/// Serves clients of `listener` until `shutdown` is ready. An error if the node could not start or had to stop: a broken or
-/// full disk.
+/// Serves the clients of `listener` until `shutdown` completes. Fails if the node can't start or
+/// has to stop, for example because the disk is broken or full.
 pub async fn run(
     listener: TcpListener,
     config: BankConfig,
@@ -145,7 +145,7 @@ pub async fn run(
         .await
 }
 
-/// As [`run`], inside a [`LocalSet`].
+/// Like [`run`], for a caller that's already inside a [`LocalSet`].
 pub async fn serve(
     listener: TcpListener,
     config: BankConfig,
@@ -154,14 +154,15 @@ pub async fn serve(
     Server::start(config)?.serve(listener, shutdown).await
 }
 
-/// A server without a socket: [`run`] brings it streams, and so do tests. It lives inside a [`LocalSet`].
+/// A running bank. It has no listener, because [`run`] and the tests pass it streams. It must be
+/// used inside a [`LocalSet`].
 #[derive(Clone)]
 pub struct Server {
     shared: Rc<Shared>,
 }
 
 impl Server {
-    /// Boots the node, which reads its folder if it has one.
+    /// Boots the node, from its data directory if it has one.
     pub fn start(config: BankConfig) -> Result<Server, ShellError> {
         let mut shell = ShellConfig::new(Addr(0));
         shell.data = config.data.clone();
@@ -176,14 +177,16 @@ impl Server {
         })
     }
 
-    /// Serves clients of `listener` until `shutdown` is ready, and stops. An error if the node had to stop before.
+    /// Serves the clients of `listener` until `shutdown` completes, and then stops the node.
+    /// Returns early with an error if the node fails.
     pub async fn serve(
         self,
         listener: TcpListener,
         shutdown: impl Future,
     ) -> Result<(), ShellError> {
         let max_clients = self.shared.config.max_clients;
-        // `talk` counts the sessions, because a connection beyond the limit can still cancel the statement of another one.
+        // `talk` enforces the limit itself, because a connection that's over it can still cancel
+        // another session's statement.
         let on_connect = |stream, _is_full| {
             let server = self.clone();
             async move { server.talk(stream).await }
@@ -197,14 +200,14 @@ impl Server {
         result
     }
 
-    /// Serves one client until it goes away.
+    /// Serves one client until the connection ends.
     pub async fn talk(&self, stream: impl AsyncRead + AsyncWrite) {
         let is_full = self.shared.sessions.borrow().len() >= self.shared.config.max_clients;
         let connection = Connection::new(stream, Rc::clone(&self.shared));
         connection.run(is_full).await;
     }
 
-    /// Writes what waits for the disk, and stops the node.
+    /// Flushes pending writes, and stops the node.
     pub async fn stop(&self) -> Result<(), ShellError> {
         self.shared.shell.shutdown().await
     }

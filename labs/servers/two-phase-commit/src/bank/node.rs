@@ -1,5 +1,8 @@
-//! [`Bank`]: the node behind the sockets. It wraps the lab's [`Participant`], and adds what a database has besides: numbers for
-//! transactions, and names for prepared ones.
+//! The node at the core of `bank-server`, which all sessions share.
+//!
+//! It wraps the lab's [`Participant`], which expects a coordinator to identify each transaction. A
+//! database has to do that itself, so [`Bank`] hands out transaction IDs, and maps the names in
+//! `PREPARE TRANSACTION 'name'` to them.
 
 use dist_commit::{
     Account, Action, Caller, Decision, Gid, LOG_FILE, Msg, Participant, ParticipantConfig, Reply,
@@ -8,9 +11,8 @@ use dist_commit::{
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role, load, save};
 use std::collections::BTreeMap;
 
-/// The participant's files are in this folder.
 const PARTICIPANT_DIR: &str = "participant/";
-/// The number of the last start.
+/// The file that counts how many times the bank has started.
 const EPOCH_FILE: &str = "epoch";
 /// The files that a bank of any release keeps in its data directory.
 pub(super) const FILES: &[&str] = &[
@@ -26,52 +28,53 @@ const PARTICIPANT: Role<Bank, Participant> = Role {
     timer: |timer| timer,
 };
 
-/// What a session asks of the bank.
+/// An operation that a session asks the bank to perform.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Ask {
-    /// A number for a new transaction. Answered with [`Answer::Begun`].
+    /// Allocates an ID for a new transaction. Returns [`Answer::Begun`].
     Begin,
-    /// Does the same to some accounts, as a step of a transaction's work. Answered with [`Answer::Participant`]: its rows, or
-    /// why it refuses them.
+    /// Applies one action to several accounts, as the given step of a transaction. Returns
+    /// [`Answer::Participant`], with the rows or a rejection.
     Each(Gid, u32, Which, Action),
-    /// Carries out these statements, as a step of a transaction's work. Answered in the same way.
+    /// Executes statements as the given step of a transaction. Returns the same as [`Ask::Each`].
     Work(Gid, u32, Vec<Statement>),
-    /// Ends a transaction that is not prepared. Answered with [`Answer::Participant`].
+    /// Ends a transaction that isn't prepared. Returns [`Answer::Participant`].
     Finish(Gid, Decision),
-    /// Prepares a transaction, or ends it if that is not possible. Answered with [`Answer::Participant`] and the vote, or
-    /// with [`Answer::NameTaken`].
+    /// Prepares a transaction, or aborts it if that fails. Returns [`Answer::Participant`] with the
+    /// vote, or [`Answer::NameTaken`].
     Prepare(Gid, Prepared),
-    /// Ends the prepared transaction of this name. Answered with [`Answer::Participant`], or with [`Answer::NoSuchName`].
+    /// Ends the prepared transaction with this name. Returns [`Answer::Participant`] or
+    /// [`Answer::NoSuchName`].
     FinishPrepared(String, Decision),
-    /// All prepared transactions. Answered with [`Answer::Prepared`].
+    /// Lists the prepared transactions. Returns [`Answer::Prepared`].
     List,
 }
 
-/// Some accounts.
+/// The accounts that [`Ask::Each`] applies to.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Which {
-    /// All that the transaction sees.
+    /// Every account that's visible to the transaction.
     All,
-    /// Of these, the ones that it sees.
+    /// The listed accounts, skipping any that aren't visible to the transaction.
     These(Vec<Account>),
 }
 
-/// What a session is told.
+/// The bank's response to an [`Ask`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Answer {
-    /// The number of the new transaction.
+    /// The new transaction's ID.
     Begun(Gid),
-    /// The participant's own answer.
+    /// The participant's reply, unchanged.
     Participant(Reply),
-    /// Another transaction is prepared under this name. The one that should have been has ended.
+    /// Another transaction is prepared under this name, so this one was aborted.
     NameTaken,
     /// No transaction is prepared under this name.
     NoSuchName,
-    /// The prepared transactions, by name.
+    /// The prepared transactions, sorted by name.
     Prepared(Vec<(Gid, Prepared)>),
 }
 
-/// What `pg_prepared_xacts` shows of a prepared transaction.
+/// A prepared transaction's row in `pg_prepared_xacts`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Prepared {
     /// The name that its client gave it.
@@ -80,12 +83,13 @@ pub struct Prepared {
     pub at: i64,
     /// The user who prepared it.
     pub owner: String,
-    /// The database to which that user was connected.
+    /// The database that the user was connected to.
     pub database: String,
 }
 
 impl Prepared {
-    /// One text, which the participant keeps with the transaction. No text in SQL contains a zero byte.
+    /// Encodes this as the label that the participant stores with the transaction. SQL strings
+    /// can't contain a zero byte, so it's safe as a separator.
     fn to_label(&self) -> String {
         let Prepared {
             name,
@@ -107,13 +111,14 @@ impl Prepared {
     }
 }
 
-/// A bank.
+/// The lab's participant, extended with transaction IDs and names for prepared transactions.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Bank {
     participant: Participant,
-    /// The number of this start, and the last transaction's number in it: no transaction has the number of an earlier one.
+    /// Increases with every start, so that `(epoch, last_seq)` never repeats.
     epoch: u32,
     last_seq: u32,
+    /// The prepared transactions, by name. It's rebuilt from their labels at startup.
     prepared: BTreeMap<String, (Gid, Prepared)>,
 }
 
@@ -133,8 +138,8 @@ impl Bank {
         }
     }
 
-    /// Hands a request to the participant. What it answers to other sessions, which have waited, goes to them; what it answers
-    /// to this one, if it does so now, is returned.
+    /// Passes a request to the participant, and returns the reply unless the request has to wait.
+    /// If the request unblocks other sessions, this sends them their replies.
     fn call_participant(
         &mut self,
         cx: &mut Ctx<'_, Self>,
@@ -157,6 +162,7 @@ impl Bank {
         reply
     }
 
+    /// Passes a request to the participant, and sends the reply to the session if there is one yet.
     fn forward(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, gid: Gid, request: Request) {
         if let Some(reply) = self.call_participant(cx, id, gid, request) {
             cx.ret(id, Answer::Participant(reply));
@@ -207,8 +213,8 @@ impl Bank {
 
         let reply = self.call_participant(cx, id, gid, Request::Finish(decision));
         if decision == Decision::Abort {
-            // For the lab's participant a crash may undo an abort, because a coordinator would say it again. For the users of
-            // a database it is final.
+            // The lab's participant lets a crash undo an abort, because a coordinator would repeat
+            // the decision. A database's users expect a rollback to be final.
             cx.disk().sync(&format!("{PARTICIPANT_DIR}{LOG_FILE}"));
         }
         if let Some(reply) = reply {
@@ -217,7 +223,7 @@ impl Bank {
     }
 }
 
-/// The number of this start, on the disk before anything else happens.
+/// Increments the stored epoch, syncs it, and returns it.
 fn next_epoch(cx: &mut Ctx<'_, Bank>) -> u32 {
     let last: Option<u32> = load(&cx.disk(), EPOCH_FILE);
     let epoch = last.unwrap_or(0) + 1;
@@ -240,7 +246,8 @@ impl Node for Bank {
 
         let branches = participant.view(cx.now()).branches.into_iter();
         let prepared = branches.filter(|branch| branch.prepared).map(|branch| {
-            // A participant that has lost the label has still promised: the transaction can be ended by its number.
+            // The promise holds even if the label was lost, so let users end the transaction by its
+            // ID.
             let unnamed = || Prepared {
                 name: branch.gid.to_string(),
                 ..Prepared::default()
@@ -273,7 +280,7 @@ impl Node for Bank {
                 cx.ret(id, Answer::Begun(gid));
             }
             Ask::Each(gid, step, which, action) => {
-                // Before stage 4, a participant has no locks for readers. Then they take a writer's lock.
+                // The participant has no read locks before stage 4, so take a write lock instead.
                 let action = match action {
                     Action::Share if !cx.cfg().serializable => Action::Add(0),
                     other => other,
@@ -304,7 +311,7 @@ impl Node for Bank {
     fn view(&self, _: LocalTime) {}
 }
 
-/// The rows that are left of a step's answer: without the accounts that it has closed.
+/// Returns the accounts and balances in a step's result, skipping the accounts that it closed.
 pub fn open_rows(rows: Vec<Row>) -> impl Iterator<Item = (Account, i64)> {
     rows.into_iter()
         .filter_map(|row| Some((row.account, row.balance?)))

@@ -1,28 +1,32 @@
-//! [`Plan`]: a statement whose names are known: what it returns, and the types of its parameters. A client can ask for them
-//! before it runs.
+//! Resolves the names in a parsed statement and infers its types.
+//!
+//! In the extended protocol, a client can ask for the types of a statement's parameters and results
+//! before it runs. For example, in `select id from accounts where balance > $1`, `$1` is a `bigint`
+//! because `balance` is one, and the result has a single `text` column. Types are identified by
+//! their [`oid`], and 0 means that we don't know the type yet.
 
 use super::sql::{Action, Change, Expr, Item, Lock, Op, Select, Source, Statement, Table};
 use super::value::{Value, fits_in};
 use crate::wire::{Report, oid};
 
-/// The most columns in a result, as in PostgreSQL. Without a limit, `select *, * from (select *, * from …)` could ask for
-/// billions.
+/// PostgreSQL's limit on the columns in a result. Without a limit,
+/// `select *, * from (select *, * from …)` could ask for billions.
 const MAX_COLUMNS: usize = 1664;
 
-/// A statement that can run.
+/// A statement that has been checked and is ready to run.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Plan {
-    /// The statement.
     pub statement: Statement,
-    /// The types of its parameters.
+    /// The type of each parameter.
     pub parameters: Vec<u32>,
-    /// What its rows contain; empty if it has no rows.
+    /// The columns of the result. It's empty if the statement doesn't return rows.
     pub columns: Vec<Column>,
 }
 
 impl Plan {
-    /// Checks a statement. `declared` are the parameters' types that its client has given, 0 where it has not; `schema` is the
-    /// one in which the table is.
+    /// Checks a statement. `declared` has the parameter types that the client specified, and
+    /// `schema` is the one that `accounts` is in. A parameter whose type can't be inferred is
+    /// `text`.
     pub fn new(statement: Statement, declared: &[u32], schema: &str) -> Result<Plan, Report> {
         let mut checker = TypeChecker {
             schema: schema.into(),
@@ -48,12 +52,10 @@ impl Plan {
     }
 }
 
-/// A column of rows: its name, and the number of its type.
+/// The name and type of a column.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Column {
-    /// Its name.
     pub name: String,
-    /// The number of its type.
     pub oid: u32,
 }
 
@@ -64,17 +66,16 @@ impl Column {
     }
 }
 
-/// The columns that an expression can name.
+/// The columns that an expression can refer to.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Scope {
-    /// What the statement calls the table.
+    /// The table's alias, or else its name.
     table: String,
-    /// Its columns.
     pub columns: Vec<Column>,
 }
 
 impl Scope {
-    /// The place of a column.
+    /// Returns the position of the column `name` or `table.name` in a row.
     pub fn column_index(&self, table: Option<&str>, name: &str) -> Result<usize, Report> {
         if let Some(table) = table.filter(|table| *table != self.table) {
             let message = format!("missing FROM-clause entry for table \"{table}\"");
@@ -90,24 +91,23 @@ impl Scope {
     }
 }
 
-/// Finds the types of expressions, and of the parameters in them.
+/// Infers the types of expressions, and collects the types of the parameters in them.
 #[derive(Clone, Debug)]
 pub struct TypeChecker {
     schema: String,
     parameters: Vec<u32>,
 }
 
-/// The two tables.
+/// The tables that a statement can name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum KnownTable {
-    /// `accounts`.
     Accounts,
     /// The view `pg_prepared_xacts`.
     Prepared,
 }
 
 impl TypeChecker {
-    /// For the expressions of a plan.
+    /// Creates a checker that already knows the types of the plan's parameters.
     pub fn for_plan(plan: &Plan, schema: &str) -> TypeChecker {
         TypeChecker {
             schema: schema.into(),
@@ -115,7 +115,6 @@ impl TypeChecker {
         }
     }
 
-    /// The table of this name.
     pub fn resolve_table(&self, table: &Table) -> Result<KnownTable, Report> {
         let schema = table.schema.as_deref();
         match table.name.as_str() {
@@ -137,7 +136,7 @@ impl TypeChecker {
         }
     }
 
-    /// The columns of a source of rows.
+    /// Returns the columns that a `from` clause provides.
     pub fn scope(&mut self, source: &Source) -> Result<Scope, Report> {
         match source {
             Source::Nothing => Ok(Scope::default()),
@@ -149,7 +148,6 @@ impl TypeChecker {
         }
     }
 
-    /// The columns of a table.
     pub fn table_scope(&self, table: &Table) -> Result<Scope, Report> {
         let columns: &[(&str, u32)] = match self.resolve_table(table)? {
             KnownTable::Accounts => &[("id", oid::TEXT), ("balance", oid::INT8)],
@@ -168,6 +166,7 @@ impl TypeChecker {
         })
     }
 
+    /// Checks a `select`, and returns the columns of its result.
     fn check_select(&mut self, select: &Select) -> Result<Vec<Column>, Report> {
         let scope = self.scope(&select.source)?;
         self.check_filter(select.filter.as_ref(), &scope)?;
@@ -198,6 +197,7 @@ impl TypeChecker {
         Ok(columns)
     }
 
+    /// Checks a statement that changes rows, and returns the columns of its `returning` clause.
     fn check_change(&mut self, change: &Change) -> Result<Vec<Column>, Report> {
         if self.resolve_table(&change.table)? == KnownTable::Prepared {
             return Err(Report::error(
@@ -265,7 +265,8 @@ impl TypeChecker {
         Ok(columns)
     }
 
-    /// The type of an expression. Where only a parameter stands, it has the `expected` one.
+    /// Returns the type of an expression. A bare `null` or an untyped parameter takes the
+    /// `expected` type.
     fn infer(&mut self, expr: &Expr, scope: &Scope, expected: Option<u32>) -> Result<u32, Report> {
         Ok(match expr {
             Expr::Value(Value::Null) => expected.unwrap_or(oid::TEXT),
@@ -320,7 +321,7 @@ impl TypeChecker {
 
     fn infer_binary(&mut self, op: Op, sides: [&Expr; 2], scope: &Scope) -> Result<u32, Report> {
         let [mut first, mut second] = sides;
-        // A parameter has the type of the other side, so that is looked at first.
+        // A parameter takes the type of the other side, so infer that side first.
         if matches!(first, Expr::Parameter(_)) {
             std::mem::swap(&mut first, &mut second);
         }
@@ -356,7 +357,7 @@ impl TypeChecker {
             ("count", [_]) => Ok(oid::INT8),
             ("sum", [oid::INT2 | oid::INT4 | oid::INT8 | oid::NUMERIC]) => Ok(oid::NUMERIC),
             ("min" | "max", [first]) | ("coalesce", [first, ..]) => Ok(*first),
-            // The Java driver asks it when it looks for prepared transactions.
+            // The JDBC driver calls this when it looks for prepared transactions.
             ("pg_has_role", [_, _, _]) => Ok(oid::BOOL),
             ("pg_current_xact_id_if_assigned", []) => Ok(oid::INT8),
             ("version", []) => Ok(oid::TEXT),
@@ -370,7 +371,7 @@ impl TypeChecker {
     }
 }
 
-/// The column that `order by` names, by its name or by its number.
+/// Returns the index of the result column that an `order by` key refers to, by name or by number.
 pub fn output_column(key: &Expr, columns: &[Column]) -> Option<usize> {
     match key {
         Expr::Value(Value::Number(number)) => {
@@ -382,7 +383,7 @@ pub fn output_column(key: &Expr, columns: &[Column]) -> Option<usize> {
     }
 }
 
-/// Whether a query returns one row that is computed from all.
+/// Returns true if the query uses an aggregate function, and therefore returns a single row.
 pub fn is_aggregate(select: &Select) -> bool {
     select.items.iter().any(|item| match item {
         Item::All => false,
@@ -404,7 +405,7 @@ fn has_aggregate(expr: &Expr) -> bool {
     }
 }
 
-/// The name of a column without `as`.
+/// Returns the name of a result column that has no alias.
 fn default_column_name(expr: &Expr) -> &str {
     match expr {
         Expr::Column(_, name) | Expr::Call(name, _) => name,

@@ -1,7 +1,7 @@
-//! [`Query`]: runs `select`, `insert`, `update` and `delete`.
+//! Executes `select`, `insert`, `update`, `delete` and `truncate` against the participant.
 //!
-//! A change first locks the accounts that it may concern, then looks at them, and then writes. So what `where` has seen is still
-//! true when the new balance is there.
+//! An update or delete first locks every account that might match, then evaluates its `where`
+//! clause, and then writes. That way, the condition still holds when the write happens.
 
 use super::evaluate::{Context, SessionInfo};
 use super::node::{Which, open_rows};
@@ -14,10 +14,10 @@ use dist_commit::{Account, Action, Statement};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
-/// The values of a row, in the order of its columns.
+/// The values of a row, in column order. A row of `accounts` is `[id, balance]`.
 pub type Row = Vec<Value>;
 
-/// A statement that runs.
+/// One execution of a statement within a transaction.
 pub struct Query<'a> {
     transaction: &'a mut Transaction,
     types: TypeChecker,
@@ -26,7 +26,6 @@ pub struct Query<'a> {
 }
 
 impl<'a> Query<'a> {
-    /// Runs in this transaction, with these values of the plan's parameters.
     pub fn new(
         transaction: &'a mut Transaction,
         plan: &Plan,
@@ -56,7 +55,7 @@ impl<'a> Query<'a> {
         self.context(&Scope::default(), &[]).eval(expr)
     }
 
-    /// The rows of a `select` with these columns.
+    /// Runs a `select`. `columns` describes its result, which `order by` may refer to.
     pub async fn select(
         &mut self,
         select: &Select,
@@ -94,7 +93,7 @@ impl<'a> Query<'a> {
         Ok(result)
     }
 
-    /// What is returned of each row, in the order that is asked for.
+    /// Evaluates the select list for each row, and sorts the results by the `order by` keys.
     fn project_and_sort(
         &self,
         select: &Select,
@@ -129,7 +128,8 @@ impl<'a> Query<'a> {
         Ok(keyed_rows.into_iter().map(|(_, output)| output).collect())
     }
 
-    /// Changes accounts. Returns how many, and what is to be returned of them.
+    /// Runs a statement that changes accounts. Returns the number of affected rows, and the output
+    /// of its `returning` clause.
     pub async fn change(&mut self, change: &Change) -> Result<(usize, Vec<Row>), Report> {
         let scope = self.types.table_scope(&change.table)?;
         let (rows, statements) = match &change.action {
@@ -168,7 +168,8 @@ impl<'a> Query<'a> {
         Ok((rows.len(), returned.collect::<Result<_, _>>()?))
     }
 
-    /// What `update` and `delete` make of these rows, and what the participant has to do for it.
+    /// Works out an update or deletion of `rows`. Returns the rows with their new balances, and the
+    /// statements that make the participant apply the change.
     fn plan_changes(
         &self,
         action: &sql::Action,
@@ -194,7 +195,7 @@ impl<'a> Query<'a> {
         Ok((rows, statements))
     }
 
-    /// The accounts that an `insert` wants to open.
+    /// Evaluates the `values` of an `insert`.
     fn new_rows(
         &self,
         columns: &[String],
@@ -220,7 +221,8 @@ impl<'a> Query<'a> {
         Ok(accounts)
     }
 
-    /// Without the accounts that exist already, and without the second of two with one name.
+    /// Implements `on conflict do nothing` by dropping the accounts that already exist, or that
+    /// appear earlier in `new`.
     async fn skip_conflicts(
         &mut self,
         new: Vec<(Account, i64)>,
@@ -237,7 +239,7 @@ impl<'a> Query<'a> {
             .collect())
     }
 
-    /// The accounts that can match a condition, locked.
+    /// Reads and locks the accounts that might match `filter`. The caller still has to apply it.
     async fn read_accounts(
         &mut self,
         filter: Option<&Expr>,
@@ -254,14 +256,15 @@ impl<'a> Query<'a> {
         let action = match lock {
             Lock::No => Action::Read,
             Lock::Share => Action::Share,
-            // It changes nothing, and locks the account.
+            // Adding 0 takes the write lock without changing the balance.
             Lock::Update => Action::Add(0),
         };
         let rows = self.transaction.apply_to_each(which, action).await?;
         Ok(open_rows(rows).map(account_row).collect())
     }
 
-    /// The only accounts for which a condition can be true, if it names them.
+    /// Returns the only accounts that can match a filter such as `id = 'alice'` or `id in (…)`, or
+    /// `None` if we have to look at all of them.
     fn candidate_ids(&self, filter: &Expr) -> Result<Option<BTreeSet<Account>>, Report> {
         let is_id = |value: &Expr| matches!(value, Expr::Column(_, name) if name == "id");
         let named = match filter {
@@ -330,6 +333,7 @@ fn account_row((id, balance): (Account, i64)) -> Row {
     vec![Value::Text(id.into()), Value::Number(balance.into())]
 }
 
+/// Evaluates a select list or a `returning` clause for one row.
 fn project(items: &[Item], context: Context<'_>) -> Result<Row, Report> {
     let mut row = Row::new();
     for item in items {
@@ -341,7 +345,7 @@ fn project(items: &[Item], context: Context<'_>) -> Result<Row, Report> {
     Ok(row)
 }
 
-/// A balance that can stand in the table.
+/// Converts a value for the `balance` column.
 fn to_balance(value: Value) -> Result<i64, Report> {
     match value.cast(oid::INT8)? {
         Value::Number(balance) => {
@@ -363,7 +367,7 @@ fn compare_nulls_last(a: &Value, b: &Value) -> Ordering {
         (Value::Null, Value::Null) => Ordering::Equal,
         (Value::Null, _) => Ordering::Greater,
         (_, Value::Null) => Ordering::Less,
-        // Both stand in one column, so they have one type.
+        // The values are from the same column, so they're always comparable.
         _ => a.compare(b).ok().flatten().unwrap_or(Ordering::Equal),
     }
 }

@@ -1,10 +1,12 @@
-//! What PostgreSQL calls what the lab's participant refuses.
+//! Translates the participant's rejections into the errors that PostgreSQL would report. For
+//! example, an overdrawn account becomes a violation of the table's check constraint.
 
 use crate::wire::Report;
 use dist_commit::{Action, Refused, Statement};
 
-/// The error for a refusal of one of these `statements` on the table `accounts` in `schema`.
+/// Returns the error for a client whose `statements` the participant rejected.
 pub fn to_report(reason: &Refused, statements: &[Statement], schema: &str) -> Report {
+    // The fields `s`, `t` and `n` name the schema, the table and the constraint.
     let with_table = |report: Report| report.with(b's', schema).with(b't', "accounts");
     match reason {
         Refused::Overdrawn => {
@@ -47,7 +49,7 @@ pub fn to_report(reason: &Refused, statements: &[Statement], schema: &str) -> Re
     }
 }
 
-/// The row that a statement would have written, if its balance is negative.
+/// Formats the row that a statement tried to write, if its balance is negative.
 fn overdrawn_row(statement: &Statement) -> Option<String> {
     match statement.action {
         Action::Set(balance) | Action::Open(balance) if balance < 0 => {

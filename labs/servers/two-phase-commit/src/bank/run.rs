@@ -1,4 +1,7 @@
-//! Runs any statement of a session, by its kind.
+//! Executes a planned statement for a [`Session`].
+//!
+//! Statements about rows go to [`Query`], and those about transactions go to the session's
+//! transaction. The rest, such as `set` and `deallocate`, are handled here.
 
 use super::node::Prepared;
 use super::plan::Plan;
@@ -10,14 +13,12 @@ use super::value::Value;
 use crate::wire::{Report, Status};
 use dist_commit::Decision;
 
-/// What a statement has done.
 #[derive(Default)]
 pub(super) struct StatementResult {
-    /// Its rows.
     pub rows: Vec<Row>,
-    /// Its command tag; `None` for a `select`.
+    /// The command tag. It's `None` for a `select`, whose tag depends on how many rows are sent.
     pub tag: Option<String>,
-    /// A warning.
+    /// A warning or notice for the client.
     pub notice: Option<Report>,
 }
 
@@ -40,7 +41,7 @@ impl From<Completion> for StatementResult {
 }
 
 impl Session {
-    /// A transaction that has failed takes no statement but its end.
+    /// Fails if the transaction has been aborted by an error, unless `statement` ends it.
     pub(super) fn check_not_aborted(&self, statement: &Statement) -> Result<(), Report> {
         let ends_transaction = matches!(
             statement,
@@ -55,7 +56,7 @@ impl Session {
         ))
     }
 
-    /// Runs a statement with these values of its parameters. The values of its rows have the types of the plan.
+    /// Runs a statement, and casts its rows to the types that the plan promised.
     pub(super) async fn run(
         &mut self,
         plan: &Plan,
@@ -165,6 +166,7 @@ impl Session {
             _ => self.transaction.rollback().await?,
         };
 
+        // Go by the tag, because committing a failed transaction rolls it back.
         if matches!(tag, "COMMIT" | "PREPARE TRANSACTION" | "ROLLBACK") {
             self.settings.end_transaction(tag != "ROLLBACK");
         }
@@ -210,6 +212,7 @@ impl Session {
                 self.statements.retain(|name, _| name.is_empty());
                 Ok(StatementResult::tagged("DEALLOCATE ALL"))
             }
+            // Only `discard all` is left.
             _ => {
                 if self.transaction.status != Status::Idle {
                     return Err(Report::error(
@@ -224,7 +227,8 @@ impl Session {
         }
     }
 
-    /// The schema and the table are there from the beginning.
+    /// Handles `create schema` and `create table`. Ours always exist and we can't create others, so
+    /// this only succeeds with `if not exists`.
     fn create(
         &self,
         target: &Table,

@@ -1,4 +1,9 @@
-//! [`Session`]: what one client has told the server, and the answers to its messages.
+//! A client's session with the bank, in both of PostgreSQL's query protocols.
+//!
+//! In the *simple* protocol, one `Query` message runs a string of statements. In the *extended*
+//! protocol, `Parse` prepares a statement, `Bind` adds parameter values to make a *portal*,
+//! `Execute` runs the portal, and `Sync` ends the exchange. Unless the client sent `begin`, we
+//! commit at the end of the `Query` or at the `Sync`.
 
 use super::connection::Output;
 use super::evaluate::SessionInfo;
@@ -15,32 +20,31 @@ use std::rc::Rc;
 use std::vec::IntoIter;
 use tokio::io::AsyncWrite;
 
-/// Prepared statements that a session may have, and portals.
+/// How many prepared statements a session may have. The same limit applies to portals.
 const MAX_NAMED: usize = 1000;
 
-/// A session.
 pub struct Session {
     pub(super) info: SessionInfo,
     pub(super) settings: Settings,
     pub(super) transaction: Transaction,
-    /// By name; `None` is an empty statement.
+    /// The prepared statements, by name. `None` is an empty statement.
     pub(super) statements: BTreeMap<String, Option<Rc<Plan>>>,
     pub(super) portals: BTreeMap<String, Portal>,
-    /// After an error in the extended protocol: messages are ignored up to the next `Sync`.
+    /// Set after an error in the extended protocol, to ignore messages until the next `Sync`.
     skipping: bool,
 }
 
-/// A statement with the values of its parameters.
+/// A prepared statement that's bound to parameter values.
 pub(super) struct Portal {
     plan: Option<Rc<Plan>>,
     parameters: Vec<Value>,
+    /// The formats of the result's columns.
     formats: Vec<Format>,
-    /// What is left of its rows, and its tag, if it has run.
+    /// Once the statement has run: the rows that haven't been sent yet, and its command tag.
     progress: Option<(IntoIter<Row>, Option<String>)>,
 }
 
 impl Session {
-    /// A session without a transaction.
     pub fn new(info: SessionInfo, settings: Settings, transaction: Transaction) -> Session {
         Session {
             info,
@@ -52,7 +56,7 @@ impl Session {
         }
     }
 
-    /// Answers a message. False if the session has ended.
+    /// Handles one message. Returns false if the session is over.
     pub async fn handle(
         &mut self,
         message: &Message,
@@ -60,7 +64,7 @@ impl Session {
     ) -> bool {
         let request = match Request::read(message) {
             Ok(Some(request)) => request,
-            // The rest of a COPY that has failed.
+            // Ignore the remaining messages of a failed COPY.
             Ok(None) if matches!(message.kind(), b'd' | b'c' | b'f') => return true,
             Ok(None) => {
                 let message = format!(
@@ -72,6 +76,7 @@ impl Session {
             }
             Err(err) => {
                 self.fail(Report::from(&err), out).await;
+                // After `Query` and `Sync`, the client is waiting for `ReadyForQuery`.
                 match message.kind() {
                     b'Q' | b'S' => self.send_ready(out).await,
                     _ => self.skipping = true,
@@ -107,13 +112,14 @@ impl Session {
         true
     }
 
+    /// Aborts the transaction, and reports the error to the client.
     async fn fail(&mut self, report: Report, out: &mut Output<impl AsyncWrite + Unpin>) {
         self.transaction.fail().await;
         self.settings.end_transaction(false);
         out.put(&Reply::ErrorResponse(report));
     }
 
-    /// Commits what runs without `begin`.
+    /// Commits the work that was done outside of a transaction block.
     async fn end_implicit(&mut self, out: &mut Output<impl AsyncWrite + Unpin>) {
         if self.transaction.status == Status::Idle {
             if let Err(report) = self.transaction.commit().await {
@@ -132,7 +138,7 @@ impl Session {
         out.flush().await;
     }
 
-    /// The statements of a `Query`, one after another.
+    /// Runs the statements of a `Query` in order, and stops at the first error.
     async fn run_simple_query(
         &mut self,
         sql: &str,
@@ -167,7 +173,6 @@ impl Session {
         }
     }
 
-    /// The messages of the extended protocol.
     async fn handle_extended(
         &mut self,
         request: Request<'_>,
@@ -207,7 +212,7 @@ impl Session {
                 }
                 out.put(&Reply::CloseComplete);
             }
-            // `take` has answered the others.
+            // `handle` deals with the other requests.
             _ => {}
         }
         Ok(())
@@ -297,13 +302,15 @@ impl Session {
         Ok(())
     }
 
+    /// Sends up to `limit` more rows of a portal. Its statement only runs on the first call.
     async fn execute(
         &mut self,
         name: &str,
         limit: u32,
         out: &mut Output<impl AsyncWrite + Unpin>,
     ) -> Result<(), Report> {
-        // Out of the map while it runs: its statement may end the transaction, and with it all portals.
+        // Take the portal out of the map while it runs, because its statement may end the
+        // transaction, and with it all portals.
         let mut portal = self.portals.remove(name).ok_or_else(|| no_portal(name))?;
         let Some(plan) = portal.plan.clone() else {
             out.put(&Reply::EmptyQueryResponse);
@@ -332,7 +339,7 @@ impl Session {
     }
 }
 
-/// Sends at most `limit` rows, or all if that is 0. Returns how many.
+/// Sends up to `limit` rows, or all of them if `limit` is 0. Returns how many it sent.
 async fn send_rows(
     columns: &[plan::Column],
     formats: &[Format],
@@ -363,7 +370,7 @@ async fn send_rows(
     count
 }
 
-/// The command tag of a statement: a `select` is tagged with what it has sent.
+/// Returns `tag`, or for a `select`, a tag with the number of rows sent.
 fn command_tag(tag: Option<&str>, sent: usize) -> String {
     tag.map_or_else(|| format!("SELECT {sent}"), str::to_string)
 }

@@ -1,4 +1,8 @@
-//! The settings of a session: `set`, `show`, and what a client is told of them.
+//! A session's settings, which clients change with `set` and read with `show`.
+//!
+//! As in PostgreSQL, a `set` is undone if its transaction rolls back, and a `set local` only lasts
+//! until the transaction ends. Many of our settings are fixed. A client may still set one of those,
+//! but only to the value that it already has.
 
 use super::SERVER_VERSION;
 use crate::wire::Report;
@@ -25,7 +29,6 @@ const REPORTED: [Definition; 13] = [
     ("TimeZone", "UTC", true),
 ];
 
-/// The others.
 const UNREPORTED: [Definition; 11] = [
     ("bytea_output", "hex", true),
     ("client_min_messages", "notice", true),
@@ -40,34 +43,34 @@ const UNREPORTED: [Definition; 11] = [
     ("transaction_read_only", "off", false),
 ];
 
-/// A client may set these, but the server cannot follow them. So they keep their values, which are the ones in effect.
+/// Clients may set these, but we can't honor them. They keep their defaults, so that `show` reports
+/// what's really in effect.
 const IGNORED: [&str; 2] = ["client_min_messages", "synchronous_commit"];
 
-/// The settings of a session.
+/// The settings of a session. A lookup tries `local`, then `session`, and then the default.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    /// What the client has sent when it connected. `reset` returns to it.
+    /// The values from the startup message, which `reset` restores.
     initial: BTreeMap<&'static str, String>,
-    /// What `rollback` returns to.
+    /// The values that a rollback restores.
     committed: BTreeMap<&'static str, String>,
-    /// What the client was notified of.
+    /// The values that we last reported to the client.
     reported: BTreeMap<&'static str, String>,
     session: BTreeMap<&'static str, String>,
-    /// What `set local` has changed, until the transaction ends.
+    /// The current transaction's `set local` values.
     local: BTreeMap<&'static str, String>,
 }
 
-/// How long a statement may wait.
+/// How long a statement may wait for a lock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct WaitLimit {
-    /// For so long.
     pub duration: Duration,
-    /// Whether it is `lock_timeout` that says so, and not `statement_timeout`.
+    /// True if the limit comes from `lock_timeout`, and false if it's from `statement_timeout`.
     pub is_lock_timeout: bool,
 }
 
 impl Settings {
-    /// The settings of a new session, with those that its client has sent.
+    /// Creates a session's settings from the parameters in its startup message.
     pub fn new<'a>(
         user: &str,
         parameters: impl Iterator<Item = (&'a str, &'a str)>,
@@ -91,9 +94,9 @@ impl Settings {
         Ok(settings)
     }
 
-    /// The parameter `options`: `-c name=value --name=value`.
+    /// Applies the `options` parameter, which looks like `-c name=value --name=value`.
     fn set_options(&mut self, options: &str) -> Result<(), Report> {
-        // A space behind a backslash is part of a value, and no text has a zero byte.
+        // An escaped space is part of a value. Hide it as a zero byte, which can't otherwise occur.
         let options = options.replace("\\ ", "\0").replace("-c ", "-c");
         for option in options.split_whitespace() {
             let setting = option.strip_prefix("-c").or(option.strip_prefix("--"));
@@ -111,7 +114,7 @@ impl Settings {
         Ok(())
     }
 
-    /// Changes a setting; `None` is the value that the session began with.
+    /// Changes a setting. `None` restores the value that the session started with.
     pub fn set(&mut self, name: &str, value: Option<&str>, local: bool) -> Result<(), Report> {
         let (name, default, can_change) = look_up(name)?;
         let value = value.unwrap_or(self.initial.get(name).map_or(default, String::as_str));
@@ -139,14 +142,13 @@ impl Settings {
         Ok(())
     }
 
-    /// The value of a setting.
     pub fn get(&self, name: &str) -> Result<&str, Report> {
         let (name, default, _) = look_up(name)?;
         let value = self.local.get(name).or_else(|| self.session.get(name));
         Ok(value.map_or(default, String::as_str))
     }
 
-    /// The name and the value of each reported setting that has changed since the last call.
+    /// Returns the name and value of each reported setting that has changed since the last call.
     pub fn take_changes(&mut self) -> Vec<(&'static str, String)> {
         let mut changes = Vec::new();
         for (name, default, _) in REPORTED {
@@ -160,7 +162,7 @@ impl Settings {
         changes
     }
 
-    /// The transaction has ended. Unless it is committed, its `set` is undone.
+    /// Drops the `set local` values, and either keeps or undoes the transaction's other changes.
     pub fn end_transaction(&mut self, is_committed: bool) {
         self.local.clear();
         if is_committed {
@@ -170,13 +172,13 @@ impl Settings {
         }
     }
 
-    /// All settings as they were at the beginning.
+    /// Restores the values that the session started with.
     pub fn reset(&mut self) {
         self.local.clear();
         self.session.clone_from(&self.initial);
     }
 
-    /// How long a statement may wait; `None` for ever.
+    /// Returns the shorter of the two timeouts, or `None` if both are off.
     pub fn wait_limit(&self) -> Option<WaitLimit> {
         [("lock_timeout", true), ("statement_timeout", false)]
             .into_iter()
@@ -203,11 +205,11 @@ fn look_up(name: &str) -> Result<Definition, Report> {
         })
 }
 
-/// Whether a value that cannot be changed is asked for as it is.
+/// Returns true if `requested` is another way to spell a fixed setting's `value`.
 fn is_equivalent(name: &str, requested: &str, value: &str) -> bool {
     let normalize = |text: &str| text.to_lowercase().replace(['-', ' ', '\''], "");
     match name {
-        // All text is UTF-8, and ASCII is a part of it.
+        // We only use UTF-8, and ASCII is a subset of it.
         "client_encoding" => {
             matches!(
                 normalize(requested).as_str(),
@@ -223,7 +225,7 @@ fn is_equivalent(name: &str, requested: &str, value: &str) -> bool {
     }
 }
 
-/// `100`, in milliseconds, or with a unit: `2s`, `5min`.
+/// Parses a duration such as `2s` or `5min`. A bare number is in milliseconds.
 fn parse_duration(text: &str) -> Option<Duration> {
     let text = text.trim();
     let digits_end = text

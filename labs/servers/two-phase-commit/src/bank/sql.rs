@@ -1,10 +1,12 @@
-//! SQL, as far as this server knows it: text to a [`Statement`].
+//! The syntax tree for the subset of SQL that the bank understands, and its parser.
 //!
-//! | file | what is there |
+//! [`parse`] only checks the syntax. Names and types are resolved later, in [`super::plan`].
+//!
+//! | file | contents |
 //! |---|---|
-//! | `sql/parser.rs` | what all statements need: [`Parser`] |
+//! | `sql/parser.rs` | [`Parser`], and its methods for consuming tokens |
 //! | `sql/statement.rs` | statements about transactions and settings |
-//! | `sql/rows.rs` | `select`, `insert`, `update`, `delete` |
+//! | `sql/rows.rs` | `select`, `insert`, `update`, `delete` and `truncate` |
 //! | `sql/expression.rs` | expressions |
 
 mod expression;
@@ -16,213 +18,172 @@ use super::value::Value;
 use crate::wire::Report;
 use parser::Parser;
 
-/// A statement.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Statement {
-    /// `select`.
     Select(Select),
-    /// `insert`, `update`, `delete`, `truncate`.
+    /// `insert`, `update`, `delete` or `truncate`.
     Change(Change),
-    /// `begin`, with what it says of the transaction.
     Begin(Modes),
-    /// `start transaction`, which is the same.
+    /// `start transaction`, which only differs from `begin` in its command tag.
     Start(Modes),
-    /// `set transaction`.
     SetTransaction(Modes),
-    /// `commit`, `end`.
+    /// `commit` or `end`.
     Commit,
-    /// `rollback`, `abort`.
+    /// `rollback` or `abort`.
     Rollback,
-    /// `prepare transaction`.
+    /// `prepare transaction 'name'`.
     PrepareTransaction(String),
-    /// `commit prepared`.
     CommitPrepared(String),
-    /// `rollback prepared`.
     RollbackPrepared(String),
     /// `reset name`.
     Reset(String),
     /// `set name = value`.
     Set {
-        /// The setting.
         name: String,
-        /// Its value; `None` for `default`, the one that it had at the beginning.
+        /// `None` for `default`, which restores the value that the session started with.
         value: Option<String>,
-        /// Whether only the transaction has it.
+        /// True for `set local`, which lasts until the transaction ends.
         local: bool,
     },
     /// `show name`.
     Show(String),
-    /// `deallocate name`, or without a name for all.
+    /// `deallocate name`, or `None` for `deallocate all`.
     Deallocate(Option<String>),
     /// `discard all`.
     Discard,
-    /// `create schema` and `create table`.
+    /// `create schema` or `create table`.
     Create {
-        /// The table's name, or the schema's.
+        /// The name of the table or schema.
         name: Table,
-        /// Whether it is a schema.
         is_schema: bool,
-        /// `if not exists`.
         if_not_exists: bool,
     },
 }
 
-/// What `begin` says of a transaction.
+/// The transaction modes in `begin` or `set transaction`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Modes {
-    /// Whether it changes nothing; `None` if the statement does not say.
+    /// `None` if the statement says neither `read only` nor `read write`.
     pub read_only: Option<bool>,
-    /// It must see one state of all accounts, whatever others do meanwhile.
+    /// True for `repeatable read` and `serializable`, which need a snapshot.
     pub repeatable: bool,
 }
 
-/// The name of a table.
+/// A reference to a table, as in `schema.name as alias`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Table {
-    /// Its schema, if the statement names it.
     pub schema: Option<String>,
-    /// Its own name.
     pub name: String,
-    /// What the statement calls it.
     pub alias: Option<String>,
 }
 
-/// A `select`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Select {
-    /// What is returned.
     pub items: Vec<Item>,
-    /// Where the rows come from.
     pub source: Source,
-    /// `where`.
+    /// The `where` clause.
     pub filter: Option<Expr>,
-    /// `order by`; true for the largest first.
+    /// The `order by` keys, each with true if it's descending.
     pub order: Vec<(Expr, bool)>,
-    /// `limit`.
     pub limit: Option<Expr>,
-    /// `for share`, `for update`.
     pub lock: Lock,
 }
 
-/// What a `select` returns.
+/// An entry in a select list or a `returning` clause.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Item {
     /// `*`.
     All,
-    /// An expression, and the name that `as` gives it.
+    /// An expression and its alias.
     One(Expr, Option<String>),
 }
 
-/// Where rows come from.
+/// The `from` clause of a `select`.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Source {
-    /// There is no `from`: one row without columns.
+    /// There's no `from`, so the input is a single row without columns.
     Nothing,
     /// A table or a view.
     Table(Table),
-    /// `(select …) name`.
+    /// A subquery and its alias.
     Query(Box<Select>, String),
 }
 
 /// How a `select` locks the rows that it reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Lock {
-    /// Not at all.
     No,
-    /// Others may read them under a lock too.
+    /// `for share`, which other readers can hold at the same time.
     Share,
-    /// No other transaction has a lock on them.
+    /// `for update`, which is exclusive.
     Update,
 }
 
-/// A change of the table.
+/// A statement that modifies a table.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Change {
-    /// The table.
     pub table: Table,
-    /// What happens.
     pub action: Action,
-    /// `where`.
+    /// The `where` clause.
     pub filter: Option<Expr>,
-    /// `returning`: what is returned of each row that has changed.
+    /// Empty if there's no `returning` clause.
     pub returning: Vec<Item>,
 }
 
-/// What a change does.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Action {
-    /// `insert`.
     Insert {
         /// The columns, in the order of the values.
         columns: Vec<String>,
-        /// The rows.
         rows: Vec<Vec<Expr>>,
         /// `on conflict do nothing`.
         ignore_conflicts: bool,
     },
-    /// `update`: the new value of each column.
+    /// The `column = value` assignments.
     Update(Vec<(String, Expr)>),
-    /// `delete`.
     Delete,
-    /// `truncate`.
     Truncate,
 }
 
-/// An expression.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Expr {
     /// A literal.
     Value(Value),
-    /// `$1` is 0.
+    /// A parameter's index, counting from 0 for `$1`.
     Parameter(usize),
-    /// A column, and its table's name if that is said.
+    /// `column` or `table.column`.
     Column(Option<String>, String),
-    /// A function with its arguments.
+    /// A function's name and arguments.
     Call(String, Vec<Expr>),
     /// `count(*)`.
     CountRows,
-    /// `value::type`, with the number of the type.
+    /// `value::type`, with the type's OID.
     Cast(Box<Expr>, u32),
-    /// `not`.
     Not(Box<Expr>),
-    /// `is null`.
     IsNull(Box<Expr>),
     /// `value in (…)`.
     In(Box<Expr>, Vec<Expr>),
-    /// Two values and what is between them.
     Binary(Op, Box<Expr>, Box<Expr>),
 }
 
-/// An operator between two values.
+/// A binary operator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Op {
-    /// `+`.
     Add,
-    /// `-`.
     Subtract,
-    /// `*`.
     Multiply,
-    /// `=`.
     Equal,
-    /// `<>`.
     NotEqual,
-    /// `<`.
     Less,
-    /// `<=`.
     LessOrEqual,
-    /// `>`.
     Greater,
-    /// `>=`.
     GreaterOrEqual,
-    /// `like`.
     Like,
-    /// `and`.
     And,
-    /// `or`.
     Or,
 }
 
-/// The statements of a text; none in an empty one.
+/// Parses statements that are separated by semicolons, and skips empty ones.
 pub fn parse(sql: &str) -> Result<Vec<Statement>, Report> {
     let mut parser = Parser::new(sql)?;
     let mut statements = Vec::new();

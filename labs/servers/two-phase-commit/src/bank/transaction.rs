@@ -1,4 +1,8 @@
-//! [`Transaction`]: the transaction of one session, from `begin` to `commit`, and what the session asks of the node for it.
+//! A session's transaction state, and all of its calls to the [`Bank`] node.
+//!
+//! The client and the node see different lifetimes. For the client, a transaction starts at
+//! `begin`. The node only hears about it when it first needs an ID, and forgets it as soon as a
+//! statement fails, even though the client still has to send `rollback`.
 
 use super::node::{Answer, Ask, Bank, Prepared, Which};
 use super::refusal;
@@ -11,40 +15,37 @@ use std::rc::Rc;
 use std::time::UNIX_EPOCH;
 use tokio::sync::Notify;
 
-/// The longest name of a prepared transaction, in bytes, as in PostgreSQL.
+/// PostgreSQL's limit on the name of a prepared transaction.
 const MAX_NAME_BYTES: usize = 199;
 
-/// A session's transaction, if it has one.
+/// A session's current transaction, if it has one.
 ///
-/// Invariant: if [`Transaction::status`] is failed, the node knows nothing more of the transaction.
+/// Invariant: if `status` is [`Status::Failed`], the node has already aborted the transaction.
 pub struct Transaction {
     shell: Shell<Bank>,
     schema: String,
-    /// Somebody wants the present statement cancelled.
+    /// Signals that a client wants the current statement canceled.
     cancel: Rc<Notify>,
-    /// What the client is told. A transaction without `begin` ends with its statement, or with the statements of its message:
-    /// then the session is idle.
+    /// The status that we report to the client. Without `begin`, it stays idle, and the transaction
+    /// ends with the message that started it.
     pub status: Status,
-    /// How long a statement may wait.
     pub wait_limit: Option<WaitLimit>,
-    /// Whether it must not change anything.
     pub read_only: bool,
     open: Option<OpenTransaction>,
 }
 
-/// A transaction that the node knows.
+/// A transaction that the node knows about.
 struct OpenTransaction {
     gid: Gid,
-    /// The last step of its work.
+    /// The number of the last step that we sent.
     step: u32,
     has_written: bool,
 }
 
-/// How a command about transactions has ended: its tag, and a warning.
+/// The command tag and optional warning from a statement such as `begin` or `commit`.
 pub type Completion = (&'static str, Option<Report>);
 
 impl Transaction {
-    /// A session without a transaction. `cancel` tells that its present statement should be cancelled.
     pub fn new(shell: Shell<Bank>, schema: &str, cancel: Rc<Notify>) -> Transaction {
         Transaction {
             shell,
@@ -57,7 +58,8 @@ impl Transaction {
         }
     }
 
-    /// Does the same to some accounts. Returns them as they are then.
+    /// Applies `action` to the selected accounts and returns their rows. This doesn't count as a
+    /// write, so only use it to read or lock.
     pub async fn apply_to_each(
         &mut self,
         which: Which,
@@ -68,7 +70,7 @@ impl Transaction {
             .await
     }
 
-    /// Changes accounts. Returns them as they are then.
+    /// Changes accounts, and returns their new rows.
     pub async fn change(&mut self, statements: Vec<Statement>) -> Result<Vec<Row>, Report> {
         let (gid, step) = self.next_step().await?;
         if let Some(open) = &mut self.open {
@@ -78,7 +80,7 @@ impl Transaction {
         self.run_step(ask, &statements).await
     }
 
-    /// A transaction that must not change anything refuses it.
+    /// Fails if the transaction is read-only. `command` is for the error message.
     pub fn check_writable(&self, command: &str) -> Result<(), Report> {
         if self.read_only {
             let message = format!("cannot execute {command} in a read-only transaction");
@@ -88,7 +90,6 @@ impl Transaction {
         }
     }
 
-    /// `begin`.
     pub fn begin(&mut self, modes: Modes) -> Result<Completion, Report> {
         self.set_modes(modes)?;
         let is_nested = std::mem::replace(&mut self.status, Status::InTransaction) != Status::Idle;
@@ -96,12 +97,11 @@ impl Transaction {
         Ok(("BEGIN", is_nested.then(warning)))
     }
 
-    /// Whether it has changed an account.
     pub fn has_written(&self) -> bool {
         self.open.as_ref().is_some_and(|open| open.has_written)
     }
 
-    /// `set transaction`.
+    /// Handles `set transaction`.
     pub fn set_modes(&mut self, modes: Modes) -> Result<Completion, Report> {
         if modes.repeatable {
             let message = "bank-server has READ COMMITTED transactions only";
@@ -119,7 +119,8 @@ impl Transaction {
         Ok(("SET", None))
     }
 
-    /// `commit`. Of a transaction that has failed it is the end, and the tag says so.
+    /// Commits the transaction. If it has failed, this rolls it back and returns the tag
+    /// `ROLLBACK`.
     pub async fn commit(&mut self) -> Result<Completion, Report> {
         if self.status == Status::Failed {
             return self.rollback().await;
@@ -129,7 +130,7 @@ impl Transaction {
         self.status = Status::Idle;
         self.read_only = false;
         if let Some(open) = self.open.take() {
-            // What has changed nothing needs nothing on the disk.
+            // If nothing changed, an abort has the same effect and doesn't write to the disk.
             let decision = if open.has_written {
                 Decision::Commit
             } else {
@@ -140,7 +141,6 @@ impl Transaction {
         Ok(("COMMIT", warning))
     }
 
-    /// `rollback`.
     pub async fn rollback(&mut self) -> Result<Completion, Report> {
         let warning = self.warning_if_idle();
         self.status = Status::Idle;
@@ -149,16 +149,17 @@ impl Transaction {
         Ok(("ROLLBACK", warning))
     }
 
-    /// A statement has failed: nothing of the transaction remains, and one that `begin` has begun takes no further statement.
+    /// Aborts the transaction's work after an error. A transaction block then rejects statements
+    /// until the client ends it.
     pub async fn fail(&mut self) {
         if self.status == Status::InTransaction {
             self.status = Status::Failed;
         }
-        // If the node has stopped, there is nothing to end.
+        // If the node has stopped, there's nothing to abort.
         let _ = self.abort_work().await;
     }
 
-    /// `prepare transaction`. The session has no transaction afterwards, whatever comes of it.
+    /// Handles `prepare transaction`. This ends the session's transaction even if it's rejected.
     pub async fn prepare(&mut self, prepared: Prepared) -> Result<Completion, Report> {
         if self.status != Status::InTransaction {
             return self.rollback().await;
@@ -193,7 +194,7 @@ impl Transaction {
         }
     }
 
-    /// `commit prepared` and `rollback prepared`.
+    /// Handles `commit prepared` and `rollback prepared`.
     pub async fn finish_prepared(
         &mut self,
         name: &str,
@@ -221,7 +222,7 @@ impl Transaction {
         }
     }
 
-    /// All prepared transactions of the bank.
+    /// Returns the prepared transactions of all sessions.
     pub async fn list_prepared(&self) -> Result<Vec<(Gid, Prepared)>, Report> {
         match self.call(Ask::List).await? {
             Answer::Prepared(prepared) => Ok(prepared),
@@ -241,7 +242,8 @@ impl Transaction {
         Ok(())
     }
 
-    /// The transaction's number, and that of the next step of its work.
+    /// Returns the transaction's ID and the number of its next step. The first call gets the ID
+    /// from the node.
     async fn next_step(&mut self) -> Result<(Gid, u32), Report> {
         let (gid, last_step, has_written) = match self.open.take() {
             Some(open) => (open.gid, open.step, open.has_written),
@@ -259,12 +261,14 @@ impl Transaction {
         Ok((gid, step))
     }
 
-    /// Asks, and waits for the answer. It cannot be cancelled: who has asked for a commit needs to know.
+    /// Calls the node. This ignores cancellation, because a client that asked for a commit needs to
+    /// know the outcome.
     async fn call(&self, ask: Ask) -> Result<Answer, Report> {
         self.shell.call(ask).await.map_err(|err| stopped(&err))
     }
 
-    /// Asks for a step of the transaction's work, which may wait for a lock.
+    /// Runs a step that may wait for a lock, until it's canceled or times out. `statements` is only
+    /// used for error details.
     async fn run_step(&self, ask: Ask, statements: &[Statement]) -> Result<Vec<Row>, Report> {
         let answer = match self.shell.ask(ask).map_err(|err| stopped(&err))? {
             Asked::Answered(answer) => answer,
@@ -297,17 +301,18 @@ impl Transaction {
     }
 }
 
-/// The client has gone away: nothing of an open transaction remains.
+/// Aborts the open transaction when the session ends.
 impl Drop for Transaction {
     fn drop(&mut self) {
         if let Some(open) = self.open.take() {
-            // If the node has stopped, there is nothing to end.
+            // If the node has stopped, there's nothing to abort.
             let _ = self.shell.ask(Ask::Finish(open.gid, Decision::Abort));
         }
     }
 }
 
-/// Ready when a statement has waited for too long.
+/// Sleeps until `limit` has passed, and returns the error to report. Without a limit, it never
+/// returns.
 async fn wait_for_timeout(limit: Option<WaitLimit>) -> Report {
     let Some(WaitLimit {
         duration,
@@ -334,7 +339,6 @@ fn unexpected(answer: &Answer) -> Report {
     Report::error("XX000", message)
 }
 
-/// The present instant, in microseconds since 1970.
 pub fn unix_micros() -> i64 {
     UNIX_EPOCH
         .elapsed()

@@ -1,29 +1,28 @@
-//! [`Value`]: what stands in a row, and how it is written, as text and in binary.
+//! SQL values: casting and comparing them, and converting them to and from PostgreSQL's text and
+//! binary formats.
+//!
+//! A [`Value`] doesn't know its exact SQL type, so the methods that need it take an [`oid`].
 
 use crate::wire::{Format, Report, oid};
 use std::cmp::Ordering;
 
-/// From 1970, where Unix begins to count, to 2000, where PostgreSQL does.
+/// PostgreSQL's epoch, the start of 2000, in microseconds since 1970.
 const EPOCH_MICROS: i64 = 946_684_800_000_000;
 const DAY_MICROS: i64 = 86_400_000_000;
 
-/// A value.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Value {
-    /// SQL's `null`.
     Null,
-    /// A truth value.
     Bool(bool),
-    /// A whole number of any type.
+    /// An integer of any SQL type.
     Number(i128),
-    /// A text.
     Text(String),
-    /// An instant, in microseconds since 1970.
+    /// A timestamp, in microseconds since 1970.
     Time(i64),
 }
 
 impl Value {
-    /// The value of a parameter, as a client sends it.
+    /// Decodes a non-null parameter of the type `oid`.
     pub fn decode(bytes: &[u8], oid: u32, format: Format) -> Result<Value, Report> {
         let wrong_length = || {
             Report::error(
@@ -56,7 +55,8 @@ impl Value {
         number.map(Value::Number).map_err(|_| wrong_length())
     }
 
-    /// A value of this type ([`Value::cast`]) as a client wants it; `None` is `null`.
+    /// Encodes the value for a client, or returns `None` for `null`. Call [`Value::cast`] first,
+    /// because this doesn't check that a number fits the type.
     pub fn encode(&self, oid: u32, format: Format) -> Option<Vec<u8>> {
         Some(match (self, format) {
             (Value::Null, _) => return None,
@@ -73,7 +73,7 @@ impl Value {
         })
     }
 
-    /// The same as a value of another type.
+    /// Converts the value to the type `oid`. Types that we don't know are treated as text.
     pub fn cast(self, oid: u32) -> Result<Value, Report> {
         let name = match oid {
             oid::INT2 => "smallint",
@@ -117,7 +117,8 @@ impl Value {
         }
     }
 
-    /// Which one is larger; `None` if one of them is `null`. A text beside a number counts as a number.
+    /// Compares two values, or returns `None` if either is `null`. A string that's compared with a
+    /// number is parsed as one.
     pub fn compare(&self, other: &Value) -> Result<Option<Ordering>, Report> {
         Ok(Some(match (self, other) {
             (Value::Null, _) | (_, Value::Null) => return Ok(None),
@@ -141,7 +142,7 @@ impl Value {
     }
 }
 
-/// Whether a number has room in this type.
+/// Returns true if `number` is within the range of the type `oid`.
 pub fn fits_in(number: i128, oid: u32) -> bool {
     match oid {
         oid::INT2 => i16::try_from(number).is_ok(),
@@ -152,6 +153,7 @@ pub fn fits_in(number: i128, oid: u32) -> bool {
     }
 }
 
+/// PostgreSQL's text format. Timestamps are always in UTC.
 impl std::fmt::Display for Value {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -181,9 +183,10 @@ impl std::fmt::Display for Value {
     }
 }
 
-/// The date of a day, counted from 1970 on, in the Gregorian calendar.
+/// Converts days since 1970 to a Gregorian year, month and day.
 fn civil_date(day: i64) -> (i64, i64, i64) {
-    // Years that begin in March: then the leap day is the last one.
+    // Count from March 1 of the year 0, so that a leap day is the last day of its year. The
+    // calendar repeats in eras of 400 years, or 146,097 days.
     let days = day + 719_468;
     let era = days.div_euclid(146_097);
     let day_of_era = days.rem_euclid(146_097);
@@ -192,12 +195,15 @@ fn civil_date(day: i64) -> (i64, i64, i64) {
     let month = (5 * day_of_year + 2) / 153;
     let day = day_of_year - (153 * month + 2) / 5 + 1;
 
+    // Convert back to years that start in January.
     let month = if month < 10 { month + 3 } else { month - 9 };
     let year = era * 400 + year + i64::from(month <= 2);
     (year, month, day)
 }
 
-/// A `numeric` in binary: digits to the base 10,000, the first one's place, the sign, and digits behind the point.
+/// Encodes an integer as a binary `numeric`, which has 16-bit digits in base 10,000. Its header
+/// holds the number of digits, the exponent of the first one, the sign, and the number of decimal
+/// places.
 fn encode_numeric(number: i128) -> Vec<u8> {
     const NEGATIVE: u16 = 0x4000;
     let mut digits = Vec::new();

@@ -1,24 +1,23 @@
-//! [`Source`]: a query's statements and tokens.
+//! Splits a query into statements, and iterates over their tokens without copying them.
 //!
-//! A token is a slice of the text: `select`, `(`, `"Name"` or `'text'`. Words are in lower case.
+//! Here, a token is a slice of the query: `select`, `(`, `"Name"` or `'text'`. Words are in
+//! lowercase.
 //!
-//! A query can have 64 MiB, and a list of all its tokens would take up to 16 times as much. We
-//! therefore only keep a statement's first tokens, and find the others again each time somebody
-//! goes through them.
+//! A query can be 64 MiB long, and a list of all its tokens would take up to 16 times as much. We
+//! therefore only cache a statement's first tokens, and tokenize the rest again on each pass.
 
 use super::{Kind, Lexer, is_in, is_word_char, unquote};
 use crate::wire::Report;
 use std::iter::{from_fn, once};
 
-/// How many tokens a [`Statement`] keeps. The router goes through a statement several times, so
-/// this should be enough for all of a typical one.
+/// The router makes several passes over a statement, so this should cover all of a typical one.
 const MAX_CACHED_TOKENS: usize = 4096;
 
 /// The text of a query.
 #[derive(Debug)]
 pub struct Source<'a> {
     sql: &'a str,
-    /// `sql` in lower case, for the words.
+    /// A lowercase copy of `sql`, which words are sliced from.
     lower: String,
     escapes: bool,
 }
@@ -26,40 +25,40 @@ pub struct Source<'a> {
 /// One statement of a query.
 #[derive(Clone, Debug)]
 pub struct Statement<'a> {
-    /// Its text, without the `;` after it.
+    /// The statement's text, without the `;` after it.
     pub text: &'a str,
-    /// Its first [`MAX_CACHED_TOKENS`] tokens. There's at least one.
+    /// Up to [`MAX_CACHED_TOKENS`] tokens from the start. There's at least one.
     head: Vec<&'a str>,
     /// The tokens after those.
     tail: Tokens<'a>,
 }
 
 impl Statement<'_> {
-    /// Its first `max_len` tokens, which must be at most 4,096. There's at least one.
+    /// Returns the first `max_len` tokens, but no more than 4,096. A statement has at least one.
     pub fn head(&self, max_len: usize) -> &[&str] {
         &self.head[..max_len.min(self.head.len())]
     }
 
-    /// All its tokens.
+    /// Returns all of the statement's tokens.
     pub fn tokens(&self) -> Tokens<'_> {
         let head = &self.head;
         Tokens { head, ..self.tail }
     }
 }
 
-/// The tokens of a text that's known to be well-formed.
+/// The tokens of some SQL that's known to tokenize without errors. It's cheap to copy.
 #[derive(Clone, Copy, Debug)]
 pub struct Tokens<'a> {
     sql: &'a str,
     lower: &'a str,
     escapes: bool,
-    /// The tokens before byte `tail_start` of the text.
+    /// The cached tokens, which cover `sql` up to the byte `tail_start`.
     head: &'a [&'a str],
     tail_start: usize,
 }
 
 impl<'a> Source<'a> {
-    /// `escapes` is as in [`tokens`](super::tokens).
+    /// Wraps a query. See [`tokens`](super::tokens) for the meaning of `escapes`.
     pub fn new(sql: &'a str, escapes: bool) -> Source<'a> {
         let lower = sql.to_ascii_lowercase();
         Source {
@@ -69,14 +68,14 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// All tokens, including each `;`.
+    /// Returns the tokens of the whole query, including each `;`. Fails if one is malformed.
     pub fn tokens(&self) -> Result<Tokens<'_>, Report> {
         self.statements()
             .try_for_each(|statement| statement.map(drop))?;
         Ok(self.tokens_between(0, self.sql.len()))
     }
 
-    /// The statements, without empty ones. An error is the last item.
+    /// Iterates over the nonempty statements, and stops after the first error.
     pub fn statements(&self) -> impl Iterator<Item = Result<Statement<'_>, Report>> {
         let mut lexer = Lexer {
             sql: self.sql,
@@ -97,13 +96,14 @@ impl<'a> Source<'a> {
         })
     }
 
-    /// Takes a statement and the `;` after it. Returns `None` if the statement is empty.
+    /// Consumes a statement and the `;` after it. Returns `None` if the statement is empty.
     fn next_statement(&self, lexer: &mut Lexer<'_>) -> Result<Option<Statement<'_>>, Report> {
         let start = lexer.position;
         let mut previous = "";
         let mut head = Vec::with_capacity(32);
         let mut tail_start = 0;
-        // A `;` between brackets ends nothing, and neither does one in the body of a function: `begin atomic … end`.
+        // A `;` doesn't end the statement inside parentheses, or in a function's
+        // `begin atomic … end`.
         let mut paren_depth = 0_usize;
         let mut body_depth = 0_usize;
 
@@ -133,6 +133,7 @@ impl<'a> Source<'a> {
                 "atomic" if paren_depth == 0 && previous == "begin" => {
                     body_depth += usize::from(creates_routine(self.tokens_between(start, from)));
                 }
+                // A `case` has an `end` of its own, which doesn't close the body.
                 "case" if body_depth > 0 => body_depth += 1,
                 "end" if body_depth > 0 => body_depth -= 1,
                 _ => {}
@@ -152,14 +153,14 @@ impl<'a> Source<'a> {
     }
 }
 
-/// Whether these tokens start with `create function` or `create procedure`.
+/// Returns true for `create [or replace] function` and `create [or replace] procedure`.
 fn creates_routine(tokens: Tokens<'_>) -> bool {
     let is_routine = |token| is_in(token, "function procedure");
     tokens.first() == "create" && tokens.iter().take(4).any(is_routine)
 }
 
 impl<'a> Tokens<'a> {
-    /// Goes through the tokens.
+    /// Iterates over the tokens.
     pub fn iter(self) -> impl Iterator<Item = &'a str> + Clone {
         let mut lexer = Lexer {
             sql: self.sql,
@@ -182,7 +183,7 @@ impl<'a> Tokens<'a> {
         })
     }
 
-    /// Each token, between the one before it and the one after it. A missing neighbor is empty.
+    /// Yields `[previous, token, next]` for each token, with `""` for a missing neighbor.
     pub fn windows(self) -> impl Iterator<Item = [&'a str; 3]> {
         self.iter()
             .chain(once(""))
@@ -193,31 +194,31 @@ impl<'a> Tokens<'a> {
             .skip(1)
     }
 
-    /// The first token, or an empty one if there are none.
+    /// Returns the first token, or `""` if there are none.
     pub fn first(self) -> &'a str {
         self.iter().next().unwrap_or_default()
     }
 
-    /// Whether the text contains `part`, which is in lower case. This is much faster than going
-    /// through the tokens, so use it to rule a name out.
+    /// Returns true if the text contains `part`, which must be in lowercase. This is much faster
+    /// than iterating over the tokens, so use it to rule a name out.
     pub fn mentions(self, part: &str) -> bool {
         self.lower.contains(part)
     }
 
-    /// What one of the tokens stands for, or `None` if it isn't a literal.
+    /// Returns the contents of `token`, or `None` if it isn't a string literal.
     pub fn literal(self, token: &str) -> Option<String> {
         let is_literal = token.ends_with('\'') || token.starts_with('$') && token.ends_with('$');
         is_literal.then(|| unquote(token, self.escapes))
     }
 
-    /// What all the literals stand for.
+    /// Iterates over the contents of all string literals.
     pub fn literals(self) -> impl Iterator<Item = String> {
         self.iter().filter_map(move |token| self.literal(token))
     }
 }
 
-/// The name that a token stands for, or `None` if it isn't a name. A `"` inside the name is still
-/// doubled.
+/// Returns an identifier without its surrounding quotes, or `None` if `token` isn't one. A `"`
+/// inside the name is still doubled.
 pub fn name(token: &str) -> Option<&str> {
     match token.strip_prefix('"') {
         Some(quoted) => quoted.strip_suffix('"'),
@@ -228,7 +229,7 @@ pub fn name(token: &str) -> Option<&str> {
     }
 }
 
-/// Like [`name`], but a `"` inside the name appears once.
+/// Like [`name`], but also turns each `""` inside the name into `"`.
 pub fn exact_name(token: &str) -> Option<String> {
     name(token).map(|name| name.replace("\"\"", "\""))
 }

@@ -1,4 +1,8 @@
-//! Cancelling a statement: the client opens a connection of its own for it, and shows the key of its session.
+//! Forwards requests to cancel a statement.
+//!
+//! In PostgreSQL's protocol, a client cancels a statement by opening a second connection and
+//! sending its session's key. Each of our sessions has a key of its own, which we translate to the
+//! keys of the databases where the statement is running.
 
 use super::Shared;
 use super::identity::random;
@@ -13,34 +17,34 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// How long a participant may take for a cancellation.
+/// How long we wait for a database to take a cancellation request.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The keys of all sessions, by the number of the session.
+/// The keys of all open sessions, by process ID.
 #[derive(Default)]
 pub struct Keys {
     last_process: Cell<u32>,
     sessions: RefCell<BTreeMap<u32, Weak<Key>>>,
 }
 
-/// What cancels a session's statement.
+/// A session's cancellation key. Dropping it removes it from [`Keys`].
 pub struct Key {
-    /// The number of the session.
+    /// The process ID that we made up for the session.
     pub process: u32,
-    /// The number that only its client knows.
+    /// A random number that only the session's client knows.
     pub secret: u32,
-    /// What cancels a statement at each participant.
+    /// The process ID and secret of our connection to each participant, if there is one.
     link_keys: Vec<Option<(u32, u32)>>,
-    /// Where a statement runs now.
+    /// The participants that are running the current statement.
     busy: RefCell<Vec<usize>>,
     keys: Rc<Keys>,
 }
 
-/// A statement runs as long as this lives.
+/// A guard that keeps a statement cancelable until it's dropped.
 pub struct Busy<'k>(&'k Key);
 
 impl Key {
-    /// A statement runs at these participants.
+    /// Notes that a statement is running on these participants.
     pub fn is_used_at(&self, indexes: &[usize]) -> Busy<'_> {
         self.busy.borrow_mut().extend(indexes);
         Busy(self)
@@ -60,7 +64,7 @@ impl Drop for Key {
 }
 
 impl Shared {
-    /// A key for a new session with these connections.
+    /// Creates and registers a key for a new session with these connections.
     pub fn key(&self, links: &[Result<Link, Report>]) -> Rc<Key> {
         let keys = &self.keys;
         keys.last_process
@@ -82,7 +86,7 @@ impl Shared {
         key
     }
 
-    /// Cancels the statement of the session with this key, if it runs one.
+    /// Cancels the current statement of the session with this key. A wrong key is ignored.
     pub async fn cancel(&self, process: u32, secret: u32) {
         let key = self
             .keys
@@ -99,7 +103,7 @@ impl Shared {
             if let Some((process, secret)) = key.link_keys[index] {
                 let server = &self.participants[index].server;
                 let send = send_cancel(server, Opening::Cancel { process, secret });
-                // A cancellation that does not arrive cancels nothing: the client sees that.
+                // If this fails, the statement keeps running, which the client will notice.
                 let _ = timeout(CANCEL_TIMEOUT, send).await;
             }
         }
@@ -112,6 +116,6 @@ async fn send_cancel(server: &str, cancel: Opening) -> std::io::Result<()> {
     cancel.write(&mut bytes);
     stream.write_all(&bytes).await?;
 
-    // The participant closes the connection when it has passed the signal on.
+    // The database closes the connection once it has passed the signal on.
     stream.read(&mut [0]).await.map(|_| ())
 }

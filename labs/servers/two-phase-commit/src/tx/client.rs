@@ -1,4 +1,5 @@
-//! [`Client`]: the connection to an application.
+//! An application's connection to `tx-server`. This module handles buffering and timeouts, while
+//! [`super::session`] decides what the messages mean.
 
 use super::Shared;
 use crate::wire::{Message, Opening, Reader, Reply, Report, WireError, release};
@@ -10,21 +11,21 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// The longest message of a client, in bytes.
 const MAX_MESSAGE_BYTES: usize = 64 << 20;
-/// How long a client may take for a message that it has begun, and how long it may take nothing of its answers.
+/// How long a client may take to finish a message, or leave a response unread.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
-/// Answers that are kept back to be sent in one piece, in bytes.
+/// [`Client::make_room`] writes the output once it's larger than this.
 const FLUSH_BYTES: usize = 64 << 10;
-/// How long a connection that ends with an error listens on: closing a socket with unread input takes back what was written.
+/// How long we keep reading after a final error. If a socket is closed with unread input, the
+/// client may lose what we wrote.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// Why a statement or a session ends.
+/// The reason why a statement or a session ends early.
 #[derive(Debug)]
 pub enum End {
-    /// The client went away, or asked for it.
+    /// The client disconnected, stalled, or asked to end the session.
     Gone,
-    /// It gets this error. If that is fatal, the session ends.
+    /// An error to send to the client. The session only ends if it's fatal.
     Says(Report),
 }
 
@@ -49,7 +50,7 @@ impl From<WireError> for End {
     }
 }
 
-/// The connection to an application. What is said is sent with [`Client::flush`].
+/// A connection to an application. Output is buffered until [`Client::flush`].
 pub struct Client {
     stream: TcpStream,
     reader: Reader,
@@ -57,7 +58,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client that has connected and said nothing.
+    /// Wraps a newly accepted connection.
     pub fn new(stream: TcpStream) -> Client {
         Client {
             stream,
@@ -66,7 +67,8 @@ impl Client {
         }
     }
 
-    /// What it wants: a session, or the end of another one's statement. It is told that there is no encryption.
+    /// Reads the client's startup or cancellation request, after declining any requests for
+    /// encryption.
     pub async fn opening(&mut self) -> Result<Opening, End> {
         loop {
             let opening = self.reader.next_opening(&mut self.stream);
@@ -82,7 +84,7 @@ impl Client {
         }
     }
 
-    /// Its next message. It can be dropped at any time.
+    /// Reads the next message. This is cancel safe.
     pub async fn next(&mut self) -> Result<Message, End> {
         loop {
             let message = self.reader.next_message(&mut self.stream);
@@ -90,7 +92,7 @@ impl Client {
                 Ok(Ok(Some(message))) => return Ok(message),
                 Ok(Ok(None)) => return Err(End::Gone),
                 Ok(Err(err)) => return Err(err.into()),
-                // A client that says nothing may stay.
+                // An idle client may stay as long as it likes.
                 Err(_) if self.reader.is_empty() => {}
                 Err(_) => {
                     let message = "a message was begun, and its end did not come within a minute";
@@ -100,17 +102,17 @@ impl Client {
         }
     }
 
-    /// Adds an answer.
+    /// Buffers a message of our own.
     pub fn say(&mut self, reply: &Reply<'_>) {
         reply.write(&mut self.out);
     }
 
-    /// Adds a participant's answer.
+    /// Buffers a participant's message, unchanged.
     pub fn forward(&mut self, message: &Message) {
         self.out.extend_from_slice(message.as_bytes());
     }
 
-    /// Sends what has been added.
+    /// Writes all buffered output.
     pub async fn flush(&mut self) -> Result<(), End> {
         while !self.out.is_empty() {
             match timeout(STALL_TIMEOUT, self.stream.write_buf(&mut self.out)).await {
@@ -122,7 +124,7 @@ impl Client {
         Ok(())
     }
 
-    /// Sends what has been added if it is much.
+    /// Writes the buffered output if it has grown large.
     pub async fn make_room(&mut self) -> Result<(), End> {
         if self.out.len() > FLUSH_BYTES {
             self.flush().await
@@ -131,7 +133,7 @@ impl Client {
         }
     }
 
-    /// Ends the connection, with its last words.
+    /// Closes the connection, after sending the error if `end` has one.
     pub async fn close(mut self, end: End) {
         let End::Says(report) = end else { return };
         self.say(&Reply::ErrorResponse(report));
@@ -147,7 +149,8 @@ impl Client {
     }
 }
 
-/// Tells a client that there are too many. It can still cancel the statement of another connection.
+/// Turns a client away because there are too many sessions. It can still cancel another session's
+/// statement.
 pub async fn refuse(shared: Rc<Shared>, stream: TcpStream) {
     let mut client = Client::new(stream);
     match client.opening().await {

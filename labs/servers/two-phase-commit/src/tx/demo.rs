@@ -1,4 +1,5 @@
-//! `tx-server --demo`: two banks in this process, so that a transfer needs no database.
+//! `tx-server --demo`, which runs two banks in the same process so that you can try a transfer
+//! without installing a database. The coordinator still reaches them over TCP, on local ports.
 
 use super::participant::Participant;
 use super::{TxConfig, serve};
@@ -10,13 +11,15 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::{LocalSet, spawn_local};
 
-/// Each bank's schema, and its accounts at the first start.
+/// Each bank's schema, and the name and balance of the account that it starts with.
 pub const BANKS: [(&str, &str, i64); 2] = [("bank_a", "alice", 100), ("bank_b", "bob", 100)];
 
-/// As [`super::run`], with a bank for each schema of [`BANKS`]. `data` is for all of them.
+/// Like [`super::run`], with one bank for each entry in [`BANKS`]. The banks and the coordinator
+/// each get a subdirectory of `data`.
 ///
 /// # Errors
-/// As [`super::run`], and if a bank cannot listen.
+///
+/// Fails for the same reasons as [`super::run`], or if a bank fails or can't listen.
 pub async fn run(
     listener: TcpListener,
     data: Option<PathBuf>,
@@ -53,6 +56,7 @@ pub async fn run(
         config.data = data.map(|dir| dir.join("coordinator"));
         serve(listener, config, shutdown).await?;
 
+        // The banks stop last, because the coordinator's remaining statements need them.
         let _ = stop.send(true);
         for bank in banks {
             bank.await??;

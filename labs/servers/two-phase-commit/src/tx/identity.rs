@@ -1,8 +1,17 @@
-//! What a coordinator must know of itself at each start: the name that marks its transactions, and a number for each
-//! participant.
+//! The coordinator's permanent name and its participants' numbers, and the checks that its data
+//! directory is complete.
 //!
-//! Both are in the names under which participants prepare transactions, so they are never given to another one. They are in
-//! the file `identity` of the data folder, a line each: `owner tx-…`, then `1 bank_a`, `2 bank_b`.
+//! The name and the numbers are part of every prepared transaction's name, so they're never
+//! reassigned. We store them in the file `identity`:
+//!
+//! ```text
+//! owner tx-5f0c2a91d3b47e68
+//! 1 bank_a
+//! 2 bank_b
+//! ```
+//!
+//! A coordinator that lost its decisions could roll back half of a committed transaction. Empty
+//! marker files let us tell a lost file from one that was never created.
 
 use dist_commit::{DECISION_FILE, EPOCH_FILE};
 use node::Addr;
@@ -13,23 +22,24 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 const IDENTITY_FILE: &str = "identity";
-/// The folder of the coordinator's own files, in the data folder.
+/// The subdirectory for the files of the lab's coordinator.
 pub const LOG: &str = "log";
-/// An empty file, which says that the file of decisions has been created. Without it, that file may still be missing.
+/// The marker that says that [`DECISION_FILE`] has been created.
 const HAS_DECISIONS: &str = "has-decisions";
-/// An empty file, which says that the coordinator uses [`EPOCH_FILE`].
+/// The marker that says that the coordinator uses [`EPOCH_FILE`].
 const HAS_EPOCH: &str = "has-epoch";
 
 /// The coordinator's name, and the numbers of its participants.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Identity {
-    /// Marks this coordinator's transactions.
+    /// The name that marks this coordinator's transactions.
     pub owner: String,
+    /// Every schema that we've ever been started with, in the order of their numbers.
     schemas: Vec<String>,
 }
 
 impl Identity {
-    /// A new name.
+    /// Creates an identity with a random name.
     pub fn new() -> Identity {
         Identity {
             owner: format!("tx-{:016x}", random()),
@@ -37,7 +47,8 @@ impl Identity {
         }
     }
 
-    /// The identity in this folder, with a number for each of `schemas`. The lock keeps others from using the folder.
+    /// Locks `dir` and loads its identity, or creates one. Any new `schemas` get the next numbers.
+    /// Fails if part of the directory has been lost.
     pub fn open(dir: &Path, schemas: &[String]) -> Result<(Identity, FolderLock), ShellError> {
         let open_error =
             |err: io::Error| ShellError::Open(dir.join(IDENTITY_FILE), err.to_string());
@@ -74,7 +85,8 @@ impl Identity {
         Ok((identity, lock))
     }
 
-    /// The participant's number, from 1. Without a data folder it is its place in `schemas`.
+    /// Returns a participant's number, counting from 1. Without a data directory, nothing is
+    /// stored, so the number follows from the participant's `index`.
     pub fn number(&self, schema: &str, index: usize) -> Addr {
         let known = self.schemas.iter().position(|known| known == schema);
         Addr(known.unwrap_or(index) as u32 + 1)
@@ -93,7 +105,7 @@ impl Identity {
         text.ends_with('\n').then_some(Identity { owner, schemas })
     }
 
-    /// Replaces the file; a crash leaves the old one or the new one.
+    /// Atomically replaces the identity file.
     fn save(&self, dir: &Path) -> io::Result<()> {
         let mut text = format!("owner {}\n", self.owner);
         for (index, schema) in self.schemas.iter().enumerate() {
@@ -110,7 +122,7 @@ impl Identity {
     }
 }
 
-/// The part of a used data folder that is missing, if one is.
+/// Returns the path of a file that should exist in the data directory, but doesn't.
 fn find_missing_file(dir: &Path) -> Option<PathBuf> {
     let identity = dir.join(IDENTITY_FILE);
     let log = dir.join(LOG);
@@ -123,7 +135,7 @@ fn find_missing_file(dir: &Path) -> Option<PathBuf> {
         return Some(log.join(EPOCH_FILE));
     }
 
-    // A learner may have chosen another name for the file with the number of the last start.
+    // A learner may have chosen another name for the epoch file, so any other file counts.
     let mut files = fs::read_dir(&log).into_iter().flatten().flatten();
     let has_epoch =
         files.any(|file| file.file_name() != DECISION_FILE && file.file_name() != "lock~");
@@ -137,7 +149,7 @@ fn find_missing_file(dir: &Path) -> Option<PathBuf> {
     (!has_epoch && (has_decided || !has_marker)).then(|| log.join(EPOCH_FILE))
 }
 
-/// Creates the file of decisions if there is none, so that its loss can be noticed.
+/// Creates the decision file if necessary, and then its marker, so that we can detect its loss.
 fn create_decision_file(dir: &Path) -> io::Result<()> {
     let log = dir.join(LOG);
     fs::create_dir_all(&log)?;
@@ -150,7 +162,8 @@ fn create_decision_file(dir: &Path) -> io::Result<()> {
     File::create(dir.join(HAS_DECISIONS)).map(|_| ())
 }
 
-/// If the coordinator has written [`EPOCH_FILE`], remembers that, so that its loss can be noticed.
+/// Creates the marker for [`EPOCH_FILE`] if the coordinator has written that file, so that we can
+/// detect its loss.
 pub fn note_epoch(dir: &Path) -> Result<(), ShellError> {
     let log = dir.join(LOG);
     let marker = dir.join(HAS_EPOCH);
@@ -158,7 +171,7 @@ pub fn note_epoch(dir: &Path) -> Result<(), ShellError> {
         return Ok(());
     }
 
-    // Otherwise a power cut could keep the mark and lose the file.
+    // Sync first, or a power failure could keep the marker and lose the file.
     sync_path(&log)
         .and_then(|()| File::create(&marker))
         .and_then(|_| sync_path(dir))
@@ -171,8 +184,8 @@ impl Default for Identity {
     }
 }
 
-/// A number that nobody can guess.
+/// Returns an unpredictable number.
 pub fn random() -> u64 {
-    // The standard library's hash maps begin with random keys.
+    // The standard library seeds every `RandomState` with random keys.
     RandomState::new().build_hasher().finish()
 }

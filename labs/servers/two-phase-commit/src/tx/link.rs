@@ -1,4 +1,10 @@
-//! [`Link`]: a connection to a participant.
+//! The client side of PostgreSQL's protocol, for our connections to the databases.
+//!
+//! A [`Link`] carries both an application's messages and the coordinator's own commands. It watches
+//! the responses as they go by, to keep track of the database's transaction status and settings.
+//!
+//! Several methods return a nested `Result`. The outer error means that the connection is lost. The
+//! inner one is an ordinary SQL error, after which the connection is still usable.
 
 mod password;
 
@@ -14,32 +20,34 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// How long a participant may take to accept a connection.
+/// How long a database may take to accept a connection, to finish the handshake, or to close.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The longest message of a participant, in bytes: PostgreSQL's own limit for a value.
+/// PostgreSQL's own limit on the size of a value.
 const MAX_MESSAGE_BYTES: usize = 1 << 30;
-/// The prepared statement and the portal of the coordinator's own commands. A `Query` would replace the client's unnamed ones.
+/// The name of the prepared statement and portal for our own commands. We don't send them as a
+/// `Query`, because that would replace the client's unnamed statement and portal.
 const COMMAND_NAME: &str = "tx-server command";
 
-/// A connection to a participant. After an error of any of its functions it is of no further use.
+/// A connection to a participant.
 pub struct Link {
     participant: Rc<Participant>,
     stream: TcpStream,
     reader: Reader,
     out: BytesMut,
-    /// Whether it has a transaction, as the participant said last.
+    /// The transaction status that the database last reported.
     pub status: Status,
-    /// Whether a command tag of this transaction has reported a change. Without one, the transaction may still have written.
+    /// Whether a command tag in this transaction has reported a write. If not, the transaction may
+    /// still have written.
     pub has_written: bool,
     /// The settings that the participant reports, by name.
     pub settings: BTreeMap<String, String>,
-    /// Warnings in the answers to the coordinator's own commands.
+    /// The notices in response to our own commands. The owner has to drain them.
     pub notices: Vec<Report>,
-    /// What cancels its statement: the number of the connection, and the secret.
+    /// The process ID and secret for canceling a statement on this connection.
     pub key: (u32, u32),
 }
 
-/// What a participant answers a command.
+/// The result of one of our own commands.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Answer {
     /// The command tag.
@@ -49,10 +57,11 @@ pub struct Answer {
 }
 
 impl Link {
-    /// Connects to a participant. `settings` are names and values, as a client sends them when it connects.
+    /// Connects and logs in to a participant, with `settings` as extra startup parameters.
     ///
     /// # Errors
-    /// Why there is no connection; a new one may succeed later.
+    ///
+    /// Fails if the database can't be reached or rejects us. A later attempt may succeed.
     pub async fn open(
         participant: Rc<Participant>,
         settings: &[(String, String)],
@@ -115,7 +124,7 @@ impl Link {
         }
     }
 
-    /// Ends the session, and waits until the participant has room for another one.
+    /// Ends the session, and waits for the database to close it, so that its slot is free again.
     pub async fn close(mut self) {
         self.send(&Request::Terminate);
         let _ = timeout(CONNECT_TIMEOUT, async {
@@ -124,16 +133,17 @@ impl Link {
         .await;
     }
 
-    /// Adds a request to what [`Link::flush`] sends.
+    /// Buffers a request until [`Link::flush`].
     pub fn send(&mut self, request: &Request<'_>) {
         request.write(&mut self.out);
     }
 
-    /// Adds a client's messages to what [`Link::flush`] sends.
+    /// Buffers a client's encoded messages until [`Link::flush`].
     pub fn forward(&mut self, messages: &[u8]) {
         self.out.extend_from_slice(messages);
     }
 
+    /// Buffers the messages that run `sql` in the extended protocol, without a `Sync`.
     fn send_command(&mut self, sql: &str) {
         self.send(&Request::Close(Target::Portal(COMMAND_NAME)));
         self.send(&Request::Close(Target::Statement(COMMAND_NAME)));
@@ -155,16 +165,18 @@ impl Link {
         });
     }
 
-    /// Adds the beginning of a transaction with these modes. If the participant refuses it, it ignores what follows:
-    /// after an error in the extended protocol, a server ignores all messages up to the next `Sync`.
+    /// Buffers a `BEGIN` with these modes. Read its result with [`Link::begun`].
+    ///
+    /// It's safe to send statements right behind it. If the `BEGIN` fails, the database ignores
+    /// everything up to the next `Sync`.
     pub fn send_begin(&mut self, modes: &str) {
         self.send_command(&format!("BEGIN{modes}"));
-        // Without it, a server may keep the refusal until the next `Sync`.
+        // Otherwise the database might hold an error back until the next `Sync`.
         self.send(&Request::Flush);
     }
 
-    /// The answer to [`Link::send_begin`]. The inner error is the participant's refusal; then what followed has no answer.
-    /// `has_sync` says whether that ended with a `Sync`.
+    /// Reads the result of [`Link::send_begin`]. If the database rejected it, the messages after it
+    /// don't get a response. `has_sync` says whether those messages ended with a `Sync`.
     pub async fn begun(&mut self, has_sync: bool) -> Result<Result<(), Report>, Report> {
         loop {
             let message = self.next().await?;
@@ -187,7 +199,8 @@ impl Link {
         }
     }
 
-    /// Sends what has been added. It reads meanwhile, because a participant that cannot send its notices reads nothing.
+    /// Writes the buffered messages. We keep reading in the meantime, because a database that's
+    /// blocked on sending notices stops reading.
     pub async fn flush(&mut self) -> Result<(), Report> {
         let (mut read_half, mut write_half) = self.stream.split();
         let err = loop {
@@ -208,7 +221,7 @@ impl Link {
         Err(self.connection_lost(&err))
     }
 
-    /// The next message of the participant.
+    /// Reads the next message, and updates `status`, `has_written` and `settings` from it.
     pub async fn next(&mut self) -> Result<Message, Report> {
         let message = match self.reader.next_message(&mut self.stream).await {
             Ok(Some(message)) => message,
@@ -216,6 +229,7 @@ impl Link {
             Err(err) => return Err(self.connection_lost(&err)),
         };
 
+        // Only decode `ReadyForQuery`, `CommandComplete` and `ParameterStatus`.
         if !matches!(message.kind(), b'Z' | b'C' | b'S') {
             return Ok(message);
         }
@@ -235,25 +249,25 @@ impl Link {
         Ok(message)
     }
 
-    /// Runs a command and waits for its end. The inner error is the participant's own; the connection is still good then.
+    /// Runs a command and waits for its result.
     pub async fn ask(&mut self, sql: &str) -> Result<Result<Answer, Report>, Report> {
         self.start(sql).await?;
         self.answer().await
     }
 
-    /// The value of a setting.
+    /// Asks the database for the value of a setting.
     pub async fn show(&mut self, name: &str) -> Result<String, Report> {
         Ok(self.ask(&format!("show {name}")).await??.rows.concat())
     }
 
-    /// Sends a command, and does not wait for the answer.
+    /// Sends a command without waiting. Read its result with [`Link::answer`].
     pub async fn start(&mut self, sql: &str) -> Result<(), Report> {
         self.send_command(sql);
         self.send(&Request::Sync);
         self.flush().await
     }
 
-    /// The answer to a command that has been sent.
+    /// Reads a command's result, up to `ReadyForQuery`.
     pub async fn answer(&mut self) -> Result<Result<Answer, Report>, Report> {
         let mut answer = Answer::default();
         let mut first_error = None;

@@ -1,20 +1,18 @@
-//! [`Manager`]: the lab's [`Coordinator`], with a [`Driver`] for each database.
+//! Runs the lab's [`Coordinator`], with a [`Driver`] for each database.
 //!
-//! **How it works.** Each of them is a node in a [`Shell`]. What they send each other goes through one queue, so that no
-//! handler runs inside another one. The coordinator's shell forces decisions to its log, many at once if many are due.
+//! Each of them is a node in its own [`Shell`]. Their messages go through a single queue, so that
+//! one handler never runs inside another. The coordinator's shell syncs its decisions to the log,
+//! in batches if several are waiting.
 //!
-//! What a driver asks its database is carried out by an `Agent`:
+//! `PREPARE TRANSACTION` has to run on the same connection as the client's statements. A session
+//! therefore lends us its connections while it commits, and `COMMIT PREPARED` uses them too. After
+//! a crash there's no session, so each driver also has a connection of its own.
 //!
-//! - `PREPARE TRANSACTION` belongs on the connection on which the client's statements ran. A session lends its connections to
-//!   the manager while it commits, and `COMMIT PREPARED` uses them too.
-//! - After a crash there is no session. Then a connection of the driver's own serves.
-//!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `manager.rs` | starting, and the questions of a session |
-//! | `manager/commit.rs` | the commit of one transaction |
-//! | `manager/agents.rs` | the connections on which drivers ask their databases |
-//! | `manager/queue.rs` | the queries that wait for a connection |
+//! | `manager/commit.rs` | committing one transaction |
+//! | `manager/agents.rs` | running a driver's queries on the right connection |
+//! | `manager/queue.rs` | the queries that are waiting for a connection |
 
 mod agents;
 mod commit;
@@ -41,36 +39,38 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::{JoinSet, spawn_local};
 use tokio::time::Instant;
 
-/// The coordinator's address. Participants have the numbers from 1.
+/// The coordinator's address. The drivers are numbered from 1.
 const COORDINATOR: Addr = Addr(0);
-/// What each driver calls its database.
+/// The address that each driver uses for its own database.
 const DATABASE: Addr = Addr(u32::MAX);
 
 /// The files that a coordinator of any release keeps in [`LOG`].
 const FILES: &[&str] = &[DECISION_FILE, EPOCH_FILE];
 
-/// How long the participants may take to vote. A deferred constraint is checked then, and may wait a minute for a lock.
+/// How long the participants may take to vote. A deferred constraint is checked then, and may wait
+/// a minute for a lock.
 const VOTE_TIMEOUT: Duration = Duration::from_secs(90);
-/// How long a transaction that was started in advance may wait for a session. The coordinator aborts
-/// a transaction after 25 hours (1,000 times [`VOTE_TIMEOUT`]), and a session should get nearly all of them.
+/// How long a transaction that was started in advance may wait for a session. The coordinator
+/// aborts a transaction after 25 hours (1,000 times [`VOTE_TIMEOUT`]), and a session should get
+/// nearly all of that time.
 const MAX_SPARE_AGE: Duration = Duration::from_secs(60 * 60);
-/// How often a commit is repeated to a participant that has not acknowledged it.
+/// How often we resend a commit that a participant hasn't acknowledged.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
-/// How often each database is searched for transactions that a crash has left.
+/// How often each database is searched for transactions that a crash left behind.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(2);
-/// For how many transactions the outcome is known after all participants have acknowledged it.
+/// How many outcomes we remember after all participants have acknowledged them.
 const MAX_OUTCOMES: usize = 100_000;
-/// The log is made shorter beyond this number of bytes. It is several times what [`MAX_OUTCOMES`] takes.
+/// The size at which the log is compacted. It's several times what [`MAX_OUTCOMES`] takes up.
 const MAX_LOG_BYTES: u64 = 8 << 20;
 
-/// A message on its way.
+/// A message between the coordinator and a driver.
 struct Envelope {
     from: Addr,
     to: Addr,
     msg: Msg,
 }
 
-/// The coordinator, and its way to each participant. It lives inside a [`tokio::task::LocalSet`].
+/// The coordinator and its drivers. It must be used inside a [`tokio::task::LocalSet`].
 pub struct Manager {
     coordinator: Shell<Coordinator>,
     drivers: Vec<Shell<Driver>>,
@@ -78,19 +78,21 @@ pub struct Manager {
     addresses: Vec<Addr>,
     agents: Rc<Agents>,
     owner: String,
-    /// Transactions that have begun and that no session has taken. To begin one can take as long as a forced write, because
-    /// the coordinator's answer waits for what it writes at that time.
+    /// Transactions that we started in advance, and when. Starting one on demand can take as long
+    /// as a sync, because the coordinator's response waits for any write in progress.
     spare_ids: RefCell<VecDeque<(Gid, Instant)>>,
-    /// The data directory, until the first transaction has begun.
+    /// The data directory, until the first transaction has started and we've called [`note_epoch`].
     unmarked_dir: Cell<Option<PathBuf>>,
     _lock: Option<FolderLock>,
 }
 
 impl Manager {
-    /// Starts the nodes. Transactions that an earlier run has left are ended from now on.
+    /// Starts the nodes, which also begin to resolve the transactions that an earlier run left
+    /// behind.
     ///
     /// # Errors
-    /// If the data folder cannot be used.
+    ///
+    /// Fails if the data directory can't be used.
     pub fn start(
         participants: &[Rc<Participant>],
         data: Option<&Path>,
@@ -156,11 +158,12 @@ impl Manager {
         Ok(manager)
     }
 
-    /// Begins a transaction.
+    /// Starts a transaction, and returns its ID.
     pub async fn begin(self: &Rc<Self>) -> Result<Gid, ShellError> {
         let manager = Rc::clone(self);
         spawn_local(async move {
-            // The next session need not wait. If the coordinator has stopped, that one learns it.
+            // Start a spare one, so that the next session doesn't have to wait. If the coordinator
+            // has stopped, that session finds out for itself.
             let started = Instant::now();
             let next = manager.allocate_id().await.map(|gid| (gid, started));
             manager.spare_ids.borrow_mut().extend(next);
@@ -172,8 +175,8 @@ impl Manager {
         }
     }
 
-    /// Takes the oldest transaction that's still [`MAX_SPARE_AGE`], because the coordinator forgets outcomes
-    /// in the order of their IDs.
+    /// Takes the oldest spare ID that hasn't expired, because the coordinator forgets outcomes in
+    /// the order of their IDs.
     fn take_spare_id(&self) -> Option<Gid> {
         loop {
             let (gid, started) = self.spare_ids.borrow_mut().pop_front()?;
@@ -186,7 +189,7 @@ impl Manager {
 
     async fn allocate_id(&self) -> Result<Gid, ShellError> {
         let begun = self.coordinator.call(Op::Begin).await?;
-        // The coordinator only responds once the number of this start is on disk.
+        // The coordinator only responds once its epoch is on disk.
         if let Some(dir) = self.unmarked_dir.take() {
             note_epoch(&dir)?;
         }
@@ -198,20 +201,21 @@ impl Manager {
         }
     }
 
-    /// Aborts a transaction of which nothing is prepared.
+    /// Aborts a transaction that hasn't been prepared anywhere.
     pub fn abort(&self, gid: Gid) {
         // It counts as aborted anyway if the coordinator has stopped.
         let _ = self.coordinator.ask(Op::Abort(gid));
     }
 
-    /// The identifier of a transaction, for a client: `tx-1f…:2.17`. The names under which participants prepare it begin
-    /// with it.
+    /// Formats a transaction's ID for a client, as in `tx-1f…:2.17`. It's a prefix of the names
+    /// that the transaction is prepared under.
     pub fn id_of(&self, gid: Gid) -> String {
         let name = name_of(&self.owner, COORDINATOR, gid);
         name.split('@').next().unwrap_or_default().to_string()
     }
 
-    /// How the transaction with this identifier ended; `None` if it is not one of this coordinator.
+    /// Looks up a transaction's outcome by its [`Manager::id_of`]. Returns `None` if the ID isn't
+    /// one of ours.
     pub async fn outcome(&self, id: &str) -> Result<Option<Outcome>, ShellError> {
         let name = format!("{id}@{}/{}", COORDINATOR.0, COORDINATOR.0);
         let Some(gid) = gid_of(&self.owner, COORDINATOR, &name) else {
@@ -225,7 +229,7 @@ impl Manager {
         }
     }
 
-    /// Waits until a node has stopped, and says why: its disk is broken or full, or one of its handlers has panicked.
+    /// Waits until any node stops, and returns the reason: a broken or full disk, or a panic.
     pub async fn stopped(&self) -> ShellError {
         let mut nodes = JoinSet::new();
         let coordinator = self.coordinator.clone();
@@ -237,7 +241,7 @@ impl Manager {
         first.unwrap_or(ShellError::Stopped)
     }
 
-    /// Stops the nodes. Decisions that are being written are on the disk afterwards.
+    /// Stops the nodes, after any pending decisions have reached the disk.
     pub async fn stop(&self) -> Result<(), ShellError> {
         for driver in &self.drivers {
             driver.shutdown().await?;
@@ -246,11 +250,11 @@ impl Manager {
     }
 }
 
-/// Hands what `from` sends to `to` to the queue.
+/// Returns a route that queues the messages from `from` to `to`.
 fn route(sender: &UnboundedSender<Envelope>, from: Addr, to: Addr) -> (Addr, Route<Coordinator>) {
     let sender = sender.clone();
     let route = move |msg| {
-        // Nobody takes letters any more when the program ends.
+        // This only fails while the program is exiting.
         let _ = sender.send(Envelope { from, to, msg });
     };
     (to, Box::new(route))

@@ -1,29 +1,32 @@
-//! [`Participant`]: which schema is in which database.
+//! The `--participant` option, which says which database holds a schema and how to log in to it.
 
-/// A database that holds one schema of what clients see.
+/// A database that holds one of the schemas that clients see.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Participant {
-    /// The schema, by which statements find it.
+    /// Statements that name this schema are routed here.
     pub schema: String,
     /// The database server, as `HOST:PORT`.
     pub server: String,
-    /// The user with whom the coordinator connects, also for its clients.
+    /// The user that the coordinator connects as, even on behalf of its clients.
     pub user: String,
     /// That user's password.
     pub password: Option<String>,
-    /// The database.
+    /// The name of the database on that server.
     pub database: String,
 }
 
 impl Participant {
-    /// Reads `SCHEMA=postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Without a port it is 5432, without a user `postgres`, and
-    /// without a database the user's name, as in PostgreSQL's own clients.
+    /// Parses `SCHEMA=postgres://USER:PASSWORD@HOST:PORT/DATABASE`.
+    ///
+    /// The port defaults to 5432, the user to `postgres`, and the database to the user's name.
     ///
     /// # Errors
-    /// What is wrong with it.
+    ///
+    /// Returns a message that's meant to follow the option's name. It never quotes the URL, which
+    /// may contain a password.
     pub fn parse(text: &str) -> Result<Participant, String> {
         let usage = "needs SCHEMA=postgres://USER@HOST:PORT/DATABASE";
-        // A `:` before the first `=` belongs to a URL without a schema. No message shows a part of a URL: it may be a password.
+        // A `:` before the first `=` means that this is a bare URL, without a schema.
         let is_schema = |(schema, _): &(&str, &str)| !schema.contains(':');
         let (schema, url) = text.split_once('=').filter(is_schema).ok_or(usage)?;
         let is_name_byte =
@@ -87,7 +90,7 @@ impl Participant {
     }
 }
 
-/// Replaces `%40` by `@`, and so on.
+/// Decodes URL escapes, such as `%40` for `@`.
 fn percent_decode(text: &str) -> Result<String, String> {
     let invalid = || "has an invalid %-sequence: write %25 for % itself".to_string();
     let mut parts = text.split('%');

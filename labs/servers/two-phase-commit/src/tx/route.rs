@@ -1,12 +1,15 @@
-//! Where a statement goes: to the participant whose schema it names, to all of them, or nowhere, because the coordinator
-//! answers or refuses it. The text is forwarded as the client wrote it.
+//! Decides where a statement runs.
 //!
-//! | file | what is there |
+//! We don't parse or rewrite SQL. [`Router::plan`] scans the tokens for the participants' schemas,
+//! and rejects what it can't place:
+//!
+//! | statement | where it runs |
 //! |---|---|
-//! | `route.rs` | [`Router::plan`] |
-//! | `route/own.rs` | the statements that the coordinator carries out |
-//! | `route/tables.rs` | which schemas and tables a statement names |
-//! | `route/schemaless.rs` | which statements without a schema are served, and where |
+//! | `update bank_a.accounts …` | in the database that holds `bank_a` |
+//! | `set …`, `savepoint …` | in every database |
+//! | `begin`, `commit`, `select tx_id()` | in the coordinator (see `route/own.rs`) |
+//! | `select 1`, catalog queries | it depends (see `route/schemaless.rs`) |
+//! | `select * from accounts` | nowhere, because the table has no schema (see `route/tables.rs`) |
 
 mod own;
 mod schemaless;
@@ -19,107 +22,109 @@ use crate::wire::{Format, Report};
 use std::collections::BTreeMap;
 use tables::qualifiers;
 
-/// How many tokens we read to find out what kind of statement it is. The statements that we match in full are shorter.
+/// How many tokens we read to find out what kind of statement it is. The statements that we match
+/// in full are shorter.
 const MAX_HEAD_TOKENS: usize = 64;
 
-/// Where a statement goes, and what it means for the session.
+/// Where a statement runs, and how it affects the session.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Plan {
-    /// Who carries it out.
+    /// Where the statement runs.
     pub place: Place,
-    /// What the session must know of it.
+    /// What the session has to check or remember because of it.
     pub effect: Effect,
-    /// Whether it uses the data of its database. `select 1` does not.
+    /// Whether it uses its database's data. `select 1` doesn't.
     pub uses_data: bool,
 }
 
-/// Who carries out a statement.
+/// Where a statement runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Place {
-    /// The participant with this number.
+    /// On the participant with this index.
     One(usize),
-    /// Every participant: settings and savepoints. The client gets the answer of the first one.
+    /// On every participant, as for settings and savepoints. The client gets the first one's
+    /// response.
     All,
-    /// Every database server, each once, and the rows are put together: `pg_prepared_xacts`.
+    /// Once on each database server, with the rows combined. This is for `pg_prepared_xacts`.
     Servers {
-        /// The statement counts rows, so the numbers are added.
+        /// True for `count(*)`, whose results are added up.
         counts: bool,
     },
-    /// Every participant prepares it. [`Router::by_values`] chooses one by the text of its literals and the values of its
-    /// parameters.
+    /// It depends on the parameters, so every participant prepares the statement. Once they're
+    /// bound, [`Router::by_values`] decides. The string holds the statement's literals.
     ByValues(String, Fallback),
-    /// The coordinator.
+    /// In the coordinator.
     Here(Own),
 }
 
-/// Where a statement goes whose values name no schema.
+/// Where to run a statement if none of its literals or parameters names a schema.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Fallback {
-    /// To the first participant.
+    /// On the first participant.
     First,
-    /// To [`Names::current`]: a client asks about a type or a table that it has just seen.
+    /// On [`Names::current`], because the client is asking about a type or table that it just saw.
     Current,
-    /// Nowhere, because this table or function would show one database only.
+    /// Nowhere, because the named table or function would only show one database.
     Refuse(String),
 }
 
-/// What a session must know of a statement.
+/// The ways in which a statement matters to the session.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Effect {
-    /// Nothing.
+    /// An ordinary statement.
     None,
     /// `savepoint` and `release`.
     Savepoint,
-    /// `rollback to savepoint`, which a transaction that has failed accepts.
+    /// `rollback to savepoint`, which is allowed even in a failed transaction.
     RollbackTo,
     /// It changes a setting.
     Set {
-        /// The new value outlives the transaction.
+        /// Whether the new value outlives the transaction.
         lasts: bool,
     },
-    /// `discard all`, which cannot run in a transaction.
+    /// `discard all`, which can't run in a transaction.
     Discard,
-    /// `copy`: the client may send rows.
+    /// `copy`, during which the client may send rows.
     Copy,
-    /// It calls `lastval()`, of which each database has its own.
+    /// It calls `lastval()`, which has a different value in each database.
     LastValue,
     /// `prepare name`.
     Prepare(String),
-    /// `deallocate name`; `None` for all.
+    /// `deallocate name`, or `None` for `deallocate all`.
     Deallocate(Option<String>),
-    /// `declare name`; true if the cursor outlives its transaction.
+    /// `declare name`, with true if the cursor outlives its transaction.
     Declare(String, bool),
 }
 
-/// What a session has given names to, and where it has worked.
+/// The part of a session's state that routing depends on.
 #[derive(Debug, Default)]
 pub struct Names {
-    /// Prepared statements.
+    /// The prepared statements, by name.
     pub statements: BTreeMap<String, Plan>,
-    /// Portals and cursors.
+    /// The portals and cursors, by name.
     pub portals: BTreeMap<String, Portal>,
     /// The first participant that could be reached, for statements that any database can answer.
     pub reachable: usize,
-    /// The participant whose data the session has used last.
+    /// The participant whose data the session used most recently.
     pub current: Option<usize>,
     /// Whether the session has used the data of several participants.
     pub has_used_several: bool,
 }
 
-/// A statement with the values of its parameters.
+/// A prepared statement that's bound to parameter values, or a cursor.
 #[derive(Clone, Debug)]
 pub struct Portal {
-    /// Where it goes.
+    /// Where it runs.
     pub plan: Plan,
-    /// The value of its parameter, if the coordinator answers it.
+    /// The value of its first parameter, if it runs in the coordinator.
     pub value: Option<String>,
-    /// How its first column is written.
+    /// The format of its first result column.
     pub format: Format,
-    /// A cursor that outlives its transaction: `declare … with hold`.
+    /// True for a cursor that was declared `with hold`, which outlives its transaction.
     pub is_held: bool,
 }
 
-/// The schemas of all participants.
+/// Maps statements to participants.
 #[derive(Debug)]
 pub struct Router {
     /// The schema of each participant, in order.
@@ -129,10 +134,11 @@ pub struct Router {
 }
 
 impl Router {
-    /// Where the statement goes.
+    /// Decides where a statement runs.
     ///
     /// # Errors
-    /// What the client is told if it can go nowhere.
+    ///
+    /// Returns the error for the client if the statement can't run anywhere.
     pub fn plan(&self, statement: &Statement<'_>, names: &Names) -> Result<Plan, Report> {
         let tokens = statement.tokens();
         let words = statement.head(MAX_HEAD_TOKENS);
@@ -188,6 +194,7 @@ impl Router {
         Ok(plan)
     }
 
+    /// Checks that every table has a schema, and then routes by the schemas.
     fn route_by_tables(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
         if let Some(table) = tables::find_unqualified_table(tokens) {
             let qualify = |schema: &String| format!("{schema}.{table}");
@@ -207,7 +214,7 @@ impl Router {
     }
 
     fn route_by_schemas(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
-        // `create function` runs nothing of what it defines.
+        // `create function` doesn't run the calls in its body.
         let runs = |predicate: fn(&str) -> bool| {
             tokens.first() != "create" && calls(tokens).any(predicate)
         };
@@ -224,7 +231,7 @@ impl Router {
         }
     }
 
-    /// The participant whose schema is among these names; an error if there are several.
+    /// Returns the participant whose schema is among `names`. Fails if there's more than one.
     fn find_participant<'n>(
         &self,
         names: impl Iterator<Item = &'n str>,
@@ -249,7 +256,7 @@ impl Router {
 }
 
 impl Plan {
-    /// A plan for a statement that uses the data of no database.
+    /// Creates a plan for a statement that doesn't use any database's data.
     pub fn new(place: Place, effect: Effect) -> Plan {
         Plan {
             place,
@@ -258,20 +265,20 @@ impl Plan {
         }
     }
 
-    /// A plan for an ordinary statement of this participant.
+    /// Creates a plan for an ordinary statement on one participant.
     pub fn at(index: usize, uses_data: bool) -> Plan {
         let plan = Plan::new(Place::One(index), Effect::None);
         Plan { uses_data, ..plan }
     }
 
-    /// Whether it ends the client's transaction.
+    /// Returns true for `commit` and `rollback`.
     pub fn ends_transaction(&self) -> bool {
         matches!(self.place, Place::Here(Own::End { .. }))
     }
 }
 
 impl Portal {
-    /// A portal without parameters, whose results are texts.
+    /// Creates a portal without parameters, whose results are in text format.
     pub fn new(plan: Plan) -> Portal {
         Portal {
             plan,
@@ -282,13 +289,14 @@ impl Portal {
     }
 }
 
-/// The refusal of something whose effect on all databases the coordinator cannot guarantee.
+/// Returns the error for a feature that we can't make work across all databases.
 pub fn unsupported(what: impl std::fmt::Display) -> Report {
     let message = format!("tx-server does not support {what}: it would hold for one database only");
     Report::error("0A000", message).hint("Connect to the database itself for this statement.")
 }
 
-/// A statement that names a prepared statement or a cursor goes where that is. For an unknown name, a database has the error.
+/// Routes a statement to wherever its prepared statement or cursor is. If we don't know the name,
+/// we let a database report the error.
 fn route_by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
     let command = tokens.first();
     let name = match command {
@@ -314,7 +322,9 @@ fn route_by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
     }
 }
 
-/// A text with the tokens of a `do`, followed by those of its body, as far as that is SQL. A backslash isn't an escape in it.
+/// Returns a `do` statement with its body appended as plain SQL, so that we can scan it for
+/// schemas. A body that doesn't tokenize is left out. Tokenize the result without backslash
+/// escapes.
 fn inline_do_body(tokens: Tokens<'_>) -> String {
     let mut text = String::new();
     for token in tokens.iter() {
@@ -332,7 +342,8 @@ fn inline_do_body(tokens: Tokens<'_>) -> String {
     text
 }
 
-/// The names that stand before a bracket: functions, and some keywords.
+/// Iterates over the names that come right before a `(`. These are function calls, and some
+/// keywords.
 fn calls(tokens: Tokens<'_>) -> impl Iterator<Item = &str> {
     tokens
         .windows()

@@ -1,22 +1,21 @@
-//! [`Session`]: one client, and its connections to the participants.
+//! A client's session, which proxies its statements to the participants.
 //!
-//! **How it works.** A client's statement goes to its participant as it is, and the answer comes back as it is. The session
-//! reads only which schemas a statement names ([`Router`](super::route::Router)), where a transaction begins and ends, and
-//! where an answer ends.
+//! Statements and responses are forwarded unchanged. We only look at which schemas a statement
+//! names (see [`Router`](super::route::Router)), where a transaction starts and ends, and where a
+//! response ends.
 //!
-//! A participant learns of the client's transaction with the first statement that it gets: `begin` is sent in front of it.
-//! So a transaction costs nothing at a participant that it does not use.
+//! A participant joins a transaction lazily: we send it `begin` along with its first statement. A
+//! transaction therefore costs nothing in the databases that it doesn't use.
 //!
-//! | file | what is there |
+//! | file in `session/` | contents |
 //! |---|---|
-//! | `session.rs` | a session's life, and `exchange`: a question to participants and their answer |
-//! | `session/opening.rs` | how a session begins |
-//! | `session/simple.rs` | the simple protocol: `Query` |
-//! | `session/extended.rs` | the extended protocol: `Parse` to `Sync` |
-//! | `session/effects.rs` | what is checked before a statement, and noted after it |
-//! | `session/own.rs` | what the coordinator answers itself |
-//! | `session/transaction.rs` | begin, commit, rollback |
-//! | `session/relay.rs` | answers on their way back |
+//! | `opening.rs` | starting a session |
+//! | `simple.rs` | the simple protocol, `Query` |
+//! | `extended.rs` | the extended protocol, from `Parse` to `Sync` |
+//! | `effects.rs` | checks before a statement, and bookkeeping after it |
+//! | `own.rs` | the statements that the coordinator runs itself |
+//! | `transaction.rs` | committing and rolling back |
+//! | `relay.rs` | forwarding and merging responses |
 
 mod effects;
 mod extended;
@@ -45,30 +44,31 @@ use transaction::Transaction;
 pub struct Session {
     shared: Rc<Shared>,
     client: Client,
-    /// A connection to each participant, or why there is none.
+    /// The connection to each participant, or the reason why we don't have one.
     links: Vec<Result<Link, Report>>,
     names: Names,
     transaction: Transaction,
     series: Series,
     key: Rc<Key>,
-    /// The settings that the client was notified of, by name.
+    /// The settings that we last reported to the client, by name.
     reported_settings: BTreeMap<String, String>,
-    /// False as long as all transactions are known to be READ COMMITTED. That saves a question to a database.
+    /// False as long as every transaction is known to be READ COMMITTED, which saves us from asking
+    /// a database.
     may_have_snapshot: bool,
 }
 
-/// What participants are asked.
+/// Messages that are sent to one or more participants together.
 struct Batch<'a> {
     place: &'a Place,
-    /// The messages, up to a `Query`, a `Sync` or a `Flush`.
+    /// The encoded messages. The last one is a `Query`, a `Sync` or a `Flush`.
     messages: &'a [u8],
-    /// If they end with `Flush`: how many answers they have. Otherwise `ReadyForQuery` ends the answer.
+    /// How many responses to wait for after a `Flush`. With `None`, we read up to `ReadyForQuery`.
     expected_responses: Option<usize>,
     /// The format of the first column, if this is the extended protocol.
     extended: Option<Format>,
 }
 
-/// Serves one client until it goes away, or until `stopping` is true.
+/// Serves one client until it disconnects, or `stopping` becomes true.
 pub async fn serve(shared: Rc<Shared>, stream: TcpStream, mut stopping: watch::Receiver<bool>) {
     let Some(mut session) = Session::open(shared, Client::new(stream)).await else {
         return;
@@ -86,6 +86,7 @@ pub async fn serve(shared: Rc<Shared>, stream: TcpStream, mut stopping: watch::R
             }
         };
         let result = match message {
+            // `X` is `Terminate`, and `Q` is `Query`.
             Ok(message) if message.kind() == b'X' => Err(End::Gone),
             Ok(message) if message.kind() == b'Q' => session.handle_query(&message).await,
             Ok(message) => session.handle_extended(&message).await,
@@ -105,15 +106,17 @@ pub async fn serve(shared: Rc<Shared>, stream: TcpStream, mut stopping: watch::R
 }
 
 impl Session {
-    /// Asks participants, and passes their answer on to the client, without `ReadyForQuery`. False if it was an error.
+    /// Sends a batch to its participants, and forwards the response to the client, except for
+    /// `ReadyForQuery`. Returns false if the response was an error.
     ///
-    /// Those that have no part in the client's transaction yet get its `begin` first.
+    /// A participant that hasn't joined the client's transaction yet gets a `begin` first.
     async fn exchange(&mut self, batch: Batch<'_>) -> Result<bool, End> {
         let mut indexes = self.shared.all_indexes.clone();
         match batch.place {
             Place::One(index) => indexes = vec![*index],
             Place::Servers { .. } => indexes.clone_from(&self.shared.servers),
-            // A participant that is missing stays so for this session, and needs no settings.
+            // A session never reconnects to a participant, so a missing one doesn't need the
+            // settings.
             _ => indexes.retain(|index| self.links[*index].is_ok()),
         }
 
@@ -152,13 +155,14 @@ impl Session {
         Ok(succeeded)
     }
 
-    /// A query, as the participants read it.
+    /// Prepares a query for tokenizing, with the same rule for backslashes as the participants.
     fn source<'q>(&self, sql: &'q str) -> Source<'q> {
         let conforms = self.reported_settings.get("standard_conforming_strings");
         Source::new(sql, conforms.is_some_and(|value| value == "off"))
     }
 
-    /// Sends the client the error of a statement, with which the open transaction fails. A fatal error is passed on.
+    /// Sends a nonfatal error to the client, and marks the transaction as failed. Any other error
+    /// is returned.
     fn report_nonfatal(&mut self, result: Result<(), End>) -> Result<(), End> {
         match result {
             Err(End::Says(report)) if !report.is_fatal() => {
@@ -175,7 +179,7 @@ impl Session {
         self.client.say(&Reply::NoticeResponse(warning));
     }
 
-    /// Passes on the warnings with which participants have answered the coordinator's own commands.
+    /// Forwards the notices that participants sent in response to our own commands.
     fn forward_notices(&mut self) {
         let links = self.links.iter_mut().flatten();
         for notice in links.flat_map(|link| link.notices.drain(..)) {
@@ -183,7 +187,7 @@ impl Session {
         }
     }
 
-    /// Notifies the client of the settings that have changed. The end of a transaction can change them too.
+    /// Tells the client which settings have changed. Ending a transaction can change them too.
     fn report_settings(&mut self) {
         let first = self.links.iter().flatten().take(1);
         for (name, value) in first.flat_map(|link| &link.settings) {
@@ -194,7 +198,7 @@ impl Session {
         }
     }
 
-    /// Ends the answer to a query or to a series.
+    /// Finishes a query or a series by sending `ReadyForQuery`.
     async fn send_ready(&mut self) -> Result<(), End> {
         let status = self.transaction.status();
         if status == Status::Failed {
@@ -210,7 +214,8 @@ impl Session {
     }
 }
 
-/// Whether this setting says how values are written. It must be the same in all databases.
+/// Returns true if a setting affects how values are formatted, so that all databases have to agree
+/// on it.
 fn is_format_setting(setting: &str) -> bool {
     is_in(
         setting,
@@ -218,7 +223,8 @@ fn is_format_setting(setting: &str) -> bool {
     )
 }
 
-/// The connection to a participant. A session without it ends: the client gets a new one when it connects again.
+/// Returns the connection to a participant. If there isn't one, the error ends the session, and the
+/// client gets new connections when it reconnects.
 fn link_to(links: &mut [Result<Link, Report>], index: usize) -> Result<&mut Link, Report> {
     links[index].as_mut().map_err(|err| err.clone())
 }

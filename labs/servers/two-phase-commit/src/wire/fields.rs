@@ -1,12 +1,15 @@
-//! The pieces of a message's body: numbers in network order, texts that end with a zero byte, values with a length.
+//! Reads and writes the fields of a message's body.
+//!
+//! Integers are big-endian, and strings end with a zero byte. A SQL value starts with a 4-byte
+//! length, and a list starts with a 2-byte count.
 
 use super::{Format, WireError};
 use bytes::{BufMut, BytesMut};
 
-/// The length of an SQL `null`: -1.
+/// The length that stands for SQL's `null`. It's -1 on the wire.
 const NULL_LENGTH: u32 = u32::MAX;
 
-/// What is left to read of a body.
+/// A cursor that holds the unread part of a body.
 pub(super) struct Fields<'a>(pub &'a [u8]);
 
 impl<'a> Fields<'a> {
@@ -57,6 +60,7 @@ impl<'a> Fields<'a> {
         }
     }
 
+    /// Reads a SQL value, or `None` for `null`.
     pub fn value(&mut self) -> Result<Option<&'a [u8]>, WireError> {
         match self.u32()? {
             NULL_LENGTH => Ok(None),
@@ -64,7 +68,6 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// A list that begins with the number of its items.
     pub fn list<T>(
         &mut self,
         mut read_item: impl FnMut(&mut Self) -> Result<T, WireError>,
@@ -73,7 +76,7 @@ impl<'a> Fields<'a> {
         (0..count).map(|_| read_item(self)).collect()
     }
 
-    /// The end of the body: nothing may follow.
+    /// Fails if any bytes are left.
     pub fn expect_end(self) -> Result<(), WireError> {
         match self.0 {
             [] => Ok(()),
@@ -82,13 +85,13 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Adds a message of this type, with the body that `write_body` writes.
+/// Appends a complete message: its type byte, its length and its body.
 pub(super) fn put_message(out: &mut BytesMut, kind: u8, write_body: impl FnOnce(&mut BytesMut)) {
     out.put_u8(kind);
     put_length_prefixed(out, write_body);
 }
 
-/// Adds a body behind its length, which counts itself.
+/// Appends a body with its length in front. The length includes its own four bytes.
 pub(super) fn put_length_prefixed(out: &mut BytesMut, write_body: impl FnOnce(&mut BytesMut)) {
     let start = out.len();
     out.put_u32(0);
@@ -97,7 +100,7 @@ pub(super) fn put_length_prefixed(out: &mut BytesMut, write_body: impl FnOnce(&m
     out[start..start + 4].copy_from_slice(&length.to_be_bytes());
 }
 
-/// Adds a text. A zero byte would end it, so there is none in it.
+/// Appends a string. Any zero bytes in it are dropped, because they would end it early.
 pub(super) fn put_string(out: &mut BytesMut, text: &str) {
     out.extend(text.bytes().filter(|byte| *byte != 0));
     out.put_u8(0);
@@ -120,7 +123,7 @@ pub(super) fn put_value(out: &mut BytesMut, value: Option<&[u8]>) {
     }
 }
 
-/// Adds a list behind its number of items: at most 65,535.
+/// Appends a list, which must have at most 65,535 items.
 pub(super) fn put_list<T>(
     out: &mut BytesMut,
     items: &[T],

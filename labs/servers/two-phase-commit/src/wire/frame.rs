@@ -1,34 +1,36 @@
-//! Messages as they stand on the wire, and the reader that finds them.
+//! Splits a byte stream into messages, without decoding them.
+//!
+//! A message is a type byte, a 4-byte big-endian length, and a body. The length counts itself, but
+//! not the type. The exception is a client's [`Opening`], which has no type byte.
 
 use super::{MAX_REUSED_BUFFER_BYTES, Opening, WireError};
 use bytes::{Bytes, BytesMut};
 use std::fmt;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// The type (one byte) and the length (four).
 const HEADER_LEN: usize = 5;
-/// The longest first message of a client, in bytes, as in PostgreSQL.
+/// PostgreSQL's limit on the size of a client's first message.
 const MAX_OPENING_BYTES: usize = 10_000;
-/// The room for one read.
+/// How much free space we make in the buffer before a read.
 const MIN_READ_BYTES: usize = 4096;
 
-/// One message: its type, its length and its body, in the bytes that it was read from.
+/// The raw bytes of one complete message, including its header.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Message(Bytes);
 
 impl Message {
-    /// The type: `b'Q'` for a query, `b'Z'` for `ReadyForQuery`. The same letter means one thing from a client and another
-    /// one from a server.
+    /// Returns the type byte, such as `b'Q'` for `Query`. The same byte can mean different things
+    /// from a client and from a server.
     pub fn kind(&self) -> u8 {
         self.0[0]
     }
 
-    /// What stands behind the length.
+    /// Returns the bytes after the header.
     pub fn body(&self) -> &[u8] {
         &self.0[HEADER_LEN..]
     }
 
-    /// All of it, for the one who forwards it.
+    /// Returns the entire message, for forwarding.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
@@ -41,7 +43,7 @@ impl fmt::Debug for Message {
     }
 }
 
-/// Finds the messages in what arrives, in whatever pieces it arrives.
+/// Buffers incoming bytes until they form complete messages.
 #[derive(Debug)]
 pub struct Reader {
     buffer: BytesMut,
@@ -49,7 +51,7 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// A reader that takes messages with a body of at most `limit` bytes.
+    /// Creates a reader that rejects bodies longer than `limit` bytes.
     pub fn new(limit: usize) -> Reader {
         Reader {
             buffer: BytesMut::new(),
@@ -57,17 +59,17 @@ impl Reader {
         }
     }
 
-    /// Adds bytes that have arrived.
+    /// Adds bytes to the buffer.
     pub fn feed(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// Whether nothing has arrived that was not taken.
+    /// Returns true if no bytes are buffered, not even part of a message.
     pub fn is_empty(&self) -> bool {
         self.buffer.is_empty()
     }
 
-    /// The next message; `None` if it has not arrived whole.
+    /// Takes the next message from the buffer, or returns `None` if it's incomplete.
     pub fn message(&mut self) -> Result<Option<Message>, WireError> {
         let Some(length) = self.length_at(1) else {
             return Ok(None);
@@ -76,8 +78,8 @@ impl Reader {
         Ok(self.take(HEADER_LEN + body_len).map(Message))
     }
 
-    /// The first message of a client, or the one behind [`Opening::Ssl`] or [`Opening::Gss`]; `None` if it has not arrived
-    /// whole.
+    /// Takes an opening message from the buffer, or returns `None` if it's incomplete. Use this for
+    /// a client's first message, and again after [`Opening::Ssl`] or [`Opening::Gss`].
     pub fn opening(&mut self) -> Result<Option<Opening>, WireError> {
         let Some(length) = self.length_at(0) else {
             return Ok(None);
@@ -89,8 +91,8 @@ impl Reader {
         }
     }
 
-    /// Waits for the next message from `source`; `None` if that was closed between two messages. It can be dropped at any
-    /// time, and no byte is lost.
+    /// Reads the next message from `source`, or returns `None` if it was closed between messages.
+    /// This is cancel safe.
     pub async fn next_message(
         &mut self,
         source: &mut (impl AsyncRead + Unpin),
@@ -105,7 +107,7 @@ impl Reader {
         }
     }
 
-    /// As [`Reader::next_message`], for [`Reader::opening`].
+    /// Like [`Reader::next_message`], but reads an opening message.
     pub async fn next_opening(
         &mut self,
         source: &mut (impl AsyncRead + Unpin),
@@ -120,7 +122,8 @@ impl Reader {
         }
     }
 
-    /// Waits for more bytes from `source`. False if that was closed, and no part of a message is left over.
+    /// Reads more bytes from `source`. At the end of the stream, this returns false if the buffer
+    /// is empty, and fails otherwise.
     pub async fn fill(&mut self, source: &mut (impl AsyncRead + Unpin)) -> Result<bool, WireError> {
         self.buffer.reserve(MIN_READ_BYTES);
         match source.read_buf(&mut self.buffer).await? {
@@ -141,6 +144,7 @@ impl Reader {
         }
 
         let taken = self.buffer.split_to(length).freeze();
+        // Copy the rest out, so that the large allocation is freed along with the message.
         if length > MAX_REUSED_BUFFER_BYTES && self.buffer.len() < length {
             self.buffer = BytesMut::from(&self.buffer[..]);
         }
@@ -148,7 +152,7 @@ impl Reader {
     }
 }
 
-/// The length of a body, from the length on the wire, which counts its own four bytes.
+/// Validates a length field, and returns the length of the body alone.
 fn body_length(length: u32, limit: usize) -> Result<usize, WireError> {
     match length.checked_sub(4).map(|length| length as usize) {
         None => Err(WireError::BadLength(length)),

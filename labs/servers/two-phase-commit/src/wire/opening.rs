@@ -1,44 +1,47 @@
-//! [`Opening`]: what a client sends first. These messages have no type.
+//! The messages that a client can open a connection with.
+//!
+//! They don't have a type byte. Instead, the body starts with a 4-byte code, which is either a
+//! protocol version, with the major version in the high 16 bits, or one of three special values.
 
 use super::WireError;
 use super::fields::{Fields, put_length_prefixed, put_string};
 use bytes::{BufMut, BytesMut};
 
-/// The numbers that stand where a start-up has its version.
 const CANCEL_CODE: u32 = 80_877_102;
 const SSL_CODE: u32 = 80_877_103;
 const GSS_CODE: u32 = 80_877_104;
 
-/// What a client sends first.
+/// A client's first message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Opening {
-    /// It asks for TLS. A server without it answers the one byte `N`, and the client goes on or opens another connection.
+    /// A request for TLS. A server declines with the single byte `N`, and the client then continues
+    /// unencrypted or reconnects.
     Ssl,
-    /// It asks for encryption by GSSAPI. A server without it answers the one byte `N`.
+    /// A request for GSSAPI encryption, which is declined in the same way.
     Gss,
-    /// It wants the query of another connection cancelled, whose [`super::Reply::BackendKeyData`] this is. There is no answer:
-    /// the server closes the connection.
+    /// A request to cancel another connection's query, with that connection's
+    /// [`super::Reply::BackendKeyData`]. The server closes the connection without responding.
     Cancel {
-        /// The number of the connection.
+        /// The process ID of the other connection.
         process: u32,
-        /// The number that only its client knows.
+        /// The secret that only its client knows.
         secret: u32,
     },
-    /// It begins a session.
+    /// A request to start a session.
     Startup(Startup),
 }
 
-/// The beginning of a session.
+/// The contents of a startup message.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Startup {
     /// The minor version of the protocol: 0 for 3.0.
     pub minor: u16,
-    /// Names and values, such as `user`, `database`, `application_name`.
+    /// The names and values of parameters such as `user`, `database` and `application_name`.
     pub parameters: Vec<(String, String)>,
 }
 
 impl Startup {
-    /// The value of a parameter.
+    /// Returns the value of the first parameter with this name.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.parameters
             .iter()
@@ -48,7 +51,7 @@ impl Startup {
 }
 
 impl Opening {
-    /// Reads what stands behind the length.
+    /// Decodes a message's body, without the length in front of it.
     pub(super) fn read(body: &[u8]) -> Result<Opening, WireError> {
         let mut fields = Fields(body);
         let code = fields.u32()?;
@@ -79,7 +82,7 @@ impl Opening {
         Ok(opening)
     }
 
-    /// Adds its bytes to `out`.
+    /// Appends the encoded message to `out`, including its length.
     pub fn write(&self, out: &mut BytesMut) {
         put_length_prefixed(out, |out| match self {
             Opening::Ssl => out.put_u32(SSL_CODE),

@@ -1,87 +1,88 @@
-//! [`Reply`]: what a server sends. The names are those of PostgreSQL's manual.
+//! The messages that a server sends, under their names in PostgreSQL's manual. We both write and
+//! read them, because `tx-server` is also a client of its databases.
 
 use super::fields::{Fields, put_format, put_list, put_message, put_string, put_value};
 use super::{Format, Message, Report, WireError, oid};
 use bytes::{BufMut, BytesMut};
 
-/// What a server sends. It borrows its texts and values from the [`Message`], or from the one who builds it.
+/// A message from a server. It borrows its strings and values, such as from a [`Message`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Reply<'a> {
-    /// 0: the client is known, and the session begins. Another number asks for a password: 3 for it as it is, 5 for its MD5,
-    /// 10 for SCRAM. The data of such a request is left out.
+    /// Code 0 means that the client is logged in. Other codes ask for a password: 3 in cleartext, 5
+    /// with MD5, and 10 with SCRAM. Any data after the code is left out.
     Authentication(u32),
-    /// What a client needs to cancel a query.
+    /// The key that the client needs to cancel a query.
     BackendKeyData {
-        /// The number of the connection.
+        /// The connection's process ID.
         process: u32,
-        /// The number that only this client learns.
+        /// A secret that only this client learns.
         secret: u32,
     },
-    /// A setting, at the beginning and when it changes.
+    /// A setting's name and value, sent at startup and whenever it changes.
     ParameterStatus(&'a str, &'a str),
-    /// The client asked for a newer version than this one (`3 << 16` is 3.0), or for these options, which the server does not
-    /// have.
+    /// The client asked for more than the server supports. This has the newest supported version
+    /// (`3 << 16` is 3.0) and the options that the server doesn't know.
     NegotiateProtocolVersion(u32, Vec<&'a str>),
-    /// The server waits for the next query.
+    /// The server is waiting for the next query.
     ReadyForQuery(Status),
     /// The columns of the rows that follow.
     RowDescription(Vec<Column<'a>>),
-    /// A row: a value for each column; `None` is `null`.
+    /// One value for each column, with `None` for `null`.
     DataRow(Vec<Option<&'a [u8]>>),
-    /// A statement is done. The text is its command tag, such as `UPDATE 1`.
+    /// A statement succeeded. The string is its command tag, such as `UPDATE 1`.
     CommandComplete(&'a str),
-    /// The query had no statement in it.
+    /// The query didn't contain a statement.
     EmptyQueryResponse,
-    /// A statement has failed, or the session ends.
+    /// A statement failed, or the session is ending.
     ErrorResponse(Report),
-    /// A warning, at any time.
+    /// A warning or notice, which can arrive at any time.
     NoticeResponse(Report),
-    /// `Parse` is done.
+    /// `Parse` succeeded.
     ParseComplete,
-    /// `Bind` is done.
+    /// `Bind` succeeded.
     BindComplete,
-    /// `Close` is done.
+    /// `Close` succeeded.
     CloseComplete,
-    /// The types of a statement's parameters.
+    /// The type OIDs of a statement's parameters.
     ParameterDescription(Vec<u32>),
-    /// The statement has no rows.
+    /// The response to `Describe` for a statement that doesn't return rows.
     NoData,
-    /// `Execute` has returned as many rows as it was asked for, and there are more.
+    /// `Execute` reached its row limit. Another `Execute` continues from there.
     PortalSuspended,
 }
 
-/// Whether the session has a transaction.
+/// A session's transaction status.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Status {
-    /// It has none.
+    /// Not in a transaction block.
     Idle,
-    /// It has one.
+    /// In a transaction block.
     InTransaction,
-    /// It has one that has failed, and takes no statement but its end.
+    /// In a failed transaction block, which rejects statements until it ends.
     Failed,
 }
 
-/// A column of a result.
+/// The description of a result column.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Column<'a> {
-    /// Its name.
+    /// The column's name.
     pub name: &'a str,
-    /// The number of its table; 0 if it is computed.
+    /// The OID of its table, or 0 if it's computed.
     pub table: u32,
-    /// Its place in the table, from 1; 0 if it is computed.
+    /// Its position in the table, counting from 1, or 0 if it's computed.
     pub place: u16,
-    /// The number of its type ([`oid`]).
+    /// The [`oid`] of its type.
     pub oid: u32,
-    /// The length of a value in binary; -1 if it varies.
+    /// The type's size in bytes, which is negative if it varies.
     pub size: i16,
-    /// More about the type, such as the length of a `varchar`; -1 for nothing.
+    /// The type modifier, such as the length of a `varchar`, or -1 if there isn't one.
     pub modifier: i32,
-    /// How the values are written.
+    /// How the values are encoded.
     pub format: Format,
 }
 
 impl<'a> Column<'a> {
-    /// A computed column.
+    /// Describes a computed column, which doesn't belong to a table.
     pub fn new(name: &'a str, oid: u32, format: Format) -> Column<'a> {
         Column {
             name,
@@ -118,7 +119,7 @@ impl<'a> Column<'a> {
 }
 
 impl<'a> Reply<'a> {
-    /// Reads a server's message; `None` if it has another type than the ones above.
+    /// Decodes a server's message, or returns `None` if its type isn't one of the variants.
     pub fn read(message: &'a Message) -> Result<Option<Reply<'a>>, WireError> {
         let mut fields = Fields(message.body());
         let reply = match message.kind() {
@@ -169,7 +170,7 @@ impl<'a> Reply<'a> {
         Ok(Some(reply))
     }
 
-    /// Adds the message's bytes to `out`.
+    /// Appends the encoded message to `out`.
     pub fn write(&self, out: &mut BytesMut) {
         put_message(out, self.kind(), |out| match self {
             Reply::Authentication(code) => out.put_u32(*code),

@@ -1,4 +1,8 @@
-//! [`Report`]: an error or a notice.
+//! The body of PostgreSQL's `ErrorResponse` and `NoticeResponse`, which is also the error type that
+//! both servers use for SQL.
+//!
+//! It's a list of strings, each tagged with a letter. We keep all the fields, so that a database's
+//! error can be passed on intact.
 
 use super::WireError;
 use super::fields::{Fields, put_string};
@@ -13,29 +17,29 @@ const MESSAGE: u8 = b'M';
 const DETAIL: u8 = b'D';
 const HINT: u8 = b'H';
 
-/// An error or a notice: a severity, an SQLSTATE, a message, and perhaps more fields.
+/// An error or a notice. It has a severity, a SQLSTATE, a message, and optionally more fields.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Report {
     fields: Vec<(u8, String)>,
 }
 
 impl Report {
-    /// An error that ends a statement: severity `ERROR`.
+    /// Creates an `ERROR`, which fails the current statement.
     pub fn error(sqlstate: &str, message: impl Into<String>) -> Report {
         Report::new("ERROR", sqlstate, message.into())
     }
 
-    /// An error that ends the session: severity `FATAL`.
+    /// Creates a `FATAL` error, which ends the session.
     pub fn fatal(sqlstate: &str, message: impl Into<String>) -> Report {
         Report::new("FATAL", sqlstate, message.into())
     }
 
-    /// Something that a client may want to know: severity `WARNING`.
+    /// Creates a `WARNING`, which doesn't fail anything.
     pub fn warning(sqlstate: &str, message: impl Into<String>) -> Report {
         Report::new("WARNING", sqlstate, message.into())
     }
 
-    /// Something that a client may ignore: severity `NOTICE`.
+    /// Creates a `NOTICE`, which is purely informational.
     pub fn notice(sqlstate: &str, message: impl Into<String>) -> Report {
         Report::new("NOTICE", sqlstate, message.into())
     }
@@ -50,43 +54,43 @@ impl Report {
         Report { fields }
     }
 
-    /// The same with more about the error itself.
+    /// Adds details about the problem.
     pub fn detail(self, text: impl Into<String>) -> Report {
         self.with(DETAIL, text)
     }
 
-    /// The same with what to do about it.
+    /// Adds advice on what to do about the problem.
     pub fn hint(self, text: impl Into<String>) -> Report {
         self.with(HINT, text)
     }
 
-    /// The same with one more field: `b't'` is the table, `b'n'` the constraint.
+    /// Adds any field, such as `b't'` for the table or `b'n'` for the constraint.
     pub fn with(mut self, letter: u8, text: impl Into<String>) -> Report {
         self.fields.push((letter, text.into()));
         self
     }
 
-    /// The SQLSTATE: five characters.
+    /// Returns the five-character error code.
     pub fn sqlstate(&self) -> &str {
         self.get(CODE).unwrap_or_default()
     }
 
-    /// The message.
+    /// Returns the primary message.
     pub fn message(&self) -> &str {
         self.get(MESSAGE).unwrap_or_default()
     }
 
-    /// `ERROR`, `FATAL`, `WARNING`, …, perhaps in another language.
+    /// Returns the severity, such as `ERROR`. A database may have translated it.
     pub fn severity(&self) -> &str {
         self.get(SEVERITY).unwrap_or_default()
     }
 
-    /// Whether it ends the session.
+    /// Returns true if this error ends the session.
     pub fn is_fatal(&self) -> bool {
         matches!(self.get(UNTRANSLATED_SEVERITY), Some("FATAL" | "PANIC"))
     }
 
-    /// The field with this letter.
+    /// Returns the field with this letter, if there is one.
     pub fn get(&self, letter: u8) -> Option<&str> {
         self.fields
             .iter()

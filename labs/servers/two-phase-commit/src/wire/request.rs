@@ -1,69 +1,70 @@
-//! [`Request`]: what a client sends when its session has begun.
+//! The messages that a client sends once its session has started. We both read and write them,
+//! because `tx-server` is also a client of its databases.
 
 use super::fields::{Fields, put_format, put_list, put_message, put_string, put_value};
 use super::{Format, Message, WireError};
 use bytes::{BufMut, BytesMut};
 
-/// What a client sends. It borrows its texts and values from the [`Message`].
+/// A message from a client. It borrows its strings and values from the [`Message`].
 ///
-/// `Query` is the simple protocol. `Parse` to `Flush` are the extended one: a server that has answered one of them with an
-/// error ignores all that follow, up to the next `Sync`.
+/// `Query` makes up the simple protocol, and `Parse` through `Flush` make up the extended one.
+/// After an error in the extended protocol, a server ignores all messages until the next `Sync`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Request<'a> {
     /// Runs these statements, which are separated by `;`.
     Query(&'a str),
     /// Prepares a statement.
     Parse {
-        /// Its name; the unnamed statement is `""`, and the next one replaces it.
+        /// The statement's name. `""` is the unnamed statement, which the next one replaces.
         name: &'a str,
-        /// Its text, with `$1`, `$2`, … for parameters.
+        /// The SQL, with `$1`, `$2` and so on for parameters.
         sql: &'a str,
-        /// The types of the first parameters ([`super::oid`]); 0 leaves one to the server.
+        /// The type OIDs of the first parameters. The server infers those that are 0 or missing.
         types: Vec<u32>,
     },
-    /// Makes a portal: a prepared statement with the values of its parameters.
+    /// Creates a portal, which is a prepared statement with values for its parameters.
     Bind {
-        /// The portal's name; the unnamed one is `""`.
+        /// The portal's name, or `""` for the unnamed portal.
         portal: &'a str,
         /// The prepared statement's name.
         statement: &'a str,
-        /// The formats of the values, see [`Format::of`].
+        /// The formats of the parameters. See [`Format::of`].
         formats: Vec<Format>,
-        /// The values; `None` is `null`.
+        /// The parameters' values, with `None` for `null`.
         values: Vec<Option<&'a [u8]>>,
-        /// The formats that the results must have, see [`Format::of`].
+        /// The formats that the client wants for the result columns.
         results: Vec<Format>,
     },
     /// Asks for the types of parameters and results.
     Describe(Target<'a>),
     /// Runs a portal.
     Execute {
-        /// Its name.
+        /// The portal's name.
         portal: &'a str,
-        /// The most rows that it may return; 0 for all.
+        /// The maximum number of rows to return, or 0 for no limit.
         rows: u32,
     },
-    /// Forgets a prepared statement or a portal.
+    /// Deletes a prepared statement or a portal.
     Close(Target<'a>),
-    /// The end of a series of messages. Answered with `ReadyForQuery`.
+    /// Ends a series of messages. The server responds with `ReadyForQuery`.
     Sync,
-    /// Asks for the answers that the server has not sent yet.
+    /// Asks the server to send any responses that it has buffered.
     Flush,
-    /// The end of the session.
+    /// Ends the session.
     Terminate,
 }
 
-/// A prepared statement or a portal, by name.
+/// What a `Describe` or `Close` refers to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Target<'a> {
-    /// A prepared statement.
+    /// The prepared statement with this name.
     Statement(&'a str),
-    /// A portal.
+    /// The portal with this name.
     Portal(&'a str),
 }
 
 impl<'a> Request<'a> {
-    /// Reads a client's message; `None` if it has another type than the ones above.
+    /// Decodes a client's message, or returns `None` if its type isn't one of the variants.
     pub fn read(message: &'a Message) -> Result<Option<Request<'a>>, WireError> {
         let mut fields = Fields(message.body());
         let request = match message.kind() {
@@ -96,7 +97,7 @@ impl<'a> Request<'a> {
         Ok(Some(request))
     }
 
-    /// Adds the message's bytes to `out`.
+    /// Appends the encoded message to `out`.
     pub fn write(&self, out: &mut BytesMut) {
         put_message(out, self.kind(), |out| match self {
             Request::Query(sql) => put_string(out, sql),

@@ -1,4 +1,7 @@
-//! Expressions, from the operator that binds least to the one that binds most.
+//! Parses expressions by recursive descent, with one method for each level of precedence.
+//!
+//! From the loosest to the tightest, the levels are `or`, `and`, `not`, comparisons, `+` and `-`,
+//! `*`, unary minus, and `::`.
 
 use super::parser::Parser;
 use super::{Expr, Op};
@@ -15,7 +18,7 @@ const BARE_FUNCTIONS: [&str; 5] = [
     "current_schema",
 ];
 
-/// The types that a value can be cast to, by all their names.
+/// Every name of the types that we can cast to.
 const TYPES: [(&str, u32); 16] = [
     ("bigint", oid::INT8),
     ("int8", oid::INT8),
@@ -36,6 +39,8 @@ const TYPES: [(&str, u32); 16] = [
 ];
 
 impl Parser<'_> {
+    /// Parses a top-level expression. Nested ones start at `or`, so that they count toward the same
+    /// complexity limit.
     pub fn expression(&mut self) -> Result<Expr, Report> {
         self.complexity = 0;
         self.or()
@@ -89,7 +94,7 @@ impl Parser<'_> {
         self.binary(op, left, right)
     }
 
-    /// `is null`, `in`, `between` and `like`, each with `not` too. `size` is the number of operators in `left`.
+    /// Parses an optional `is null`, `in`, `between` or `like` after `left`, or its negation.
     fn predicate(&mut self, left: Expr, left_complexity: u32) -> Result<Expr, Report> {
         if self.eat_words("is") {
             let is_negated = self.eat_words("not");
@@ -104,7 +109,7 @@ impl Parser<'_> {
             self.expect_symbol(")")?;
             Ok(negate_if(is_negated, Expr::In(Box::new(left), list)))
         } else if self.eat_words("between") {
-            // The result contains `left` twice.
+            // This expands to two comparisons, so `left` counts twice.
             self.complexity += left_complexity;
             let lower = self.sum()?;
             let lower = self.binary(Op::GreaterOrEqual, left.clone(), lower)?;
@@ -173,6 +178,7 @@ impl Parser<'_> {
         Err(self.unsupported(&format!("type {name}")))
     }
 
+    /// Parses a literal, a parameter, a column, a function call or a parenthesized expression.
     fn primary(&mut self) -> Result<Expr, Report> {
         let name = match self.peek().clone() {
             Token::Word(word) => word,
@@ -221,7 +227,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `cast(value as type)`, behind its first word.
+    /// Parses the rest of `cast(value as type)`, after `cast`.
     fn cast_call(&mut self) -> Result<Expr, Report> {
         self.expect_symbol("(")?;
         self.count_nesting()?;
@@ -232,7 +238,7 @@ impl Parser<'_> {
         Ok(Expr::Cast(Box::new(value), oid))
     }
 
-    /// A function's arguments, behind the parenthesis.
+    /// Parses a function's arguments, after the opening parenthesis.
     fn call(&mut self, name: String) -> Result<Expr, Report> {
         self.count_nesting()?;
         if self.eat_symbol(")") {
@@ -247,7 +253,7 @@ impl Parser<'_> {
         Ok(Expr::Call(name, arguments))
     }
 
-    /// `column`, `table.column` or `schema.table.column`, behind the first name.
+    /// Parses the rest of `column`, `table.column` or `schema.table.column`. The schema is ignored.
     fn column(&mut self, first: String) -> Result<Expr, Report> {
         let mut table = None;
         let mut name = first;

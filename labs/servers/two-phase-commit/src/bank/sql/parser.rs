@@ -1,26 +1,28 @@
-//! [`Parser`]: the tokens that are left, and how a statement takes them.
+//! The parser's cursor over the tokens. The grammar itself is in the neighboring modules.
+//!
+//! An `eat_…` method consumes its tokens if they come next, and returns whether it did. An
+//! `expect_…` method fails with a syntax error instead.
 
 use super::Table;
 use crate::sql::{Spot, Token, error_at, tokens};
 use crate::wire::Report;
 
-/// Operators in one expression, a pair of parentheses counting for [`NESTING_COST`]. More could overflow the stack.
+/// The limit on the number of operators in one expression. More could overflow the stack.
 const MAX_COMPLEXITY: u32 = 500;
-/// See [`MAX_COMPLEXITY`].
+/// How many operators one level of recursion, such as a pair of parentheses, counts as.
 const NESTING_COST: u32 = 10;
 
-/// What is left of a text.
 pub(super) struct Parser<'a> {
     sql: &'a str,
     tokens: Vec<Spot>,
     next: usize,
-    /// Of the present expression: see [`MAX_COMPLEXITY`].
+    /// How much of [`MAX_COMPLEXITY`] the current expression has used.
     pub complexity: u32,
-    /// How many queries the present one is in.
     pub subquery_depth: u32,
 }
 
 impl<'a> Parser<'a> {
+    /// Tokenizes `sql`. Fails if any token is malformed or unsupported.
     pub fn new(sql: &'a str) -> Result<Parser<'a>, Report> {
         let spots = tokens(sql, false)?;
         spots
@@ -35,7 +37,6 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// The next token.
     pub fn peek(&self) -> &Token {
         self.peek_at(0)
     }
@@ -50,14 +51,14 @@ impl<'a> Parser<'a> {
         *self.peek() == Token::End
     }
 
-    /// Takes the next token, whatever it is.
+    /// Consumes and returns the next token.
     pub fn advance(&mut self) -> Token {
         let token = self.peek().clone();
         self.next += 1;
         token
     }
 
-    /// Takes these words, separated by one space, if they are next.
+    /// Consumes a sequence of lowercase keywords, such as `"order by"`, if all of them come next.
     pub fn eat_words(&mut self, words: &str) -> bool {
         let is_next = |(ahead, word): (usize, &str)| match self.peek_at(ahead) {
             Token::Word(next) => next == word,
@@ -70,7 +71,6 @@ impl<'a> Parser<'a> {
         found
     }
 
-    /// Takes this symbol if it is next.
     pub fn eat_symbol(&mut self, symbol: &str) -> bool {
         let found = matches!(self.peek(), Token::Symbol(next) if *next == symbol);
         self.next += usize::from(found);
@@ -89,7 +89,7 @@ impl<'a> Parser<'a> {
             .ok_or_else(|| self.syntax_error())
     }
 
-    /// A name.
+    /// Parses an identifier, which may be quoted.
     pub fn name(&mut self) -> Result<String, Report> {
         match self.peek().clone() {
             Token::Word(name) | Token::Quoted(name) => {
@@ -100,7 +100,6 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// A literal in single quotes.
     pub fn string_literal(&mut self) -> Result<String, Report> {
         match self.peek().clone() {
             Token::Text(text) => {
@@ -111,7 +110,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// One or more things, with commas between them.
+    /// Parses one or more items that are separated by commas.
     pub fn list<T>(
         &mut self,
         mut parse_item: impl FnMut(&mut Self) -> Result<T, Report>,
@@ -123,7 +122,7 @@ impl<'a> Parser<'a> {
         Ok(items)
     }
 
-    /// `name` or `schema.name`.
+    /// Parses `name` or `schema.name`.
     pub fn table(&mut self) -> Result<Table, Report> {
         let mut table = Table {
             name: self.name()?,
@@ -152,7 +151,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The next token does not belong here.
+    /// Returns a syntax error that points at the next token.
     pub fn syntax_error(&self) -> Report {
         let spot = self
             .tokens
@@ -168,13 +167,13 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// PostgreSQL knows this, and this server does not.
+    /// Returns the error for a feature that PostgreSQL has, but we don't.
     pub fn unsupported(&self, what: &str) -> Report {
         Report::error("0A000", format!("bank-server has no {what}"))
     }
 }
 
-/// Refuses a token that only PostgreSQL knows.
+/// Rejects tokens that are valid in PostgreSQL but not here, such as `||`, `1.5` and `E'\x41'`.
 fn check_supported(sql: &str, spot: &Spot) -> Result<(), Report> {
     let source = &sql[spot.from..spot.to];
     let is_unsupported_escape = |rest: &str| rest.starts_with(|c| "bfxuU01234567".contains(c));

@@ -1,13 +1,16 @@
-//! `select`, `insert`, `update`, `delete`, `truncate`.
+//! Parses the statements that read or change rows: `select`, `insert`, `update`, `delete` and
+//! `truncate`.
+//!
+//! We also recognize common clauses that we don't implement, such as `group by`, so that the client
+//! learns what's missing instead of getting a syntax error.
 
 use super::parser::Parser;
 use super::{Action, Change, Expr, Item, Lock, Select, Source, Table};
 use crate::sql::Token;
 use crate::wire::Report;
 
-/// How many queries may stand in each other.
 const MAX_SUBQUERY_DEPTH: u32 = 10;
-/// Words that can follow a table or an expression, and so are no name for it.
+/// Keywords that can follow a table or an expression, and must not be mistaken for its alias.
 const CLAUSE_KEYWORDS: [&str; 13] = [
     "where",
     "order",
@@ -25,7 +28,7 @@ const CLAUSE_KEYWORDS: [&str; 13] = [
 ];
 
 impl Parser<'_> {
-    /// A `select`, behind its first word.
+    /// Parses the rest of a `select`, after the keyword.
     pub fn select(&mut self) -> Result<Select, Report> {
         if self.eat_words("distinct") {
             return Err(self.unsupported("DISTINCT"));
@@ -72,6 +75,7 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses a select list or a `returning` clause.
     fn items(&mut self) -> Result<Vec<Item>, Report> {
         self.list(|parser| {
             if parser.eat_symbol("*") {
@@ -87,7 +91,7 @@ impl Parser<'_> {
         })
     }
 
-    /// A name without `as`.
+    /// Parses an optional alias that doesn't have `as` in front of it.
     fn bare_alias(&mut self) -> Option<String> {
         match self.peek() {
             Token::Word(word) if !CLAUSE_KEYWORDS.contains(&word.as_str()) => self.name().ok(),
@@ -96,6 +100,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses the table or subquery after `from`.
     fn source(&mut self) -> Result<Source, Report> {
         let source = if self.eat_symbol("(") {
             self.subquery_depth += 1;
@@ -119,7 +124,6 @@ impl Parser<'_> {
         }
     }
 
-    /// A table, with the name that the statement gives it.
     fn aliased_table(&mut self) -> Result<Table, Report> {
         let mut table = self.table()?;
         table.alias = if self.eat_words("as") {
@@ -138,6 +142,8 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses an optional locking clause. PostgreSQL's two weaker locks are treated as `for share`
+    /// and `for update`.
     fn lock(&mut self) -> Result<Lock, Report> {
         if !self.eat_words("for") {
             return Ok(Lock::No);
@@ -158,7 +164,7 @@ impl Parser<'_> {
         Ok(if share { Lock::Share } else { Lock::Update })
     }
 
-    /// `insert`, `update`, `delete` or `truncate`, from its first word on.
+    /// Parses an entire `insert`, `update`, `delete` or `truncate`.
     pub fn change(&mut self) -> Result<Change, Report> {
         let (table, action) = if self.eat_words("insert into") {
             let table = self.table()?;
@@ -197,7 +203,7 @@ impl Parser<'_> {
         })
     }
 
-    /// The rest of an `insert`, behind the table.
+    /// Parses the rest of an `insert`, after the table's name.
     fn insert(&mut self) -> Result<Action, Report> {
         let columns = if self.eat_symbol("(") {
             let columns = self.list(Self::name)?;

@@ -1,4 +1,5 @@
-//! Any statement by its first word; those about transactions and settings.
+//! The top level of the grammar, which chooses a statement by its first word. It also parses the
+//! statements about transactions and settings. Those about rows are in `rows.rs`.
 
 use super::parser::Parser;
 use super::{Modes, Statement, Table};
@@ -6,6 +7,7 @@ use crate::sql::{COMMANDS, Token, is_in};
 use crate::wire::Report;
 
 impl Parser<'_> {
+    /// Parses one statement, without the semicolon after it.
     pub fn statement(&mut self) -> Result<Statement, Report> {
         let Token::Word(first) = self.peek().clone() else {
             return Err(self.syntax_error());
@@ -42,6 +44,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses a statement that starts, prepares or ends a transaction.
     fn transaction(&mut self) -> Result<Statement, Report> {
         if self.eat_words("start transaction") {
             return Ok(Statement::Start(self.modes()?));
@@ -84,13 +87,14 @@ impl Parser<'_> {
         })
     }
 
-    /// The words that say nothing.
+    /// Skips the optional word in statements such as `begin work` and `commit transaction`.
     fn skip_noise_word(&mut self) {
         if !self.eat_words("work") {
             self.eat_words("transaction");
         }
     }
 
+    /// Parses zero or more transaction modes. The commas between them are optional.
     fn modes(&mut self) -> Result<Modes, Report> {
         let mut modes = Modes::default();
         loop {
@@ -111,6 +115,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Parses `show`, `reset` or `set`.
     fn setting(&mut self) -> Result<Statement, Report> {
         if self.eat_words("show") {
             return Ok(Statement::Show(self.setting_name()?));
@@ -126,6 +131,7 @@ impl Parser<'_> {
                 return Ok(Statement::SetTransaction(self.modes()?));
             }
             if self.eat_words("session characteristics as transaction") {
+                // We can't change the defaults, so we only accept this if it's a no-op.
                 let modes = self.modes()?;
                 return if !modes.repeatable && modes.read_only != Some(true) {
                     Ok(Statement::SetTransaction(Modes::default()))
@@ -174,7 +180,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `create schema` or `create table`: the server has one of each, so what it should be like is not read.
+    /// Parses `create schema` or `create table`. Ours are fixed, so this skips the definition.
     fn create(&mut self) -> Result<Statement, Report> {
         self.expect_words("create")?;
         let is_schema = self.eat_words("schema");

@@ -1,4 +1,5 @@
-//! The password of a participant that asks for one.
+//! Logs in to a database that asks for a password. We support cleartext, MD5 and SCRAM-SHA-256
+//! without channel binding.
 
 use super::Link;
 use crate::wire::{Message, Reply, Report};
@@ -14,7 +15,7 @@ const SASL_CONTINUE: u32 = 11;
 const SASL_FINAL: u32 = 12;
 
 impl Link {
-    /// Answers a request for the password.
+    /// Responds to an `Authentication` message whose code is `kind`.
     pub(super) async fn authenticate(
         &mut self,
         kind: u32,
@@ -41,9 +42,11 @@ impl Link {
         }
     }
 
+    /// Runs the SCRAM exchange, until we've verified the server's final message.
     async fn scram(&mut self, password: &str) -> Result<(), Report> {
         let mut scram = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
 
+        // The initial response has the mechanism's name, followed by its length-prefixed data.
         let mut initial = SCRAM_SHA_256.as_bytes().to_vec();
         initial.push(0);
         initial.put_u32(scram.message().len() as u32);
@@ -73,7 +76,7 @@ impl Link {
         }
     }
 
-    /// Sends a password message; as a text it ends with a zero byte.
+    /// Sends a `p` message, which carries both passwords and SASL responses.
     async fn send_password_message(
         &mut self,
         data: &[u8],

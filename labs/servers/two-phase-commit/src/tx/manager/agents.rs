@@ -1,4 +1,8 @@
-//! The connections on which drivers ask their databases.
+//! Runs the drivers' queries on real database connections.
+//!
+//! A query for a transaction that's being committed goes to the connection that its session lent
+//! us, which a [`Loan`] serves. Every other query goes to the driver's own connection, in
+//! [`serve_driver`].
 
 use super::super::link::{Answer, Link};
 use super::super::participant::Participant;
@@ -14,29 +18,32 @@ use std::rc::Rc;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// What PostgreSQL answers `PREPARE TRANSACTION` if the transaction is prepared. Otherwise the tag can be `ROLLBACK`.
+/// The command tag of a successful `PREPARE TRANSACTION`. The command can also end without an
+/// error, but with the tag `ROLLBACK`.
 const PREPARED_TAG: &str = "PREPARE TRANSACTION";
-/// SQLSTATE: there is no such connection.
+/// The SQLSTATE for a connection that doesn't exist.
 const NO_CONNECTION: &str = "08003";
-/// SQLSTATE: the role lacks a privilege.
+/// The SQLSTATE for a role that's missing a privilege.
 const INSUFFICIENT_PRIVILEGE: &str = "42501";
-/// How long a database may take for an answer on its driver's own connection. After that, the driver asks again on a new one.
+/// How long a query may take on a driver's own connection. After that, the driver retries on a new
+/// one.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Can be awaited until all its subscribers are dropped.
+/// A wait group: `closed()` completes once every subscriber has been dropped.
 pub(super) type Gate = tokio::sync::watch::Sender<()>;
 
-/// Who asks the databases for the drivers: for a transaction that is being committed, the connection that its session has
-/// lent; for all else, the driver's own.
+/// Routes each query from a driver to the queue of the right connection.
 pub(super) struct Agents {
     owner: String,
     addresses: Vec<Addr>,
+    /// The queues of the lent connections, by transaction and participant.
     lent: RefCell<BTreeMap<(Gid, usize), Rc<Queue>>>,
     driver_queues: Vec<Rc<Queue>>,
 }
 
 impl Agents {
-    /// For participants with these numbers. What comes back is for [`serve_driver`], for each participant.
+    /// Creates the router for the drivers at `addresses`. Also returns a queue for each of them, to
+    /// pass to [`serve_driver`].
     pub fn new(owner: String, addresses: Vec<Addr>) -> (Agents, Vec<Rc<Queue>>) {
         let queues: Vec<Rc<Queue>> = addresses.iter().map(|_| Rc::default()).collect();
         let agents = Agents {
@@ -48,7 +55,7 @@ impl Agents {
         (agents, queues)
     }
 
-    /// The way from a driver to its database.
+    /// Returns the route from a driver to its database.
     pub fn route(self: &Rc<Self>, index: usize) -> (Addr, Route<Driver>) {
         let agents = Rc::clone(self);
         let route = move |msg| {
@@ -73,7 +80,7 @@ impl Agents {
             .push((session, query));
     }
 
-    /// From now on `gid` is worked on by whoever reads from this.
+    /// Redirects a participant's queries for `gid` to the returned loan, until it's dropped.
     pub fn lend(self: &Rc<Self>, gid: Gid, index: usize) -> Loan {
         let queue = Rc::<Queue>::default();
         self.lent
@@ -88,7 +95,7 @@ impl Agents {
     }
 }
 
-/// A session's connection while its transaction is committed.
+/// The claim on one participant's queries for a transaction that's being committed.
 pub(super) struct Loan {
     agents: Rc<Agents>,
     gid: Gid,
@@ -103,20 +110,21 @@ impl Drop for Loan {
     }
 }
 
-/// What has become of a transaction at one participant.
+/// The result of a [`Loan`]: the connection, and what happened to the transaction on it.
 pub(super) struct Returned {
     pub index: usize,
     /// `None` if the connection is lost.
     pub link: Option<Link>,
-    /// Why it could not be prepared.
     pub prepare_error: Option<Report>,
-    /// Whether the participant has carried out the decision, or has no part in it.
+    /// Whether the database has confirmed the commit or rollback.
     pub has_ended: bool,
 }
 
 impl Loan {
-    /// Asks the database for the driver until the transaction has ended there. A database that may only have locked rows
-    /// commits when the `writers` have ended, so that its locks hold until their changes are visible.
+    /// Runs the driver's queries on `link` until the transaction has ended there.
+    ///
+    /// If the transaction may only have locked rows in this database, it doesn't commit until the
+    /// `writers` have finished. That keeps its locks in place until their changes are visible.
     pub async fn serve(self, mut link: Link, driver: Shell<Driver>, writers: Gate) -> Returned {
         let writer_guard = link.has_written.then(|| writers.subscribe());
         let mut returned = Returned {
@@ -160,8 +168,8 @@ impl Loan {
     }
 }
 
-/// Asks a database for its driver on a connection that no session has lent: after a crash, and to look for what a crash has
-/// left. The connection is opened when it is needed.
+/// Runs queries on the driver's own connection, to find and resolve transactions that no longer
+/// have a session. The connection is opened on demand.
 pub(super) async fn serve_driver(
     participant: Rc<Participant>,
     driver: Shell<Driver>,
@@ -175,14 +183,15 @@ pub(super) async fn serve_driver(
                 let response = execute_with_timeout(&participant, &mut link, &query).await;
                 to_sql_result(&query, response)
             }
-            // The transaction's own connection is gone, so the database has rolled back what is not prepared.
+            // The transaction's connection is gone, so the database has already rolled back any
+            // unprepared work.
             (Query::Rollback, _) => SqlResult::Tag("ROLLBACK".into()),
             _ => SqlResult::Error(NO_CONNECTION.into()),
         };
         let is_lost = result == SqlResult::Lost;
         deliver(&driver, &queue, (session, query), result);
 
-        // All that waits would wait for the same: the driver asks again.
+        // The queued queries would run into the same problem. Fail them, and let the driver retry.
         while is_lost && let Some(next) = queue.pop() {
             deliver(&driver, &queue, next, SqlResult::Lost);
         }
@@ -197,7 +206,8 @@ fn deliver(driver: &Shell<Driver>, queue: &Queue, job: Job, result: SqlResult) {
     driver.deliver(DATABASE, Msg::Result(session, query, result));
 }
 
-/// Asks on the driver's own connection. After an outer error there is none: the next question opens a new one.
+/// Runs a query on the driver's own connection. After an outer error, the connection is dropped, so
+/// the next query opens a new one.
 async fn execute_with_timeout(
     participant: &Rc<Participant>,
     link: &mut Option<Link>,
@@ -229,8 +239,10 @@ async fn ensure_connected<'l>(
     }
 }
 
-/// Sends a driver's query. PostgreSQL lets only the role that has prepared a transaction end it, and a client may have used
-/// `set role`. Then the connection takes that role for one command.
+/// Runs a driver's query.
+///
+/// PostgreSQL only lets the role that prepared a transaction end it, and the client may have used
+/// `set role`. If we're denied, we therefore switch to that role and try once more.
 async fn execute(link: &mut Link, query: &Query) -> Result<Result<Answer, Report>, Report> {
     let response = link.ask(&to_sql(query)).await?;
     let name = match (query, &response) {
@@ -252,14 +264,15 @@ async fn execute(link: &mut Link, query: &Query) -> Result<Result<Answer, Report
     Ok(response)
 }
 
-/// The names have no quotes in them: see [`dist_commit::name_of`].
+/// Formats a query as SQL. The names from [`dist_commit::name_of`] don't contain quotes, so they
+/// don't need escaping.
 fn to_sql(query: &Query) -> String {
     match query {
         Query::Prepare(name) => format!("PREPARE TRANSACTION '{name}'"),
         Query::CommitPrepared(name) => format!("COMMIT PREPARED '{name}'"),
         Query::RollbackPrepared(name) => format!("ROLLBACK PREPARED '{name}'"),
         Query::PreparedXacts => "SELECT gid FROM pg_prepared_xacts".into(),
-        // The client's statements have run, so a driver has none to send.
+        // The client's statements have already run, so a driver never has any to send.
         Query::Rollback | Query::Run(_) => "ROLLBACK".into(),
     }
 }

@@ -1,4 +1,7 @@
-//! The commit of one transaction.
+//! Runs two-phase commit for one transaction, on the connections that its session lends us.
+//!
+//! Each connection gets a task, a *branch*, that runs the driver's queries on it. We wait for the
+//! coordinator's decision, and then give the branches a few seconds to carry it out.
 
 use super::agents::{Gate, Returned};
 use super::{COORDINATOR, Manager};
@@ -12,24 +15,24 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// How long a client waits, behind the decision, for participants to carry it out.
+/// How long a client waits for the participants to carry out a decision.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How a transaction was decided.
+/// The outcome of [`Manager::commit`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Decided {
-    /// It is committed. These participants have not confirmed it yet; until then they show the old rows, and the new ones are
-    /// locked there.
+    /// The transaction committed. The listed participants haven't confirmed that yet. Until they
+    /// do, they show the old rows and keep them locked.
     Committed(Vec<usize>),
-    /// It is aborted, for this reason.
+    /// The transaction aborted, with this error for the client.
     Aborted(Report),
-    /// The coordinator has stopped. After its next start it knows the outcome.
+    /// The coordinator has stopped. It will know the outcome once it restarts.
     Unknown(ShellError),
 }
 
 impl Manager {
-    /// Commits `gid`, which has worked on these connections, at all of them or at none. The connections come back, as far as
-    /// they are not lost.
+    /// Commits `gid` on all of these connections, or on none. Each comes with its participant's
+    /// index. Returns the outcome, and the connections that are still usable.
     pub async fn commit(
         &self,
         gid: Gid,
@@ -42,7 +45,8 @@ impl Manager {
             let driver = &self.drivers[index];
             let loan = self.agents.lend(gid, index);
             branches.spawn_local(loan.serve(link, driver.clone(), writers.clone()));
-            // The client's statements have been carried out; this lets the driver know of the transaction.
+            // The client's statements have already run, so this empty step only introduces the
+            // transaction to the driver.
             let work = Request::Work {
                 step: 1,
                 statements: Vec::new(),
@@ -59,7 +63,7 @@ impl Manager {
                 returned.extend(branch);
             }
         };
-        // A connection that is still in use then is closed with its task.
+        // A connection that's still busy after the timeout is closed along with its task.
         let _ = timeout(CONFIRM_TIMEOUT, collect_rest).await;
 
         let has_ended = |index: &usize| {
@@ -85,7 +89,8 @@ impl Manager {
         (decided, links.collect())
     }
 
-    /// Waits for the coordinator's decision.
+    /// Asks the coordinator to commit, and waits for its decision. Branches that finish in the
+    /// meantime are moved to `returned`.
     async fn decide(
         &self,
         gid: Gid,
@@ -101,8 +106,8 @@ impl Manager {
             Asked::Waits(pending) => pending,
         };
 
-        // The coordinator's own requests wait for the decisions that it writes now. A participant may be asked twice, so the
-        // same ones go ahead.
+        // The coordinator's own prepare requests may be waiting for a sync of other decisions. It's
+        // safe to ask a participant twice, so we send copies ahead.
         for index in indexes {
             let prepare = Request::Prepare {
                 participants: participants.clone(),
@@ -125,18 +130,19 @@ impl Manager {
         }
 
         drop(pending);
-        // This participant will not vote any more. If the decision has fallen meanwhile, that is the answer.
+        // That participant will never vote. If the coordinator has already decided, this returns
+        // its decision.
         self.coordinator.call(Op::Abort(gid)).await
     }
 }
 
-/// Why a transaction was aborted: what a participant said, if one did.
+/// Returns the error for an aborted transaction, preferably the one from a participant.
 fn abort_reason(returned: &[Returned]) -> Report {
     let error = returned
         .iter()
         .find_map(|branch| branch.prepare_error.as_ref());
     let reason = match error {
-        // The session goes on: only the participant's connection has ended.
+        // Only the participant's connection ended, so this isn't fatal for the session.
         Some(lost) if lost.is_fatal() => lost.message(),
         Some(error) => return error.clone(),
         None => "a database did not say in time that it can commit",

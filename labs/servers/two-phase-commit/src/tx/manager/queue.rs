@@ -1,11 +1,12 @@
-//! [`Queue`]: the queries that wait for a connection to a database.
+//! A queue of the queries that are waiting for one database connection. A driver fills it, and the
+//! task that owns the connection drains it.
 
 use dist_commit::{Query, Session};
 use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
 use tokio::sync::Notify;
 
-/// A driver's question to its database.
+/// A driver's query, and the session that it's for.
 pub(super) type Job = (Session, Query);
 
 /// Holds each query at most once.
@@ -21,7 +22,7 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Adds a query, unless the same one is still open. In that case, one result serves both.
+    /// Adds a query, unless an identical one is unfinished. In that case, one result serves both.
     pub fn push(&self, job: Job) {
         if self.unfinished.borrow_mut().insert(job.clone()) {
             self.order.borrow_mut().push_back(job);
@@ -29,12 +30,12 @@ impl Queue {
         }
     }
 
-    /// The oldest query that nobody has taken. It stays open until [`Queue::close`].
+    /// Removes the oldest waiting query. Its duplicates are still dropped until [`Queue::finish`].
     pub fn pop(&self) -> Option<Job> {
         self.order.borrow_mut().pop_front()
     }
 
-    /// Like [`Queue::take`], but waits for a query.
+    /// Like [`Queue::pop`], but waits if the queue is empty.
     pub async fn next(&self) -> Job {
         loop {
             match self.pop() {
@@ -44,7 +45,7 @@ impl Queue {
         }
     }
 
-    /// The query has its result, so asking it again means something new.
+    /// Marks a query as done, so that the same query can be queued again.
     pub fn finish(&self, job: &Job) {
         self.unfinished.borrow_mut().remove(job);
     }

@@ -1,29 +1,34 @@
-//! The statements that the coordinator carries out. No database reads them, so they are checked here word by word.
+//! Parses the statements that the coordinator runs itself: `begin`, `commit`, `rollback`, `tx_id()`
+//! and `tx_outcome()`.
+//!
+//! No database ever sees them, so unlike the rest of the router, this module has to check their
+//! syntax in full.
 
 use crate::sql::{Statement, Tokens, exact_name, is_in};
 use crate::wire::Report;
 
-/// What the coordinator carries out.
+/// A statement that the coordinator runs itself.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Own {
-    /// `begin`, with its command tag and its modes, such as ` read only`.
+    /// `begin` or `start transaction`, with its command tag and its modes, such as `" read only"`.
     Begin(&'static str, String),
     /// The end of a transaction.
     End {
-        /// `commit`, and not `rollback`.
+        /// True for `commit`, and false for `rollback`.
         commits: bool,
-        /// `and chain`: the next transaction begins at once.
+        /// True for `and chain`, which starts the next transaction right away.
         chain: bool,
     },
-    /// `deallocate` of one of these statements.
+    /// `deallocate` for a prepared statement that only exists in the coordinator.
     Deallocate,
-    /// `select tx_id()`, with the name of the column.
+    /// `select tx_id()`, with the name of the result column.
     Id(String),
-    /// `select tx_outcome('ID')`, with the name of the column and the identifier; `None` if that is the parameter.
+    /// `select tx_outcome('ID')`, with the name of the result column and the ID. The ID is `None`
+    /// if it's passed as `$1`.
     Outcome(String, Option<String>),
 }
 
-/// The modes of a transaction.
+/// The transaction modes that may follow `begin`.
 const MODES: [&[&str]; 8] = [
     &["isolation", "level", "serializable"],
     &["isolation", "level", "repeatable", "read"],
@@ -35,7 +40,8 @@ const MODES: [&[&str]; 8] = [
     &["not", "deferrable"],
 ];
 
-/// What the coordinator does for the statement; `None` if the statement is for a database. `words` are its first tokens.
+/// Parses one of the coordinator's statements, or returns `None` if the statement is for a
+/// database. `words` are its first tokens.
 pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, Report> {
     let tokens = statement.tokens();
     let syntax_error = || Report::error("42601", format!("syntax error in \"{}\"", statement.text));
@@ -57,6 +63,7 @@ pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, R
             let hint = "To end a prepared transaction by hand, connect to its database.";
             Err(Report::error("0A000", message).hint(hint))
         }
+        // `words` may have been cut off, so we can't check the whole statement.
         (["begin" | "start", ..], _) if words.len() == super::MAX_HEAD_TOKENS => {
             Err(syntax_error())
         }
@@ -72,6 +79,7 @@ pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, R
                 parse_modes(rest).ok_or_else(syntax_error)?,
             )))
         }
+        // Savepoints are handled by the databases.
         (["rollback", ..], ["to", ..]) => Ok(None),
         (["commit" | "end" | "rollback" | "abort" | "start", ..], _) => match rest {
             _ if words[0] == "start" => Err(syntax_error()),
@@ -92,7 +100,8 @@ pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, R
     }
 }
 
-/// The modes, each behind a space; `None` if the words are no list of modes.
+/// Normalizes a list of modes to a string with a space before each one. Returns `None` if the list
+/// is invalid.
 fn parse_modes(mut words: &[&str]) -> Option<String> {
     let mut modes = String::new();
     while !words.is_empty() {
@@ -106,7 +115,7 @@ fn parse_modes(mut words: &[&str]) -> Option<String> {
     Some(modes)
 }
 
-/// `select tx_id()` and `select tx_outcome(…)`; `None` if the statement has another form.
+/// Parses `select tx_id()` or `select tx_outcome(…)`, with optional casts to text and an alias.
 fn parse_function(words: &[&str], tokens: Tokens<'_>) -> Option<Own> {
     let ["select", function, "(", rest @ ..] = words else {
         return None;

@@ -1,27 +1,38 @@
-//! Statements without the schema of a participant. The lists here say which ones are served; all others are refused.
+//! Routes the statements that don't name a participant's schema, with heuristics based on the word
+//! lists below. For example:
+//!
+//! | statement | where it runs |
+//! |---|---|
+//! | `select now()` | in the first database that we could reach |
+//! | `select * from public.notes` | in the first database |
+//! | `select nextval('bank_b.ids')` | in the database that the literal names |
+//! | `select * from pg_type where oid = 25` | in the database that the session used last |
+//! | `select * from pg_class`, `vacuum` | nowhere, because it would only cover one database |
 
 use super::{Effect, Fallback, Names, Place, Plan, Router, calls, qualifiers, unsupported};
 use crate::sql::{Tokens, is_in, name};
 use crate::wire::Report;
 
-/// Commands that need no schema at all. Without one, others such as `create role` or `vacuum` concern a whole database.
+/// The commands that don't need a schema. Without one, others such as `create role` or `vacuum`
+/// would affect a whole database.
 const SCHEMALESS_COMMANDS: &str = "( select with values table show explain declare prepare call do \
                                    copy insert update delete merge";
-/// Functions that are the same in each database.
+/// The functions that any database may evaluate.
 const PORTABLE_FUNCTIONS: &str =
     "cast current_database current_schema current_setting now version pg_sleep pg_typeof";
-/// The names with `pg_` that are no questions to the catalog of one database.
+/// The names that start with `pg_`, but don't query one database's catalog.
 const NON_CATALOG_NAMES: &str = "pg_catalog pg_temp pg_settings pg_sleep pg_typeof pg_size_pretty \
                                  pg_backend_pid pg_is_in_recovery pg_get_keywords";
-/// Drivers read these tables without a schema, to understand the columns of an answer.
+/// The catalogs that client drivers read without a schema, to interpret a result's columns.
 const DRIVER_CATALOGS: &str = "pg_type pg_am pg_opclass pg_collation";
-/// They take the name of an object in a literal or a parameter. The body of `do` is a literal too.
+/// These take an object's name in a literal or a parameter. The body of a `do` is a literal too.
 const TAKES_OBJECT_NAME: &str = "do nextval currval setval regclass regtype regproc regprocedure \
                                  regnamespace to_regclass to_regtype to_regproc to_regprocedure \
                                  to_regnamespace has_table_privilege has_schema_privilege";
-/// In a `do` without a schema, they would change one database or its session.
+/// In a `do` without a schema, these would change only one database or its session.
 const FORBIDDEN_IN_DO: &str = "create alter drop grant revoke set reset listen notify execute";
-/// With them, the rows of several servers are not the answer of one.
+/// The keywords that keep us from concatenating the rows of several servers, apart from one
+/// `select` and one `from`.
 const COMBINING_KEYWORDS: &str =
     "select from join distinct group having order limit offset fetch union intersect except";
 
@@ -35,7 +46,7 @@ impl Router {
         let uses_default_schema = qualifiers(tokens).any(|name| is_in(name, "public pg_temp"));
         let command = tokens.first();
 
-        // In `alter role app set app.tenant = 1`, the dot is part of a setting.
+        // In `alter role app set app.tenant = 1`, the dot belongs to a setting, not a schema.
         let is_global = |token| is_in(token, "database role user system");
         let has_schema =
             qualifiers(tokens).next().is_some() && !tokens.iter().nth(1).is_some_and(is_global);
@@ -72,6 +83,7 @@ impl Router {
             return Ok(Plan::at(index, false));
         };
 
+        // The schema may be in a literal, or in a parameter that we won't see until `Bind`.
         let literals: String = tokens.literals().map(|literal| literal + " ").collect();
         let is_parameter = |token: &str| token.starts_with('$') && !token.ends_with('$');
         let has_parameters = tokens.iter().any(is_parameter);
@@ -82,10 +94,12 @@ impl Router {
         }
     }
 
-    /// Where a statement goes that has these literals and parameters: to the database whose schema they name.
+    /// Routes a statement to the database whose schema appears in `values`, which are its literals
+    /// and parameters.
     ///
     /// # Errors
-    /// If they name several, or none that the statement can do without.
+    ///
+    /// Fails if they name several schemas, or if they name none and `fallback` doesn't allow that.
     pub fn by_values(
         &self,
         values: &[String],
@@ -104,7 +118,8 @@ impl Router {
         }
     }
 
-    /// `pg_prepared_xacts` of all servers: its rows, or their number.
+    /// Routes a query of `pg_prepared_xacts`. Across several servers, we can only list or count its
+    /// rows.
     fn route_prepared_xacts(&self, tokens: Tokens<'_>) -> Result<Plan, Report> {
         let words: Vec<&str> = tokens.iter().take(super::MAX_HEAD_TOKENS).collect();
         let counts = matches!(&words[..], ["select", "count", "(", "*", ")", rest @ ..]
@@ -142,12 +157,14 @@ fn find_catalog(tokens: Tokens<'_>) -> Option<&str> {
     Some(identifiers().find(is_table).unwrap_or(first))
 }
 
-/// `select set_config(…)` is a `set` with parameters. It runs in each database, so it must do nothing else.
+/// Routes `select set_config(…)`, the function form of `set`. It runs in every database, so the
+/// statement must not do anything else.
 pub(super) fn route_set_config(tokens: Tokens<'_>) -> Result<Plan, Report> {
     let does_nothing_else = tokens.first() == "select"
         && calls(tokens).all(|name| is_in(name, "set_config current_setting cast"))
         && qualifiers(tokens).all(|name| name == "pg_catalog");
 
+    // A last argument of `true` limits a setting to the transaction.
     let is_local = |window: &[&str; 3]| window[1..] == ["true", ")"];
     let settings = calls(tokens).filter(|name| *name == "set_config").count();
     let lasts = tokens.windows().filter(is_local).count() < settings;
@@ -159,12 +176,14 @@ pub(super) fn route_set_config(tokens: Tokens<'_>) -> Result<Plan, Report> {
     }
 }
 
-/// Whether this function takes or releases an advisory lock. All of these locks are in the first database.
+/// Returns true if this function takes or releases an advisory lock. We keep all of those in the
+/// first database.
 pub(super) fn is_advisory_lock(name: &str) -> bool {
     name.starts_with("pg_advisory_") || name.starts_with("pg_try_advisory_")
 }
 
-/// Whether three tokens select by the number of an object, which an earlier answer has given: `t.oid = $1`.
+/// Returns true for a condition such as `t.oid = $1`, which looks up an object that an earlier
+/// response referred to.
 fn is_oid_lookup([column, operator, value]: [&str; 3]) -> bool {
     let is_word = name(value) == Some(value);
     let is_value = !value.is_empty() && (!is_word || value == "any");

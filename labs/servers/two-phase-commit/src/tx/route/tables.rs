@@ -1,8 +1,19 @@
-//! Which schemas and which tables a statement names.
+//! Finds the schemas and tables in a statement without parsing it.
+//!
+//! We watch for keywords that are followed by a table, such as `from`, `join` and `into`, and track
+//! that state for each level of parentheses. For example:
+//!
+//! ```sql
+//! select extract(year from day) from bank_a.log, accounts
+//! ```
+//!
+//! The inner `from` doesn't belong to a query and `log` has a schema, so the only unqualified table
+//! is `accounts`.
 
 use crate::sql::{Tokens, is_in, name};
 
-/// The names in a statement that may be those of schemas: before a dot, or behind the word `schema`.
+/// Iterates over the names that might be schemas: those before a dot, and all those after the
+/// keyword `schema`.
 pub fn qualifiers(tokens: Tokens<'_>) -> impl Iterator<Item = &str> {
     let mut is_after_schema_keyword = false;
     tokens.windows().filter_map(move |[previous, token, next]| {
@@ -11,16 +22,17 @@ pub fn qualifiers(tokens: Tokens<'_>) -> impl Iterator<Item = &str> {
     })
 }
 
-/// What a pair of brackets, or the whole statement, is about.
+/// The scanner's state at one level of parentheses.
 #[derive(Clone, Copy, Default)]
 struct Level {
-    /// A `from` here is followed by tables. In `extract(year from day)` it is not.
+    /// Whether a `from` at this level is followed by tables.
     from_lists_tables: bool,
-    /// The next name is a table's.
+    /// Whether the next name is a table.
     expects_table: bool,
-    /// And so is the one behind the next comma.
+    /// Whether another table follows the next comma.
     is_list: bool,
-    /// The table is written to, so a bracket behind its name lists columns. Elsewhere the name is a function's.
+    /// Whether the table is being written to. If so, `name (…)` is a table with a list of columns,
+    /// and otherwise it's a function call.
     is_target: bool,
 }
 
@@ -32,8 +44,8 @@ impl Level {
     }
 }
 
-/// The first table that the statement names without a schema. PostgreSQL's own tables (`pg_…`) need none, and neither do the
-/// names that `with` gives.
+/// Returns the first table that the statement names without a schema. System tables (`pg_…`) and
+/// names that `with` defines don't count.
 pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
     let mut outer = Vec::new();
     let mut level = Level::default();
@@ -49,7 +61,7 @@ pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
             }
             (")" | "]", _) => level = outer.pop().unwrap_or_default(),
             (",", _) => level.expects_table = level.is_list,
-            // Behind it, `select` is a privilege, and `from` is followed by roles.
+            // After `revoke`, `select` is a privilege, and `from` is followed by roles.
             ("revoke", _) => return None,
             (_, Some(name)) => {
                 let is_name = !apply_keyword(command, index, window, &mut level);
@@ -64,11 +76,12 @@ pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
     None
 }
 
-/// Behind them no further table comes in the same list.
+/// The keywords that end a list of tables.
 const LIST_TERMINATORS: &str = "where group order having limit offset fetch window union intersect \
                                 except set values returning for when";
 
-/// Takes note of a keyword that tables follow, or that ends their list. False if it is none of these, and so perhaps a name.
+/// Updates `level` if `token` is a keyword that starts or ends a list of tables. Returns false if
+/// it isn't a keyword that we know, and may therefore be a name.
 fn apply_keyword(
     command: &str,
     index: usize,
@@ -91,7 +104,7 @@ fn apply_keyword(
             level.expect(true, false);
         }
         "join" => level.expects_table = true,
-        // `delete from a using b`; in `join b using (id)` a bracket follows.
+        // This matches `delete from a using b`, but not `join b using (id)`.
         "using" if level.from_lists_tables && is_before_name => level.expect(true, false),
         "update" if starts_statement => {
             level.from_lists_tables = true;
@@ -113,7 +126,7 @@ fn apply_keyword(
     true
 }
 
-/// Whether a table's name lacks a schema, and needs one. `next` is the token after the name.
+/// Returns true if `table` is missing a schema that it needs. `next` is the token after it.
 fn needs_schema(table: &str, next: &str, tokens: Tokens<'_>, is_target: bool) -> bool {
     match next {
         "." => false,
@@ -122,7 +135,8 @@ fn needs_schema(table: &str, next: &str, tokens: Tokens<'_>, is_target: bool) ->
     }
 }
 
-/// Whether `with` gives this name: `with name (columns) as materialized (select …)`.
+/// Returns true if the statement defines `table` itself, with
+/// `name [(columns)] as [[not] materialized] (…)`.
 fn is_cte_name(tokens: Tokens<'_>, table: &str) -> bool {
     let mut tokens = tokens.iter();
     while tokens.any(|token| name(token) == Some(table)) {

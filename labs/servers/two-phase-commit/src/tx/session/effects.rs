@@ -1,11 +1,15 @@
-//! What a session checks before a statement runs, and what it notes afterwards, in both protocols.
+//! The checks before a statement runs and the bookkeeping afterward, for both query protocols.
+//!
+//! Each database only sees part of the session, so we have to enforce the rules that span them. For
+//! example, after an error in one database, the others must not run any more statements.
 
 use super::{End, Session, link_to};
 use crate::tx::route::{Effect, Place, Plan, Portal, unsupported};
 use crate::wire::Report;
 
 impl Session {
-    /// Whether a statement is accepted now. In a transaction that has failed, only its end is.
+    /// Rejects a statement if the transaction has failed, unless it ends the transaction or rolls
+    /// back to a savepoint. Also records which database the statement uses.
     pub(super) fn admit(&mut self, plan: &Plan) -> Result<(), Report> {
         let may_follow_error = plan.effect == Effect::RollbackTo || plan.ends_transaction();
         if self.transaction.has_failed && !may_follow_error {
@@ -24,7 +28,8 @@ impl Session {
         Ok(())
     }
 
-    /// Refuses a second prepared statement of this name, which another database would accept.
+    /// Fails if there's already a prepared statement with this name. We can't leave that to the
+    /// database, because the other statement may be in a different one.
     pub(super) fn check_name_unused(&self, name: &str) -> Result<(), Report> {
         if !name.is_empty() && self.names.statements.contains_key(name) {
             let message = format!("prepared statement \"{name}\" already exists");
@@ -33,7 +38,7 @@ impl Session {
         Ok(())
     }
 
-    /// A statement is about to run.
+    /// Checks that a statement may run now, and prepares the transaction for it.
     pub(super) async fn before_statement(&mut self, plan: &Plan) -> Result<(), End> {
         self.admit(plan)?;
 
@@ -53,7 +58,7 @@ impl Session {
             Effect::Set { lasts } => {
                 self.may_have_snapshot = true;
                 if *lasts {
-                    // If one database refuses the value, the others must not keep it.
+                    // If one database rejects the value, the others must not keep it.
                     self.transaction.begin_implicitly();
                     self.transaction.has_changed_settings = true;
                 }
@@ -72,7 +77,8 @@ impl Session {
         Ok(())
     }
 
-    /// Databases share no snapshot, so a transaction that needs one cannot use a second database.
+    /// Fails if the transaction's isolation level in the database `first` needs a snapshot.
+    /// Databases don't share snapshots, so such a transaction can't use a second one.
     async fn check_isolation(&mut self, first: usize) -> Result<(), End> {
         let link = link_to(&mut self.links, first)?;
         let level = link.show("transaction_isolation").await?.to_uppercase();
@@ -86,7 +92,7 @@ impl Session {
         Err(Report::error("0A000", message).hint(hint).into())
     }
 
-    /// A statement has ended without an error.
+    /// Updates the session after a statement has succeeded.
     pub(super) fn after_statement(&mut self, plan: &Plan) {
         let names = &mut self.names;
         let without_effect = || Plan {

@@ -1,41 +1,44 @@
-//! The extended protocol: `Parse`, `Bind`, `Describe`, `Execute` and `Close`, in series that end with `Sync`.
+//! Proxies the extended query protocol: `Parse`, `Bind`, `Describe`, `Execute` and `Close`.
 //!
-//! Messages for the same participant are collected and sent together. If a series needs several participants, and the client
-//! has begun no transaction, the session begins one and commits it at the `Sync`: a series is one transaction, as at
-//! PostgreSQL.
+//! We call the messages up to a `Sync` a *series*. Consecutive messages for the same participant
+//! are buffered and sent together. As in PostgreSQL, a series is a single transaction. If it needs
+//! several participants and the client hasn't sent `begin`, we start a transaction ourselves, and
+//! commit it at the `Sync`.
 
 use super::{Batch, End, Session};
 use crate::tx::route::{Effect, Place, Plan, Portal};
 use crate::wire::{Format, Message, Reply, Report, Request, Status, Target};
 use bytes::BytesMut;
 
-/// Messages that are collected before they are sent, in bytes.
+/// We send the buffered messages rather than let them grow beyond this size.
 const MAX_BUFFERED_BYTES: usize = 32 << 10;
 
-/// What has come since the last `Sync`.
+/// The state of the current series.
 #[derive(Default)]
 pub(super) struct Series {
-    /// Messages that have not been sent.
+    /// The messages that we haven't sent yet.
     messages: BytesMut,
-    /// Where they go; `None` if there are none.
+    /// Where those messages go, or `None` if there aren't any.
     place: Option<Place>,
-    /// How many they are.
+    /// How many messages are buffered.
     count: usize,
-    /// There is a `Bind` or an `Execute` among them, which needs a transaction that lasts until the `Sync`.
+    /// Whether they include a `Bind` or `Execute` whose transaction has to last until the `Sync`.
     needs_transaction: bool,
-    /// There is a `copy` among them. A participant would ignore a `Sync` behind it, or not, if it fails early.
+    /// Whether they include a `copy`. We can't send a `Sync` after that, because the database may
+    /// or may not ignore it, depending on whether the copy fails early.
     has_copy: bool,
     has_execute: bool,
-    /// The format of the first column of what is executed.
+    /// The format of the executed portal's first column.
     format: Format,
-    /// There was an error: everything up to the `Sync` is ignored.
+    /// Set after an error, to ignore everything until the `Sync`.
     has_failed: bool,
-    /// A participant that has begun a transaction by itself, outside of a `begin`, and commits it at its next `Sync`.
+    /// A participant that's in an implicit transaction of its own, without a `begin`, and would
+    /// commit it at its next `Sync`.
     unsynced: Option<usize>,
 }
 
 impl Session {
-    /// Takes a message of the extended protocol.
+    /// Handles any message other than `Query` and `Terminate`.
     pub(super) async fn handle_extended(&mut self, message: &Message) -> Result<(), End> {
         const SYNC: u8 = b'S';
         const FLUSH: u8 = b'H';
@@ -52,7 +55,8 @@ impl Session {
             return Ok(());
         }
         if message.kind() == FUNCTION_CALL {
-            // `FunctionCall`, which libpq uses for large objects, is answered without a `Sync`.
+            // libpq uses this for large objects, and expects `ReadyForQuery` without sending a
+            // `Sync`.
             let report = Report::error("0A000", "function calls are not supported");
             self.reject(report).await?;
             return self.sync().await;
@@ -78,7 +82,7 @@ impl Session {
                 self.send_series().await?;
                 return self.client.flush().await;
             }
-            // The rest of a `copy` that has failed.
+            // Ignore the remaining messages of a failed `copy`.
             Ok(_) if matches!(message.kind(), b'd' | b'c' | b'f') => Ok(()),
             Ok(_) => {
                 let kind = char::from(message.kind());
@@ -89,7 +93,6 @@ impl Session {
         };
 
         match result {
-            // The session goes on behind the error of a statement.
             Err(End::Says(report)) if !report.is_fatal() => self.reject(report).await,
             result => result,
         }
@@ -99,7 +102,7 @@ impl Session {
         let source = self.source(sql);
         let statements: Vec<_> = source.statements().take(2).collect::<Result<_, _>>()?;
         let plan = match &statements[..] {
-            // The participant knows how to answer it.
+            // Let a database respond to an empty statement.
             [] => Plan::at(self.names.reachable, false),
             [statement] => self.shared.router.plan(statement, &self.names)?,
             _ => {
@@ -112,7 +115,7 @@ impl Session {
         self.check_name_unused(name)?;
         self.enqueue(&plan, message, &[Reply::ParseComplete])
             .await?;
-        // A name is taken only if the participant has accepted the statement.
+        // A name only counts as taken once the participant has accepted the statement.
         if name.is_empty() || self.send_series().await? {
             self.names.statements.insert(name.into(), plan);
         }
@@ -169,7 +172,7 @@ impl Session {
         let portal = self.find(Target::Portal(name))?;
         let plan = &portal.plan;
 
-        // The session must know how such a statement has ended before it takes the next one.
+        // If the statement affects the session, we need its result before we handle the next one.
         let needs_result = plan.effect != Effect::None || !matches!(plan.place, Place::One(_));
         if needs_result && self.series.has_execute && !self.send_series().await? {
             return Ok(());
@@ -196,7 +199,7 @@ impl Session {
     }
 
     async fn close(&mut self, target: Target<'_>, message: &Message) -> Result<(), End> {
-        // To close what is not there is no error; the participant knows that too.
+        // Closing something that doesn't exist isn't an error, so any database can confirm it.
         let unknown = |_| Plan::at(self.names.reachable, false);
         let plan = self.find(target).map_or_else(unknown, |found| found.plan);
         self.enqueue(&plan, message, &[Reply::CloseComplete])
@@ -212,7 +215,7 @@ impl Session {
         Ok(())
     }
 
-    /// A portal by its name, or what a portal of this statement would be.
+    /// Looks up a portal. For a prepared statement, this returns a new, unbound portal.
     fn find(&self, target: Target<'_>) -> Result<Portal, Report> {
         let (found, code, what, name) = match target {
             Target::Statement(name) => {
@@ -227,8 +230,8 @@ impl Session {
         found.ok_or_else(|| Report::error(code, format!("{what} \"{name}\" does not exist")))
     }
 
-    /// Takes a message for its participant. If the coordinator answers it, it does so with `own`, behind the answers to the
-    /// messages before it.
+    /// Buffers a message for its participant. If the statement runs in the coordinator, the client
+    /// gets `own_replies` instead, after the responses to its earlier messages.
     async fn enqueue(
         &mut self,
         plan: &Plan,
@@ -260,20 +263,23 @@ impl Session {
         Ok(())
     }
 
-    /// Sends what has been collected before the `Sync` has come. False if the series has failed.
+    /// Sends the buffered messages without ending the series, and forwards their responses. Returns
+    /// false if the series has failed.
     async fn send_series(&mut self) -> Result<bool, End> {
         self.send_buffered(false).await?;
         Ok(!self.series.has_failed)
     }
 
-    /// As [`Session::send_series`], before the session itself asks participants or ends the transaction.
+    /// Like [`Session::send_series`], but also makes it safe for us to send commands of our own or
+    /// to end the transaction.
     pub(super) async fn interrupt_series(&mut self) -> Result<bool, End> {
         self.send_series().await?;
         self.adopt_unsynced().await?;
         Ok(!self.series.has_failed)
     }
 
-    /// Makes the transaction of [`Series::unsynced`] the session's. A `begin` takes in what has run before it.
+    /// Makes the implicit transaction in [`Series::unsynced`] part of the session's transaction. A
+    /// late `begin` takes over the work that has already been done.
     async fn adopt_unsynced(&mut self) -> Result<(), End> {
         if let Some(index) = self.series.unsynced.take() {
             self.transaction.begin_implicitly();
@@ -282,6 +288,7 @@ impl Session {
         Ok(())
     }
 
+    /// Sends the buffered messages. `is_sync` is true if the client's `Sync` has arrived.
     async fn send_buffered(&mut self, is_sync: bool) -> Result<(), End> {
         let unsynced = self.series.unsynced.map(Place::One);
         let place = self.series.place.take();
@@ -295,7 +302,8 @@ impl Session {
         let mut series = std::mem::take(&mut self.series);
         let needs_transaction = series.needs_transaction || series.unsynced.is_some();
         if let Place::One(place) = place {
-            // A `Sync` would commit too early, and a `begin` would forbid statements such as `vacuum`.
+            // A `Sync` would commit too early, and a `begin` would forbid statements such as
+            // `vacuum`.
             let is_idle = self.transaction.status() == Status::Idle;
             self.series.unsynced = (needs_transaction && is_idle && !is_sync).then_some(place);
         } else if needs_transaction {
@@ -323,7 +331,7 @@ impl Session {
         Ok(())
     }
 
-    /// Answers a message with an error, behind the answers to those before it.
+    /// Fails the series, and sends the error after the responses to the earlier messages.
     async fn reject(&mut self, report: Report) -> Result<(), End> {
         if self.interrupt_series().await? {
             self.series.has_failed = true;

@@ -1,4 +1,7 @@
-//! How a session begins: the client's settings, a connection to each participant, and what the client is told of them.
+//! Starts a session: reads the client's startup message and connects to every participant.
+//!
+//! We can't know a database's defaults until we're connected, so the first connection is a probe.
+//! If the defaults suit us, we keep it. Otherwise we reconnect with overrides.
 
 use super::{Client, End, Link, Names, Session, Shared, is_format_setting};
 use crate::tx::participant::Participant;
@@ -6,18 +9,19 @@ use crate::wire::{Opening, Reply, Report, Startup};
 use std::rc::Rc;
 use tokio::task::spawn_local;
 
-/// The version of the protocol, 3.0, as a server names it.
+/// Version 3.0, with the major version in the high 16 bits.
 const PROTOCOL_VERSION: u32 = 3 << 16;
 
-/// How long a statement waits for a lock, if neither the client nor the database has a `lock_timeout`. It ends deadlocks
-/// across databases: each database sees only its own locks.
+/// The `lock_timeout` that we use if neither the client nor the database sets one. It breaks
+/// deadlocks that span databases, which none of them can detect.
 const LOCK_TIMEOUT: &str = "1min";
 
-/// Names and values.
+/// Startup parameters, as names and values.
 type Settings = Vec<(String, String)>;
 
 impl Session {
-    /// Opens the client's session. `None` if the client wanted something else, or was refused.
+    /// Does the handshake with a new client. Returns `None` if that fails, or if the client only
+    /// wanted to cancel a statement.
     pub(super) async fn open(shared: Rc<Shared>, mut client: Client) -> Option<Session> {
         let (links, may_have_snapshot) = match connect(&shared, &mut client).await {
             Ok(connected) => connected,
@@ -53,9 +57,11 @@ impl Session {
     }
 }
 
-/// A connection to each participant, and whether one of them has a stricter default than READ COMMITTED.
+/// Connects to all participants in parallel. Returns the result for each, and whether any of them
+/// defaults to an isolation level other than READ COMMITTED.
 ///
-/// A participant that cannot be reached is missed only by the statements that need it.
+/// It's enough to reach one participant. The others' errors only surface when a statement needs
+/// them.
 async fn connect(
     shared: &Shared,
     client: &mut Client,
@@ -85,7 +91,7 @@ async fn connect(
             link, overrides, ..
         }) = &mut probed
         {
-            // The client is told the formats of the first database, so the others must use them too.
+            // We report the first database's formats to the client, so the others have to match.
             let first = formats.get_or_insert_with(|| link.settings.clone()).clone();
             for (name, value) in first {
                 if is_format_setting(&name) && link.settings.get(&name) != Some(&value) {
@@ -111,10 +117,9 @@ async fn connect(
     }
 }
 
-/// A first connection to a database, which shows the database's own settings.
+/// A first connection to a database, and what it told us about the database's defaults.
 struct Probe {
     link: Link,
-    /// The settings that the session must add.
     overrides: Settings,
     has_snapshot: bool,
 }
@@ -122,7 +127,7 @@ struct Probe {
 async fn probe(participant: Rc<Participant>, settings: Settings) -> Result<Probe, Report> {
     let mut link = Link::open(participant, &settings).await?;
 
-    // It can also be inside of another parameter: `options=-c lock_timeout=0`.
+    // The setting may also be inside another parameter, as in `options=-c lock_timeout=0`.
     let sets_lock_timeout = |(name, value): &(String, String)| {
         name.eq_ignore_ascii_case("lock_timeout") || value.contains("lock_timeout")
     };
@@ -139,7 +144,8 @@ async fn probe(participant: Rc<Participant>, settings: Settings) -> Result<Probe
     })
 }
 
-/// Connects again if settings must be added: `reset` and `discard all` keep only those that a connection began with.
+/// Reconnects if there are overrides. A `set` wouldn't do, because `reset` and `discard all` only
+/// keep the settings that a connection started with.
 async fn apply_overrides(
     participant: Rc<Participant>,
     settings: Settings,
@@ -155,7 +161,8 @@ async fn apply_overrides(
     Link::open(participant, &[settings, overrides].concat()).await
 }
 
-/// The client's settings, without those that say which user and which database: the participants have their own.
+/// Declines newer protocol versions and extensions, and returns the settings to forward. They don't
+/// include the user or the database, because each participant has its own.
 fn negotiate(client: &mut Client, startup: &Startup) -> Result<Settings, End> {
     let is_on = |value: &str| !matches!(value, "false" | "off" | "no" | "0");
     if startup.get("replication").is_some_and(is_on) {

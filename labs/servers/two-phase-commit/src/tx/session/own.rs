@@ -1,4 +1,5 @@
-//! What the coordinator answers itself: the beginning and the end of transactions, `tx_id` and `tx_outcome`.
+//! Executes the statements that the coordinator handles itself: `begin`, `commit`, `rollback`,
+//! `tx_id()` and `tx_outcome()`. The router has already parsed them into an [`Own`].
 
 use super::{End, Session, link_to};
 use crate::tx::route::Own;
@@ -6,7 +7,7 @@ use crate::wire::{Column, Format, Reply, Report, oid};
 use dist_commit::Outcome;
 
 impl Own {
-    /// The column of its result; `None` if it has none.
+    /// Describes the statement's only result column, or returns `None` if it doesn't return rows.
     pub(super) fn column(&self, format: Format) -> Option<Column<'_>> {
         match self {
             Own::Id(name) | Own::Outcome(name, _) => Some(Column::new(name, oid::TEXT, format)),
@@ -14,7 +15,6 @@ impl Own {
         }
     }
 
-    /// The types of its parameters.
     pub(super) fn parameter_types(&self) -> Vec<u32> {
         match self {
             Own::Outcome(_, None) => vec![oid::TEXT],
@@ -24,8 +24,8 @@ impl Own {
 }
 
 impl Session {
-    /// Carries out a statement of the coordinator's own. `value` is its parameter; `extended` is the format of its result, if
-    /// this is the extended protocol.
+    /// Runs a statement and buffers its response. In the extended protocol, `value` is its
+    /// parameter, and `extended` is the format of its result.
     pub(super) async fn run_own(
         &mut self,
         own: &Own,
@@ -60,6 +60,8 @@ impl Session {
         }
         self.transaction.begin(modes);
 
+        // Participants that join later get the modes with their `begin`, but the others need them
+        // now.
         if !modes.is_empty() {
             self.may_have_snapshot |= modes.contains("isolation");
             let command = format!("SET TRANSACTION{modes}");
@@ -68,6 +70,8 @@ impl Session {
         Ok(())
     }
 
+    /// Commits or rolls back, and returns the command tag. With `chain`, this starts another
+    /// transaction with the same modes.
     async fn end(&mut self, commits: bool, chain: bool) -> Result<&'static str, End> {
         if !self.transaction.is_explicit() {
             if chain {
@@ -93,7 +97,8 @@ impl Session {
         Ok(tag)
     }
 
-    /// The modes of the transaction. A participant knows them best, because `set` can have changed them.
+    /// Returns the transaction's modes. We ask a participant if we can, because a `set` may have
+    /// changed them.
     async fn current_modes(&mut self) -> Result<String, End> {
         let mut modes = self.transaction.modes.clone();
         if let Some(index) = self.enlisted().first()
@@ -131,8 +136,9 @@ impl Session {
         }
     }
 
-    /// Adds a row with one text. The result is the command tag.
+    /// Buffers a result with a single text value, and returns its command tag.
     fn send_row(&mut self, own: &Own, text: &str, extended: Option<Format>) -> &'static str {
+        // In the extended protocol, the client asks for the description separately.
         if extended.is_none() {
             let columns = own.column(Format::Text).into_iter().collect();
             self.client.say(&Reply::RowDescription(columns));

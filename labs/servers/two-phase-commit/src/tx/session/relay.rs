@@ -1,4 +1,6 @@
-//! Answers of participants on their way to the client.
+//! Forwards the participants' responses to the client. [`relay`] streams the response of a single
+//! participant, and [`Merge`] makes several responses look like one. Both mostly go by a message's
+//! type byte, without decoding it.
 
 use super::{Client, End, Link};
 use crate::tx::route::Place;
@@ -13,8 +15,8 @@ const NOTICE_RESPONSE: u8 = b'N';
 const PARAMETER_STATUS: u8 = b'S';
 const READY_FOR_QUERY: u8 = b'Z';
 
-/// Passes one participant's answer on, up to `ReadyForQuery`, or as many `remaining` as are due before a `Sync`. False if it was
-/// an error.
+/// Forwards `remaining` responses from a participant, or everything before `ReadyForQuery` if
+/// that's `None`. Returns false if there was an error.
 pub(super) async fn relay(
     link: &mut Link,
     client: &mut Client,
@@ -40,12 +42,15 @@ pub(super) async fn relay(
             ERROR_RESPONSE => {
                 succeeded = false;
                 is_copying = false;
+                // The database now ignores everything until a `Sync`, so the other responses won't
+                // come.
                 if remaining.take().is_some() {
                     link.send(&Request::Sync);
                     // If the error was fatal, the client must still get it.
                     let _ = link.flush().await;
                 }
             }
+            // Each of these ends the response to one request of the extended protocol.
             b'1' | b'2' | b'3' | b'T' | b'n' | b'C' | b'I' | b's' => {
                 remaining = remaining.map(|count| count - 1);
             }
@@ -61,7 +66,7 @@ pub(super) async fn relay(
     Ok(succeeded)
 }
 
-/// Takes a client's message during `copy … from stdin`. False if it ends the rows.
+/// Forwards a client's message during `copy … from stdin`. Returns false if it ends the copy.
 async fn copy_in(link: &mut Link, message: &Message) -> Result<bool, End> {
     // `Flush` and `Sync` have no meaning here.
     if matches!(message.kind(), b'H' | b'S') {
@@ -76,22 +81,23 @@ async fn copy_in(link: &mut Link, message: &Message) -> Result<bool, End> {
     Ok(message.kind() == COPY_DATA)
 }
 
-/// The answers of several participants, as one: that of the first one, with the rows of all if they are servers.
+/// Combines the responses of several participants. The client gets the first one's response, or the
+/// first error. For [`Place::Servers`], it gets everyone's rows.
 #[derive(Default)]
 pub(super) struct Merge {
-    /// The end of the first answer, from its `CommandComplete` on: `SELECT 2`.
+    /// The end of the first response, from `CommandComplete` on. It's held back until
+    /// [`Merge::finish`].
     trailer: Vec<Message>,
-    /// Whether the rows of all answers are wanted.
     combines_rows: bool,
     rows: usize,
-    /// The sum so far and its format, if the rows are numbers to be added.
+    /// For `count(*)`: the running total, and the format that it's in.
     sum: Option<(i64, Format)>,
     responses: usize,
     has_failed: bool,
 }
 
 impl Merge {
-    /// For the answers of this place, whose first column has this format.
+    /// Starts merging the responses from `place`. `format` is the format of their first column.
     pub fn new(place: &Place, format: Format) -> Merge {
         Merge {
             combines_rows: matches!(place, Place::Servers { .. }),
@@ -100,7 +106,7 @@ impl Merge {
         }
     }
 
-    /// Adds a participant's answer, up to `ReadyForQuery`.
+    /// Reads the next participant's response, up to `ReadyForQuery`.
     pub async fn add(&mut self, link: &mut Link, client: &mut Client) -> Result<(), End> {
         self.responses += 1;
         loop {
@@ -122,7 +128,7 @@ impl Merge {
         }
     }
 
-    /// A participant has refused to begin the transaction, so it has no other answer.
+    /// Records that a participant rejected our `begin`, and therefore has no other response.
     pub fn fail(&mut self, err: Report, client: &mut Client) {
         if !self.has_failed {
             self.has_failed = true;
@@ -146,7 +152,7 @@ impl Merge {
         }
     }
 
-    /// Ends the answer. False if it was an error.
+    /// Sends the end of the merged response. Returns false if there was an error.
     pub fn finish(self, client: &mut Client) -> bool {
         if self.has_failed {
             return false;

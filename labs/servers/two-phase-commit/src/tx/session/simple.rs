@@ -1,4 +1,7 @@
-//! The simple protocol: one message with one or more statements.
+//! Proxies the simple query protocol, in which one `Query` message holds any number of statements.
+//!
+//! If they're all ordinary statements for the same participant, we forward the message as it is.
+//! Otherwise we split it up and run one statement at a time.
 
 use super::{Batch, End, Link, Session, link_to};
 use crate::sql::Source;
@@ -8,7 +11,7 @@ use bytes::BytesMut;
 use std::rc::Rc;
 
 impl Session {
-    /// Answers `Query`. It ends a series of the extended protocol that has had no `Sync`.
+    /// Handles a `Query`. This also ends a series of extended messages that hasn't had its `Sync`.
     pub(super) async fn handle_query(&mut self, message: &Message) -> Result<(), End> {
         if !self.interrupt_series().await? {
             return Ok(());
@@ -30,7 +33,8 @@ impl Session {
         let is_plain =
             |plan: &Plan| matches!(plan.place, Place::One(_)) && plan.effect == Effect::None;
 
-        // The first plan. If every plan is the same plain one, the whole query is sent in one piece.
+        // This stays `None` for an empty query, and is `Some(None)` if the first statement is
+        // rejected.
         let mut first_plan = None;
         let mut can_forward_whole = true;
         let mut has_ended = false;
@@ -38,7 +42,8 @@ impl Session {
         for statement in source.statements() {
             let plan = match self.shared.router.plan(&statement?, &self.names) {
                 Err(report) if report.sqlstate() == "42601" => return Err(report.into()),
-                // Any other refusal comes when the statements before it have run.
+                // Only a syntax error rejects the whole query. Others are reported after the
+                // earlier statements have run.
                 plan => plan.ok(),
             };
             ends_midway |= has_ended;
@@ -66,7 +71,8 @@ impl Session {
         Ok(())
     }
 
-    /// PostgreSQL parses a whole query before it runs a `commit` in it. So each database parses its statements first.
+    /// Has each database parse its statements without running them. PostgreSQL parses a whole query
+    /// first, so a `commit` in the middle must not run if there's a syntax error after it.
     async fn check_syntax(&mut self, source: &Source<'_>) -> Result<(), End> {
         let mut texts = vec![String::new(); self.links.len()];
         for statement in source.statements() {
@@ -85,8 +91,9 @@ impl Session {
                 continue;
             }
 
-            // A database refuses to prepare several statements, but only after it has parsed them. That refusal has no
-            // position in the text. It would end a transaction, so a connection without one is asked.
+            // A database refuses to prepare several statements at once, but only after parsing
+            // them. Unlike a syntax error, that error has no position. It would abort an open
+            // transaction, so we need an idle connection.
             let sql = sql + "select 1";
             let link = link_to(&mut self.links, index)?;
             let result = if link.status == Status::Idle {
@@ -108,7 +115,8 @@ impl Session {
         Ok(())
     }
 
-    /// Runs statements for different places. Without a `begin` among them they are one transaction, as at PostgreSQL.
+    /// Runs the statements one by one, until the first error. As in PostgreSQL, they form a single
+    /// transaction unless they say otherwise.
     async fn run_each(&mut self, source: &Source<'_>) -> Result<(), End> {
         let mut query = BytesMut::new();
         for statement in source.statements() {
@@ -125,7 +133,8 @@ impl Session {
         Ok(())
     }
 
-    /// Runs one statement; `query` is the message with it. False if a participant has answered with an error.
+    /// Runs the encoded `Query` message `query` according to `plan`. Returns false if a participant
+    /// responded with an error.
     async fn run(&mut self, plan: &Plan, query: &[u8]) -> Result<bool, End> {
         self.before_statement(plan).await?;
         if let Place::Here(own) = &plan.place {

@@ -1,4 +1,7 @@
-//! A client's transaction, and how it ends.
+//! Tracks a client's transaction across the participants, and commits it or rolls it back.
+//!
+//! We only use two-phase commit if several databases have written, or if the client asked for the
+//! transaction's ID. Otherwise a plain `COMMIT` is enough.
 
 use super::{End, Session, link_to};
 use crate::tx::link::{Answer, Link};
@@ -7,59 +10,58 @@ use crate::wire::{Report, Status};
 use dist_commit::Gid;
 use std::rc::Rc;
 
-/// Whether there is a transaction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 enum Mode {
-    /// There is none. A statement is a transaction of its own, at its participant.
+    /// There's no transaction, so each statement commits by itself on its participant.
     #[default]
     Idle,
-    /// The session has begun it for several statements that came together, and ends it behind them.
+    /// We started the transaction for statements that arrived together, and will end it after them.
     Implicit,
-    /// The client has begun it.
+    /// The client sent `begin`.
     Explicit,
 }
 
-/// A client's transaction. Each [`Link`] knows whether its participant takes part in it.
+/// A client's transaction. Each [`Link`] knows whether its participant has joined.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transaction {
     mode: Mode,
-    /// Whether it has failed, and waits for its end.
+    /// Whether a statement has failed, so that the transaction can't commit.
     pub has_failed: bool,
-    /// What follows `begin` at a participant: ` read only`.
+    /// The text to append to each participant's `begin`, such as `" read only"`.
     pub modes: String,
-    /// The first participant whose data it has used.
+    /// The first participant whose data the transaction used.
     pub first_used: Option<usize>,
-    /// Whether it has changed a setting of the session.
+    /// Whether it has run a `set` that outlives the transaction.
     pub has_changed_settings: bool,
-    /// Its identifier, if the client has asked for it.
+    /// Its ID, once the client has asked for it or two-phase commit needs it.
     pub id: Option<Gid>,
 }
 
 impl Transaction {
-    /// The client begins it, or adds modes to it.
+    /// Handles the client's `begin`. If a transaction is already open, it becomes explicit and
+    /// gains these modes.
     pub fn begin(&mut self, modes: &str) {
         self.mode = Mode::Explicit;
         self.modes += modes;
     }
 
-    /// Begins one for the statements that have come together, if there is none.
+    /// Starts an implicit transaction, unless one is already open.
     pub fn begin_implicitly(&mut self) {
         if self.mode == Mode::Idle {
             self.mode = Mode::Implicit;
         }
     }
 
-    /// Whether the client has begun it.
     pub fn is_explicit(&self) -> bool {
         self.mode == Mode::Explicit
     }
 
-    /// There was an error in it.
+    /// Marks the transaction as failed, if there is one.
     pub fn fail(&mut self) {
         self.has_failed |= self.mode != Mode::Idle;
     }
 
-    /// What a client is told.
+    /// Returns the status to report in `ReadyForQuery`.
     pub fn status(&self) -> Status {
         match self.mode {
             Mode::Idle => Status::Idle,
@@ -70,7 +72,7 @@ impl Transaction {
 }
 
 impl Session {
-    /// The participants at which the transaction has begun.
+    /// Returns the participants that have joined the transaction.
     pub(super) fn enlisted(&self) -> Vec<usize> {
         let has_begun = |link: &Link| link.status != Status::Idle;
         (0..self.links.len())
@@ -78,7 +80,7 @@ impl Session {
             .collect()
     }
 
-    /// Ends the transaction that the session has begun, if there is one.
+    /// Commits the implicit transaction, if there is one, or rolls it back if it has failed.
     pub(super) async fn end_implicitly(&mut self) -> Result<(), End> {
         if self.transaction.mode != Mode::Implicit {
             return Ok(());
@@ -87,10 +89,11 @@ impl Session {
         self.report_nonfatal(result.map(|_tag| ()))
     }
 
-    /// Commits the transaction. The result is the command tag; an error says why the transaction was rolled back.
+    /// Commits the transaction and returns the command tag, which is `ROLLBACK` if it had already
+    /// failed.
     ///
-    /// If one participant has written, that is a plain commit. If several have, each prepares, and the coordinator decides.
-    /// The others end last, so their locks hold until the changes are visible.
+    /// Participants that only read commit last, so that they hold their locks until the changes are
+    /// visible.
     pub(super) async fn commit(&mut self) -> Result<&'static str, End> {
         if self.transaction.has_failed {
             return self.roll_back().await;
@@ -108,7 +111,7 @@ impl Session {
             Err(end) => Err(end),
         };
         if result.is_err() {
-            // The client needs the first error, and a lost connection shows at its next use.
+            // Report the original error. If this loses a connection, its next use will fail.
             let _ = self.roll_back().await;
             return result.map(|()| "ROLLBACK");
         }
@@ -123,10 +126,12 @@ impl Session {
         Ok("COMMIT")
     }
 
-    /// Those of `indexes` that have written or locked a row. Only a database knows: a view or a function may do both.
+    /// Returns the participants in `indexes` that have to be treated as writers. If it makes a
+    /// difference, we ask the databases, because even a view or a function can write or lock a row.
     async fn find_writers(&mut self, indexes: &[usize]) -> Result<Vec<usize>, End> {
         if self.transaction.id.is_some() && indexes.is_empty() {
-            // Its outcome must be known even if it has changed nothing, so a participant must prepare it.
+            // The client can ask for the outcome even if nothing changed, so some participant has
+            // to prepare the transaction.
             self.run_on_each(&[self.names.reachable], "BEGIN").await?;
             return Ok(vec![self.names.reachable]);
         }
@@ -151,7 +156,6 @@ impl Session {
         Ok(writers)
     }
 
-    /// A plain commit.
     async fn commit_one_phase(&mut self, indexes: &[usize]) -> Result<(), End> {
         match self.run_on_each(indexes, "COMMIT").await {
             Ok(responses) if responses.iter().all(|response| response.tag == "COMMIT") => Ok(()),
@@ -171,11 +175,12 @@ impl Session {
         }
     }
 
-    /// Two-phase commit.
     async fn commit_two_phase(&mut self, writers: &[usize]) -> Result<(), End> {
         let shared = Rc::clone(&self.shared);
         let gid = self.gid().await?;
 
+        // Lend the connections to the manager. The errors stay in place of any that don't come
+        // back.
         let mut lent: Vec<(usize, Link)> = Vec::with_capacity(writers.len());
         for index in writers {
             let schema = &shared.participants[*index].schema;
@@ -204,7 +209,8 @@ impl Session {
                 }
                 Ok(())
             }
-            // `ROLLBACK PREPARED` does not undo `set`, so the databases would differ from now on.
+            // `ROLLBACK PREPARED` doesn't undo a `set`, so the databases would disagree from now
+            // on.
             Decided::Aborted(err) if self.transaction.has_changed_settings => {
                 let hint = "The transaction is rolled back, but its SET cannot be: connect again. \
                             SET LOCAL avoids this.";
@@ -225,7 +231,7 @@ impl Session {
         }
     }
 
-    /// The transaction's identifier. It gets one now if it has none.
+    /// Returns the transaction's ID, and allocates one if necessary.
     pub(super) async fn gid(&mut self) -> Result<Gid, End> {
         let gid = match self.transaction.id {
             Some(gid) => gid,
@@ -234,22 +240,24 @@ impl Session {
         Ok(*self.transaction.id.insert(gid))
     }
 
-    /// Rolls the transaction back. The result is the command tag.
+    /// Rolls the transaction back, and returns the command tag.
     pub(super) async fn roll_back(&mut self) -> Result<&'static str, End> {
         self.forget_transaction();
         self.run_on_each(&self.enlisted(), "ROLLBACK").await?;
         Ok("ROLLBACK")
     }
 
-    /// Ends the transaction here. If the client has asked for its identifier, it counts as aborted from now on.
+    /// Resets our transaction state without telling the databases. If the transaction has an ID,
+    /// the coordinator counts it as aborted.
     pub(super) fn forget_transaction(&mut self) {
         if let Some(gid) = std::mem::take(&mut self.transaction).id {
             self.shared.manager.abort(gid);
         }
     }
 
-    /// At an error, PostgreSQL releases the locks that were taken since the last savepoint. So the other participants get
-    /// an error too.
+    /// Makes the transaction fail in every other database too, by sending invalid SQL. After an
+    /// error, PostgreSQL releases the locks taken since the last savepoint, and that has to happen
+    /// everywhere.
     pub(super) async fn spread_failure(&mut self) -> Result<(), End> {
         for link in self.links.iter_mut().flatten() {
             if link.status == Status::InTransaction {
@@ -261,14 +269,15 @@ impl Session {
         Ok(())
     }
 
-    /// Sends a command to each of these participants at once, and reads all answers. A lost connection is reported first.
+    /// Runs a command on these participants in parallel, and returns their results in order. A lost
+    /// connection takes precedence over a SQL error.
     pub(super) async fn run_on_each(
         &mut self,
         indexes: &[usize],
         sql: &str,
     ) -> Result<Vec<Answer>, Report> {
         for index in indexes {
-            // A connection that is lost has no answer either.
+            // If the connection is lost, reading its response will fail too.
             let _ = link_to(&mut self.links, *index)?.start(sql).await;
         }
 
