@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 /// The folder in which each started hunt has its code.
 pub const CODE: &str = ".lab/hunts";
 /// The folder with all else. It lies outside of the code's folder, so that a search in the editor finds only code.
-const RUNS: &str = ".lab/hunt-runs";
+const RUNS_DIR: &str = ".lab/hunt-runs";
 
 /// The block is a comment, so that a preview of the page does not show it. `lab-figures` keeps it out of the book.
 pub const BEGIN: &str = "<!-- hunt";
@@ -72,14 +72,14 @@ pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Hunt>, Error> {
 
 /// A bug's page without its hunt.
 pub fn without_block(page: &str) -> String {
-    match split(page) {
+    match split_block(page) {
         Some((before, _, after)) => format!("{}{after}", before.trim_end()),
         None => page.to_string(),
     }
 }
 
 /// The text before the block, in it, and after it.
-fn split(page: &str) -> Option<(&str, &str, &str)> {
+fn split_block(page: &str) -> Option<(&str, &str, &str)> {
     let (before, rest) = page.split_once(BEGIN)?;
     let (block, after) = rest.split_once(END).unwrap_or((rest, "\n"));
     Some((before, block, after))
@@ -87,32 +87,32 @@ fn split(page: &str) -> Option<(&str, &str, &str)> {
 
 /// Whether a hunt can have this name, which also names a folder and a package.
 pub fn is_name(word: &str) -> bool {
-    let is_word = |part: &str| !part.is_empty() && part.chars().all(|it| it.is_ascii_lowercase());
+    let is_word = |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase());
     word.split('-').all(is_word)
 }
 
 impl Hunt {
     fn parse(file: &Path, page: &str, lab: &Lab) -> Result<Option<Hunt>, Error> {
-        let Some((before, block, _)) = split(page) else {
+        let Some((before, block, _)) = split_block(page) else {
             return Ok(None);
         };
         // With as many lines in front, an error names the line of the page.
-        let above = before.lines().count();
-        let block: Block = manifest::parse(file, &("\n".repeat(above) + block))?;
+        let lines_above = before.lines().count();
+        let block: Block = manifest::parse(file, &("\n".repeat(lines_above) + block))?;
         let bug = bugs::parse_bug(file, page, lab)?;
         let last_stage = block.last_stage.unwrap_or(bug.stage);
-        let refuse = |message: &str| {
+        let reject = |message: &str| {
             Err(Error::Manifest {
                 file: file.to_path_buf(),
-                line: above + 1,
+                line: lines_above + 1,
                 message: message.to_string(),
             })
         };
         if !is_name(&block.name) {
-            return refuse("a hunt's `name` must be lowercase words separated by hyphens");
+            return reject("a hunt's `name` must be lowercase words separated by hyphens");
         }
         if last_stage < bug.stage || lab.stage(last_stage).is_none() {
-            return refuse(
+            return reject(
                 "a hunt's `last_stage` must be the bug's stage or a later stage of the same lab",
             );
         }
@@ -135,7 +135,7 @@ impl Hunt {
     /// The folder that stands for the workbook while the hunt's tests run. The simulator finds the recorded failures from the
     /// package's folder, so this one has `labs`, `tests/graded` and `.lab` in their usual places.
     pub fn runs_folder(&self, root: &Path) -> PathBuf {
-        root.join(RUNS).join(&self.name)
+        root.join(RUNS_DIR).join(&self.name)
     }
 
     /// The folder of the package that joins the code with the graded tests.

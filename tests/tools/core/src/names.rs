@@ -36,7 +36,7 @@ impl<'w> Named<'w> {
     pub fn stages(self, option: Option<&str>) -> Result<Option<StageSet>, Error> {
         match (self.stage, option) {
             (None, None) => Ok(None),
-            (None, Some(text)) => stage_set(self.lab, text).map(Some),
+            (None, Some(text)) => parse_stage_set(self.lab, text).map(Some),
             (Some(stage), None) => Ok(Some(StageSet::only(stage.number()))),
             (Some(stage), Some(_)) => Err(Error::Usage(format!(
                 "`{}` is a single stage: to use --stages, name its lab, `{}`",
@@ -48,16 +48,16 @@ impl<'w> Named<'w> {
 
 /// The lab that `word` names, or else the only stage of that name.
 pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> {
-    let unknown = match workbook.lab(word) {
+    let no_such_lab = match workbook.lab(word) {
         Ok(lab) => return Ok(Named { lab, stage: None }),
         Err(error) => error,
     };
-    let labs = workbook.labs.iter().filter(|lab| is_lab_called(lab, word));
+    let labs = workbook.labs.iter().filter(|lab| matches_lab(lab, word));
     let mut found: Vec<Named<'_>> = labs.map(|lab| Named { lab, stage: None }).collect();
     if found.is_empty() {
-        found.extend(at_path(workbook, word)?);
+        found.extend(find_by_path(workbook, word)?);
     }
-    if found.is_empty() && number_in(word).is_none() {
+    if found.is_empty() && extract_number(word).is_none() {
         let in_each_lab = workbook.labs.iter().map(|lab| Named {
             lab,
             stage: find_stage(lab, word),
@@ -66,18 +66,18 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
     }
     match found[..] {
         [named] => Ok(named),
-        [] => Err(Error::Usage(match hunts_lab(workbook, word)? {
+        [] => Err(Error::Usage(match lab_of_hunt(workbook, word)? {
             Some(lab) => format!(
                 "`{word}` is a hunt, but this command only works on a lab, such as `{lab}`. To open the hunt, run `cargo lab hunt {word}`"
             ),
-            None => format!("{unknown}{}", similar(workbook, word)),
+            None => format!("{no_such_lab}{}", suggest_similar(workbook, word)),
         })),
-        _ => Err(ambiguous(word, &found)),
+        _ => Err(ambiguity_error(word, &found)),
     }
 }
 
 /// The lab of the hunt with this name, if there is such a hunt.
-fn hunts_lab(workbook: &Workbook, name: &str) -> Result<Option<String>, Error> {
+fn lab_of_hunt(workbook: &Workbook, name: &str) -> Result<Option<String>, Error> {
     // The pages of the bugs need all stages, which the short course does not have.
     let mut hunts = hunt::all(&Workbook::at(workbook.root.clone())?)?.into_iter();
     Ok(hunts.find(|hunt| hunt.name == name).map(|hunt| hunt.lab))
@@ -85,7 +85,7 @@ fn hunts_lab(workbook: &Workbook, name: &str) -> Result<Option<String>, Error> {
 
 /// As [`find`], but the number of a stage or of a task belongs to the learner's current lab.
 pub fn find_for_learner<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> {
-    if number_in(word).is_none() || workbook.lab(word).is_ok() {
+    if extract_number(word).is_none() || workbook.lab(word).is_ok() {
         return find(workbook, word);
     }
     let (lab, _) = standing::current(workbook, &standing::load(workbook)?)?;
@@ -97,7 +97,7 @@ pub fn find_for_learner<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<
 pub fn stage<'l>(lab: &'l Lab, word: &str) -> Result<&'l Stage, Error> {
     find_stage(lab, word).ok_or_else(|| {
         let slugs: Vec<&str> = lab.stages.iter().map(|stage| stage.slug.as_str()).collect();
-        let is_task = number_in(word).is_some_and(|number| number.contains('.'));
+        let is_task = extract_number(word).is_some_and(|number| number.contains('.'));
         Error::Usage(format!(
             "the lab `{}` has no {} `{word}`: its stages are {}, or {}{}{}",
             lab.name,
@@ -115,10 +115,10 @@ pub fn find_stage<'l>(lab: &'l Lab, word: &str) -> Option<&'l Stage> {
     if let Some(stage) = lab.find_stage(word) {
         return Some(stage);
     }
-    let number = number_in(word);
+    let number = extract_number(word);
     let mut found = lab.stages.iter().filter(|stage| match &number {
         Some(number) => number.parse() == Ok(stage.number()) || stage.tasks.contains(number),
-        None => is_stage_called(stage, word),
+        None => matches_stage(stage, word),
     });
     // Several stages may share a file.
     found.next().filter(|_| found.next().is_none())
@@ -126,7 +126,7 @@ pub fn find_stage<'l>(lab: &'l Lab, word: &str) -> Option<&'l Stage> {
 
 /// The task that `word` names, and its stage.
 pub fn find_task<'l>(lab: &'l Lab, word: &str) -> Option<(&'l Stage, &'l String)> {
-    let number = number_in(word).unwrap_or_else(|| word.to_string());
+    let number = extract_number(word).unwrap_or_else(|| word.to_string());
     lab.stages.iter().find_map(|stage| {
         let task = stage.tasks.iter().find(|task| **task == number)?;
         Some((stage, task))
@@ -134,45 +134,45 @@ pub fn find_task<'l>(lab: &'l Lab, word: &str) -> Option<(&'l Stage, &'l String)
 }
 
 /// The number in `3`, `s3`, `stage-3`, `3.2` or `Task 3.2`.
-fn number_in(word: &str) -> Option<String> {
-    let (label, number) = word.split_at(word.find(|it: char| it.is_ascii_digit())?);
+fn extract_number(word: &str) -> Option<String> {
+    let (label, number) = word.split_at(word.find(|c: char| c.is_ascii_digit())?);
     let has_label =
         label.is_empty() || ["s", "stage", "task"].contains(&normalized(label).as_str());
-    let is_number = number.chars().all(|it| it.is_ascii_digit() || it == '.');
+    let is_number = number.chars().all(|c| c.is_ascii_digit() || c == '.');
     (has_label && is_number).then(|| number.to_string())
 }
 
-fn is_among<'n>(word: &str, names: impl IntoIterator<Item = &'n String>) -> bool {
+fn matches_any<'n>(word: &str, names: impl IntoIterator<Item = &'n String>) -> bool {
     let word = normalized(word);
     !word.is_empty() && names.into_iter().any(|name| normalized(name) == word)
 }
 
-fn is_lab_called(lab: &Lab, word: &str) -> bool {
+fn matches_lab(lab: &Lab, word: &str) -> bool {
     let package = format!("{}-lab", lab.name);
-    is_among(word, [&lab.name, &lab.title, &package]) || is_among(word, &lab.aliases)
+    matches_any(word, [&lab.name, &lab.title, &package]) || matches_any(word, &lab.aliases)
 }
 
-fn is_stage_called(stage: &Stage, word: &str) -> bool {
+fn matches_stage(stage: &Stage, word: &str) -> bool {
     let chapter = format!("{}-{}", stage.number(), stage.slug);
-    is_among(word, [&stage.slug, &stage.title])
-        || is_among(word.trim_end_matches(".md"), [&chapter])
-        || is_among(word.trim_end_matches(".rs"), [&stage.target()])
-        || is_among(&word.replace('\\', "/"), &stage.files)
+    matches_any(word, [&stage.slug, &stage.title])
+        || matches_any(word.trim_end_matches(".md"), [&chapter])
+        || matches_any(word.trim_end_matches(".rs"), [&stage.target()])
+        || matches_any(&word.replace('\\', "/"), &stage.files)
 }
 
 /// A lab's folder, or a stage's file in it. The path begins in the current folder, at the workbook's top, or in `labs`.
-fn at_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'w>>, Error> {
+fn find_by_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'w>>, Error> {
     let word = word.replace('\\', "/");
     if !word.contains(['/', '.']) {
         return Ok(None);
     }
     let root = resolved(&workbook.root)?;
-    let starts = [Path::new("."), &root, &root.join("labs")];
-    for path in starts.iter().flat_map(|start| resolved(&start.join(&word))) {
+    let bases = [Path::new("."), &root, &root.join("labs")];
+    for path in bases.iter().flat_map(|base| resolved(&base.join(&word))) {
         let in_lab = LAB_PLACES
             .iter()
-            .filter_map(|place| path.strip_prefix(root.join(place)).ok())
-            .find_map(|below| lab_and_file(workbook, below));
+            .filter_map(|parent| path.strip_prefix(root.join(parent)).ok())
+            .find_map(|relative| lab_and_file(workbook, relative));
         let Some((lab, file)) = in_lab else { continue };
         let stage = find_stage(lab, file);
         if stage.is_some() || ["", "src"].contains(&file) {
@@ -191,26 +191,26 @@ fn at_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'w>>, 
 /// Splits a path such as `lock/src/table.rs`.
 fn lab_and_file<'w, 'p>(workbook: &'w Workbook, path: &'p Path) -> Option<(&'w Lab, &'p str)> {
     let mut parts = path.iter();
-    let folder = parts.next()?.to_str()?;
-    let lab = workbook.labs.iter().find(|lab| is_lab_called(lab, folder));
+    let dir = parts.next()?.to_str()?;
+    let lab = workbook.labs.iter().find(|lab| matches_lab(lab, dir));
     lab.zip(parts.as_path().to_str())
 }
 
 /// Reads a list such as `1-3,5`, in which each stage may have any of its names.
-fn stage_set(lab: &Lab, text: &str) -> Result<StageSet, Error> {
+fn parse_stage_set(lab: &Lab, text: &str) -> Result<StageSet, Error> {
     let parts = text
         .split([',', ';'])
-        .map(|part| in_numbers(lab, part.trim()));
+        .map(|part| resolve_to_numbers(lab, part.trim()));
     let numbers = parts.collect::<Result<Vec<String>, Error>>()?.join(",");
     let stages: StageSet = numbers
         .parse()
-        .map_err(|why| Error::Usage(format!("--stages: {why}")))?;
+        .map_err(|reason| Error::Usage(format!("--stages: {reason}")))?;
     stages.within(lab)
 }
 
 /// One stage or one range of stages, with numbers in the place of names.
-fn in_numbers(lab: &Lab, part: &str) -> Result<String, Error> {
-    if !part.contains(|it: char| it.is_alphabetic() || it == '.') {
+fn resolve_to_numbers(lab: &Lab, part: &str) -> Result<String, Error> {
+    if !part.contains(|c: char| c.is_alphabetic() || c == '.') {
         return Ok(part.to_string());
     }
     let number = |word: &str| find_stage(lab, word.trim()).map(Stage::number);
@@ -225,7 +225,7 @@ fn in_numbers(lab: &Lab, part: &str) -> Result<String, Error> {
 }
 
 /// Suggests the labs and the stages whose names are close to `word`, or to the end of this path.
-fn similar(workbook: &Workbook, word: &str) -> String {
+fn suggest_similar(workbook: &Workbook, word: &str) -> String {
     let last = word.rsplit(['/', '\\']).find(|part| !part.is_empty());
     let mut names = Vec::new();
     for lab in &workbook.labs {
@@ -236,12 +236,12 @@ fn similar(workbook: &Workbook, word: &str) -> String {
     suggestion(last.unwrap_or(word), names)
 }
 
-fn ambiguous(word: &str, found: &[Named<'_>]) -> Error {
-    let spelled = |named: &Named<'_>| match named.stage {
+fn ambiguity_error(word: &str, found: &[Named<'_>]) -> Error {
+    let describe = |named: &Named<'_>| match named.stage {
         Some(stage) => format!("`{}/{}`", named.lab.name, stage.slug),
         None => format!("`{}`", named.lab.name),
     };
-    let choices: Vec<String> = found.iter().map(spelled).collect();
+    let choices: Vec<String> = found.iter().map(describe).collect();
     Error::Usage(format!(
         "`{word}` matches more than one lab: did you mean {}?",
         choices.join(" or ")

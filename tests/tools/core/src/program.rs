@@ -12,8 +12,8 @@ use std::process::ExitCode;
 pub fn main(run: fn(&CommandLine) -> Result<u8, Error>) -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
     error::exit_code(match arguments.split_first() {
-        Some((first, rest)) if first == launcher::SUBCOMMAND => Ok(launcher::launched(rest)),
-        Some(_) if rustc_wrapper::is_asked() => Ok(rustc_wrapper::run(&arguments)),
+        Some((first, rest)) if first == launcher::SUBCOMMAND => Ok(launcher::main(rest)),
+        Some(_) if rustc_wrapper::is_active() => Ok(rustc_wrapper::run(&arguments)),
         _ => {
             if console::enable_escape_codes().is_err() {
                 lab::style::set_plain();

@@ -102,8 +102,8 @@ pub fn parse(text: &str) -> Result<Vec<Step>, Error> {
 pub fn own_tasks(steps: &[Step], lab: &Lab) -> Option<Vec<String>> {
     let steps = steps.iter().filter(|step| step.lab == lab.name);
     let own: Vec<String> = steps.flat_map(|step| step.tasks.clone()).collect();
-    let is_whole = |stage: &Stage| stage.tasks == own && !stage.has_lent_tasks;
-    let is_first_stage = lab.stage(1).is_some_and(is_whole);
+    let is_fully_covered = |stage: &Stage| stage.tasks == own && !stage.has_lent_tasks;
+    let is_first_stage = lab.stage(1).is_some_and(is_fully_covered);
     (!own.is_empty() && !is_first_stage && !lab.independent).then_some(own)
 }
 
@@ -116,12 +116,12 @@ pub fn lent(workbook: &Workbook, lab: &Lab) -> BTreeSet<String> {
 pub fn view(mut workbook: Workbook) -> Result<Workbook, Error> {
     let texts = |lab: &Lab| learner_sources::texts(&workbook.lab_folder(&lab.name));
     let sources = Vec::from_iter(workbook.labs.iter().map(texts));
-    if sources.iter().all(|it| lending::tasks(it).is_empty()) {
+    if sources.iter().all(|files| lending::tasks(files).is_empty()) {
         return Ok(workbook);
     }
     workbook.steps = steps(&workbook.root)?;
-    for (lab, yours) in workbook.labs.iter_mut().zip(&sources) {
-        lab.leave_out(yours, &workbook.steps);
+    for (lab, files) in workbook.labs.iter_mut().zip(&sources) {
+        lab.hide_lent_tasks(files, &workbook.steps);
     }
     Ok(workbook)
 }

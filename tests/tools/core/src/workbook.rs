@@ -47,10 +47,12 @@ pub const LAB_PROOFS: [&str; 4] = ["variants", "further.md", "survivors.md", "pu
 
 /// The trace whose list a page means if it includes this file. The book's build makes the list, so the file does not exist.
 pub fn trace_of(included: &Path) -> Option<PathBuf> {
-    let is_list = included.extension().is_some_and(|ending| ending == "md")
+    let is_list = included
+        .extension()
+        .is_some_and(|extension| extension == "md")
         && included
             .ancestors()
-            .any(|folder| folder.ends_with("assets/traces"));
+            .any(|dir| dir.ends_with("assets/traces"));
     is_list.then(|| included.with_extension("json"))
 }
 
@@ -70,7 +72,7 @@ impl Workbook {
     pub fn open() -> Result<Workbook, Error> {
         let workbook = Workbook::at(root::find()?)?;
         let usual = HintRules::usual(root::is_handed_out(&workbook.root));
-        hint_rules::follow(workbook.catalogue.hints.unwrap_or(usual));
+        hint_rules::set_rules(workbook.catalogue.hints.unwrap_or(usual));
         Ok(workbook)
     }
 
@@ -102,10 +104,10 @@ impl Workbook {
         if let Some(lab) = self.labs.iter().find(|lab| lab.name == name) {
             return Ok(lab);
         }
-        let ready: Vec<&str> = self.labs.iter().map(|lab| lab.name.as_str()).collect();
+        let names: Vec<&str> = self.labs.iter().map(|lab| lab.name.as_str()).collect();
         Err(Error::Usage(format!(
             "there is no lab `{name}`; the labs are {} (see `cargo lab list`)",
-            ready.join(", ")
+            names.join(", ")
         )))
     }
 
@@ -127,10 +129,10 @@ impl Workbook {
 
     /// As [`Workbook::assigned`], but a lab's folder from an earlier release has only the stages of that release.
     pub fn graded(&self, lab: &Lab) -> StageSet {
-        let folder = self.lab_folder(&lab.name);
-        match std::fs::read_to_string(folder.join("src/lib.rs")) {
+        let dir = self.lab_folder(&lab.name);
+        match std::fs::read_to_string(dir.join("src/lib.rs")) {
             Ok(library) if !self.catalogue.assignments.current.contains_key(&lab.name) => {
-                StageSet::handed_out(lab, &library, |file| folder.join(file).exists())
+                StageSet::handed_out(lab, &library, |file| dir.join(file).exists())
             }
             // The build reports a library that cannot be read.
             _ => self.assigned(lab),
@@ -183,8 +185,8 @@ impl Workbook {
     /// The places at which the lab has this one of the [`LAB_PROOFS`].
     pub fn proofs(&self, lab: &str, name: &str) -> Vec<PathBuf> {
         let places = [self.proofs_folder(lab), self.graded_folder(lab)];
-        let places = places.into_iter().map(|folder| folder.join(name));
-        places.filter(|place| place.exists()).collect()
+        let places = places.into_iter().map(|dir| dir.join(name));
+        places.filter(|path| path.exists()).collect()
     }
 
     /// Progress, backups, traces: the learner's, never in git.

@@ -29,7 +29,7 @@ pub const UNIT_TESTS: &str = "lib";
 /// user's settings deny them.
 pub fn allowing_warnings() -> Command {
     let mut command = cargo();
-    rustc_wrapper::stand_between(&mut command, None);
+    rustc_wrapper::install_wrapper(&mut command, None);
     command
 }
 
@@ -84,24 +84,24 @@ pub struct Built {
     /// Test target → program. A target that did not compile is missing.
     pub programs: BTreeMap<String, PathBuf>,
     /// Links to the same programs, which the next build does not overwrite.
-    held: BTreeMap<String, Arc<PinnedProgram>>,
+    pinned: BTreeMap<String, Arc<PinnedProgram>>,
     /// Everything the compiler said, without colours.
     pub said: String,
-    pub(super) complaints: Vec<CompileError>,
+    pub(super) errors: Vec<CompileError>,
     /// The test target of each independent stage that does not compile → its error. The programs have the skeleton in its place.
     pub left_out: BTreeMap<String, String>,
     /// The hint about a crate that the lab does not have.
-    pub(super) crates: Option<String>,
+    pub(super) crates_hint: Option<String>,
     pub cancelled: bool,
     /// How cargo ended, in words.
-    ended: String,
+    exit_status: String,
 }
 
 impl Built {
     /// The program that a build made of this target, if it did.
     pub fn program(&self, target: &str) -> Option<&Path> {
-        match self.held.get(target) {
-            Some(held) => Some(held.path()),
+        match self.pinned.get(target) {
+            Some(pinned) => Some(pinned.path()),
             None => self.programs.get(target).map(PathBuf::as_path),
         }
     }
@@ -109,9 +109,18 @@ impl Built {
     /// Why a test target is missing: the error of its independent stage, else the first error in its own file, else the first of all.
     pub fn error_of(&self, target: &str) -> String {
         let file = format!("{target}.rs:");
-        let is_own = |one: &&CompileError| one.place.as_ref().is_some_and(|it| it.contains(&file));
-        let own = self.complaints.iter().find(is_own).map(CompileError::told);
-        match self.left_out.get(target).cloned().or(own) {
+        let is_in_file = |error: &&CompileError| {
+            error
+                .location
+                .as_ref()
+                .is_some_and(|location| location.contains(&file))
+        };
+        let in_file = self
+            .errors
+            .iter()
+            .find(is_in_file)
+            .map(CompileError::describe);
+        match self.left_out.get(target).cloned().or(in_file) {
             Some(error) => self.with_hint(error),
             None => self.first_error(),
         }
@@ -119,22 +128,25 @@ impl Built {
 
     /// The compiler's first error and where it is, for a report. A second line may have a hint.
     pub fn first_error(&self) -> String {
-        let Some(error) = self.complaints.first() else {
+        let Some(error) = self.errors.first() else {
             let last = self.said.lines().last().unwrap_or("nothing").trim();
-            return format!("cargo ended with {}. Its last line was: {last}", self.ended);
+            return format!(
+                "cargo ended with {}. Its last line was: {last}",
+                self.exit_status
+            );
         };
-        self.with_hint(error.told())
+        self.with_hint(error.describe())
     }
 
     /// The compiler's whole text for the error that `reason` names. `reason` comes from [`Built::error_of`].
     pub fn rendered_error(&self, reason: &str) -> Option<&str> {
-        let mut errors = self.complaints.iter();
-        let error = errors.find(|error| reason.contains(&error.told()))?;
+        let mut errors = self.errors.iter();
+        let error = errors.find(|error| reason.contains(&error.describe()))?;
         Some(&error.rendered)
     }
 
     fn with_hint(&self, error: String) -> String {
-        match &self.crates {
+        match &self.crates_hint {
             Some(hint) => format!("{error}\n{hint}"),
             None => error,
         }
@@ -146,7 +158,7 @@ impl Built {
     }
 
     /// Adds to what the compiler said, and prints it unless `quiet` is set.
-    pub(super) fn say(&mut self, text: &str, quiet: bool) {
+    pub(super) fn append_output(&mut self, text: &str, quiet: bool) {
         if !quiet {
             eprint!("{text}");
         }
@@ -155,8 +167,8 @@ impl Built {
 
     /// Each of the compiler's errors, and its place if it has one: `src/lib.rs:7:9`.
     pub fn errors(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
-        let complaints = self.complaints.iter();
-        complaints.map(|one| (one.text.as_str(), one.place.as_deref()))
+        let errors = self.errors.iter();
+        errors.map(|error| (error.summary.as_str(), error.location.as_deref()))
     }
 }
 
@@ -168,28 +180,28 @@ pub fn build_tests(
     cancel: &AtomicBool,
 ) -> Result<Built, Error> {
     temporary::has_room(temporary::FOR_A_BUILD)?;
-    let Some(folder) = &package.target else {
+    let Some(dir) = &package.target else {
         // The reference: its files are written by who builds it.
         return build(package, targets, None, cancel);
     };
-    with_lock(package, folder, cancel, || {
+    with_lock(package, dir, cancel, || {
         let mut built = build(package, targets, None, cancel)?;
         // One program for all stages could not tell a stage that is left out from one that is to do.
-        let has_parts =
+        let can_skip_stages =
             !package.independent.is_empty() && !package.together && targets != [UNIT_TESTS];
-        if has_parts && !built.cancelled && !built.complaints.is_empty() {
+        if can_skip_stages && !built.cancelled && !built.errors.is_empty() {
             let quiet = Package {
                 quiet: true,
                 ..package.clone()
             };
-            built = independent::build_the_rest(package, targets, built, |open, copy| {
-                build(&quiet, open, Some(copy), cancel)
+            built = independent::build_remaining(package, targets, built, |remaining, copy| {
+                build(&quiet, remaining, Some(copy), cancel)
             })?;
         }
-        let held = |(target, program): (&String, &PathBuf)| {
-            (target.clone(), Arc::new(PinnedProgram::of(program)))
+        let pinned = |(target, program): (&String, &PathBuf)| {
+            (target.clone(), Arc::new(PinnedProgram::new(program)))
         };
-        built.held = built.programs.iter().map(held).collect();
+        built.pinned = built.programs.iter().map(pinned).collect();
         Ok(built)
     })
     .map(|done| done.unwrap_or_else(|not_tried| not_tried))
@@ -199,34 +211,34 @@ pub fn build_tests(
 /// error says why `build` was not called.
 pub fn with_lock<T>(
     package: &Package,
-    folder: &Path,
+    dir: &Path,
     cancel: &AtomicBool,
     build: impl FnOnce() -> Result<T, Error>,
 ) -> Result<Result<T, Built>, Error> {
-    let Some(_lock) = build_folder::lock(folder, cancel)? else {
-        return Ok(Err(Built::stopped()));
+    let Some(_lock) = build_folder::lock(dir, cancel)? else {
+        return Ok(Err(Built::cancelled()));
     };
-    build_folder::begin(folder, &package.root);
-    if let Err(why) = freshness::before(folder, &package.workspace, &package.parts)? {
-        return Ok(Err(Built::refused(why)));
+    build_folder::begin(dir, &package.root);
+    if let Err(reason) = freshness::before(dir, &package.workspace, &package.parts)? {
+        return Ok(Err(Built::rejected(reason)));
     }
     let built = build()?;
-    freshness::after(folder, &package.parts)?;
+    freshness::after(dir, &package.parts)?;
     Ok(Ok(built))
 }
 
 impl Built {
-    fn stopped() -> Built {
+    fn cancelled() -> Built {
         Built {
             cancelled: true,
             ..Built::default()
         }
     }
 
-    fn refused(why: String) -> Built {
-        eprintln!("error: {why}");
+    fn rejected(reason: String) -> Built {
+        eprintln!("error: {reason}");
         Built {
-            complaints: vec![CompileError::of_ours(why)],
+            errors: vec![CompileError::from_runner(reason)],
             ..Built::default()
         }
     }
@@ -257,7 +269,12 @@ fn build(
     });
     command.arg("--manifest-path").arg(&package.workspace);
     command.args(["--package", &package.name]);
-    command.args(package.settings.iter().flat_map(|it| ["--config", it]));
+    command.args(
+        package
+            .settings
+            .iter()
+            .flat_map(|setting| ["--config", setting]),
+    );
     let features = targets
         .iter()
         .map(|target| package.features.get(target).cloned());
@@ -265,18 +282,18 @@ fn build(
         command.args(["--no-default-features", "--features"]);
         command.arg(features.concat().join(","));
     }
-    if let Some(folder) = &package.target {
-        build_in(&mut command, folder);
-        own_traits::see_to(&mut command, package, folder, copy)?;
+    if let Some(dir) = &package.target {
+        build_in(&mut command, dir);
+        own_traits::substitute_sources(&mut command, package, dir, copy)?;
     }
-    rustc_wrapper::stand_between(&mut command, Some(&package.compiler));
+    rustc_wrapper::install_wrapper(&mut command, Some(&package.compiler));
     let mut built = run(&command, package.quiet, cancel)?;
     let is_missing = |target: &String| !built.programs.contains_key(target);
     if !built.cancelled && targets.iter().any(is_missing) {
-        let own_directory = build_folder::of(&package.root);
-        let directory = package.target.as_ref().unwrap_or(&own_directory);
-        diagnostics::blame_machine(&built.complaints, &built.said, directory, &package.compiler)?;
-        built.crates = crates::hint(package, &built.complaints)?;
+        let runner_dir = build_folder::of(&package.root);
+        let dir = package.target.as_ref().unwrap_or(&runner_dir);
+        diagnostics::check_environment(&built.errors, &built.said, dir, &package.compiler)?;
+        built.crates_hint = crates::hint(package, &built.errors)?;
     }
     Ok(built)
 }
@@ -317,23 +334,23 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
     let mut child = command
         .spawn()
         .map_err(Error::file("start", Path::new("cargo")))?;
-    let (messages, words) = (child.stdout.take(), child.stderr.take());
-    let (messages, words) = launcher::while_wanted(&mut child, cancel, || {
+    let (messages, stderr) = (child.stdout.take(), child.stderr.take());
+    let (messages, stderr) = launcher::while_wanted(&mut child, cancel, || {
         thread::scope(|scope| {
-            let words = scope.spawn(|| diagnostics::pass_on(words, quiet));
+            let stderr = scope.spawn(|| diagnostics::forward_stderr(stderr, quiet));
             let messages = Messages::read(messages, quiet);
-            (messages, words.join().unwrap_or_default())
+            (messages, stderr.join().unwrap_or_default())
         })
     });
     let status = child
         .wait()
         .map_err(Error::file("wait for", Path::new("cargo")))?;
     // Cargo's closing words stand below what the compiler said, as cargo would have them.
-    words.show_rest(quiet);
+    stderr.print_deferred(quiet);
     if status.code() == Some(launcher::NOT_STARTED.into()) && messages.is_empty() {
-        let words = words.text.trim();
+        let stderr = stderr.text.trim();
         return Err(Error::Environment(format!(
-            "{words}. Install Rust from https://rustup.rs, or run `cargo lab doctor`"
+            "{stderr}. Install Rust from https://rustup.rs, or run `cargo lab doctor`"
         )));
     }
     let mut programs = messages.programs("test");
@@ -342,10 +359,10 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
     }
     Ok(Built {
         programs,
-        said: messages.said.clone() + &words.text,
-        complaints: messages.complaints,
+        said: messages.output.clone() + &stderr.text,
+        errors: messages.errors,
         cancelled: cancel.load(Ordering::Relaxed),
-        ended: status.to_string(),
+        exit_status: status.to_string(),
         ..Built::default()
     })
 }

@@ -12,10 +12,11 @@ use std::fs;
 use toml::Table;
 
 /// How the compiler says that it knows no crate of some name.
-const UNKNOWN: [&str; 3] = ["unlinked crate", "no external crate", "can't find crate"];
+const UNKNOWN_CRATE_PHRASES: [&str; 3] =
+    ["unlinked crate", "no external crate", "can't find crate"];
 
 /// The compiler's text without its advice to add a crate.
-pub fn without_advice(rendered: &str) -> String {
+pub fn strip_advice(rendered: &str) -> String {
     let lines = rendered.split_inclusive('\n');
     let is_advice = |line: &&str| line.contains("if you wanted to use a crate named");
     lines.filter(|line| !is_advice(line)).collect()
@@ -23,7 +24,11 @@ pub fn without_advice(rendered: &str) -> String {
 
 /// A line that names the lab's crates, if one of the errors may be about another crate.
 pub fn hint(package: &Package, errors: &[CompileError]) -> Result<Option<String>, Error> {
-    let is_unknown = |error: &CompileError| UNKNOWN.iter().any(|it| error.whole.contains(it));
+    let is_unknown = |error: &CompileError| {
+        UNKNOWN_CRATE_PHRASES
+            .iter()
+            .any(|phrase| error.plain.contains(phrase))
+    };
     if !errors.iter().any(is_unknown) {
         return Ok(None);
     }
@@ -63,11 +68,11 @@ pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> 
     let solution = read_table(&workbook.solution_folder(&lab.name).join("Cargo.toml"))?;
     let package =
         manifests::Package::of_solution(lab, &workbook.graded_folder(&lab.name), &solution);
-    let given = dependencies(&manifest::parse(&file, &package.for_grading())?);
-    let present = dependencies(&read_table(&file)?);
+    let original = dependencies(&manifest::parse(&file, &package.for_grading())?);
+    let current = dependencies(&read_table(&file)?);
     let added = Vec::from_iter(
-        present
-            .difference(&given)
+        current
+            .difference(&original)
             .map(|(_, name)| format!("`{name}`")),
     );
     Ok((!added.is_empty()).then(|| {

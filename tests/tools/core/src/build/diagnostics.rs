@@ -17,44 +17,44 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug)]
 pub struct CompileError {
     /// Its first line, without colours: `error[E0425]: cannot find value …`.
-    pub text: String,
+    pub summary: String,
     /// `src/lib.rs:7:9`.
-    pub place: Option<String>,
+    pub location: Option<String>,
     /// The file and line of the code that has caused it. For an error in a macro, that is the call of the macro.
     pub(super) origin: Option<(String, usize)>,
     /// All of it, without colours.
-    pub(super) whole: String,
+    pub(super) plain: String,
     /// All of it, as it was printed.
     pub(super) rendered: String,
     /// Whether the code caused this error, although the error names no location.
-    is_of_code: bool,
+    caused_by_code: bool,
 }
 
 impl CompileError {
     /// An error that the runner itself has found in the learner's files.
-    pub fn of_ours(why: String) -> CompileError {
+    pub fn from_runner(reason: String) -> CompileError {
         CompileError {
-            text: why.clone(),
-            place: None,
+            summary: reason.clone(),
+            location: None,
             origin: None,
-            rendered: why.clone(),
-            whole: why,
-            is_of_code: true,
+            rendered: reason.clone(),
+            plain: reason,
+            caused_by_code: true,
         }
     }
 
     /// The error and its place, in one line.
-    pub fn told(&self) -> String {
-        match &self.place {
-            Some(place) => format!("{} ({place})", self.text),
-            None => self.text.clone(),
+    pub fn describe(&self) -> String {
+        match &self.location {
+            Some(location) => format!("{} ({location})", self.summary),
+            None => self.summary.clone(),
         }
     }
 }
 
 /// A line of cargo's standard output.
 #[derive(Deserialize)]
-struct Line {
+struct CargoMessage {
     target: Option<Target>,
     executable: Option<PathBuf>,
     message: Option<Diagnostic>,
@@ -96,77 +96,77 @@ struct Expansion {
 }
 
 /// The most compiler output that is kept and shown, in bytes.
-const MOST: usize = 1 << 20;
+const MAX_OUTPUT_BYTES: usize = 1 << 20;
 
 /// All that cargo wrote to its standard output.
 #[derive(Default)]
 pub struct Messages {
     programs: Vec<(Target, PathBuf)>,
-    pub complaints: Vec<CompileError>,
+    pub errors: Vec<CompileError>,
     /// The compiler's output, without colours.
-    pub said: String,
+    pub output: String,
 }
 
 impl Messages {
     /// Reads to the end. Unless `quiet` is set, it prints the compiler's output as it arrives.
     pub fn read(pipe: Option<impl Read>, quiet: bool) -> Messages {
-        let mut all = Messages::default();
+        let mut messages = Messages::default();
         let lines = pipe
             .into_iter()
             .flat_map(|pipe| BufReader::new(pipe).lines());
         for line in lines.map_while(Result::ok) {
-            let Ok(line) = serde_json::from_str::<Line>(&line) else {
+            let Ok(line) = serde_json::from_str::<CargoMessage>(&line) else {
                 continue;
             };
             if let Some(message) = &line.message {
-                all.hear(message, quiet);
+                messages.handle_diagnostic(message, quiet);
             }
             if let (Some(target), Some(program)) = (line.target, line.executable) {
-                all.programs.push((target, program));
+                messages.programs.push((target, program));
             }
         }
-        all
+        messages
     }
 
-    fn hear(&mut self, message: &Diagnostic, quiet: bool) {
+    fn handle_diagnostic(&mut self, message: &Diagnostic, quiet: bool) {
         let rendered = tidy(message.rendered.as_deref().unwrap_or_default());
-        let rendered = crates::without_advice(&rendered);
-        if self.said.len() >= MOST {
+        let rendered = crates::strip_advice(&rendered);
+        if self.output.len() >= MAX_OUTPUT_BYTES {
             // A macro can make more errors than there is room for.
             return;
         }
         if !quiet {
             show(&rendered);
         }
-        let whole = style::without_colors(&rendered);
+        let plain = style::without_colors(&rendered);
         if message.level.starts_with("error") {
             let code = message.code.as_ref().map(|code| code.code.as_str());
-            let place = message.spans.iter().find(|span| span.is_somewhere());
-            self.complaints.push(CompileError {
-                text: whole.lines().next().unwrap_or_default().to_string(),
-                place: place.map(Span::told),
-                origin: place.map(Span::origin),
-                whole: whole.clone(),
+            let location = message.spans.iter().find(|span| span.points_at_code());
+            self.errors.push(CompileError {
+                summary: plain.lines().next().unwrap_or_default().to_string(),
+                location: location.map(Span::describe),
+                origin: location.map(Span::origin),
+                plain: plain.clone(),
                 rendered: rendered.to_string(),
-                is_of_code: code == Some(rustc_wrapper::LIMIT),
+                caused_by_code: code == Some(rustc_wrapper::LIMIT_ERROR_CODE),
             });
         }
-        self.said.push_str(&whole);
-        if self.said.len() >= MOST {
+        self.output.push_str(&plain);
+        if self.output.len() >= MAX_OUTPUT_BYTES {
             let rest = "error: too much compiler output to show; fix the errors above first\n";
             show(rest);
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.programs.is_empty() && self.said.is_empty()
+        self.programs.is_empty() && self.output.is_empty()
     }
 
     /// The programs of a kind (`bin`, `test`), by target.
     pub fn programs(&self, kind: &str) -> BTreeMap<String, PathBuf> {
         let programs = self.programs.iter();
         programs
-            .filter(|(target, _)| target.kind.iter().any(|one| one == kind))
+            .filter(|(target, _)| target.kind.iter().any(|other| other == kind))
             .map(|(target, program)| (target.name.clone(), program.clone()))
             .collect()
     }
@@ -174,7 +174,7 @@ impl Messages {
 
 impl Span {
     /// Whether the span points at code. An error about the whole crate has an empty span.
-    fn is_somewhere(&self) -> bool {
+    fn points_at_code(&self) -> bool {
         self.is_primary && self.byte_end > 0
     }
 
@@ -189,7 +189,7 @@ impl Span {
         }
     }
 
-    fn told(&self) -> String {
+    fn describe(&self) -> String {
         let (line, column) = (self.line_start, self.column_start);
         format!("{}:{line}:{column}", self.file())
     }
@@ -201,40 +201,43 @@ pub struct CargoStderr {
     /// Without colours.
     pub text: String,
     /// The lines that are shown after the compiler's output.
-    rest: Vec<u8>,
+    deferred: Vec<u8>,
 }
 
 impl CargoStderr {
-    pub fn show_rest(&self, quiet: bool) {
+    pub fn print_deferred(&self, quiet: bool) {
         if !quiet {
-            show(&String::from_utf8_lossy(&self.rest));
+            show(&String::from_utf8_lossy(&self.deferred));
         }
     }
 }
 
 /// Copies cargo's standard error to ours, except for its last line. Status lines (`   Compiling …`) are shown at once, and the
 /// others are kept for the end.
-pub fn pass_on(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
-    let mut words = CargoStderr::default();
+pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
+    let mut stderr = CargoStderr::default();
     let Some(pipe) = pipe else {
-        return words;
+        return stderr;
     };
     let mut reader = BufReader::new(pipe);
     let mut line = Vec::new();
     while matches!(reader.read_until(b'\n', &mut line), Ok(1..)) {
         let plain = style::without_colors(&String::from_utf8_lossy(&line));
-        let statuses = ["Finished `", "Executable unittests "];
-        if statuses.iter().any(|it| plain.trim_start().starts_with(it)) {
+        let hidden = ["Finished `", "Executable unittests "];
+        if hidden
+            .iter()
+            .any(|prefix| plain.trim_start().starts_with(prefix))
+        {
             // The verdicts say more.
         } else if !is_status(&plain) {
-            words.rest.extend(&line);
+            stderr.deferred.extend(&line);
         } else if !quiet {
             show_status(&plain);
         }
-        words.text.push_str(&plain);
+        stderr.text.push_str(&plain);
         line.clear();
     }
-    words
+    stderr
 }
 
 /// Writes to standard error, in the place of the last status line.
@@ -267,7 +270,7 @@ fn is_status(line: &str) -> bool {
 
 /// Returns an error if the machine, not the code, made a build into `directory` fail. Then no test
 /// gets a result. `limits` are the compiler's.
-pub fn blame_machine(
+pub fn check_environment(
     errors: &[CompileError],
     output: &str,
     directory: &Path,
@@ -309,8 +312,8 @@ fn fault_behind(
 ) -> Result<Option<Fault>, Error> {
     let text: String = errors
         .iter()
-        .filter(|error| error.place.is_none() && !error.is_of_code)
-        .map(|error| error.whole.as_str())
+        .filter(|error| error.location.is_none() && !error.caused_by_code)
+        .map(|error| error.plain.as_str())
         .collect();
     let known = machine::fault(&text, directory);
     if known.is_some() || !text.contains(machine::LINK_FAILED) {

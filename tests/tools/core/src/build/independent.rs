@@ -18,13 +18,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-const LIBRARY: &str = "src/lib.rs";
+const LIB_RS: &str = "src/lib.rs";
 
 /// The most builds after the first. Each removes the code of all errors that the one before has found.
-const MOST_BUILDS: usize = 20;
+const MAX_REBUILDS: usize = 20;
 
 /// How the compiler says that something is missing.
-const MISSING: [&str; 4] = ["unresolved", "cannot find", "failed to resolve", "]: no "];
+const MISSING_ITEM_PHRASES: [&str; 4] =
+    ["unresolved", "cannot find", "failed to resolve", "]: no "];
 
 /// A module that belongs to one stage.
 #[derive(Clone, Debug)]
@@ -36,7 +37,7 @@ pub struct Module {
 
 impl Module {
     /// The modules of all stages; none if the stages build on each other.
-    pub fn all_of(lab: &Lab) -> Vec<Module> {
+    pub fn for_lab(lab: &Lab) -> Vec<Module> {
         let stages = lab.stages.iter().filter(|_| lab.independent);
         let modules = stages.flat_map(|stage| {
             stage.files.iter().map(|file| Module {
@@ -59,62 +60,70 @@ impl Module {
     }
 }
 
-/// Adds to the failed build `all` the targets that compile without the faulty code. `build` compiles targets from a copy.
-pub fn build_the_rest(
+/// Adds to the failed build `combined` the targets that compile without the faulty code. `build` compiles targets from a copy.
+pub fn build_remaining(
     package: &Package,
     targets: &[String],
-    mut all: Built,
+    mut combined: Built,
     build: impl Fn(&[String], &Sources) -> Result<Built, Error>,
 ) -> Result<Built, Error> {
-    let mut copy = Copy {
+    let mut copy = PrunedSources {
         package,
         sources: learner_sources::with_unused_texts(&package.folder),
         skeleton: skeleton::derive(&package.root.join("solutions").join(package.lab()))?,
         causes: BTreeMap::new(),
     };
-    let mut errors = all.complaints.clone();
-    for number in 0..=MOST_BUILDS {
+    let mut errors = combined.errors.clone();
+    for rebuilds in 0..=MAX_REBUILDS {
         let before = copy.clone();
         for error in &errors {
             let cause = before.cause_of(error);
-            if cause.is_none() && !all.complaints.iter().any(|it| it.whole == error.whole) {
-                all.say(&error.whole, package.quiet);
-                all.complaints.push(error.clone());
+            if cause.is_none()
+                && !combined
+                    .errors
+                    .iter()
+                    .any(|known| known.plain == error.plain)
+            {
+                combined.append_output(&error.plain, package.quiet);
+                combined.errors.push(error.clone());
             }
-            copy.leave_out(&before, error, cause, &mut all);
+            copy.remove_faulty_code(&before, error, cause, &mut combined);
         }
-        let mut open = targets.to_vec();
-        open.retain(|it| !all.programs.contains_key(it) && !all.left_out.contains_key(it));
-        if open.is_empty() || copy.sources == before.sources || number == MOST_BUILDS {
+        let mut remaining = targets.to_vec();
+        remaining.retain(|target| {
+            !combined.programs.contains_key(target) && !combined.left_out.contains_key(target)
+        });
+        if remaining.is_empty() || copy.sources == before.sources || rebuilds == MAX_REBUILDS {
             // The first build's first error may belong to a stage that is left out.
-            if let Some(error) = errors.first().filter(|_| number > 0) {
-                let reason = before.cause_of(error).unwrap_or_else(|| error.told());
-                all.left_out
-                    .extend(open.into_iter().map(|it| (it, reason.clone())));
+            if let Some(error) = errors.first().filter(|_| rebuilds > 0) {
+                let reason = before.cause_of(error).unwrap_or_else(|| error.describe());
+                combined
+                    .left_out
+                    .extend(remaining.into_iter().map(|target| (target, reason.clone())));
             }
             break;
         }
-        if number == 0 {
-            all.say(
+        if rebuilds == 0 {
+            combined.append_output(
                 "note: building the other stages without the code that doesn't compile\n",
                 package.quiet,
             );
         }
-        let built = build(&open, &copy.sources)?;
-        all.programs.extend(built.programs);
-        all.crates = all.crates.or(built.crates);
+        let built = build(&remaining, &copy.sources)?;
+        combined.programs.extend(built.programs);
+        combined.crates_hint = combined.crates_hint.or(built.crates_hint);
         if built.cancelled {
-            all.cancelled = true;
+            combined.cancelled = true;
             break;
         }
-        errors = built.complaints;
+        errors = built.errors;
     }
-    Ok(all)
+    Ok(combined)
 }
 
 /// The learner's sources, without the code that is known not to compile.
 #[derive(Clone)]
-struct Copy<'p> {
+struct PrunedSources<'p> {
     package: &'p Package,
     sources: Sources,
     skeleton: Sources,
@@ -122,13 +131,17 @@ struct Copy<'p> {
     causes: BTreeMap<String, String>,
 }
 
-impl Copy<'_> {
+impl PrunedSources<'_> {
     /// The file of an error, below the folder of the lab or of its graded tests, and the item there.
     fn locate(&self, error: &CompileError) -> Option<(PathBuf, Option<Range<usize>>)> {
         let (file, line) = error.origin.as_ref()?;
         let (file, lab) = (file.replace('\\', "/"), self.package.lab());
-        let below = |folder: &str| file.rsplit_once(&format!("{folder}/{lab}/"));
-        let file = PathBuf::from(below("labs").or_else(|| below("tests/graded"))?.1);
+        let split_at_dir = |dir: &str| file.rsplit_once(&format!("{dir}/{lab}/"));
+        let file = PathBuf::from(
+            split_at_dir("labs")
+                .or_else(|| split_at_dir("tests/graded"))?
+                .1,
+        );
         let item = self.sources.get(&file).map(|text| items_at(text, *line));
         Some((file, item))
     }
@@ -138,24 +151,26 @@ impl Copy<'_> {
         let (file, item) = self.locate(error)?;
         let text = self.sources.get(&file)?;
         // The library names all modules.
-        let words = words(if file == Path::new(LIBRARY) {
+        let words = words(if file == Path::new(LIB_RS) {
             &text[item?]
         } else {
             text
         });
         let is_used = |name: &String| *name == module_of(&file) || words.contains(&name.as_str());
         let (_, cause) = self.causes.iter().find(|(name, _)| is_used(name))?;
-        let is_missing = MISSING.iter().any(|it| error.text.contains(it));
+        let is_missing = MISSING_ITEM_PHRASES
+            .iter()
+            .any(|phrase| error.summary.contains(phrase));
         is_missing.then(|| cause.clone())
     }
 
     /// Removes the code that has caused `error` when `before` was compiled.
-    fn leave_out(
+    fn remove_faulty_code(
         &mut self,
-        before: &Copy<'_>,
+        before: &PrunedSources<'_>,
         error: &CompileError,
         cause: Option<String>,
-        all: &mut Built,
+        combined: &mut Built,
     ) {
         let Some((file, item)) = before.locate(error) else {
             return;
@@ -174,26 +189,27 @@ impl Copy<'_> {
         let mut owners: Vec<&Module> = modules.clone().filter(is_owner).collect();
         if owners.is_empty() && item.is_none() {
             // A test of several stages misses something.
-            let is_named = |it: &&Module| error.text.contains(&format!("::{}", it.name));
+            let is_named = |module: &&Module| error.summary.contains(&format!("::{}", module.name));
             owners.extend(modules.filter(is_named));
-            owners.retain(|it| !all.programs.contains_key(&it.target));
+            owners.retain(|module| !combined.programs.contains_key(&module.target));
         }
-        owners.retain(|it| !before.causes.contains_key(&it.name));
-        let is_everyones = file == Path::new(LIBRARY) && declared.is_none() && cause.is_none();
-        let reason = cause.unwrap_or_else(|| error.told());
+        owners.retain(|module| !before.causes.contains_key(&module.name));
+        let affects_all_stages = file == Path::new(LIB_RS) && declared.is_none() && cause.is_none();
+        let reason = cause.unwrap_or_else(|| error.describe());
         for module in &owners {
             let reason = self
                 .causes
                 .entry(module.name.clone())
                 .or_insert_with(|| reason.clone());
-            all.left_out
+            combined
+                .left_out
                 .entry(module.target.clone())
                 .or_insert_with(|| reason.clone());
-            self.restore(module);
+            self.restore_skeleton(module);
         }
         if let (Some(item), Some(text)) = (item, self.sources.get_mut(&file))
             && owners.is_empty()
-            && !is_everyones
+            && !affects_all_stages
             && text.get(item.clone()).is_some()
         {
             let blank = |byte: u8| if byte == b'\n' { '\n' } else { ' ' };
@@ -209,14 +225,18 @@ impl Copy<'_> {
     }
 
     /// Puts the skeleton in the place of a stage's files.
-    fn restore(&mut self, module: &Module) {
+    fn restore_skeleton(&mut self, module: &Module) {
         self.sources.retain(|file, _| !module.owns(file));
-        let own = self.skeleton.iter().filter(|(file, _)| module.owns(file));
+        let stage_files = self.skeleton.iter().filter(|(file, _)| module.owns(file));
         self.sources
-            .extend(own.map(|(file, text)| (file.clone(), text.clone())));
-        let declares = |text: &String| words(text).windows(2).any(|it| it == ["mod", &module.name]);
-        if self.skeleton.get(Path::new(LIBRARY)).is_some_and(declares)
-            && let Some(library) = self.sources.get_mut(Path::new(LIBRARY))
+            .extend(stage_files.map(|(file, text)| (file.clone(), text.clone())));
+        let declares = |text: &String| {
+            words(text)
+                .windows(2)
+                .any(|pair| pair == ["mod", &module.name])
+        };
+        if self.skeleton.get(Path::new(LIB_RS)).is_some_and(declares)
+            && let Some(library) = self.sources.get_mut(Path::new(LIB_RS))
             && !declares(library)
         {
             library.push_str(&format!("\npub mod {};\n", module.name));
@@ -234,29 +254,29 @@ pub fn module_of(file: &Path) -> String {
 /// The outermost items that touch a line, with their comments. The whole text if there is none.
 fn items_at(text: &str, line: usize) -> Range<usize> {
     let lines = text.split_inclusive('\n');
-    let start: usize = lines.clone().take(line - 1).map(str::len).sum();
-    let end: usize = lines.take(line).map(str::len).sum();
-    let (tokens, mut depth, mut from) = (tokens(text), 0_usize, 0);
-    for (index, at) in tokens.iter().enumerate() {
-        let word = &text[at.clone()];
+    let line_start: usize = lines.clone().take(line - 1).map(str::len).sum();
+    let line_end: usize = lines.take(line).map(str::len).sum();
+    let (tokens, mut depth, mut item_start) = (tokens(text), 0_usize, 0);
+    for (index, token) in tokens.iter().enumerate() {
+        let word = &text[token.clone()];
         match word {
             "{" | "(" | "[" => depth += 1,
             "}" | ")" | "]" => depth = depth.saturating_sub(1),
             _ => {}
         }
         let next = tokens.get(index + 1);
-        let goes_on = next.is_some_and(|next| &text[next.clone()] == ";");
-        if depth > 0 || goes_on || ![";", "}"].contains(&word) {
+        let semicolon_follows = next.is_some_and(|next| &text[next.clone()] == ";");
+        if depth > 0 || semicolon_follows || ![";", "}"].contains(&word) {
             continue;
         }
-        if at.end <= start {
-            from = at.end;
-        } else if next.is_none_or(|next| next.start >= end) {
-            return from..at.end;
+        if token.end <= line_start {
+            item_start = token.end;
+        } else if next.is_none_or(|next| next.start >= line_end) {
+            return item_start..token.end;
         }
     }
     match tokens.last() {
-        Some(last) if last.end > from => from..text.len(),
+        Some(last) if last.end > item_start => item_start..text.len(),
         _ => 0..text.len(),
     }
 }

@@ -17,7 +17,7 @@ const MANIFEST: &str = "[package]\nname = \"empty\"\nedition = \"2024\"\n\n[work
 
 /// Builds the empty program somewhere in `build_directory`, and returns the fault if that fails.
 pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, Error> {
-    let package = process::own_path(build_directory);
+    let package = process::unique_path(build_directory);
     generated::write(&package, &("Cargo.toml".into(), MANIFEST.into()))?;
     generated::write(&package, &("src/main.rs".into(), "fn main() {}\n".into()))?;
 
@@ -29,7 +29,7 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
         .arg(package.join("Cargo.toml"))
         .env("CARGO_TARGET_DIR", &target)
         .env("CARGO_BUILD_BUILD_DIR", &target);
-    rustc_wrapper::stand_between(&mut command, Some(limits));
+    rustc_wrapper::install_wrapper(&mut command, Some(limits));
     let output = command.output();
     fs::remove_dir_all(&package).map_err(Error::file("remove", &package))?;
 
@@ -37,8 +37,8 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
     if output.status.success() {
         return Ok(None);
     }
-    let compiler = Messages::read(Some(&output.stdout[..]), true).said;
-    let errors = compiler + &String::from_utf8_lossy(&output.stderr);
+    let diagnostics = Messages::read(Some(&output.stdout[..]), true).output;
+    let errors = diagnostics + &String::from_utf8_lossy(&output.stderr);
     let fault = machine::fault(&errors, build_directory).unwrap_or_else(|| Fault {
         cause: format!("even an empty program doesn't link ({})", cause(&errors)),
         advice: "check `linker` and `rustflags` in your cargo config, and RUSTFLAGS",

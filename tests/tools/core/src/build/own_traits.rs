@@ -33,11 +33,11 @@ const TRAITS: [(&str, &str); 6] = [
 /// The environment variables for the rustc wrapper: the folder of the learner's sources, and the copy to compile instead.
 const INSTEAD: [&str; 2] = ["LAB_SOURCES", "LAB_INSTEAD"];
 
-/// Makes cargo compile a copy of the sources, if one is needed or `copy` is given. `folder` is the build folder.
-pub fn see_to(
+/// Makes cargo compile a copy of the sources, if one is needed or `copy` is given. `dir` is the build folder.
+pub fn substitute_sources(
     cargo: &mut Command,
     package: &Package,
-    folder: &Path,
+    dir: &Path,
     copy: Option<&Sources>,
 ) -> Result<(), Error> {
     let Some(lab) = package.name.strip_suffix("-lab") else {
@@ -54,67 +54,67 @@ pub fn see_to(
             Sources::new()
         }
     };
-    let mut yours = copy
+    let mut sources = copy
         .cloned()
         .unwrap_or_else(|| learner_sources::with_unused_texts(&package.folder));
     // In the file of an independent stage, the skeleton's types are only examples.
     for (file, text) in &mut reference {
-        if package.independent.iter().any(|it| it.is_in(file)) {
+        if package.independent.iter().any(|module| module.is_in(file)) {
             text.clear();
         }
     }
-    let derived = with_derives(&modules::compiled(yours.clone()), &reference);
+    let derived = with_derives(&modules::compiled(sources.clone()), &reference);
     if derived.is_some() || copy.is_some() {
         // The other files stay, because `include_str!` may need them.
-        yours.extend(derived.unwrap_or_default());
-        let place = folder.join("derived").join(&package.name);
-        skeleton::lay(&place, &yours)?;
+        sources.extend(derived.unwrap_or_default());
+        let copy_dir = dir.join("derived").join(&package.name);
+        skeleton::lay(&copy_dir, &sources)?;
         // With another setting, cargo keeps the programs of the copy apart from those of the learner's files.
-        let apart = format!(
+        let setting = format!(
             "profile.{PROFILE}.package.{}.codegen-units=255",
             package.name
         );
-        cargo.args(["--config", &apart]);
+        cargo.args(["--config", &setting]);
         cargo.env(INSTEAD[0], package.folder.join("src"));
-        cargo.env(INSTEAD[1], place.join("src"));
+        cargo.env(INSTEAD[1], copy_dir.join("src"));
     }
     Ok(())
 }
 
 /// The compiler's arguments, with the copy in the place of the learner's sources.
-pub fn instead(arguments: Vec<OsString>) -> Vec<OsString> {
+pub fn redirect_arguments(arguments: Vec<OsString>) -> Vec<OsString> {
     let [Some(sources), Some(copy)] = INSTEAD.map(|name| std::env::var_os(name).map(PathBuf::from))
     else {
         return arguments;
     };
     let library = fs::canonicalize(sources.join("lib.rs")).ok();
-    let is_ours = |argument: &OsString| {
+    let is_library = |argument: &OsString| {
         let is_rust = Path::new(argument)
             .extension()
-            .is_some_and(|end| end == "rs");
+            .is_some_and(|extension| extension == "rs");
         is_rust && fs::canonicalize(argument).ok() == library
     };
-    let Some(at) = arguments.iter().position(is_ours) else {
+    let Some(index) = arguments.iter().position(is_library) else {
         return arguments;
     };
     let mut arguments = arguments;
-    let shown = PathBuf::from(&arguments[at]);
-    arguments[at] = copy.join("lib.rs").into();
+    let real_path = PathBuf::from(&arguments[index]);
+    arguments[index] = copy.join("lib.rs").into();
     let mut prefix = OsString::from("--remap-path-prefix=");
     prefix.push(&copy);
     prefix.push("=");
-    prefix.push(shown.parent().unwrap_or(&shown));
+    prefix.push(real_path.parent().unwrap_or(&real_path));
     arguments.push(prefix);
     arguments
 }
 
-/// Returns `yours` with the reference's derives in the place of the learner's `impl`s, or `None` if there is no such `impl`.
-fn with_derives(yours: &Sources, reference: &Sources) -> Option<Sources> {
-    let (wanted, mut own) = (all_types(reference), all_types(yours));
+/// Returns `sources` with the reference's derives in the place of the learner's `impl`s, or `None` if there is no such `impl`.
+fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
+    let (wanted, mut own) = (all_types(reference), all_types(sources));
     let mut inserts: Vec<(&PathBuf, usize, String)> = Vec::new();
-    let files = Vec::from_iter(yours.values().map(|text| File::read(text)));
-    for ((path, text), file) in yours.iter().zip(&files) {
-        let resolve = |written: &str| original(&last_segment(written), file, &files, &own);
+    let files = Vec::from_iter(sources.values().map(|text| File::read(text)));
+    for ((path, text), file) in sources.iter().zip(&files) {
+        let resolve = |written: &str| resolve_alias(&last_segment(written), file, &files, &own);
         for (at, name, of) in impls(path, &code_only(text), resolve) {
             let Some((_, derive)) = TRAITS.iter().find(|(short, _)| *short == name) else {
                 continue;
@@ -147,31 +147,31 @@ fn with_derives(yours: &Sources, reference: &Sources) -> Option<Sources> {
         return None;
     }
     // From the end, so that what is before stays where it is.
-    inserts.sort_by_key(|(_, at, _)| std::cmp::Reverse(*at));
-    let mut derived = yours.clone();
-    for (path, at, text) in inserts {
-        derived.get_mut(path)?.insert_str(at, &text);
+    inserts.sort_by_key(|(_, offset, _)| std::cmp::Reverse(*offset));
+    let mut derived = sources.clone();
+    for (path, offset, text) in inserts {
+        derived.get_mut(path)?.insert_str(offset, &text);
     }
     Some(derived)
 }
 
 /// The trait or type that `name` means in `file`. An alias from `use … as` or `type` may stand in any of the `files`.
-fn original(name: &str, file: &File, files: &[File], types: &[(&PathBuf, Type)]) -> String {
+fn resolve_alias(name: &str, file: &File, files: &[File], types: &[(&PathBuf, TypeDef)]) -> String {
     let mut name = name;
-    for _ in 0..paths::DEPTH {
+    for _ in 0..paths::MAX_ALIAS_DEPTH {
         if TRAITS.iter().any(|it| it.0 == name) || types.iter().any(|it| it.1.name == name) {
             break;
         }
         let mut nearest_first = std::iter::once(file).chain(files);
         name = nearest_first
-            .find_map(|it| it.original(name))
+            .find_map(|file| file.resolve_alias(name))
             .unwrap_or(name);
     }
     name.to_string()
 }
 
 /// A struct or an enum.
-struct Type {
+struct TypeDef {
     /// A type whose name comes from a macro is identified by its file.
     name: String,
     derives: Vec<String>,
@@ -181,45 +181,45 @@ struct Type {
     is_data: bool,
 }
 
-fn all_types(sources: &Sources) -> Vec<(&PathBuf, Type)> {
+fn all_types(sources: &Sources) -> Vec<(&PathBuf, TypeDef)> {
     let files = sources
         .iter()
         .map(|(path, text)| (path, types(path, &code_only(text))));
     files
-        .flat_map(|(path, all)| all.into_iter().map(move |it| (path, it)))
+        .flat_map(|(path, types)| types.into_iter().map(move |ty| (path, ty)))
         .collect()
 }
 
-fn types(path: &Path, code: &str) -> Vec<Type> {
-    let mut all = Vec::new();
+fn types(path: &Path, code: &str) -> Vec<TypeDef> {
+    let mut types = Vec::new();
     for keyword in ["struct", "enum"] {
-        for at in words(code, keyword) {
-            let rest = code[at + keyword.len()..].trim_start();
-            let name = &rest[..rest.find(|c| !is_part(c)).unwrap_or(rest.len())];
+        for offset in keyword_offsets(code, keyword) {
+            let rest = code[offset + keyword.len()..].trim_start();
+            let name = &rest[..rest.find(|c| !is_ident_char(c)).unwrap_or(rest.len())];
             if name.is_empty() {
                 continue;
             }
-            let (start, derives) = attributes(code, at);
+            let (start, derives) = attributes(code, offset);
             let has = |name: &str| derives.iter().any(|derive| derive == name);
             let is_data = keyword == "enum"
                 || has("Ord")
                 || has("Serialize")
                 || !has("Hash")
-                || shows_all(&rest[name.len()..]);
-            all.push(Type {
-                name: key(path, name),
+                || all_fields_public(&rest[name.len()..]);
+            types.push(TypeDef {
+                name: type_key(path, name),
                 start,
                 is_data,
                 derives,
             });
         }
     }
-    all
+    types
 }
 
-/// Where the attributes in front of the item at `at` begin, and what they derive.
-fn attributes(code: &str, at: usize) -> (usize, Vec<String>) {
-    let mut start = at;
+/// Where the attributes in front of the item at `offset` begin, and what they derive.
+fn attributes(code: &str, offset: usize) -> (usize, Vec<String>) {
+    let mut start = offset;
     let mut derives = Vec::new();
     loop {
         let before = code[..start].trim_end();
@@ -245,27 +245,27 @@ fn attributes(code: &str, at: usize) -> (usize, Vec<String>) {
 }
 
 /// Whether all fields of the struct whose body begins here are public.
-fn shows_all(body: &str) -> bool {
+fn all_fields_public(body: &str) -> bool {
     let Some(open) = body
         .find(['{', '(', ';'])
-        .filter(|at| &body[*at..=*at] != ";")
+        .filter(|offset| &body[*offset..=*offset] != ";")
     else {
         return true;
     };
-    let (mut depth, mut is_new, mut all) = (0, true, true);
+    let (mut depth, mut at_field_start, mut all_public) = (0, true, true);
     let mut rest = body[open..].char_indices();
-    while let Some((at, letter)) = rest.next() {
-        match letter {
+    while let Some((offset, c)) = rest.next() {
+        match c {
             '{' | '(' | '[' | '<' => depth += 1,
             '}' | ')' | ']' | '>' => depth -= 1,
-            ',' if depth == 1 => is_new = true,
-            '#' if depth == 1 && is_new => {
+            ',' if depth == 1 => at_field_start = true,
+            '#' if depth == 1 && at_field_start => {
                 // An attribute: up to its end.
-                let _ = rest.by_ref().find(|(_, letter)| *letter == ']');
+                let _ = rest.by_ref().find(|(_, c)| *c == ']');
             }
-            letter if depth == 1 && is_new && !letter.is_whitespace() => {
-                all &= body[open + at..].starts_with("pub");
-                is_new = false;
+            c if depth == 1 && at_field_start && !c.is_whitespace() => {
+                all_public &= body[open + offset..].starts_with("pub");
+                at_field_start = false;
             }
             _ => {}
         }
@@ -273,7 +273,7 @@ fn shows_all(body: &str) -> bool {
             break;
         }
     }
-    all
+    all_public
 }
 
 /// Each `impl Trait for Type`: where it stands, the trait, and the type. Not `impl PartialEq<Other> for Type`.
@@ -282,25 +282,25 @@ fn impls(
     code: &str,
     resolve: impl Fn(&str) -> String,
 ) -> Vec<(usize, String, String)> {
-    let mut all = Vec::new();
-    for at in words(code, "impl") {
-        let head = code[at + "impl".len()..]
+    let mut impls = Vec::new();
+    for offset in keyword_offsets(code, "impl") {
+        let head = code[offset + "impl".len()..]
             .split(['{', ';'])
             .next()
             .unwrap_or_default()
             .replace(char::is_whitespace, " ");
         let head = without_generics(head.split(" where ").next().unwrap_or_default());
-        let Some((name, of)) = head.split_once(" for ") else {
+        let Some((trait_name, type_name)) = head.split_once(" for ") else {
             continue;
         };
-        let of = resolve(of);
-        let (name, with) = name.split_once('<').unwrap_or((name, "Self>"));
-        let with = resolve(with.trim_end_matches(['>', ' ']));
-        if with == "Self" || with == of {
-            all.push((at, resolve(name), key(path, &of)));
+        let type_name = resolve(type_name);
+        let (trait_name, other_type) = trait_name.split_once('<').unwrap_or((trait_name, "Self>"));
+        let other_type = resolve(other_type.trim_end_matches(['>', ' ']));
+        if other_type == "Self" || other_type == type_name {
+            impls.push((offset, resolve(trait_name), type_key(path, &type_name)));
         }
     }
-    all
+    impls
 }
 
 /// `<'a> PartialEq for Keys<'a>` without the first `<'a>`.
@@ -308,10 +308,10 @@ fn without_generics(head: &str) -> &str {
     let head = head.trim();
     let mut depth = 0;
     if head.starts_with('<') {
-        for (at, letter) in head.char_indices() {
-            depth += i32::from(letter == '<') - i32::from(letter == '>');
+        for (offset, c) in head.char_indices() {
+            depth += i32::from(c == '<') - i32::from(c == '>');
             if depth == 0 {
-                return head[at + 1..].trim();
+                return head[offset + 1..].trim();
             }
         }
     }
@@ -328,27 +328,26 @@ fn last_segment(path: &str) -> String {
         .to_string()
 }
 
-fn key(path: &Path, name: &str) -> String {
+fn type_key(path: &Path, name: &str) -> String {
     match name.starts_with('$') {
         true => format!("{} {name}", path.display()),
         false => name.to_string(),
     }
 }
 
-fn is_part(letter: char) -> bool {
-    letter.is_alphanumeric() || letter == '_' || letter == '$'
+fn is_ident_char(c: char) -> bool {
+    c.is_alphanumeric() || c == '_' || c == '$'
 }
 
 /// Where `word` stands as a whole word.
-fn words(code: &str, word: &str) -> Vec<usize> {
-    let is_whole = |at: &usize| {
-        let before = code[..*at].chars().next_back();
-        let after = code[at + word.len()..].chars().next();
-        !before.is_some_and(is_part)
-            && after.is_some_and(|letter| letter.is_whitespace() || letter == '<')
+fn keyword_offsets(code: &str, word: &str) -> Vec<usize> {
+    let is_whole = |offset: &usize| {
+        let before = code[..*offset].chars().next_back();
+        let after = code[offset + word.len()..].chars().next();
+        !before.is_some_and(is_ident_char) && after.is_some_and(|c| c.is_whitespace() || c == '<')
     };
     code.match_indices(word)
-        .map(|(at, _)| at)
+        .map(|(offset, _)| offset)
         .filter(is_whole)
         .collect()
 }

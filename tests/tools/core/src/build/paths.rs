@@ -5,7 +5,7 @@
 use crate::hunt;
 
 /// The way from `tests/graded/LAB` to the labs.
-const DETOUR: &str = "/../../../labs/";
+const GRADED_TO_LABS: &str = "/../../../labs/";
 
 /// Shortens each path of a learner's file in the compiler's `text`. Other backslashes stay, because the text quotes code.
 pub fn tidy(text: &str) -> String {
@@ -19,7 +19,7 @@ fn tidy_word(word: &str) -> String {
     if path.contains(&format!("../{}/", hunt::CODE)) {
         return path.replace("../", "");
     }
-    let Some((package, file)) = path.split_once(DETOUR) else {
+    let Some((package, file)) = path.split_once(GRADED_TO_LABS) else {
         return word.to_string();
     };
     let start = package.rfind("tests/graded/").unwrap_or(package.len());
@@ -38,17 +38,17 @@ pub fn with_short_dbg(line: &str) -> Option<String> {
     is_position.then(|| format!("{prefix}[{name}.rs:{row}]{value}"))
 }
 
-/// `place` below the workbook's folder, if it is in a file that the learner of `lab` edits.
-pub fn in_lab(place: &str, lab: &str) -> Option<String> {
-    let place = place.replace('\\', "/");
+/// `location` below the workbook's folder, if it is in a file that the learner of `lab` edits.
+pub fn in_lab(location: &str, lab: &str) -> Option<String> {
+    let location = location.replace('\\', "/");
     let start = [
         ("labs", "src/"),
         ("labs", "tests/mine"),
         (hunt::CODE, "src/"),
     ]
     .iter()
-    .find_map(|(folder, part)| place.rfind(&format!("{folder}/{lab}/{part}")))?;
-    Some(place[start..].to_string())
+    .find_map(|(dir, part)| location.rfind(&format!("{dir}/{lab}/{part}")))?;
+    Some(location[start..].to_string())
 }
 
 #[cfg(test)]

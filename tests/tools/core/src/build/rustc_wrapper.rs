@@ -15,25 +15,28 @@ use std::path::PathBuf;
 use std::process::Command;
 
 /// The environment variable with the compiler's limits. It is set only for a build, so it also marks a start as the wrapper.
-const LIMITS: &str = "LAB_COMPILER";
+const LIMITS_VAR: &str = "LAB_COMPILER";
 
 /// The code of the error that says that a limit was reached.
-pub const LIMIT: &str = "limit";
+pub const LIMIT_ERROR_CODE: &str = "limit";
 
 /// The lints that stay errors.
-const KEPT: [&str; 2] = ["unsafe_code", "unsafe-code"];
+const ALWAYS_FORBIDDEN: [&str; 2] = ["unsafe_code", "unsafe-code"];
 
 /// Makes cargo start the compiler through this program. The `limits` are for the package that cargo is asked for.
-pub fn stand_between(cargo: &mut Command, limits: Option<&Limits>) {
+pub fn install_wrapper(cargo: &mut Command, limits: Option<&Limits>) {
     // A runner whose file cargo has replaced is still to be had by its process.
-    let own = std::env::current_exe().ok().filter(|path| path.is_file());
-    let own = own.unwrap_or_else(|| PathBuf::from(format!("/proc/{}/exe", std::process::id())));
+    let executable = std::env::current_exe().ok().filter(|path| path.is_file());
+    let executable =
+        executable.unwrap_or_else(|| PathBuf::from(format!("/proc/{}/exe", std::process::id())));
     let limits = serde_json::to_string(&limits).unwrap_or_default();
-    cargo.env("RUSTC_WRAPPER", own).env(LIMITS, limits);
+    cargo
+        .env("RUSTC_WRAPPER", executable)
+        .env(LIMITS_VAR, limits);
 }
 
-pub fn is_asked() -> bool {
-    std::env::var_os(LIMITS).is_some()
+pub fn is_active() -> bool {
+    std::env::var_os(LIMITS_VAR).is_some()
 }
 
 /// Runs the compiler; returns its exit code.
@@ -42,21 +45,21 @@ pub fn run(arguments: &[OsString]) -> u8 {
         return launcher::NOT_STARTED;
     };
     let mut command = Command::new(compiler);
-    let arguments = own_traits::instead(without_denials(rest));
-    command.args(arguments).env_remove(LIMITS);
+    let arguments = own_traits::redirect_arguments(without_denials(rest));
+    command.args(arguments).env_remove(LIMITS_VAR);
     // Cargo says so of the package that was asked for: the lab's. The others are the workbook's and the registry's.
     if std::env::var_os("CARGO_PRIMARY_PACKAGE").is_none() {
-        return launcher::become_command(&mut command);
+        return launcher::exec_or_report(&mut command);
     }
-    let limits = std::env::var(LIMITS).unwrap_or_default();
+    let limits = std::env::var(LIMITS_VAR).unwrap_or_default();
     let limits = serde_json::from_str(&limits).unwrap_or_else(|_| Some(Limits::default()));
     let Some(limits) = limits else {
-        return launcher::become_command(&mut command);
+        return launcher::exec_or_report(&mut command);
     };
-    let command = match sandbox::around_compiler(command) {
+    let command = match sandbox::wrap_compiler(command) {
         Ok(command) => command,
-        Err(why) => {
-            eprintln!("error: {why}");
+        Err(reason) => {
+            eprintln!("error: {reason}");
             return launcher::NOT_STARTED;
         }
     };
@@ -69,10 +72,10 @@ pub fn run(arguments: &[OsString]) -> u8 {
     };
     match guard.run(command) {
         Ok((ended, status)) => {
-            if let Some(why) = reason(sandbox::end_inside(ended.end), &limits) {
-                eprintln!("{}", message(&why));
+            if let Some(reason) = stop_reason(sandbox::translate_end(ended.end), &limits) {
+                eprintln!("{}", error_json(&reason));
             }
-            status.map_or(1, launcher::code_of)
+            status.map_or(1, launcher::exit_code)
         }
         Err(error) => {
             eprintln!("error: cannot start {compiler:?}: {error}");
@@ -82,8 +85,8 @@ pub fn run(arguments: &[OsString]) -> u8 {
 }
 
 /// Why the compiler was stopped, if it was.
-fn reason(end: End, limits: &Limits) -> Option<String> {
-    let (seconds, memory) = (limits.cpu_seconds, limits.memory_bytes >> 20);
+fn stop_reason(end: End, limits: &Limits) -> Option<String> {
+    let (seconds, memory_mib) = (limits.cpu_seconds, limits.memory_bytes >> 20);
     let stopped = match end {
         End::Exited(_) | End::Cancelled => return None,
         End::WallLimit | End::CpuLimit => {
@@ -93,24 +96,24 @@ fn reason(end: End, limits: &Limits) -> Option<String> {
             ));
         }
         End::OutputLimit => {
-            let why = "it wrote a file that's too large. Look for a very large static.";
-            return Some(format!("the compiler was stopped: {why}"));
+            let reason = "it wrote a file that's too large. Look for a very large static.";
+            return Some(format!("the compiler was stopped: {reason}"));
         }
         End::MemoryLimit => "the compiler was stopped: it used too much memory".to_string(),
         End::Signalled(9) => machine::COMPILER_KILLED.to_string(),
         End::Signalled(signal) => format!("the compiler was stopped: signal {signal} ended it"),
     };
     Some(format!(
-        "{stopped}. Its memory limit is {memory} MiB. Look for a very large static, a macro that expands forever, or very deep nesting."
+        "{stopped}. Its memory limit is {memory_mib} MiB. Look for a very large static, a macro that expands forever, or very deep nesting."
     ))
 }
 
 /// An error as the compiler writes them for cargo.
-fn message(text: &str) -> String {
+fn error_json(text: &str) -> String {
     json!({
         "$message_type": "diagnostic",
         "message": text,
-        "code": { "code": LIMIT, "explanation": null },
+        "code": { "code": LIMIT_ERROR_CODE, "explanation": null },
         "level": "error",
         "spans": [],
         "children": [],
@@ -128,13 +131,15 @@ fn without_denials(arguments: &[OsString]) -> Vec<OsString> {
         let lint = if ["-D", "-F", "--deny", "--forbid"].contains(&&*text) {
             arguments.next().map(|lint| lint.to_string_lossy())
         } else {
-            let named = ["--deny=", "--forbid=", "-D", "-F"];
-            let lint = named.iter().find_map(|name| text.strip_prefix(name));
+            let flags = ["--deny=", "--forbid=", "-D", "-F"];
+            let lint = flags.iter().find_map(|flag| text.strip_prefix(flag));
             lint.map(|lint| lint.to_string().into())
         };
         match lint {
             None => kept.push(argument.clone()),
-            Some(lint) if KEPT.contains(&&*lint) => kept.push(format!("--forbid={lint}").into()),
+            Some(lint) if ALWAYS_FORBIDDEN.contains(&&*lint) => {
+                kept.push(format!("--forbid={lint}").into())
+            }
             Some(_) => {}
         }
     }
@@ -154,7 +159,7 @@ mod tests {
             .iter()
             .map(|word| word.to_string_lossy().into_owned())
             .collect();
-        let wanted = "--crate-name a --forbid=unsafe_code -Wmissing_docs -C opt-level=1";
-        assert_eq!(kept.join(" "), wanted);
+        let expected = "--crate-name a --forbid=unsafe_code -Wmissing_docs -C opt-level=1";
+        assert_eq!(kept.join(" "), expected);
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{io, thread};
 
 /// Longer than the gaps within a paste, but shorter than those between the repeats of a held key.
-const GAP: Duration = Duration::from_millis(10);
+const PASTE_GAP: Duration = Duration::from_millis(10);
 
 /// The size of standard output, if that is a terminal.
 pub fn size() -> Option<Size> {
@@ -24,7 +24,7 @@ pub fn enable_escape_codes() -> io::Result<()> {
 
 /// Waits a moment, and returns whether there's unread input by then.
 pub fn more_input_follows() -> bool {
-    thread::sleep(GAP);
+    thread::sleep(PASTE_GAP);
     rustix::io::ioctl_fionread(io::stdin()).is_ok_and(|bytes| bytes > 0)
 }
 

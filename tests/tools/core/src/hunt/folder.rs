@@ -12,43 +12,44 @@ use std::fs;
 use std::path::Path;
 
 /// The file with the hash of the code that the learner was given.
-const GIVEN: &str = "given";
+const STAMP_FILE: &str = "given";
 
 /// Writes the code unless the learner has it already, and all that its build needs. `lab` is the lab as the hunt has it.
 pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     let root = &workbook.root;
-    let (code, runs) = (root.join(hunt.code_folder()), hunt.runs_folder(root));
-    let _lock = durable::lock(&runs)?;
-    if !code.join("src").exists() {
+    let (code_dir, runs_dir) = (root.join(hunt.code_folder()), hunt.runs_folder(root));
+    let _lock = durable::lock(&runs_dir)?;
+    if !code_dir.join("src").exists() {
         write_code(workbook, hunt)?;
     }
     manifests::write(workbook, hunt)?;
-    if !code.join("README.md").exists() {
-        generated::write(&code, &("README.md".into(), readme(hunt)))?;
+    if !code_dir.join("README.md").exists() {
+        generated::write(&code_dir, &("README.md".into(), readme(hunt)))?;
     }
     copy_regressions(root, hunt, lab)
 }
 
 fn write_code(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
-    let (code, runs) = (root.join(hunt.code_folder()), hunt.runs_folder(root));
-    let given = sources::with_bug(workbook, hunt)?;
-    generated::write(&runs, &stamp(&given))?;
+    let (code_dir, runs_dir) = (root.join(hunt.code_folder()), hunt.runs_folder(root));
+    let buggy = sources::with_bug(workbook, hunt)?;
+    generated::write(&runs_dir, &stamp(&buggy))?;
     // The files are written in the order of their names, so their times say nothing. They appear together or not at all.
-    skeleton::lay(&runs, &sources::formatted(root, given)?)?;
-    fs::create_dir_all(&code).map_err(Error::file("create", &code))?;
-    portable::rename(&runs.join("src"), &code.join("src")).map_err(Error::file("write", &code))
+    skeleton::lay(&runs_dir, &sources::formatted(root, buggy)?)?;
+    fs::create_dir_all(&code_dir).map_err(Error::file("create", &code_dir))?;
+    portable::rename(&runs_dir.join("src"), &code_dir.join("src"))
+        .map_err(Error::file("write", &code_dir))
 }
 
 /// Puts the code back as it was given, after a backup.
 pub fn reset(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
-    let given = sources::with_bug(workbook, hunt)?;
-    let stamp = stamp(&given);
-    let files = learner_sources::files(&sources::formatted(root, given)?);
-    let code = root.join(hunt.code_folder());
-    backup::keep_and_tell(workbook, &hunt.name, &code)?;
-    learner_sources::put(&code, &files, true)?;
+    let buggy = sources::with_bug(workbook, hunt)?;
+    let stamp = stamp(&buggy);
+    let files = learner_sources::files(&sources::formatted(root, buggy)?);
+    let code_dir = root.join(hunt.code_folder());
+    backup::keep_and_tell(workbook, &hunt.name, &code_dir)?;
+    learner_sources::put(&code_dir, &files, true)?;
     generated::write(&hunt.runs_folder(root), &stamp)
 }
 
@@ -64,9 +65,9 @@ pub fn note_if_outdated(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     Ok(())
 }
 
-fn stamp(given: &Sources) -> generated::Generated {
-    let all: String = given.values().map(String::as_str).collect();
-    (GIVEN.into(), sha256::hex(all.as_bytes()))
+fn stamp(buggy: &Sources) -> generated::Generated {
+    let text: String = buggy.values().map(String::as_str).collect();
+    (STAMP_FILE.into(), sha256::hex(text.as_bytes()))
 }
 
 fn readme(hunt: &Hunt) -> String {
@@ -91,19 +92,19 @@ fn copy_regressions(root: &Path, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     if !file.is_file() {
         return Ok(());
     }
-    let damaged = |error: serde_json::Error| Error::Manifest {
+    let json_error = |error: serde_json::Error| Error::Manifest {
         file: file.clone(),
         line: error.line(),
         message: error.to_string(),
     };
     let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
-    let mut recorded: Regressions = serde_json::from_slice(&bytes).map_err(damaged)?;
+    let mut recorded: Regressions = serde_json::from_slice(&bytes).map_err(json_error)?;
     for entry in &mut recorded.entries {
         let mut tests = lab.stages.iter().flat_map(Stage::tests);
         if let Some(test) = tests.find(|test| test.function() == entry.test) {
             entry.test.clone_from(&test.name);
         }
     }
-    let text = serde_json::to_string(&recorded).map_err(damaged)?;
+    let text = serde_json::to_string(&recorded).map_err(json_error)?;
     generated::write(&hunt.runs_folder(root), &(path, text))
 }

@@ -16,24 +16,24 @@ use std::process::{Command, Stdio};
 pub fn with_bug(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
     let mut sources = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
     let applied = hunt.bug.patch.apply(&mut sources);
-    applied.map_err(|why| invalid(hunt, why))?;
-    cut(workbook, hunt, &sources)
+    applied.map_err(|reason| page_error(hunt, reason))?;
+    remove_spoilers(workbook, hunt, &sources)
 }
 
 /// The same code with our fix.
 pub fn fixed(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
     let reference = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
-    cut(workbook, hunt, &reference)
+    remove_spoilers(workbook, hunt, &reference)
 }
 
-fn cut(workbook: &Workbook, hunt: &Hunt, whole: &Sources) -> Result<Sources, Error> {
+fn remove_spoilers(workbook: &Workbook, hunt: &Hunt, solution: &Sources) -> Result<Sources, Error> {
     let lab = workbook.lab(&hunt.lab)?;
-    if let Some(path) = later_stages::inseparable(whole, lab, hunt.last_stage) {
+    if let Some(path) = later_stages::inseparable(solution, lab, hunt.last_stage) {
         let path = path.display();
-        let why = format!("{path} also solves a later stage: raise the hunt's `last_stage`");
-        return Err(invalid(hunt, why));
+        let reason = format!("{path} also solves a later stage: raise the hunt's `last_stage`");
+        return Err(page_error(hunt, reason));
     }
-    let mut sources = later_stages::remove(whole, lab, hunt.last_stage);
+    let mut sources = later_stages::remove(solution, lab, hunt.last_stage);
     for text in rust_files(&mut sources) {
         // A patch changes the line ends of its file.
         *text = without_remarks(&markers::strip(&text.replace("\r\n", "\n")));
@@ -42,7 +42,7 @@ fn cut(workbook: &Workbook, hunt: &Hunt, whole: &Sources) -> Result<Sources, Err
     Ok(sources)
 }
 
-fn invalid(hunt: &Hunt, message: String) -> Error {
+fn page_error(hunt: &Hunt, message: String) -> Error {
     Error::Manifest {
         file: hunt.bug.file.clone(),
         line: 1,
@@ -51,7 +51,7 @@ fn invalid(hunt: &Hunt, message: String) -> Error {
 }
 
 fn rust_files(sources: &mut Sources) -> impl Iterator<Item = &mut String> {
-    let is_rust = |path: &Path| path.extension().is_some_and(|ending| ending == "rs");
+    let is_rust = |path: &Path| path.extension().is_some_and(|extension| extension == "rs");
     let files = sources.iter_mut();
     files.filter_map(move |(path, text)| is_rust(path).then_some(text))
 }
@@ -60,46 +60,46 @@ fn rust_files(sources: &mut Sources) -> impl Iterator<Item = &mut String> {
 /// unless they are inside of a function.
 pub(crate) fn without_remarks(text: &str) -> String {
     let functions = functions(text);
-    let remarks = comments(text).filter(|at| {
+    let remarks = comments(text).filter(|comment| {
         let is_doc = matches!(
-            text.get(at.start..at.start + 3),
+            text.get(comment.start..comment.start + 3),
             Some("///" | "//!" | "/**" | "/*!")
         );
         !is_doc
             || functions
                 .iter()
-                .any(|it| (it.start..it.end).contains(&at.start))
+                .any(|function| (function.start..function.end).contains(&comment.start))
     });
-    let mut text = without(text, remarks);
+    let mut text = remove_ranges(text, remarks);
     while let Some(assertion) = first_assertion(&code_only(&text)) {
-        text = without(&text, [assertion]);
+        text = remove_ranges(&text, [assertion]);
     }
     text
 }
 
 /// The first statement that is a debug assertion, in `code` without comments and strings.
 fn first_assertion(code: &str) -> Option<Range<usize>> {
-    let begins_statement = |at: &usize| code[..*at].trim_end().ends_with(['{', '}', ';']);
-    let mut starts = code.match_indices("debug_assert").map(|(at, _)| at);
+    let begins_statement = |offset: &usize| code[..*offset].trim_end().ends_with(['{', '}', ';']);
+    let mut starts = code.match_indices("debug_assert").map(|(offset, _)| offset);
     let start = starts.find(begins_statement)?;
     let mut depth = 0;
-    let length = code[start..].find(|letter| {
-        depth += i32::from(letter == '(') - i32::from(letter == ')');
-        letter == ')' && depth == 0
+    let length = code[start..].find(|c| {
+        depth += i32::from(c == '(') - i32::from(c == ')');
+        c == ')' && depth == 0
     })?;
     let end = start + length + 1;
     Some(start..end + usize::from(code[end..].starts_with(';')))
 }
 
 /// Removes each part together with the white space before it, so that no empty line marks its place.
-fn without(text: &str, parts: impl IntoIterator<Item = Range<usize>>) -> String {
-    let (mut kept, mut done) = (String::new(), 0);
-    for part in parts {
-        let before = text[done..part.start].trim_end_matches([' ', '\t']);
+fn remove_ranges(text: &str, ranges: impl IntoIterator<Item = Range<usize>>) -> String {
+    let (mut kept, mut copied_to) = (String::new(), 0);
+    for range in ranges {
+        let before = text[copied_to..range.start].trim_end_matches([' ', '\t']);
         kept += before.strip_suffix('\n').unwrap_or(before);
-        done = part.end;
+        copied_to = range.end;
     }
-    kept + &text[done..]
+    kept + &text[copied_to..]
 }
 
 /// Advice for someone who doesn't have rustfmt.
@@ -109,9 +109,9 @@ pub const GET_RUSTFMT: &str =
 /// The sources as rustfmt lays them out. A bug's diff is written to be short, and need not have that layout.
 pub fn formatted(root: &Path, mut sources: Sources) -> Result<Sources, Error> {
     for text in rust_files(&mut sources) {
-        *text = rustfmt(root, text).map_err(|why| {
+        *text = rustfmt(root, text).map_err(|reason| {
             Error::Environment(format!(
-                "a hunt needs rustfmt, but it failed ({why}): {GET_RUSTFMT}"
+                "a hunt needs rustfmt, but it failed ({reason}): {GET_RUSTFMT}"
             ))
         })?;
     }
@@ -155,7 +155,8 @@ fn grant() {
     assert!(is_sent());
 }
 "#;
-        let left = "/// Grants.\nfn grant() {\n    send(\"a // b\");\n    assert!(is_sent());\n}\n";
-        assert_eq!(without_remarks(text), left);
+        let expected =
+            "/// Grants.\nfn grant() {\n    send(\"a // b\");\n    assert!(is_sent());\n}\n";
+        assert_eq!(without_remarks(text), expected);
     }
 }

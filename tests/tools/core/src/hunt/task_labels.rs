@@ -3,10 +3,10 @@
 use lab::rust_text::tokens;
 
 pub fn remove(source: &str) -> String {
-    let mut source: String = source.split_inclusive('\n').map(without_label).collect();
+    let mut source: String = source.split_inclusive('\n').map(strip_label).collect();
     for token in tokens(&source).into_iter().rev() {
         if source[token.clone()].starts_with('"') {
-            let message = without_advice(&source[token.clone()]);
+            let message = strip_advice(&source[token.clone()]);
             source.replace_range(token, &message);
         }
     }
@@ -14,11 +14,11 @@ pub fn remove(source: &str) -> String {
 }
 
 /// Turns `/// **Task 3.2** (title): returns …` into `/// Returns …`.
-fn without_label(line: &str) -> String {
-    let Some((indent, labelled)) = line.split_once("/// **Task ") else {
+fn strip_label(line: &str) -> String {
+    let Some((indent, labeled)) = line.split_once("/// **Task ") else {
         return line.to_string();
     };
-    let mut rest = labelled.split_once("**").map_or(labelled, |(_, rest)| rest);
+    let mut rest = labeled.split_once("**").map_or(labeled, |(_, rest)| rest);
     if rest.starts_with(" (") {
         rest = rest.split_once("):").map_or(rest, |(_, rest)| rest);
     }
@@ -30,13 +30,13 @@ fn without_label(line: &str) -> String {
 }
 
 /// Keeps the symptom in a panic's string literal. It loses "(task 3.2)", or else its end from the clause that names a task.
-fn without_advice(literal: &str) -> String {
-    let Some(task) = first_task(literal) else {
+fn strip_advice(literal: &str) -> String {
+    let Some(task) = find_task_number(literal) else {
         return literal.to_string();
     };
     let (before, after) = literal.split_at(task);
     if let (Some(before), Some((_, after))) = (before.strip_suffix(" ("), after.split_once(')')) {
-        return without_advice(&format!("{before}{after}"));
+        return strip_advice(&format!("{before}{after}"));
     }
     let clause_ends = [". ", ": ", "; "].map(|end| before.rfind(end));
     match clause_ends.into_iter().flatten().max() {
@@ -47,12 +47,12 @@ fn without_advice(literal: &str) -> String {
 }
 
 /// Where "task" or "tasks" stands before a number. The literal may continue on the next line between the two.
-fn first_task(literal: &str) -> Option<usize> {
+fn find_task_number(literal: &str) -> Option<usize> {
     let lower = literal.to_ascii_lowercase();
-    let mut starts = lower.match_indices("task").map(|(at, _)| at);
-    starts.find(|at| {
-        let rest = lower[at + "task".len()..].trim_start_matches(['s', ' ', '\\', '\n']);
-        rest.starts_with(|letter: char| letter.is_ascii_digit())
+    let mut starts = lower.match_indices("task").map(|(offset, _)| offset);
+    starts.find(|offset| {
+        let rest = lower[offset + "task".len()..].trim_start_matches(['s', ' ', '\\', '\n']);
+        rest.starts_with(|c: char| c.is_ascii_digit())
     })
 }
 
@@ -62,14 +62,14 @@ mod tests {
 
     #[test]
     fn a_panic_keeps_its_symptom_and_names_no_task() {
-        for (given, left) in [
+        for (original, expected) in [
             ("it ends at {}: see tasks 3.1 and 3.2", "it ends at {}"),
             ("a: b. See task \\\n    2.6: `arrived` must know", "a: b"),
             ("`a` (tasks 1.1 to 1.3) or `b` (task 2.1)", "`a` or `b`"),
             ("a task has ended", "a task has ended"),
         ] {
             let panic = |message| format!("panic!(\"{message}\");");
-            assert_eq!(remove(&panic(given)), panic(left));
+            assert_eq!(remove(&panic(original)), panic(expected));
         }
     }
 }

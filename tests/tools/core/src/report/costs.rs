@@ -11,23 +11,23 @@ impl Cost {
     }
 }
 
-/// One row for each cost. With `stars`, a star marks a cost that is below those of all designs.
-pub fn table(costs: &[Cost], stars: bool) -> String {
+/// One row for each cost. With `show_stars`, a star marks a cost that is below those of all designs.
+pub fn table(costs: &[Cost], show_stars: bool) -> String {
     let Some(first) = costs.first() else {
         return String::new();
     };
     let designs = first.designs.iter().map(|(name, _)| visible(name));
-    let head = ["".into(), "yours".into()]
+    let header = ["".into(), "yours".into()]
         .into_iter()
         .chain(designs)
         .chain(["budget".into()]);
-    let mut rows: Vec<Vec<String>> = vec![head.collect()];
+    let mut rows: Vec<Vec<String>> = vec![header.collect()];
     for cost in costs {
         let designs = cost.designs.iter().map(|(_, figure)| *figure);
         let figures = [cost.seen].into_iter().chain(designs).chain([cost.budget]);
         let mut row = vec![visible(&cost.name)];
         row.extend(figures.map(|figure| format!("{figure:.*}", usize::from(figure < 100.0))));
-        row.extend((stars && cost.beats_all()).then(|| "★".to_string()));
+        row.extend((show_stars && cost.beats_all()).then(|| "★".to_string()));
         rows.push(row);
     }
     let width = |column: usize| {
@@ -59,12 +59,12 @@ mod tests {
             budget: 120.0,
             designs: vec![("escrow".into(), 2.0), ("majority".into(), 6.5)],
         };
-        let wanted = [
+        let expected = [
             "                yours  escrow  majority  budget",
             "      messages    1.2     2.0       6.5     120  ★",
             "      syncs       2.0     2.0       6.5     120",
         ];
         let table = table(&[cost("messages", 1.2), cost("syncs", 1.98)], true);
-        assert_eq!(table.lines().collect::<Vec<_>>(), wanted);
+        assert_eq!(table.lines().collect::<Vec<_>>(), expected);
     }
 }

@@ -32,11 +32,11 @@ use std::sync::atomic::AtomicBool;
 pub const TOGETHER: &str = "LAB_TOGETHER";
 
 /// Why a stage is not graded.
-const LENT: &str =
+const LENT_MESSAGE: &str =
     "the short course filled in some tasks. To remove our code, run `cargo lab short --leave`";
 
 /// The most changed files that the text report names.
-const SHOWN_CHANGES: usize = 10;
+const MAX_CHANGES_SHOWN: usize = 10;
 
 /// What `cargo lab grade` reads from its command line.
 struct Args {
@@ -47,7 +47,7 @@ struct Args {
 }
 
 impl Args {
-    fn of(line: &CommandLine) -> Result<Args, Error> {
+    fn parse(line: &CommandLine) -> Result<Args, Error> {
         line.at_most(1)?;
         let stages = line.text("stages");
         if stages.is_some() && line.word(0).is_none() {
@@ -65,7 +65,7 @@ impl Args {
 
 /// `cargo lab grade`. Returns whether all points were earned.
 pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
-    let args = line.read(Args::of)?;
+    let args = line.read(Args::parse)?;
     let named = args
         .lab
         .map(|word| names::find_for_learner(workbook, &word))
@@ -160,7 +160,7 @@ fn grade(
         labs,
     };
     match format {
-        Format::Text => style::put(&text(&report)),
+        Format::Text => style::put(&text_report(&report)),
         Format::Json => {
             let json = serde_json::to_string(&report)
                 .map_err(|error| Error::Environment(format!("cannot write the report: {error}")))?;
@@ -187,12 +187,12 @@ fn grade_lab(
     };
     let package = testing::package(workbook, lab, Side::Learner);
     let stages = lab.stages.iter();
-    let mut stages: Vec<&Stage> = stages.filter(|it| chosen.has(it.number())).collect();
+    let mut stages: Vec<&Stage> = stages.filter(|stage| chosen.has(stage.number())).collect();
     let lent = short::lent(workbook, lab);
     let has_lent = |stage: &mut &Stage| stage.tasks.iter().any(|task| lent.contains(task));
-    let ungraded = Vec::from_iter(stages.extract_if(.., has_lent).map(without_points));
-    let never = AtomicBool::new(false);
-    let shown = |result: &StageResult| {
+    let ungraded = Vec::from_iter(stages.extract_if(.., has_lent).map(ungraded_result));
+    let no_cancel = AtomicBool::new(false);
+    let show = |result: &StageResult| {
         let outputs = result.tests.iter().map(screen::printed);
         match format {
             Format::Text => style::put(&screen::stage(&lab.name, result)),
@@ -201,8 +201,8 @@ fn grade_lab(
     };
     let mut results = Vec::new();
     if !stages.is_empty() {
-        let (package, built) = build(package, &stages, &never)?;
-        results = testing::run_built(&package, lab, &stages, &built, &settings, &never, shown)?;
+        let (package, built) = build(package, &stages, &no_cancel)?;
+        results = testing::run_built(&package, lab, &stages, &built, &settings, &no_cancel, show)?;
     }
     // Judging the learner's own tests takes minutes: Ctrl-C then takes nothing away.
     results::keep(workbook, lab, None, &results)?;
@@ -216,7 +216,7 @@ fn grade_lab(
     if format == Format::Text && !ungraded.is_empty() {
         let stages = style::count(ungraded.len(), "stage");
         style::put(&fit(&format!(
-            "  {}   {stages} not graded: {LENT}\n",
+            "  {}   {stages} not graded: {LENT_MESSAGE}\n",
             lab.name
         )));
     }
@@ -232,10 +232,16 @@ fn grade_lab(
 }
 
 /// The result of a stage that has lent code. Its tests do not run, so that no reader of a report counts them as passed.
-fn without_points(stage: &Stage) -> StageResult {
+fn ungraded_result(stage: &Stage) -> StageResult {
     let to_do = |(test, max): (&Test, Points)| TestResult {
         title: test.title.clone(),
-        ..TestResult::blank(&test.name, &test.invariant, max, Verdict::Todo, LENT.into())
+        ..TestResult::blank(
+            &test.name,
+            &test.invariant,
+            max,
+            Verdict::Todo,
+            LENT_MESSAGE.into(),
+        )
     };
     let tests = stage.tests().iter().zip(stage.test_points());
     StageResult {
@@ -254,7 +260,7 @@ fn without_points(stage: &Stage) -> StageResult {
 fn build(
     package: Package,
     stages: &[&Stage],
-    never: &AtomicBool,
+    no_cancel: &AtomicBool,
 ) -> Result<(Package, Built), Error> {
     if let Ok(target) = std::env::var(TOGETHER) {
         let together = Package {
@@ -263,14 +269,14 @@ fn build(
             ..package.clone()
         };
         // What is wrong with the machine, the second build says too.
-        if let Ok(built) = testing::build_together(&together, &target, stages, never)
+        if let Ok(built) = testing::build_together(&together, &target, stages, no_cancel)
             && !built.programs.is_empty()
         {
             eprint!("{}", built.said);
             return Ok((together, built));
         }
     }
-    let built = testing::build(&package, stages, never)?;
+    let built = testing::build(&package, stages, no_cancel)?;
     Ok((package, built))
 }
 
@@ -281,7 +287,7 @@ impl Report {
     }
 }
 
-fn text(report: &Report) -> String {
+fn text_report(report: &Report) -> String {
     let mut text = String::from("\n");
     for lab in &report.labs {
         for stage in &lab.stages {
@@ -304,7 +310,7 @@ fn text(report: &Report) -> String {
     text.push_str(&format!("  {}\n", style::paint(style::Color::Bold, &total)));
     text.push_str(&clock_notes(report));
     if !report.changed.is_empty() {
-        let shown = report.changed.iter().take(SHOWN_CHANGES);
+        let shown = report.changed.iter().take(MAX_CHANGES_SHOWN);
         let shown: Vec<&str> = shown.map(String::as_str).collect();
         let rest = match report.changed.len() - shown.len() {
             0 => String::new(),

@@ -5,46 +5,47 @@ use crate::workbook::verdict::{LabResult, StageResult, TestResult, Verdict};
 use std::fmt::Write;
 
 pub fn report(report: &Report) -> String {
-    written(report, None)
+    render(report, None)
 }
 
 /// The report on one student of a class. GitLab shows a test's `classname`, so that names the student. For a failure, GitLab
 /// shows the element's text.
 pub fn of_student(report: &Report, student: &str) -> String {
-    written(report, Some(student))
+    render(report, Some(student))
 }
 
 /// The report on a student without a test run: one case gives the reason. It is an error if the instructor has to look.
-pub fn without_tests(lab: &str, student: &str, is_error: bool, why: &str) -> String {
+pub fn without_tests(lab: &str, student: &str, is_error: bool, reason: &str) -> String {
     let (errors, skipped) = (u8::from(is_error), u8::from(!is_error));
     let element = if is_error { "error" } else { "skipped" };
-    let (lab, student, why) = (escape(lab), escape(student), escape(why));
+    let (lab, student, reason) = (escape(lab), escape(student), escape(reason));
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
          <testsuites name=\"workbook\" tests=\"1\" failures=\"0\" errors=\"{errors}\" skipped=\"{skipped}\">\n  \
          <testsuite name=\"{lab}\" tests=\"1\" failures=\"0\" errors=\"{errors}\" skipped=\"{skipped}\" time=\"0\">\n    \
          <testcase classname=\"{student}.{lab}\" name=\"submission\" time=\"0\">\
-         <{element} message=\"{why}\">{why}</{element}></testcase>\n  \
+         <{element} message=\"{reason}\">{reason}</{element}></testcase>\n  \
          </testsuite>\n</testsuites>\n"
     )
 }
 
-fn written(report: &Report, student: Option<&str>) -> String {
+fn render(report: &Report, student: Option<&str>) -> String {
     let stages = || report.labs.iter().flat_map(|lab| &lab.stages);
     let total: usize = stages().map(|stage| stage.tests.len()).sum();
-    let count = |wanted: Class| -> usize { stages().map(|stage| count(stage, wanted)).sum() };
+    let total_with =
+        |wanted: Outcome| -> usize { stages().map(|stage| count(stage, wanted)).sum() };
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
     // Writing to a String does not fail.
     let _ = writeln!(
         xml,
         "<testsuites name=\"workbook\" tests=\"{total}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\">",
-        count(Class::Failure),
-        count(Class::Error),
-        count(Class::Skipped)
+        total_with(Outcome::Failure),
+        total_with(Outcome::Error),
+        total_with(Outcome::Skipped)
     );
     for lab in &report.labs {
         for stage in &lab.stages {
-            suite(&mut xml, student, lab, stage);
+            write_suite(&mut xml, student, lab, stage);
         }
     }
     xml.push_str("</testsuites>\n");
@@ -53,28 +54,28 @@ fn written(report: &Report, student: Option<&str>) -> String {
 
 /// JUnit's three outcomes other than a pass: failure, error and skipped.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Class {
+enum Outcome {
     Passed,
     Failure,
     Error,
     Skipped,
 }
 
-fn class(verdict: Verdict) -> Class {
+fn outcome(verdict: Verdict) -> Outcome {
     match verdict {
-        Verdict::Passed => Class::Passed,
-        Verdict::Failed => Class::Failure,
-        Verdict::Todo => Class::Skipped,
-        _ => Class::Error,
+        Verdict::Passed => Outcome::Passed,
+        Verdict::Failed => Outcome::Failure,
+        Verdict::Todo => Outcome::Skipped,
+        _ => Outcome::Error,
     }
 }
 
-fn count(stage: &StageResult, wanted: Class) -> usize {
+fn count(stage: &StageResult, wanted: Outcome) -> usize {
     let tests = stage.tests.iter();
-    tests.filter(|test| class(test.verdict) == wanted).count()
+    tests.filter(|test| outcome(test.verdict) == wanted).count()
 }
 
-fn suite(xml: &mut String, student: Option<&str>, lab: &LabResult, stage: &StageResult) {
+fn write_suite(xml: &mut String, student: Option<&str>, lab: &LabResult, stage: &StageResult) {
     let seconds: f64 = stage.tests.iter().map(|test| test.seconds).sum();
     let _ = writeln!(
         xml,
@@ -83,9 +84,9 @@ fn suite(xml: &mut String, student: Option<&str>, lab: &LabResult, stage: &Stage
         stage.stage,
         escape(&stage.title),
         stage.tests.len(),
-        count(stage, Class::Failure),
-        count(stage, Class::Error),
-        count(stage, Class::Skipped)
+        count(stage, Outcome::Failure),
+        count(stage, Outcome::Error),
+        count(stage, Outcome::Skipped)
     );
     let _ = writeln!(
         xml,
@@ -93,35 +94,35 @@ fn suite(xml: &mut String, student: Option<&str>, lab: &LabResult, stage: &Stage
         stage.points, stage.max, stage.hints_used
     );
     for test in &stage.tests {
-        case(xml, student, lab, stage, test);
+        write_case(xml, student, lab, stage, test);
     }
     xml.push_str("  </testsuite>\n");
 }
 
-fn case(
+fn write_case(
     xml: &mut String,
     student: Option<&str>,
     lab: &LabResult,
     stage: &StageResult,
     test: &TestResult,
 ) {
-    let student_and_dot = student.map_or(String::new(), |name| format!("{}.", escape(name)));
+    let student_prefix = student.map_or(String::new(), |name| format!("{}.", escape(name)));
     let _ = write!(
         xml,
-        "    <testcase classname=\"{student_and_dot}{}.s{}\" name=\"{}\" time=\"{:.3}\"",
+        "    <testcase classname=\"{student_prefix}{}.s{}\" name=\"{}\" time=\"{:.3}\"",
         escape(&lab.lab),
         stage.stage,
         escape(&test.name),
         test.seconds
     );
-    let element = match class(test.verdict) {
-        Class::Passed => {
+    let element = match outcome(test.verdict) {
+        Outcome::Passed => {
             xml.push_str("/>\n");
             return;
         }
-        Class::Failure => "failure",
-        Class::Error => "error",
-        Class::Skipped => "skipped",
+        Outcome::Failure => "failure",
+        Outcome::Error => "error",
+        Outcome::Skipped => "skipped",
     };
     let _ = write!(xml, "><{element} ");
     if element != "skipped" {
@@ -149,7 +150,7 @@ fn case(
 
 /// Escapes markup, and replaces the characters that XML 1.0 does not allow.
 fn escape(text: &str) -> String {
-    let is_illegal = |it| matches!(it, '\u{0}'..='\u{1f}' | '\u{fffe}' | '\u{ffff}');
+    let is_illegal = |c| matches!(c, '\u{0}'..='\u{1f}' | '\u{fffe}' | '\u{ffff}');
     lab::html::escape(text)
         .replace('\n', "&#10;")
         .replace('\t', "&#9;")

@@ -23,7 +23,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-static NEVER: AtomicBool = AtomicBool::new(false);
+static NO_CANCEL: AtomicBool = AtomicBool::new(false);
 
 /// What each bug of a ✎ stage is worth.
 pub fn shares(stage: &Stage, bugs: usize) -> Vec<Points> {
@@ -39,8 +39,8 @@ pub fn names(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Vec<String> {
         return Vec::new();
     }
     let bugs = bugs::read_bugs(&workbook.graded_folder(&lab.name), lab).unwrap_or_default();
-    let asked = bugs.iter().filter(|bug| is_asked(bug, stage));
-    asked.map(test_name).collect()
+    let assigned = bugs.iter().filter(|bug| is_asked(bug, stage));
+    assigned.map(test_name).collect()
 }
 
 fn is_asked(bug: &Bug, stage: &Stage) -> bool {
@@ -59,21 +59,24 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
     }
     let bugs = bugs::read_bugs(&workbook.graded_folder(&lab.name), lab)?;
     let graded = || results.iter().filter_map(|result| lab.stage(result.stage));
-    let is_of = |bug: &&Bug| graded().any(|stage| is_asked(bug, stage));
-    let asked: Vec<&Bug> = bugs.iter().filter(is_of).collect();
-    if asked.is_empty() {
+    let is_assigned = |bug: &&Bug| graded().any(|stage| is_asked(bug, stage));
+    let assigned: Vec<&Bug> = bugs.iter().filter(is_assigned).collect();
+    if assigned.is_empty() {
         return Ok(());
     }
     let scratch = Scratch::of(workbook, &lab.name)?;
-    let judge = Judge::new(workbook, lab, &scratch, &asked)?;
+    let grader = Grader::new(workbook, lab, &scratch, &assigned)?;
     for stage in lab.stages.iter().filter(|stage| stage.own_tests) {
-        let Some(result) = results.iter_mut().find(|r| r.stage == stage.number()) else {
+        let Some(result) = results
+            .iter_mut()
+            .find(|result| result.stage == stage.number())
+        else {
             continue;
         };
-        let of_stage = asked.iter().enumerate();
-        let of_stage: Vec<_> = of_stage.filter(|(_, bug)| is_asked(bug, stage)).collect();
-        for ((index, bug), max) in of_stage.iter().zip(shares(stage, of_stage.len())) {
-            let test = judge.judge(bug, 1 + index, max)?;
+        let stage_bugs = assigned.iter().enumerate();
+        let stage_bugs: Vec<_> = stage_bugs.filter(|(_, bug)| is_asked(bug, stage)).collect();
+        for ((index, bug), max) in stage_bugs.iter().zip(shares(stage, stage_bugs.len())) {
+            let test = grader.grade_bug(bug, 1 + index, max)?;
             result.points = result.points + test.points;
             result.max = result.max + test.max;
             result.tests.push(test);
@@ -84,12 +87,12 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
 
 /// A handout has no reference, so the instructor's grading gives these points.
 fn leave_to_the_instructor(lab: &Lab, results: &mut [StageResult]) {
-    let why = "your instructor will grade your own tests, because this handout doesn't include the reference solution";
+    let reason = "your instructor will grade your own tests, because this handout doesn't include the reference solution";
     for result in results {
         let stage = lab.stage(result.stage).filter(|stage| stage.own_tests);
         if let Some(max) = stage.map(Stage::own_points) {
             let name = "mine::reference";
-            let test = TestResult::blank(name, "", max, Verdict::Unknown, why.to_string());
+            let test = TestResult::blank(name, "", max, Verdict::Unknown, reason.to_string());
             result.max = result.max + max;
             result.tests.push(test);
         }
@@ -97,33 +100,33 @@ fn leave_to_the_instructor(lab: &Lab, results: &mut [StageResult]) {
 }
 
 /// The results of the learner's tests on the reference, and the copies with one bug each.
-struct Judge<'a> {
+struct Grader<'a> {
     /// The reference itself, then the bugs; nothing if there are no tests to run on them.
     copies: Option<Copies<'a>>,
     reference: Outcome,
-    steps: Steps,
+    progress: ProgressPrinter,
 }
 
 /// Prints a line for each compilation and its result, because all of them together take minutes.
-struct Steps {
-    of: usize,
+struct ProgressPrinter {
+    total: usize,
     done: Cell<usize>,
 }
 
-impl Steps {
-    fn take(
+impl ProgressPrinter {
+    fn step(
         &self,
-        what: &str,
+        subject: &str,
         work: impl FnOnce() -> Result<Outcome, Error>,
     ) -> Result<Outcome, Error> {
         let number = self.done.get() + 1;
         self.done.set(number);
         let start = Instant::now();
         // Standard output is the report's.
-        let doing = format!("  {number} of {}  your tests on {what} … ", self.of);
-        eprint!("{}", style::paint_error(style::Color::Dim, &doing));
+        let label = format!("  {number} of {}  your tests on {subject} … ", self.total);
+        eprint!("{}", style::paint_error(style::Color::Dim, &label));
         let outcome = work();
-        let word = match &outcome {
+        let summary = match &outcome {
             Ok(Outcome::AllPass { tests: 1 }) if number == 1 => "1 test passes".to_string(),
             Ok(Outcome::AllPass { tests }) if number == 1 => format!("{tests} tests pass"),
             Ok(Outcome::AllPass { .. }) => "not caught".to_string(),
@@ -133,7 +136,7 @@ impl Steps {
             Ok(Outcome::NotBuilt(_)) => "not built".to_string(),
             Err(_) => "stopped".to_string(),
         };
-        eprintln!("{word}, {:.1} s", start.elapsed().as_secs_f64());
+        eprintln!("{summary}, {:.1} s", start.elapsed().as_secs_f64());
         outcome
     }
 }
@@ -145,48 +148,48 @@ enum Outcome {
     },
     Fails {
         test: String,
-        said: FailureMessage,
+        failure: Failure,
     },
     /// It fails in some runs and passes in others.
     Flaky {
         test: String,
-        said: FailureMessage,
+        failure: Failure,
     },
     NotBuilt(String),
 }
 
 /// The message of a failed test.
-struct FailureMessage {
+struct Failure {
     message: String,
     /// The file below the workbook, and the line.
-    place: Option<String>,
+    location: Option<String>,
 }
 
-impl<'a> Judge<'a> {
+impl<'a> Grader<'a> {
     fn new(
         workbook: &Workbook,
         lab: &Lab,
         scratch: &'a Scratch,
-        asked: &[&Bug],
-    ) -> Result<Judge<'a>, Error> {
-        let steps = Steps {
-            of: 1 + asked.len(),
+        assigned: &[&Bug],
+    ) -> Result<Grader<'a>, Error> {
+        let progress = ProgressPrinter {
+            total: 1 + assigned.len(),
             done: Cell::new(0),
         };
-        let own = workbook.lab_folder(&lab.name).join("tests/mine.rs");
+        let test_file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
         let mut copies = None;
-        let reference = match own.is_file() {
+        let reference = match test_file.is_file() {
             true => {
-                let what = match scratch.is_new() {
+                let subject = match scratch.is_new() {
                     true => "our solution (compiling the simulator first)",
                     false => "our solution",
                 };
-                steps.take(what, || {
-                    let patched = asked.iter().map(|bug| scratch.patched(&bug.patch));
-                    let all = once(Ok(scratch.reference().clone())).chain(patched);
-                    let made = Copies::new(scratch, all, Box::new(build))?;
-                    let outcome = run(made.program(0)?, false);
-                    copies = Some(made);
+                progress.step(subject, || {
+                    let patched = assigned.iter().map(|bug| scratch.patched(&bug.patch));
+                    let sources = once(Ok(scratch.reference().clone())).chain(patched);
+                    let prepared = Copies::new(scratch, sources, Box::new(build))?;
+                    let outcome = run(prepared.program(0)?, false);
+                    copies = Some(prepared);
                     outcome
                 })?
             }
@@ -195,28 +198,28 @@ impl<'a> Judge<'a> {
                 lab.name
             )),
         };
-        Ok(Judge {
+        Ok(Grader {
             copies,
             reference,
-            steps,
+            progress,
         })
     }
 
-    fn judge(&self, bug: &Bug, copy: usize, max: Points) -> Result<TestResult, Error> {
+    fn grade_bug(&self, bug: &Bug, copy: usize, max: Points) -> Result<TestResult, Error> {
         let (verdict, message) = match &self.reference {
-            Outcome::NotBuilt(why) => (Verdict::NotBuilt, why.clone()),
-            Outcome::Flaky { test, said } => (
+            Outcome::NotBuilt(reason) => (Verdict::NotBuilt, reason.clone()),
+            Outcome::Flaky { test, failure } => (
                 Verdict::Failed,
                 format!(
                     "your test `{test}` sometimes passes and sometimes fails on our solution. It must always give the same result for the same code. It failed with: {}",
-                    said.message
+                    failure.message
                 ),
             ),
-            Outcome::Fails { test, said } => (
+            Outcome::Fails { test, failure } => (
                 Verdict::Failed,
                 format!(
                     "your test `{test}` fails on our solution, which is correct: {}",
-                    said.message
+                    failure.message
                 ),
             ),
             Outcome::AllPass { tests: 0 } => (
@@ -229,9 +232,9 @@ impl<'a> Judge<'a> {
         if verdict == Verdict::Passed {
             result.points = max;
         }
-        if let Outcome::Fails { said, .. } | Outcome::Flaky { said, .. } = &self.reference {
+        if let Outcome::Fails { failure, .. } | Outcome::Flaky { failure, .. } = &self.reference {
             result.untried = true;
-            result.location.clone_from(&said.place);
+            result.location.clone_from(&failure.location);
         }
         Ok(result)
     }
@@ -241,8 +244,8 @@ impl<'a> Judge<'a> {
             return Ok((Verdict::Unknown, "not tried".to_string()));
         };
         let outcome = self
-            .steps
-            .take(&bug.id, || run(copies.program(copy)?, true))?;
+            .progress
+            .step(&bug.id, || run(copies.program(copy)?, true))?;
         Ok(match outcome {
             Outcome::AllPass { .. } => (
                 Verdict::Failed,
@@ -260,66 +263,66 @@ impl<'a> Judge<'a> {
                     "your test `{test}` only catches this bug in some runs, but it has to catch it every time"
                 ),
             ),
-            Outcome::NotBuilt(why) => (Verdict::NotBuilt, why),
+            Outcome::NotBuilt(reason) => (Verdict::NotBuilt, reason),
         })
     }
 }
 
 fn build(package: &Package) -> Result<Built, Error> {
-    cargo::build_tests(package, &["mine".to_string()], &NEVER)
+    cargo::build_tests(package, &["mine".to_string()], &NO_CANCEL)
 }
 
-fn run(program: Result<(Package, Built), String>, of_a_bug: bool) -> Result<Outcome, Error> {
+fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outcome, Error> {
     let (package, built) = match program {
         Ok(program) => program,
-        Err(why) => return Ok(Outcome::NotBuilt(why)),
+        Err(reason) => return Ok(Outcome::NotBuilt(reason)),
     };
     let Some(program) = built.programs.get("mine") else {
         return Ok(Outcome::NotBuilt(built.first_error()));
     };
-    let names = testing::names(program, &package.folder, &NEVER)?;
-    let mut wavers = None;
+    let names = testing::names(program, &package.folder, &NO_CANCEL)?;
+    let mut flaky = None;
     for test in &names {
-        let run_one = || run_one(&package, program, test, of_a_bug);
-        match repeat(test, of_a_bug, run_one)? {
+        let run_one = || run_one(&package, program, test, has_bug);
+        match repeat(test, has_bug, run_one)? {
             Outcome::AllPass { .. } => {}
             // Another test may catch the bug each time.
-            outcome @ Outcome::Flaky { .. } if of_a_bug => wavers = wavers.or(Some(outcome)),
+            outcome @ Outcome::Flaky { .. } if has_bug => flaky = flaky.or(Some(outcome)),
             outcome => return Ok(outcome),
         }
     }
-    Ok(wavers.unwrap_or(Outcome::AllPass { tests: names.len() }))
+    Ok(flaky.unwrap_or(Outcome::AllPass { tests: names.len() }))
 }
 
 /// How often each test runs, so that a flaky test neither earns nor costs points.
-const RUNS: usize = 5;
+const RUNS_PER_TEST: usize = 5;
 
 /// One test, several times. With a bug, one pass is enough to know that the test does not catch it.
 fn repeat(
     test: &str,
-    of_a_bug: bool,
-    run_one: impl Fn() -> Result<Option<(Verdict, FailureMessage)>, Error>,
+    has_bug: bool,
+    run_one: impl Fn() -> Result<Option<(Verdict, Failure)>, Error>,
 ) -> Result<Outcome, Error> {
-    let (mut passed, mut failure) = (false, None);
-    for _ in 0..RUNS {
+    let (mut passed, mut first_failure) = (false, None);
+    for _ in 0..RUNS_PER_TEST {
         match run_one()? {
-            None if of_a_bug && failure.is_none() => break,
+            None if has_bug && first_failure.is_none() => break,
             None => passed = true,
             // Each of these takes as long as a test may: two are enough.
-            Some((Verdict::Timeout, _)) if failure.is_some() => break,
-            Some((_, said)) => {
-                failure.get_or_insert(said);
+            Some((Verdict::Timeout, _)) if first_failure.is_some() => break,
+            Some((_, failure)) => {
+                first_failure.get_or_insert(failure);
             }
         }
-        if passed && failure.is_some() {
+        if passed && first_failure.is_some() {
             break;
         }
     }
     let test = test.to_string();
-    Ok(match failure {
+    Ok(match first_failure {
         None => Outcome::AllPass { tests: 1 },
-        Some(said) if passed => Outcome::Flaky { test, said },
-        Some(said) => Outcome::Fails { test, said },
+        Some(failure) if passed => Outcome::Flaky { test, failure },
+        Some(failure) => Outcome::Fails { test, failure },
     })
 }
 
@@ -328,45 +331,45 @@ fn run_one(
     package: &Package,
     program: &Path,
     test: &str,
-    of_a_bug: bool,
-) -> Result<Option<(Verdict, FailureMessage)>, Error> {
-    let one = TestProcess {
+    has_bug: bool,
+) -> Result<Option<(Verdict, Failure)>, Error> {
+    let process = TestProcess {
         program,
         folder: &package.folder,
         lab: "mine",
         path: test,
         test,
     };
-    let evidence = one.run(&Limits::default(), &NEVER, |command| {
+    let evidence = process.run(&Limits::default(), &NO_CANCEL, |command| {
         package.set_copy(command)
     })?;
     let (verdict, message) = evidence.own_verdict();
     let root = lab::portable::slashed(&package.root);
-    let below = |place: &str| {
-        place
+    let relative_to_root = |location: &str| {
+        location
             .trim_start_matches(&root)
             .trim_start_matches('/')
             .to_string()
     };
-    let said = FailureMessage {
+    let failure = Failure {
         message,
-        place: evidence.place().map(below),
+        location: evidence.place().map(relative_to_root),
     };
     // A search that gives up has found nothing.
-    let says_nothing = of_a_bug && verdict == Verdict::Unknown;
-    Ok((verdict != Verdict::Passed && !says_nothing).then_some((verdict, said)))
+    let is_inconclusive = has_bug && verdict == Verdict::Unknown;
+    Ok((verdict != Verdict::Passed && !is_inconclusive).then_some((verdict, failure)))
 }
 
 /// `cargo lab test LAB --mine`; true if every bug is caught.
 pub fn command(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
-    let own: Vec<&Stage> = lab.stages.iter().filter(|stage| stage.own_tests).collect();
-    if own.is_empty() {
+    let stages: Vec<&Stage> = lab.stages.iter().filter(|stage| stage.own_tests).collect();
+    if stages.is_empty() {
         return Err(Error::Usage(format!(
             "the lab `{}` doesn't ask you to write your own tests",
             lab.name
         )));
     }
-    let mut results: Vec<StageResult> = own
+    let mut results: Vec<StageResult> = stages
         .iter()
         .map(|stage| StageResult {
             stars: Vec::new(),

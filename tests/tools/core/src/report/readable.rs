@@ -33,15 +33,19 @@ pub fn say(text: &str) {
 }
 
 /// What stands before the name of a rule that the simulator checks for every node, in the place of a code.
-pub const BUILT_IN: &str = "the kit: ";
+pub const BUILT_IN_PREFIX: &str = "the kit: ";
 
 /// Removes the code in front of an invariant's name: "D-I2 Fencing" becomes "Fencing". Reports and stored files keep the code.
 pub fn without_codes(text: &str) -> String {
-    let mut words = text.trim_start_matches(BUILT_IN).split(' ').peekable();
+    let mut words = text
+        .trim_start_matches(BUILT_IN_PREFIX)
+        .split(' ')
+        .peekable();
     let mut kept = Vec::new();
     while let Some(word) = words.next() {
-        let is_named = |next: &&str| next.starts_with(|first: char| first.is_ascii_uppercase());
-        if !(is_code(word) && words.peek().is_some_and(is_named)) {
+        let is_capitalized =
+            |next: &&str| next.starts_with(|first: char| first.is_ascii_uppercase());
+        if !(is_code(word) && words.peek().is_some_and(is_capitalized)) {
             kept.push(word);
         }
     }
@@ -62,8 +66,8 @@ mod tests {
 
     #[test]
     fn only_a_code_in_front_of_a_name_is_removed() {
-        let told = "  BROKEN: G-I10 StableLeader: D-I2 is not A-Ix Y\n";
-        let wanted = "  BROKEN: StableLeader: D-I2 is not A-Ix Y\n";
-        assert_eq!(without_codes(told), wanted);
+        let message = "  BROKEN: G-I10 StableLeader: D-I2 is not A-Ix Y\n";
+        let expected = "  BROKEN: StableLeader: D-I2 is not A-Ix Y\n";
+        assert_eq!(without_codes(message), expected);
     }
 }

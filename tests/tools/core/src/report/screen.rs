@@ -8,17 +8,17 @@ use lab::style::{self, Color, paint};
 use lab::wrap::{self, indented};
 
 /// Lines of a failed test's output that are shown.
-const OUTPUT_LINES: usize = 200;
+const MAX_OUTPUT_LINES: usize = 200;
 
 /// The most printed lines that are shown for each test that did not fail, and for all such tests of a stage. More would push the
 /// verdicts off the screen.
 const OTHER_LINES: (usize, usize) = (10, 40);
 
 /// The most characters that are shown of a remark's line.
-const LINE_LENGTH: usize = 400;
+const MAX_REMARK_CHARS: usize = 400;
 
 /// The same for a printed line. Anything longer is a flood, which would fill more than two screens.
-const PRINTED_LENGTH: usize = 4_000;
+const MAX_PRINTED_CHARS: usize = 4_000;
 
 /// Where the text below a test's name begins.
 pub const MARGIN: &str = "                ";
@@ -30,7 +30,7 @@ const STEPS_MARGIN: &str = "    ";
 const GAP: &str = "   ";
 
 /// The most frames of a backtrace that are shown.
-const FRAMES: usize = 10;
+const MAX_FRAMES: usize = 10;
 
 /// The words with which a node stops at a file that it cannot trust. The rest of such a message is for an operator.
 const BROKEN_DISK: &str = "broken disk:";
@@ -44,11 +44,11 @@ pub fn heading(lab: &str, result: &StageResult) -> String {
 /// The width of the column of names. It leaves room for the task beside a to-do.
 fn name_width(result: &StageResult) -> usize {
     let longest = result.all().map(|test| test.shown().len()).max();
-    longest.unwrap_or(0).min(room_beside("task 1.1"))
+    longest.unwrap_or(0).min(max_name_width("task 1.1"))
 }
 
 /// The columns that a test's name can have in a line with this note.
-fn room_beside(note: &str) -> usize {
+fn max_name_width(note: &str) -> usize {
     readable::width().saturating_sub(MARGIN.len() + GAP.len() + note.chars().count())
 }
 
@@ -57,7 +57,7 @@ pub fn overview(result: &StageResult) -> String {
     let width = name_width(result);
     let mut text = stars(result, width);
     for test in &result.tests {
-        text += &heading_of(test, width, &beside(test));
+        text += &test_row(test, width, &side_note(test));
         text += &costs::table(&test.costs, result.earns_stars());
         text += &indented(MARGIN, &remarks(test));
     }
@@ -69,7 +69,9 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     let mut text = heading(lab, result) + "\n";
     if let [first, others @ ..] = &result.tests[..]
         && first.verdict == Verdict::NotBuilt
-        && others.iter().all(|test| test.is_unrun_like(first))
+        && others
+            .iter()
+            .all(|test| test.skipped_for_same_reason(first))
         && !first.is_own()
     {
         // The names of the tests would push the compiler's message off the screen.
@@ -77,39 +79,40 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     }
     let width = name_width(result);
     let (each, mut room) = match result.tests.len() {
-        1 => (OUTPUT_LINES, OUTPUT_LINES),
+        1 => (MAX_OUTPUT_LINES, MAX_OUTPUT_LINES),
         _ => OTHER_LINES,
     };
-    let mut silent = 0;
+    let mut hidden_outputs = 0;
     for (index, one) in result.tests.iter().enumerate() {
         let next = result.tests.get(index + 1);
-        let repeated = next.is_some_and(|next| one.is_unrun_like(next));
-        let is_like =
-            |it: &&TestResult| has_failed(it) && !it.is_unrun_like(one) && is_same_failure(it, one);
+        let repeated = next.is_some_and(|next| one.skipped_for_same_reason(next));
+        let is_like = |it: &&TestResult| {
+            has_failed(it) && !it.skipped_for_same_reason(one) && is_same_failure(it, one)
+        };
         // One reason for all of them stands below the last.
         if repeated {
-            text.push_str(&heading_of(one, width, &beside(one)));
+            text.push_str(&test_row(one, width, &side_note(one)));
         } else if let Some(first) = result.tests[..index].iter().find(is_like)
             && one.explanation.is_none()
         {
-            text.push_str(&heading_of(one, width, &format!("like {}", first.shown())));
+            text.push_str(&test_row(one, width, &format!("like {}", first.shown())));
         } else {
-            text.push_str(&test(one, width));
+            text.push_str(&row_with_details(one, width));
         }
         text.push_str(&costs::table(&one.costs, result.earns_stars()));
         if !has_failed(one) {
             text += &indented(MARGIN, &remarks(one));
         }
         if !has_failed(one) && !one.output.printed.is_empty() {
-            silent += usize::from(room == 0);
+            hidden_outputs += usize::from(room == 0);
             text.push_str(&last_lines(one, each.min(room)));
             room -= one.output.printed.lines().count().min(each).min(room);
         }
     }
     text += &stars(result, width);
     let command = format!("cargo lab test {lab} {}", result.stage);
-    if silent > 0 {
-        let tests = style::count(silent, "more test");
+    if hidden_outputs > 0 {
+        let tests = style::count(hidden_outputs, "more test");
         text += &fit(&format!(
             "    {tests} also printed something: see `{command} NAME`\n"
         ));
@@ -127,14 +130,14 @@ fn is_same_failure(a: &TestResult, b: &TestResult) -> bool {
 /// The steps for stars.
 fn stars(result: &StageResult, width: usize) -> String {
     let mut text = String::new();
-    for one in &result.stars {
-        let word = if one.verdict == Verdict::Passed {
+    for test in &result.stars {
+        let word = if test.verdict == Verdict::Passed {
             "★"
         } else {
             "no star"
         };
-        text += &line_of(one, (Color::Yellow, word), width, &beside(one));
-        text += &below(one);
+        text += &format_row(test, (Color::Yellow, word), width, &side_note(test));
+        text += &failure_details(test);
     }
     if result.stars.iter().any(has_failed) {
         text += &fit(
@@ -146,8 +149,8 @@ fn stars(result: &StageResult, width: usize) -> String {
 
 /// Says at once that a test has failed, while the others of its stage still run.
 pub fn first_failure(test: &TestResult) {
-    let broken = what_broke(test);
-    let line = broken.lines().next().unwrap_or_default();
+    let message = what_broke(test);
+    let line = message.lines().next().unwrap_or_default();
     style::put(&fit(&format!("  found: {line}\n")));
 }
 
@@ -184,33 +187,33 @@ pub fn summary(result: &StageResult) -> String {
 
 /// One test alone.
 pub fn one(result: &TestResult) -> String {
-    test(result, 0) + &costs::table(&result.costs, false)
+    row_with_details(result, 0) + &costs::table(&result.costs, false)
 }
 
-fn heading_of(test: &TestResult, width: usize, beside: &str) -> String {
+fn test_row(test: &TestResult, width: usize, note: &str) -> String {
     let color = match test.verdict {
         _ if test.untried => Color::Yellow,
         Verdict::Passed => Color::Green,
         Verdict::Todo | Verdict::NotBuilt => Color::Yellow,
         _ => Color::Red,
     };
-    line_of(test, (color, test.word()), width, beside)
+    format_row(test, (color, test.word()), width, note)
 }
 
-fn line_of(test: &TestResult, (color, word): (Color, &str), width: usize, beside: &str) -> String {
+fn format_row(test: &TestResult, (color, word): (Color, &str), width: usize, note: &str) -> String {
     let word = paint(color, &format!("{word:<10}"));
-    let room = room_beside(beside);
+    let room = max_name_width(note);
     let name = match test.verdict {
         // A to-do is one line, unless its note leaves no room to recognise the name.
         Verdict::Todo if room >= MARGIN.len() => readable::cut(&test.shown(), room),
         _ => test.shown(),
     };
     let width = width.min(room);
-    let line = format!("    {word}  {name:<width$}{GAP}{beside}");
+    let line = format!("    {word}  {name:<width$}{GAP}{note}");
     fit(&format!("{}\n", line.trim_end()))
 }
 
-fn beside(test: &TestResult) -> String {
+fn side_note(test: &TestResult) -> String {
     match (test.verdict, &test.location) {
         (Verdict::Passed, _) => test.runs.map_or_else(String::new, |runs| {
             format!("no failure found in {}", style::count(runs as usize, "run"))
@@ -221,11 +224,11 @@ fn beside(test: &TestResult) -> String {
     }
 }
 
-fn test(test: &TestResult, width: usize) -> String {
-    heading_of(test, width, &beside(test)) + &below(test)
+fn row_with_details(test: &TestResult, width: usize) -> String {
+    test_row(test, width, &side_note(test)) + &failure_details(test)
 }
 
-fn below(test: &TestResult) -> String {
+fn failure_details(test: &TestResult) -> String {
     let mut text = String::new();
     if has_failed(test) {
         text += &fit(&indented(MARGIN, &verdict(test)));
@@ -253,8 +256,8 @@ pub fn what_broke(test: &TestResult) -> String {
     if test.verdict != Verdict::Failed || test.untried {
         return without_codes(&test.message);
     }
-    let labelled = test.message.split_once(": ");
-    let message = match labelled.filter(|(label, _)| is_code(label)) {
+    let labeled = test.message.split_once(": ");
+    let message = match labeled.filter(|(label, _)| is_code(label)) {
         Some((_, message)) => without_codes(message),
         None => without_codes(&test.message),
     };
@@ -268,8 +271,8 @@ pub fn what_broke(test: &TestResult) -> String {
 pub fn verdict(test: &TestResult) -> String {
     let message = what_broke(test);
     let message = match &test.explanation {
-        Some(it) if test.seed.is_some() => {
-            Vec::from_iter(message.lines().take(it.verdict_lines)).join("\n")
+        Some(explanation) if test.seed.is_some() => {
+            Vec::from_iter(message.lines().take(explanation.verdict_lines)).join("\n")
         }
         _ => message,
     };
@@ -283,32 +286,32 @@ pub fn verdict(test: &TestResult) -> String {
 }
 
 fn how_to_replay(test: &TestResult) -> Option<String> {
-    let mut how = Vec::new();
+    let mut parts = Vec::new();
     // A message of several lines lists its faults, and for nondeterminism they do not matter.
-    let is_told = test.message.contains('\n') || test.invariant.ends_with("determinism");
-    if let Some(seed) = test.seed.filter(|_| !is_told) {
+    let omit_seed = test.message.contains('\n') || test.invariant.ends_with("determinism");
+    if let Some(seed) = test.seed.filter(|_| !omit_seed) {
         // These kinds only say what the clients ask, and when.
         let is_fault =
             |key: &&String| !matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));
-        let left = test.kept.iter().filter(is_fault);
-        how.push(match (test.faults, left.count()) {
+        let remaining = test.kept.iter().filter(is_fault);
+        parts.push(match (test.faults, remaining.count()) {
             (Some(_), 0) => format!("seed {seed}, fails even without faults"),
-            (Some(of), left) => {
+            (Some(original), remaining) => {
                 format!(
-                    "seed {seed}, reduced to {} from {of}",
-                    style::count(left, "fault")
+                    "seed {seed}, reduced to {} from {original}",
+                    style::count(remaining, "fault")
                 )
             }
             (None, _) => format!("seed {seed}"),
         });
     }
     // By the name that the reader sees in the line above; `replay` takes both.
-    how.extend(
+    parts.extend(
         test.replay
             .as_ref()
             .map(|r| r.replace(&test.name, &test.shown())),
     );
-    (!how.is_empty()).then(|| how.join(" · "))
+    (!parts.is_empty()).then(|| parts.join(" · "))
 }
 
 /// What the test adds to its verdict. The way to a `todo!` shows no bug, so it is left out.
@@ -316,16 +319,16 @@ pub fn remarks(test: &TestResult) -> String {
     if test.verdict == Verdict::Todo {
         return String::new();
     }
-    let lines = test.output.remarks.lines().take(OUTPUT_LINES);
+    let lines = test.output.remarks.lines().take(MAX_OUTPUT_LINES);
     lines
-        .map(|line| readable::cut(&without_codes(line), LINE_LENGTH) + "\n")
+        .map(|line| readable::cut(&without_codes(line), MAX_REMARK_CHARS) + "\n")
         .collect()
 }
 
 /// The learner's functions that were running when the code panicked, a line for each.
 pub fn backtrace(test: &TestResult) -> String {
     let labels = std::iter::once("in").chain(std::iter::repeat("called by"));
-    let frames = labels.zip(&test.output.frames).take(FRAMES);
+    let frames = labels.zip(&test.output.frames).take(MAX_FRAMES);
     frames
         .map(|(label, frame)| format!("{label} {frame}\n"))
         .collect()
@@ -333,26 +336,26 @@ pub fn backtrace(test: &TestResult) -> String {
 
 /// The test's remarks, and the last lines of what the code printed.
 pub fn printed(test: &TestResult) -> String {
-    let most = match test.verdict {
+    let max_lines = match test.verdict {
         // A test that has hit a limit may have printed a flood.
         Verdict::Resource | Verdict::Timeout => OTHER_LINES.0,
-        _ => OUTPUT_LINES,
+        _ => MAX_OUTPUT_LINES,
     };
-    indented(MARGIN, &remarks(test)) + &last_lines(test, most)
+    indented(MARGIN, &remarks(test)) + &last_lines(test, max_lines)
 }
 
-fn last_lines(test: &TestResult, most: usize) -> String {
+fn last_lines(test: &TestResult, max_lines: usize) -> String {
     let lines: Vec<&str> = test.output.printed.lines().collect();
-    if lines.is_empty() || most == 0 {
+    if lines.is_empty() || max_lines == 0 {
         return String::new();
     }
-    let from = lines.len().saturating_sub(most);
-    let mut text = match from {
+    let skipped = lines.len().saturating_sub(max_lines);
+    let mut text = match skipped {
         0 => "      it printed:\n".to_string(),
         1 => "      it printed (1 earlier line left out):\n".to_string(),
-        _ => format!("      it printed ({from} earlier lines left out):\n"),
+        _ => format!("      it printed ({skipped} earlier lines left out):\n"),
     };
-    for line in &lines[from..] {
+    for line in &lines[skipped..] {
         text += &quoted("      | ", line, readable::width());
     }
     text
@@ -360,7 +363,7 @@ fn last_lines(test: &TestResult, most: usize) -> String {
 
 /// A line that the learner's code printed, in as many rows as it needs.
 pub fn quoted(margin: &str, line: &str, width: usize) -> String {
-    let shown = match line.char_indices().nth(PRINTED_LENGTH) {
+    let shown = match line.char_indices().nth(MAX_PRINTED_CHARS) {
         Some((end, _)) => format!("{} … ({} bytes)", &line[..end], line.len()),
         None => line.to_string(),
     };
@@ -370,7 +373,7 @@ pub fn quoted(margin: &str, line: &str, width: usize) -> String {
 /// A note about the limits that this system cannot enforce.
 pub fn limits() -> String {
     match Enforced::here().complaint() {
-        Some(complaint) => fit(&format!("  note: {complaint}\n")),
+        Some(warning) => fit(&format!("  note: {warning}\n")),
         None => String::new(),
     }
 }

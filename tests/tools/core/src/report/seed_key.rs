@@ -21,10 +21,10 @@ impl SeedKey {
         }
     }
 
-    /// Any file will do; what counts is its content, as `content_of` returns it.
+    /// Any file will do; what counts is its content, as `normalize` returns it.
     pub fn read(path: &Path) -> Result<SeedKey, Error> {
         let bytes = fs::read(path).map_err(Error::file("read", path))?;
-        let content = content_of(&bytes);
+        let content = normalize(&bytes);
         if content.len() < 8 {
             return Err(Error::Usage(format!(
                 "{} contains {}, but a seed key needs at least 8 (ideally 32 random bytes)",
@@ -55,15 +55,17 @@ impl SeedKey {
 
 /// The bytes without white space at either end. A text also loses what editors add unasked: a byte order mark, UTF-16, carriage
 /// returns, blank lines and spaces at the end of a line.
-fn content_of(bytes: &[u8]) -> Vec<u8> {
-    let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+fn normalize(bytes: &[u8]) -> Vec<u8> {
+    let decode_utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         let units: Vec<u16> = rest.as_chunks().0.iter().copied().map(unit).collect();
         // Random bytes can begin like UTF-16.
-        String::from_utf16(&units).ok().filter(|it| it.is_ascii())
+        String::from_utf16(&units)
+            .ok()
+            .filter(|text| text.is_ascii())
     };
     let text = match bytes {
-        [0xff, 0xfe, rest @ ..] => wide(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => wide(rest, u16::from_be_bytes),
+        [0xff, 0xfe, rest @ ..] => decode_utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => decode_utf16(rest, u16::from_be_bytes),
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok(),
     };
     let Some(text) = text else {
@@ -98,12 +100,12 @@ mod tests {
     #[test]
     fn an_editor_does_not_change_the_key() {
         let typed = "\u{feff}\r\ncorrect horse \r\n\r\nbattery\t\r\n\r\n";
-        let wide: Vec<u8> = typed.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for file in [b"correct horse\nbattery\n", typed.as_bytes(), &wide] {
-            assert_eq!(content_of(file), b"correct horse\nbattery");
+        let utf16: Vec<u8> = typed.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for file in [b"correct horse\nbattery\n", typed.as_bytes(), &utf16] {
+            assert_eq!(normalize(file), b"correct horse\nbattery");
         }
         let random = b"\xff\xfe\x91 \r\n\n\x80\x03\x04";
-        assert_eq!(content_of(random), random);
+        assert_eq!(normalize(random), random);
     }
 
     #[test]

@@ -26,13 +26,15 @@ pub fn read(file: &Path, nonce: &str, test: &str) -> Option<Record> {
 }
 
 /// The longest message that is kept, so that a report on a hundred tests stays small.
-const LONGEST: usize = 8_000;
-const MOST_LINES: usize = 100;
+const MAX_MESSAGE_BYTES: usize = 8_000;
+const MAX_MESSAGE_LINES: usize = 100;
 
 /// Prepares a message from the code under test for display: escape sequences become text, and a long message is cut.
 pub fn short(message: &str) -> String {
-    let lines = message.match_indices('\n').nth(MOST_LINES - 1);
-    let mut end = lines.map_or(message.len(), |(at, _)| at).min(LONGEST);
+    let last_newline = message.match_indices('\n').nth(MAX_MESSAGE_LINES - 1);
+    let mut end = last_newline
+        .map_or(message.len(), |(offset, _)| offset)
+        .min(MAX_MESSAGE_BYTES);
     while !message.is_char_boundary(end) {
         end -= 1;
     }
@@ -44,14 +46,14 @@ pub fn short(message: &str) -> String {
 }
 
 /// The verdict, and a sentence where the record has none.
-pub fn judge(ran: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) {
+pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) {
     let said = |record: &Record| record.message.clone();
-    match (ran.end, record) {
+    match (process.end, record) {
         (End::WallLimit, _) => (
             Verdict::Timeout,
             format!(
                 "not finished after {:.0} s: look for an infinite loop, or a wait that never ends{}",
-                ran.seconds,
+                process.seconds,
                 process::overload().map_or_else(String::new, |load| format!(
                     ". Or maybe {} ({load}), so try again when it's idle", machine::BUSY
                 )),
@@ -68,7 +70,7 @@ pub fn judge(ran: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) 
         (End::MemoryLimit, _) => (Verdict::Resource, "used too much memory".into()),
         (End::Cancelled, _) => (Verdict::Unknown, "stopped before it finished".into()),
         (End::Signalled(9), _) => (Verdict::Crashed, machine::KILLED.into()),
-        (End::Signalled(signal), _) => judge_signal(signal, &ran.output),
+        (End::Signalled(signal), _) => judge_signal(signal, &process.output),
         (End::Exited(0), None) => (
             Verdict::EarlyExit,
             "the process ended with exit code 0 before the test reported a result: something called `exit`".into(),
@@ -88,8 +90,8 @@ pub fn judge(ran: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) 
             protocol::Verdict::Unknown => (Verdict::Unknown, said(record)),
         },
         // Rust's own test harness says so after a panic. A call of `exit` leaves it no time.
-        (End::Exited(101), None) if ran.output.contains("test result: FAILED") => {
-            (Verdict::Panicked, panic_message(&ran.output))
+        (End::Exited(101), None) if process.output.contains("test result: FAILED") => {
+            (Verdict::Panicked, panic_message(&process.output))
         }
         (End::Exited(code), None) => (
             Verdict::EarlyExit,
@@ -117,11 +119,11 @@ fn judge_signal(signal: i32, output: &str) -> (Verdict, String) {
     }
     (
         Verdict::Crashed,
-        format!("ended by signal {signal}{}", name_of(signal)),
+        format!("ended by signal {signal}{}", signal_suffix(signal)),
     )
 }
 
-fn name_of(signal: i32) -> &'static str {
+fn signal_suffix(signal: i32) -> &'static str {
     match signal {
         4 => " (illegal instruction)",
         6 => " (abort)",
@@ -145,7 +147,7 @@ fn panic_message(output: &str) -> String {
 mod tests {
     use super::*;
 
-    fn ran(end: End, output: &str) -> ProcessOutput {
+    fn process_output(end: End, output: &str) -> ProcessOutput {
         ProcessOutput {
             end,
             output: output.into(),
@@ -154,8 +156,8 @@ mod tests {
     }
 
     fn line(outcome: &str, checks: u64) -> String {
-        let what = format!(r#""nonce":"n","test":"t","outcome":"{outcome}","checks":{checks}"#);
-        format!(r#"{{"v":1,"kit":2,{what},"invariant":"T-I1","kept":[],"message":""}}"#)
+        let fields = format!(r#""nonce":"n","test":"t","outcome":"{outcome}","checks":{checks}"#);
+        format!(r#"{{"v":1,"kit":2,{fields},"invariant":"T-I1","kept":[],"message":""}}"#)
     }
 
     fn record(outcome: &str, checks: u64) -> Record {
@@ -163,7 +165,7 @@ mod tests {
     }
 
     fn verdict(end: End, record: Option<&Record>) -> Verdict {
-        judge(&ran(end, "test result: ok. 1 passed"), record).0
+        judge(&process_output(end, "test result: ok. 1 passed"), record).0
     }
 
     #[test]
@@ -184,7 +186,7 @@ mod tests {
 
     #[test]
     fn an_exit_with_the_code_of_a_panic_is_no_panic() {
-        let judged = |output: &str| judge(&ran(End::Exited(101), output), None).0;
+        let judged = |output: &str| judge(&process_output(End::Exited(101), output), None).0;
         let panicked = "thread 't' panicked at src/lib.rs:1:1:\nno\n";
         assert_eq!(judged("hello\n"), Verdict::EarlyExit);
         // It was caught, and then the code left.
@@ -196,9 +198,11 @@ mod tests {
     #[test]
     fn a_long_message_is_cut_and_says_how_long_it_was() {
         let cut = short(&"ä".repeat(5_000_000));
-        assert!(cut.len() < LONGEST + 50 && cut.ends_with("(truncated from 10000000 bytes)"));
+        assert!(
+            cut.len() < MAX_MESSAGE_BYTES + 50 && cut.ends_with("(truncated from 10000000 bytes)")
+        );
         let cut = short(&"line\n".repeat(101));
-        assert_eq!(cut.lines().count(), MOST_LINES);
+        assert_eq!(cut.lines().count(), MAX_MESSAGE_LINES);
         assert_eq!(short("red \x1b[31m\n"), "red \\x1b[31m\n");
     }
 
@@ -218,8 +222,8 @@ mod tests {
 
     #[test]
     fn a_record_for_another_test_or_with_another_nonce_is_none() {
-        let folder = crate::run::process::PrivateFolder::new().unwrap();
-        let file = folder.join("report");
+        let dir = crate::run::process::PrivateFolder::new().unwrap();
+        let file = dir.join("report");
         fs::write(&file, line("passed", 1)).unwrap();
         assert!(read(&file, "n", "t").is_some());
         assert!(read(&file, "m", "t").is_none());

@@ -14,7 +14,7 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 /// The environment variables that the test harness reads. The runner removes them, and sets only those that it needs.
-const CHOICES: [&str; 16] = [
+const HARNESS_VARS: [&str; 16] = [
     "LAB_SEEDS",
     "LAB_SEED",
     "LAB_KEEP",
@@ -90,18 +90,18 @@ impl TestProcess<'_> {
         set_environment: impl FnOnce(&mut Command),
     ) -> Result<Evidence, Error> {
         let name = self.path.to_string();
-        let place = TestFolder::new()?;
-        let report = place.join("report");
+        let test_dir = TestFolder::new()?;
+        let report = test_dir.join("report");
         let nonce = process::random_hex();
         channel::prepare(&report, &nonce)?;
         let ran = process::run(self.program, limits, cancel, |command| {
-            place.give_to(command, self.folder);
+            test_dir.give_to(command, self.folder);
             command
                 .args(["--exact", &name, "--nocapture", "--test-threads=1"])
                 .env("LAB_REPORT", &report)
                 .env("LAB_TEST", self.test)
                 .env("LAB_NAME", self.lab);
-            for name in CHOICES {
+            for name in HARNESS_VARS {
                 command.env_remove(name);
             }
             // The runner decides whether a backtrace is worth its time.
@@ -124,12 +124,12 @@ impl TestProcess<'_> {
 impl Evidence {
     /// The verdict of a graded test, which cannot pass without its record.
     pub fn verdict(&self) -> (Verdict, String) {
-        let most = self.limits.output_bytes;
+        let max_bytes = self.limits.output_bytes;
         // The system's limit is one for each file, what is printed being one of them.
-        if self.ran.end == End::OutputLimit && (self.ran.output.len() as u64) < most {
+        if self.ran.end == End::OutputLimit && (self.ran.output.len() as u64) < max_bytes {
             let message = format!(
                 "wrote a file of more than {} MiB, the limit for a test: is something writing in an infinite loop?",
-                most >> 20
+                max_bytes >> 20
             );
             return (Verdict::Resource, message);
         }

@@ -5,7 +5,7 @@
 //! guard.
 
 use crate::run::launcher::Limits;
-use crate::run::process::{self, End, end_of, kill_group_of, own_group};
+use crate::run::process::{self, End, classify_exit, kill_group_by_id, own_group};
 use crate::run::usage;
 use serde::{Deserialize, Serialize};
 use std::fs;
@@ -27,10 +27,10 @@ pub struct Ended {
 pub const STOP: [u8; 1] = *b"s";
 
 /// How often the limits are looked at.
-const PERIOD: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// How often the memory is measured, which means reading a file for each process on the machine.
-const MEMORY_PERIOD: Duration = Duration::from_millis(200);
+const MEMORY_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What the guard watches and cleans up.
 #[derive(Default)]
@@ -41,17 +41,17 @@ pub struct Guard<'a> {
     /// Where the program writes its output to, if that is a file.
     pub output: Option<&'a Path>,
     /// Whether the runner can send [`STOP`] on standard input.
-    pub has_orders: bool,
+    pub stops_on_request: bool,
     /// The prefixes of the paths to remove if the runner is gone.
     pub leftovers: &'a [PathBuf],
 }
 
 /// Why a program was ended.
 #[derive(Clone, Copy)]
-enum Stop {
+enum StopReason {
     Limit(End),
-    Unwanted,
-    Orphaned,
+    Requested,
+    RunnerGone,
 }
 
 impl Guard<'_> {
@@ -62,61 +62,63 @@ impl Guard<'_> {
         own_group(&mut program);
         let start = Instant::now();
         let mut child = program.spawn()?;
-        let id = child.id();
+        let pid = child.id();
         let (running, has_ended) = mpsc::channel::<()>();
         let (status, stop) = thread::scope(|scope| {
-            let watching = scope.spawn(move || self.watch(id, start, &has_ended));
+            let watcher = scope.spawn(move || self.watch(pid, start, &has_ended));
             let status = child.wait();
             drop(running);
-            (status, watching.join().ok().flatten())
+            (status, watcher.join().ok().flatten())
         });
         let seconds = start.elapsed().as_secs_f64();
         // Windows finds descendants only through a process that still runs.
         if cfg!(unix) {
-            kill_group_of(id);
+            kill_group_by_id(pid);
         }
-        sweep();
-        if let Some(Stop::Orphaned) = stop {
+        kill_descendants();
+        if let Some(StopReason::RunnerGone) = stop {
             self.remove_leftovers();
         }
         let status = status?;
         let end = match stop {
-            None => end_of(status),
-            Some(Stop::Limit(end)) => end,
-            Some(Stop::Unwanted | Stop::Orphaned) => End::Cancelled,
+            None => classify_exit(status),
+            Some(StopReason::Limit(end)) => end,
+            Some(StopReason::Requested | StopReason::RunnerGone) => End::Cancelled,
         };
         Ok((Ended { end, seconds }, stop.is_none().then_some(status)))
     }
 
     /// Waits for the program, and returns the reason if it had to be killed.
-    fn watch(&self, program: u32, start: Instant, has_ended: &Receiver<()>) -> Option<Stop> {
-        let orders = self.has_orders.then(listen);
-        let mut patience = self.limits.map(Deadline::of);
+    fn watch(&self, pid: u32, start: Instant, has_ended: &Receiver<()>) -> Option<StopReason> {
+        let requests = self.stops_on_request.then(listen_for_stop);
+        let mut deadline = self.limits.map(Deadline::new);
         let mut memory_measured_at = start;
         loop {
             if !matches!(
-                has_ended.recv_timeout(PERIOD),
+                has_ended.recv_timeout(POLL_INTERVAL),
                 Err(RecvTimeoutError::Timeout)
             ) {
                 return None;
             }
-            let order = orders.as_ref().and_then(|orders| orders.try_recv().ok());
-            let is_over = |patience: &mut Deadline| patience.is_over(start.elapsed(), program);
-            let stop = if order.is_some() {
-                order
-            } else if patience.as_mut().is_some_and(is_over) {
-                Some(Stop::Limit(End::WallLimit))
+            let request = requests
+                .as_ref()
+                .and_then(|requests| requests.try_recv().ok());
+            let has_expired = |deadline: &mut Deadline| deadline.has_expired(start.elapsed(), pid);
+            let stop = if request.is_some() {
+                request
+            } else if deadline.as_mut().is_some_and(has_expired) {
+                Some(StopReason::Limit(End::WallLimit))
             } else if self.has_written_too_much() {
-                Some(Stop::Limit(End::OutputLimit))
-            } else if memory_measured_at.elapsed() >= MEMORY_PERIOD {
+                Some(StopReason::Limit(End::OutputLimit))
+            } else if memory_measured_at.elapsed() >= MEMORY_POLL_INTERVAL {
                 memory_measured_at = Instant::now();
-                self.uses_too_much_memory(program)
-                    .then_some(Stop::Limit(End::MemoryLimit))
+                self.uses_too_much_memory(pid)
+                    .then_some(StopReason::Limit(End::MemoryLimit))
             } else {
                 None
             };
             if stop.is_some() {
-                process::kill(program);
+                process::kill(pid);
                 return stop;
             }
         }
@@ -129,17 +131,17 @@ impl Guard<'_> {
         fs::metadata(output).is_ok_and(|file| file.len() > limits.output_bytes)
     }
 
-    fn uses_too_much_memory(&self, program: u32) -> bool {
+    fn uses_too_much_memory(&self, pid: u32) -> bool {
         self.max_memory_bytes
-            .is_some_and(|max| usage::memory_bytes(program).is_some_and(|used| used > max))
+            .is_some_and(|max| usage::memory_bytes(pid).is_some_and(|used| used > max))
     }
 
     fn remove_leftovers(&self) {
-        for start in self.leftovers {
-            let (Some(place), Some(name)) = (start.parent(), start.file_name()) else {
+        for prefix in self.leftovers {
+            let (Some(parent), Some(name)) = (prefix.parent(), prefix.file_name()) else {
                 continue;
             };
-            for entry in fs::read_dir(place).into_iter().flatten().flatten() {
+            for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
                 let found = entry.file_name();
                 if found
                     .to_string_lossy()
@@ -155,18 +157,18 @@ impl Guard<'_> {
 }
 
 /// Reads the runner's orders in a thread that lives as long as the process.
-fn listen() -> Receiver<Stop> {
-    let (send, orders) = mpsc::channel();
+fn listen_for_stop() -> Receiver<StopReason> {
+    let (sender, requests) = mpsc::channel();
     thread::spawn(move || {
-        let mut order = [0];
-        let heard = match io::stdin().read(&mut order) {
-            Ok(1) if order == STOP => Stop::Unwanted,
-            _ => Stop::Orphaned,
+        let mut request = [0];
+        let reason = match io::stdin().read(&mut request) {
+            Ok(1) if request == STOP => StopReason::Requested,
+            _ => StopReason::RunnerGone,
         };
         // The program may have ended meanwhile.
-        let _ = send.send(heard);
+        let _ = sender.send(reason);
     });
-    orders
+    requests
 }
 
 #[cfg(target_os = "linux")]
@@ -181,7 +183,7 @@ fn adopt_orphans() {}
 
 /// Ends every process that the program has left, wherever it moved to.
 #[cfg(target_os = "linux")]
-fn sweep() {
+fn kill_descendants() {
     use rustix::io::Errno;
     use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
     let start = Instant::now();
@@ -201,18 +203,18 @@ fn sweep() {
 }
 
 #[cfg(not(target_os = "linux"))]
-fn sweep() {}
+fn kill_descendants() {}
 
 /// The processes whose parent this one is.
 #[cfg(target_os = "linux")]
 fn children() -> Vec<i32> {
-    let own = std::process::id().to_string();
+    let our_pid = std::process::id().to_string();
     let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let is_child = |process: &i32| {
-        let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
+    let is_child = |pid: &i32| {
+        let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
         // After the name, which may hold anything, come the state and the parent.
         let fields = stat.rsplit(") ").next().unwrap_or_default();
-        fields.split(' ').nth(1) == Some(&own)
+        fields.split(' ').nth(1) == Some(&our_pid)
     };
     let ids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
     ids.filter(is_child).collect()
@@ -223,31 +225,31 @@ fn children() -> Vec<i32> {
 struct Deadline {
     wall: Duration,
     until: Duration,
-    computed: Duration,
+    cpu_time: Duration,
 }
 
 /// The deadline is at most this multiple of the limit.
-const EXTENSIONS: u32 = 10;
+const MAX_WALL_FACTOR: u32 = 10;
 
 impl Deadline {
-    fn of(limits: &Limits) -> Deadline {
+    fn new(limits: &Limits) -> Deadline {
         Deadline {
             wall: limits.wall,
             until: limits.wall,
-            computed: Duration::ZERO,
+            cpu_time: Duration::ZERO,
         }
     }
 
-    fn is_over(&mut self, elapsed: Duration, process: u32) -> bool {
+    fn has_expired(&mut self, elapsed: Duration, pid: u32) -> bool {
         if elapsed <= self.until {
             return false;
         }
-        let before = self.computed;
-        self.computed = usage::cpu_time(process).unwrap_or(before);
+        let before = self.cpu_time;
+        self.cpu_time = usage::cpu_time(pid).unwrap_or(before);
         self.until += self.wall;
         // A fiftieth of the time is what a computing process gets among a hundred others on two processors.
-        let computes = self.computed > before + self.wall / 50;
-        !computes || elapsed > self.wall * EXTENSIONS
+        let is_computing = self.cpu_time > before + self.wall / 50;
+        !is_computing || elapsed > self.wall * MAX_WALL_FACTOR
     }
 }
 
@@ -255,8 +257,8 @@ impl Deadline {
 mod tests {
     use super::*;
 
-    fn patience() -> Deadline {
-        Deadline::of(&Limits {
+    fn deadline() -> Deadline {
+        Deadline::new(&Limits {
             wall: Duration::from_millis(1),
             ..Limits::default()
         })
@@ -264,20 +266,20 @@ mod tests {
 
     #[test]
     fn a_process_that_does_not_compute_has_had_its_time_at_the_limit() {
-        let mut patience = patience();
-        assert!(!patience.is_over(Duration::from_millis(1), u32::MAX));
-        assert!(patience.is_over(Duration::from_millis(2), u32::MAX));
+        let mut deadline = deadline();
+        assert!(!deadline.has_expired(Duration::from_millis(1), u32::MAX));
+        assert!(deadline.has_expired(Duration::from_millis(2), u32::MAX));
     }
 
     #[cfg(target_os = "linux")]
     #[test]
     fn a_process_that_computes_gets_more_but_not_for_ever() {
-        let own = std::process::id();
+        let our_pid = std::process::id();
         let busy = Instant::now();
-        while usage::cpu_time(own).unwrap() < Duration::from_millis(20) {
+        while usage::cpu_time(our_pid).unwrap() < Duration::from_millis(20) {
             assert!(busy.elapsed() < Duration::from_secs(60));
         }
-        assert!(!patience().is_over(Duration::from_millis(2), own));
-        assert!(patience().is_over(Duration::from_millis(11), own));
+        assert!(!deadline().has_expired(Duration::from_millis(2), our_pid));
+        assert!(deadline().has_expired(Duration::from_millis(11), our_pid));
     }
 }

@@ -98,7 +98,7 @@ impl Enforced {
             (self.output, "output"),
         ]
         .into_iter()
-        .filter_map(|(held, name)| (!held).then_some(name))
+        .filter_map(|(is_enforced, name)| (!is_enforced).then_some(name))
         .collect();
         match missing.is_empty() {
             true => None,
@@ -116,26 +116,29 @@ pub fn command(program: &Path, limits: &Limits, output: &Path) -> Result<Command
     let limits = serde_json::to_string(limits)
         .map_err(|error| Error::Environment(format!("cannot write the limits: {error}")))?;
     let mut command = Command::new(own_program()?);
-    command.args([SUBCOMMAND, TEST, &limits]).arg(output);
-    command.args(process::leftovers()).arg(END).arg(program);
+    command.args([SUBCOMMAND, TEST_MODE, &limits]).arg(output);
+    command
+        .args(process::leftovers())
+        .arg(SEPARATOR)
+        .arg(program);
     Ok(command)
 }
 
 /// Wraps `program` so that it runs at low priority, and ends when its parent ends.
 pub fn background(program: &Command) -> Result<Command, Error> {
-    as_child(program, BACKGROUND)
+    wrap(program, BACKGROUND_MODE)
 }
 
 /// Wraps `program` in a guard, which stops it and its descendants when [`while_wanted`] says so.
 pub fn child(program: &Command) -> Result<Command, Error> {
-    as_child(program, CHILD)
+    wrap(program, CHILD_MODE)
 }
 
-fn as_child(program: &Command, how: &str) -> Result<Command, Error> {
+fn wrap(program: &Command, mode: &str) -> Result<Command, Error> {
     let mut command = Command::new(own_program()?);
-    command.args([SUBCOMMAND, how]);
-    if how == CHILD {
-        command.args(process::leftovers()).arg(END);
+    command.args([SUBCOMMAND, mode]);
+    if mode == CHILD_MODE {
+        command.args(process::leftovers()).arg(SEPARATOR);
     }
     command.arg(program.get_program());
     for (name, value) in program.get_envs() {
@@ -148,32 +151,32 @@ fn as_child(program: &Command, how: &str) -> Result<Command, Error> {
     Ok(command)
 }
 
-const TEST: &str = "test";
-const BACKGROUND: &str = "background";
-const CHILD: &str = "child";
+const TEST_MODE: &str = "test";
+const BACKGROUND_MODE: &str = "background";
+const CHILD_MODE: &str = "child";
 /// Separates the guard's arguments from the program's.
-const END: &str = "--";
+const SEPARATOR: &str = "--";
 
 /// Calls `work`, which must return when the guard ends. Meanwhile, it tells the guard to stop its program as soon as `cancel` is
 /// set.
 pub fn while_wanted<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce() -> T) -> T {
-    let mut orders = guard.stdin.take();
+    let mut stdin = guard.stdin.take();
     let (working, is_done) = mpsc::channel::<()>();
     thread::scope(|scope| {
         scope.spawn(move || {
             let period = Duration::from_millis(5);
             while let Err(RecvTimeoutError::Timeout) = is_done.recv_timeout(period) {
                 if cancel.load(Ordering::Relaxed)
-                    && let Some(mut orders) = orders.take()
+                    && let Some(mut stdin) = stdin.take()
                 {
                     // A guard that has ended needs no order.
-                    let _ = orders.write_all(&guard::STOP);
+                    let _ = stdin.write_all(&guard::STOP);
                 }
             }
         });
-        let done = work();
+        let result = work();
         drop(working);
-        done
+        result
     })
 }
 
@@ -192,24 +195,24 @@ pub fn own_program() -> Result<OsString, Error> {
 }
 
 /// What the launched process does; returns its exit code.
-pub fn launched(arguments: &[OsString]) -> u8 {
-    let done = match arguments.split_first() {
-        Some((how, rest)) if how == BACKGROUND => Err(in_background(rest)),
-        Some((how, rest)) if how == CHILD => guard_child(rest),
-        Some((how, rest)) if how == TEST => guard_test(rest),
+pub fn main(arguments: &[OsString]) -> u8 {
+    let result = match arguments.split_first() {
+        Some((mode, rest)) if mode == BACKGROUND_MODE => Err(exec_in_background(rest)),
+        Some((mode, rest)) if mode == CHILD_MODE => guard_child(rest),
+        Some((mode, rest)) if mode == TEST_MODE => guard_test(rest),
         _ => Err(format!(
             "`{SUBCOMMAND}` is an internal command: use `cargo lab`"
         )),
     };
-    done.unwrap_or_else(|why| {
-        eprintln!("error: {why}");
+    result.unwrap_or_else(|reason| {
+        eprintln!("error: {reason}");
         NOT_STARTED
     })
 }
 
-fn in_background(program: &[OsString]) -> String {
-    step_back();
-    end_with_parent();
+fn exec_in_background(program: &[OsString]) -> String {
+    lower_priority();
+    die_with_parent();
     match program.split_first() {
         Some((name, rest)) => exec(Command::new(name).args(rest)),
         None => "no program".to_string(),
@@ -217,8 +220,8 @@ fn in_background(program: &[OsString]) -> String {
 }
 
 /// What to remove if the runner is gone, and the program.
-fn parts(arguments: &[OsString]) -> Option<(Vec<PathBuf>, Command)> {
-    let end = arguments.iter().position(|word| word == END)?;
+fn parse_guard_args(arguments: &[OsString]) -> Option<(Vec<PathBuf>, Command)> {
+    let end = arguments.iter().position(|word| word == SEPARATOR)?;
     let (name, rest) = arguments[end + 1..].split_first()?;
     let mut program = Command::new(name);
     program.args(rest).stdin(Stdio::null());
@@ -229,14 +232,14 @@ fn parts(arguments: &[OsString]) -> Option<(Vec<PathBuf>, Command)> {
 }
 
 fn guard_child(arguments: &[OsString]) -> Result<u8, String> {
-    let (leftovers, program) = parts(arguments).ok_or("no program")?;
+    let (leftovers, program) = parse_guard_args(arguments).ok_or("no program")?;
     let guard = Guard {
-        has_orders: true,
+        stops_on_request: true,
         leftovers: &leftovers,
         ..Guard::default()
     };
     let (_, status) = run(&guard, program)?;
-    Ok(status.map_or(NOT_STARTED, code_of))
+    Ok(status.map_or(NOT_STARTED, exit_code))
 }
 
 fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
@@ -245,20 +248,20 @@ fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
     };
     let limits: Limits = serde_json::from_str(&limits.to_string_lossy())
         .map_err(|error| format!("the limits cannot be read: {error}"))?;
-    let (leftovers, program) = parts(rest).ok_or("no program")?;
-    let mut program = sandbox::around_test(program)?;
+    let (leftovers, program) = parse_guard_args(rest).ok_or("no program")?;
+    let mut program = sandbox::wrap_test(program)?;
     program.stdin(Stdio::null()).stdout(std::io::stderr());
     let guard = Guard {
         limits: Some(&limits),
         max_memory_bytes: None,
         output: Some(Path::new(output)),
-        has_orders: true,
+        stops_on_request: true,
         leftovers: &leftovers,
     };
     limit_self(&limits);
     limit_address_space(limits.memory_bytes);
     let (mut ended, _) = run(&guard, program)?;
-    ended.end = sandbox::end_inside(ended.end);
+    ended.end = sandbox::translate_end(ended.end);
     println!("{}", serde_json::to_string(&ended).unwrap_or_default());
     Ok(0)
 }
@@ -271,14 +274,14 @@ fn run(guard: &Guard<'_>, program: Command) -> Result<(guard::Ended, Option<Exit
 }
 
 /// Becomes the program; returns only if it cannot be started.
-pub fn become_command(program: &mut Command) -> u8 {
+pub fn exec_or_report(program: &mut Command) -> u8 {
     eprintln!("error: {}", exec(program));
     NOT_STARTED
 }
 
 /// The exit code as a shell reports it: 128 plus the signal's number if a signal ended the program.
-pub fn code_of(status: ExitStatus) -> u8 {
-    let code = match process::end_of(status) {
+pub fn exit_code(status: ExitStatus) -> u8 {
+    let code = match process::classify_exit(status) {
         process::End::Exited(code) => code,
         process::End::Signalled(signal) => 128 + signal,
         _ => 1,
@@ -317,23 +320,23 @@ fn set_limit(resource: Resource, soft: u64, hard: u64) {
 }
 
 #[cfg(unix)]
-fn step_back() {
+fn lower_priority() {
     // What is built in the background must not slow the stage that is built in front.
     let _ = rustix::process::nice(10);
 }
 
 #[cfg(not(unix))]
-fn step_back() {}
+fn lower_priority() {}
 
 /// Makes the system kill this process when its parent ends.
 #[cfg(target_os = "linux")]
-fn end_with_parent() {
+fn die_with_parent() {
     use rustix::process::{Signal, set_parent_process_death_signal};
     let _ = set_parent_process_death_signal(Some(Signal::KILL));
 }
 
 #[cfg(not(target_os = "linux"))]
-fn end_with_parent() {}
+fn die_with_parent() {}
 
 #[cfg(unix)]
 fn exec(command: &mut Command) -> String {

@@ -26,15 +26,17 @@ impl Output {
                 }
                 output.remarks.extend([remark, "\n"]);
             } else if line == BACKTRACE {
-                let backtrace = std::iter::from_fn(|| lines.next_if(|it| it.starts_with(' ')));
+                let backtrace = std::iter::from_fn(|| lines.next_if(|next| next.starts_with(' ')));
                 output.frames = learners_frames(backtrace, lab);
             } else if line.starts_with("thread '") && line.contains(" panicked at ") {
                 // The first line of the panic's message is the verdict's message.
                 lines.next();
-                while let Some(more) = lines.next_if(|it| *it != BACKTRACE && !is_from_rust(it)) {
+                while let Some(more) =
+                    lines.next_if(|next| *next != BACKTRACE && !is_runtime_noise(next))
+                {
                     output.remarks.extend([more, "\n"]);
                 }
-            } else if !line.is_empty() && !is_from_rust(line) {
+            } else if !line.is_empty() && !is_runtime_noise(line) {
                 let short = paths::with_short_dbg(line);
                 output
                     .printed
@@ -55,7 +57,7 @@ fn without_harness<'t>(text: &'t str, test: &str) -> &'t str {
 }
 
 /// Whether Rust's runtime has written the line, about something that the verdict says better.
-fn is_from_rust(line: &str) -> bool {
+fn is_runtime_noise(line: &str) -> bool {
     line.starts_with("fatal runtime error: ")
         || line.starts_with("memory allocation of ")
         || (line.starts_with("note: ") && line.contains("`RUST_BACKTRACE="))
@@ -69,9 +71,9 @@ fn learners_frames<'t>(backtrace: impl Iterator<Item = &'t str>, lab: &str) -> V
     for line in backtrace.map(str::trim) {
         match line.strip_prefix("at ") {
             None => function = function_name(line),
-            Some(place) => {
-                if let Some(place) = paths::in_lab(place, lab) {
-                    let file_and_line: Vec<&str> = place.split(':').take(2).collect();
+            Some(location) => {
+                if let Some(location) = paths::in_lab(location, lab) {
+                    let file_and_line: Vec<&str> = location.split(':').take(2).collect();
                     frames.push(format!("{function} at {}", file_and_line.join(":")));
                 }
             }
@@ -98,7 +100,7 @@ fn function_name(frame: &str) -> String {
 mod tests {
     use super::*;
 
-    fn of_failed_test(body: &str) -> Output {
+    fn parse_failed_test(body: &str) -> Output {
         let end = "FAILED\n\nfailures:\n\nfailures:\n    t\n\ntest result: FAILED. 0 passed\n";
         let text = format!("\nrunning 1 test\ntest t ... {body}{end}");
         Output::parse(&text, "t", "rpc")
@@ -107,20 +109,20 @@ mod tests {
     #[test]
     fn the_learner_may_print_the_words_of_the_harness() {
         let printed = "ok\nFAILED\nt\ntest result: 7\n";
-        assert_eq!(of_failed_test(printed).printed, printed);
-        assert_eq!(of_failed_test(""), Output::default());
+        assert_eq!(parse_failed_test(printed).printed, printed);
+        assert_eq!(parse_failed_test(""), Output::default());
     }
 
     #[test]
     fn a_remark_is_not_printed_by_the_learner() {
-        let output = of_failed_test(&format!("mine{REMARK}a chart\nmore"));
+        let output = parse_failed_test(&format!("mine{REMARK}a chart\nmore"));
         assert_eq!(output.printed, "mine\nmore\n");
         assert_eq!(output.remarks, "a chart\n");
     }
 
     #[test]
     fn a_panic_leaves_its_values_and_the_learners_frames() {
-        let output = of_failed_test(
+        let output = parse_failed_test(
             r"mine
 
 thread 't' (7) panicked at src/client.rs:9:5:

@@ -35,29 +35,26 @@ pub struct ProcessOutput {
 }
 
 /// The folders in which this process has temporary files.
-static PLACES: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+static USED_DIRS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 /// The prefix of the names of this process's temporary files.
-fn own_prefix() -> String {
+fn name_prefix() -> String {
     format!("lab-{}-", std::process::id())
 }
 
 /// The prefixes of the paths that a guard must remove if the runner is killed.
 pub fn leftovers() -> Vec<PathBuf> {
-    let places = PLACES.lock().unwrap_or_else(PoisonError::into_inner);
-    places
-        .iter()
-        .map(|place| place.join(own_prefix()))
-        .collect()
+    let dirs = USED_DIRS.lock().unwrap_or_else(PoisonError::into_inner);
+    dirs.iter().map(|dir| dir.join(name_prefix())).collect()
 }
 
-/// A path in `place` that no other process uses.
-pub fn own_path(place: &Path) -> PathBuf {
+/// A path in `dir` that no other process uses.
+pub fn unique_path(dir: &Path) -> PathBuf {
     static COUNT: AtomicU64 = AtomicU64::new(0);
-    let mut places = PLACES.lock().unwrap_or_else(PoisonError::into_inner);
-    places.insert(place.to_path_buf());
+    let mut dirs = USED_DIRS.lock().unwrap_or_else(PoisonError::into_inner);
+    dirs.insert(dir.to_path_buf());
     let count = COUNT.fetch_add(1, Ordering::Relaxed);
-    place.join(format!("{}{count}-{}", own_prefix(), random_hex()))
+    dir.join(format!("{}{count}-{}", name_prefix(), random_hex()))
 }
 
 /// A folder that only this user may enter, removed when dropped.
@@ -67,10 +64,10 @@ pub struct PrivateFolder {
 
 impl PrivateFolder {
     pub fn new() -> Result<PrivateFolder, Error> {
-        let path = own_path(&temporary::folder()?);
-        for_us_only()
+        let path = unique_path(&temporary::dir()?);
+        private_dir_builder()
             .create(&path)
-            .map_err(|error| temporary::refused(&path, error))?;
+            .map_err(|error| temporary::write_error(&path, error))?;
         Ok(PrivateFolder { path })
     }
 
@@ -87,7 +84,7 @@ impl Drop for PrivateFolder {
 }
 
 #[cfg(unix)]
-fn for_us_only() -> fs::DirBuilder {
+fn private_dir_builder() -> fs::DirBuilder {
     let mut builder = fs::DirBuilder::new();
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder
@@ -95,7 +92,7 @@ fn for_us_only() -> fs::DirBuilder {
 
 /// A user's temporary folder is private on Windows.
 #[cfg(not(unix))]
-fn for_us_only() -> fs::DirBuilder {
+fn private_dir_builder() -> fs::DirBuilder {
     fs::DirBuilder::new()
 }
 
@@ -107,8 +104,8 @@ pub struct PinnedProgram {
 
 impl PinnedProgram {
     /// Uses the program's own path if the file system has no hard links.
-    pub fn of(program: &Path) -> PinnedProgram {
-        let link = own_path(program.parent().unwrap_or(program));
+    pub fn new(program: &Path) -> PinnedProgram {
+        let link = unique_path(program.parent().unwrap_or(program));
         let link = link.with_extension(std::env::consts::EXE_EXTENSION);
         let is_link = fs::hard_link(program, &link).is_ok();
         PinnedProgram {
@@ -142,15 +139,15 @@ pub fn random_hex() -> String {
     format!("{:016x}", word())
 }
 
-/// Runs `program` to its end or to a limit. `set` adds arguments, folder and environment.
+/// Runs `program` to its end or to a limit. `configure` adds arguments, folder and environment.
 pub fn run(
     program: &Path,
     limits: &Limits,
     cancel: &AtomicBool,
-    set: impl FnOnce(&mut std::process::Command),
+    configure: impl FnOnce(&mut std::process::Command),
 ) -> Result<ProcessOutput, Error> {
-    let folder = PrivateFolder::new()?;
-    let path = folder.join("output");
+    let dir = PrivateFolder::new()?;
+    let path = dir.join("output");
     // One file for both streams keeps their order; a file, unlike a pipe, is not held open by a grandchild. The simulator reads and
     // shortens it, so that only a failing run's lines stay.
     let output = OpenOptions::new()
@@ -158,9 +155,9 @@ pub fn run(
         .read(true)
         .write(true)
         .open(&path)
-        .map_err(|error| temporary::refused(&path, error))?;
+        .map_err(|error| temporary::write_error(&path, error))?;
     let mut command = launcher::command(program, limits, &path)?;
-    set(&mut command);
+    configure(&mut command);
     command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -168,11 +165,11 @@ pub fn run(
     // Ctrl-C is for the runner: the guard has to outlive it.
     own_group(&mut command);
     let mut guard = command.spawn().map_err(Error::file("start", program))?;
-    let mut said = guard.stdout.take();
-    let told = launcher::while_wanted(&mut guard, cancel, || {
+    let mut stdout = guard.stdout.take();
+    let report = launcher::while_wanted(&mut guard, cancel, || {
         let mut text = String::new();
         // An answer that is cut off is none.
-        let _ = said.as_mut().map(|pipe| pipe.read_to_string(&mut text));
+        let _ = stdout.as_mut().map(|pipe| pipe.read_to_string(&mut text));
         text
     });
     let status = guard.wait().map_err(Error::file("wait for", program))?;
@@ -180,14 +177,14 @@ pub fn run(
     if status.code() == Some(launcher::NOT_STARTED.into()) {
         return Err(Error::Environment(output.trim().to_string()));
     }
-    let ended = serde_json::from_str(&told).unwrap_or(Ended {
+    let ended = serde_json::from_str(&report).unwrap_or(Ended {
         // The program has ended its own guard.
-        end: end_of(status),
+        end: classify_exit(status),
         seconds: 0.0,
     });
     // What could not be written down is no evidence against the program.
     if ended.end != End::Cancelled {
-        temporary::has_room(temporary::FOR_A_TEST)?;
+        temporary::has_room(temporary::MIN_FREE_BYTES_FOR_TEST)?;
     }
     Ok(ProcessOutput {
         end: ended.end,
@@ -215,22 +212,22 @@ pub fn overload() -> Option<String> {
 
 /// Kills the child's process group.
 pub fn kill_group(child: &Child) {
-    kill_group_of(child.id());
+    kill_group_by_id(child.id());
 }
 
 #[cfg(unix)]
-pub fn kill_group_of(process: u32) {
+pub fn kill_group_by_id(id: u32) {
     use rustix::process::{Pid, Signal, kill_process_group};
-    if let Some(pid) = i32::try_from(process).ok().and_then(Pid::from_raw) {
+    if let Some(pid) = i32::try_from(id).ok().and_then(Pid::from_raw) {
         let _ = kill_process_group(pid, Signal::KILL);
     }
 }
 
 /// Kills a process that has not been waited for, and its group, even if the process has left that group.
-pub fn kill(process: u32) {
-    kill_group_of(process);
+pub fn kill(id: u32) {
+    kill_group_by_id(id);
     #[cfg(unix)]
-    if let Some(pid) = i32::try_from(process)
+    if let Some(pid) = i32::try_from(id)
         .ok()
         .and_then(rustix::process::Pid::from_raw)
     {
@@ -239,16 +236,14 @@ pub fn kill(process: u32) {
 }
 
 #[cfg(not(unix))]
-pub fn kill_group_of(process: u32) {
+pub fn kill_group_by_id(id: u32) {
     // With the processes that it has started.
     let mut kill = std::process::Command::new("taskkill");
-    let _ = kill
-        .args(["/F", "/T", "/PID", &process.to_string()])
-        .output();
+    let _ = kill.args(["/F", "/T", "/PID", &id.to_string()]).output();
 }
 
 #[cfg(unix)]
-pub fn end_of(status: ExitStatus) -> End {
+pub fn classify_exit(status: ExitStatus) -> End {
     use rustix::process::Signal;
     use std::os::unix::process::ExitStatusExt;
     match (status.code(), status.signal()) {
@@ -260,7 +255,7 @@ pub fn end_of(status: ExitStatus) -> End {
 }
 
 #[cfg(not(unix))]
-pub fn end_of(status: ExitStatus) -> End {
+pub fn classify_exit(status: ExitStatus) -> End {
     // 101 is what a Rust panic leaves; an abort has a status code of the system's own.
     match status.code() {
         Some(code) if (0..=255).contains(&code) => End::Exited(code),
@@ -268,12 +263,12 @@ pub fn end_of(status: ExitStatus) -> End {
     }
 }
 
-fn read_capped(path: &Path, cap: u64) -> String {
+fn read_capped(path: &Path, max_bytes: u64) -> String {
     use std::io::Read;
     let mut bytes = Vec::new();
     if let Ok(file) = File::open(path) {
         // What cannot be read is not shown; the verdict does not depend on it.
-        let _ = file.take(cap).read_to_end(&mut bytes);
+        let _ = file.take(max_bytes).read_to_end(&mut bytes);
     }
     String::from_utf8_lossy(&bytes).into_owned()
 }

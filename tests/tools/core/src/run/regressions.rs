@@ -30,9 +30,9 @@ pub struct Failure {
 }
 
 /// The most seeds that are kept for one test, because each of them runs again on every save.
-const MOST_PER_TEST: usize = 3;
+const MAX_SEEDS_PER_TEST: usize = 3;
 
-fn file(workbook: &Workbook, lab: &str) -> PathBuf {
+fn regressions_path(workbook: &Workbook, lab: &str) -> PathBuf {
     // The simulator knows a hunt by its lab.
     let lab = workbook.hunt.as_ref().map_or(lab, |hunt| &hunt.lab);
     workbook
@@ -41,7 +41,7 @@ fn file(workbook: &Workbook, lab: &str) -> PathBuf {
         .join(format!("{lab}.json"))
 }
 
-fn last_file(workbook: &Workbook) -> PathBuf {
+fn last_failure_path(workbook: &Workbook) -> PathBuf {
     workbook.own_folder().join("last_failure.json")
 }
 
@@ -57,31 +57,31 @@ fn read<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Result<Option<
 }
 
 /// As [`read`]. A file that cannot be used counts as missing, after a note that says why.
-fn read_or_note<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Option<T> {
+fn read_or_warn<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Option<T> {
     read(workbook, path)
-        .inspect_err(|why| notes::say(why))
+        .inspect_err(|reason| notes::say(reason))
         .ok()?
 }
 
 /// The stored seeds, or the reason why this simulator cannot use them.
-fn load(workbook: &Workbook, lab: &str, kit: u32) -> Result<Regressions, String> {
-    let path = file(workbook, lab);
+fn load(workbook: &Workbook, lab: &str, sim_version: u32) -> Result<Regressions, String> {
+    let path = regressions_path(workbook, lab);
     let shown = workbook.shown(&path);
     match read::<Regressions>(workbook, &path)? {
         None => Ok(Regressions {
-            version: kit,
+            version: sim_version,
             entries: Vec::new(),
         }),
-        Some(all) if all.version == kit => Ok(all),
-        Some(all) => Err(format!(
-            "skipping {shown}, which was recorded by version {} of the simulator. Its seeds produce different runs in version {kit}, so delete the file",
-            all.version
+        Some(stored) if stored.version == sim_version => Ok(stored),
+        Some(stored) => Err(format!(
+            "skipping {shown}, which was recorded by version {} of the simulator. Its seeds produce different runs in version {sim_version}, so delete the file",
+            stored.version
         )),
     }
 }
 
 /// A failure of the code itself: its seed is worth another try.
-fn is_found(test: &TestResult) -> bool {
+fn found_a_bug(test: &TestResult) -> bool {
     matches!(test.verdict, Verdict::Failed | Verdict::Panicked)
 }
 
@@ -93,17 +93,17 @@ pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     let tests = results
         .iter()
         .flat_map(|stage| stage.all().map(move |test| (stage.stage, test)));
-    let is_red = |test: &TestResult| {
+    let has_failed = |test: &TestResult| {
         !matches!(
             test.verdict,
             Verdict::Passed | Verdict::Todo | Verdict::NotBuilt
         )
     };
     tests
-        .filter(|(_, test)| is_red(test))
+        .filter(|(_, test)| has_failed(test))
         .min_by_key(|(stage, test)| {
             (
-                !is_found(test),
+                !found_a_bug(test),
                 test.replay.is_none(),
                 *stage,
                 complexity(test),
@@ -137,50 +137,50 @@ pub fn record(
     results: &[StageResult],
     code: Option<u64>,
 ) -> Result<(), Error> {
-    let Some((stage, last)) = most_telling(results) else {
+    let Some((stage, chosen)) = most_telling(results) else {
         return Ok(());
     };
     let _lock = durable::lock(&workbook.own_folder())?;
     let failure = Failure {
         lab: lab.to_string(),
         stage,
-        test: last.name.clone(),
-        seed: last.seed,
-        keep: last.kept.clone(),
-        result: Some(last.clone()),
+        test: chosen.name.clone(),
+        seed: chosen.seed,
+        keep: chosen.kept.clone(),
+        result: Some(chosen.clone()),
         code,
     };
-    write(&last_file(workbook), &failure)?;
+    write(&last_failure_path(workbook), &failure)?;
     let tests = results.iter().flat_map(StageResult::all);
     let seeded: Vec<&TestResult> = tests
-        .filter(|test| is_found(test) && test.seed.is_some())
+        .filter(|test| found_a_bug(test) && test.seed.is_some())
         .collect();
-    let Some(kit) = seeded.iter().find_map(|test| test.kit) else {
+    let Some(sim_version) = seeded.iter().find_map(|test| test.kit) else {
         return Ok(());
     };
-    let mut kept = match load(workbook, lab, kit) {
-        Ok(kept) => kept,
+    let mut stored = match load(workbook, lab, sim_version) {
+        Ok(stored) => stored,
         Err(warning) => {
             notes::say(&warning);
             return Ok(());
         }
     };
-    let before = kept.clone();
+    let before = stored.clone();
     for test in seeded {
-        add(&mut kept.entries, test);
+        add_seed(&mut stored.entries, test);
     }
-    match kept == before {
+    match stored == before {
         true => Ok(()),
-        false => write(&file(workbook, lab), &kept),
+        false => write(&regressions_path(workbook, lab), &stored),
     }
 }
 
 /// Adds a seed at the front, and removes an older entry with the same seed.
-fn add(kept: &mut Vec<Regression>, test: &TestResult) {
+fn add_seed(stored: &mut Vec<Regression>, test: &TestResult) {
     let Some(seed) = test.seed else {
         return;
     };
-    kept.retain(|one| one.test != test.name || one.seed != seed);
+    stored.retain(|entry| entry.test != test.name || entry.seed != seed);
     let new = Regression {
         test: test.name.clone(),
         seed,
@@ -188,11 +188,11 @@ fn add(kept: &mut Vec<Regression>, test: &TestResult) {
         invariant: test.invariant.clone(),
         ..Regression::default()
     };
-    kept.insert(0, new);
+    stored.insert(0, new);
     let mut count = 0;
-    kept.retain(|one| {
-        count += usize::from(one.test == test.name);
-        one.test != test.name || count <= MOST_PER_TEST
+    stored.retain(|entry| {
+        count += usize::from(entry.test == test.name);
+        entry.test != test.name || count <= MAX_SEEDS_PER_TEST
     });
 }
 
@@ -200,41 +200,45 @@ fn add(kept: &mut Vec<Regression>, test: &TestResult) {
 pub fn keep_path(
     workbook: &Workbook,
     lab: &str,
-    kit: u32,
+    sim_version: u32,
     scene: &str,
     steps: Vec<String>,
     invariant: &str,
 ) -> Result<Result<String, String>, Error> {
     let _lock = durable::lock(&workbook.own_folder())?;
-    let mut kept = match load(workbook, lab, kit) {
-        Ok(kept) => kept,
-        Err(why) => return Ok(Err(why)),
+    let mut stored = match load(workbook, lab, sim_version) {
+        Ok(stored) => stored,
+        Err(reason) => return Ok(Err(reason)),
     };
-    let same = |one: &&Regression| {
-        one.scene.as_deref() == Some(scene) && one.steps.as_ref() == Some(&steps)
+    let is_same_path = |entry: &&Regression| {
+        entry.scene.as_deref() == Some(scene) && entry.steps.as_ref() == Some(&steps)
     };
-    if let Some(known) = kept.entries.iter().find(same) {
+    if let Some(known) = stored.entries.iter().find(is_same_path) {
         return Ok(Ok(known.test.clone()));
     }
-    let number = |one: &Regression| one.test.strip_prefix("path-")?.parse::<u32>().ok();
-    let last = kept.entries.iter().filter_map(number).max().unwrap_or(0);
+    let number = |entry: &Regression| entry.test.strip_prefix("path-")?.parse::<u32>().ok();
+    let last = stored.entries.iter().filter_map(number).max().unwrap_or(0);
     let name = format!("path-{}", last + 1);
-    kept.entries.push(Regression {
+    stored.entries.push(Regression {
         test: name.clone(),
         invariant: invariant.to_string(),
         scene: Some(scene.to_string()),
         steps: Some(steps),
         ..Regression::default()
     });
-    write(&file(workbook, lab), &kept)?;
+    write(&regressions_path(workbook, lab), &stored)?;
     Ok(Ok(name))
 }
 
 /// The names of the paths that were kept.
 pub fn paths(workbook: &Workbook, lab: &str) -> Vec<String> {
-    let all: Regressions = read_or_note(workbook, &file(workbook, lab)).unwrap_or_default();
-    let paths = all.entries.into_iter().filter(|one| one.steps.is_some());
-    paths.map(|one| one.test).collect()
+    let stored: Regressions =
+        read_or_warn(workbook, &regressions_path(workbook, lab)).unwrap_or_default();
+    let paths = stored
+        .entries
+        .into_iter()
+        .filter(|entry| entry.steps.is_some());
+    paths.map(|entry| entry.test).collect()
 }
 
 /// The value of `--keep` for these faults, also if there are none.
@@ -246,12 +250,12 @@ pub fn keep_of(kept: &[String]) -> String {
 }
 
 pub fn last(workbook: &Workbook) -> Option<Failure> {
-    read_or_note(workbook, &last_file(workbook))
+    read_or_warn(workbook, &last_failure_path(workbook))
 }
 
 fn write(path: &Path, value: &impl Serialize) -> Result<(), Error> {
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+    if let Some(dir) = path.parent() {
+        fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     }
     let mut text = serde_json::to_string_pretty(value)
         .map_err(|error| Error::Environment(format!("cannot write {}: {error}", path.display())))?;

@@ -35,7 +35,7 @@ pub const SYSTEM: [&str; 13] = [
 ];
 
 /// The environment variables that the compiler gets. Any other variable may be a secret, which `env!` could read.
-const FOR_THE_COMPILER: [&str; 11] = [
+const COMPILER_ENV_PREFIXES: [&str; 11] = [
     "CARGO_BIN_",
     "CARGO_CRATE_NAME",
     "CARGO_MANIFEST_",
@@ -50,7 +50,7 @@ const FOR_THE_COMPILER: [&str; 11] = [
 ];
 
 /// The environment variables that a test program gets.
-const FOR_A_TEST: [&str; 5] = ["LAB_", "RUST_BACKTRACE", "RUST_MIN_STACK", "TMP", "TEMP"];
+const TEST_ENV_PREFIXES: [&str; 5] = ["LAB_", "RUST_BACKTRACE", "RUST_MIN_STACK", "TMP", "TEMP"];
 
 /// Where a student's code is compiled and run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -68,8 +68,8 @@ pub struct Sandbox {
 impl Sandbox {
     /// The sandbox of this machine, for `lab` in a copy of the workbook that the caller names later; or why there is none.
     pub fn find(root: &Path, lab: &str) -> Result<Result<Sandbox, String>, Error> {
-        let folders = env::var_os("PATH").unwrap_or_default();
-        let mut programs = env::split_paths(&folders).map(|folder| folder.join("bwrap"));
+        let search_path = env::var_os("PATH").unwrap_or_default();
+        let mut programs = env::split_paths(&search_path).map(|dir| dir.join("bwrap"));
         let Some(bubblewrap) = programs.find(|program| program.is_file()) else {
             return Ok(Err("`bwrap` isn't on the PATH".into()));
         };
@@ -85,10 +85,10 @@ impl Sandbox {
         Ok(match probe.stdin(Stdio::null()).output() {
             Ok(output) if output.status.success() => Ok(sandbox),
             Ok(output) => {
-                let said = String::from_utf8_lossy(&output.stderr);
+                let stderr = String::from_utf8_lossy(&output.stderr);
                 Err(format!(
                     "bubblewrap doesn't work here ({}; on Ubuntu, an administrator can allow it with `sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`)",
-                    said.trim()
+                    stderr.trim()
                 ))
             }
             Err(error) => Err(format!("bubblewrap won't start ({error})")),
@@ -105,7 +105,7 @@ impl Sandbox {
     }
 
     /// The sandbox that this process was given. If the variable cannot be read, the error prevents every start.
-    fn given() -> Result<Option<Sandbox>, String> {
+    fn from_env() -> Result<Option<Sandbox>, String> {
         let Some(text) = env::var_os(VARIABLE) else {
             return Ok(None);
         };
@@ -120,8 +120,8 @@ impl Sandbox {
         let mut command = Command::new(&self.bubblewrap);
         command.args(["--unshare-all", "--die-with-parent", "--new-session"]);
         command.args(["--cap-drop", "ALL"]);
-        for place in SYSTEM {
-            command.args(["--ro-bind-try", place, place]);
+        for path in SYSTEM {
+            command.args(["--ro-bind-try", path, path]);
         }
         command.args(["--proc", "/proc", "--dev", "/dev"]);
         command.env_clear();
@@ -147,15 +147,19 @@ pub fn sysroot(root: &Path) -> Result<PathBuf, Error> {
 }
 
 /// Mounts a file or folder at the same path in the sandbox.
-fn show(command: &mut Command, how: &str, path: &Path) {
-    command.arg(how).args([path, path]);
+fn mount(command: &mut Command, option: &str, path: &Path) {
+    command.arg(option).args([path, path]);
 }
 
 /// Passes on the variables whose names have one of these prefixes.
-fn tell(command: &mut Command, given: impl Iterator<Item = (OsString, OsString)>, names: &[&str]) {
-    for (name, value) in given {
+fn forward_env(
+    command: &mut Command,
+    vars: impl Iterator<Item = (OsString, OsString)>,
+    prefixes: &[&str],
+) {
+    for (name, value) in vars {
         let text = name.to_string_lossy();
-        if text != VARIABLE && names.iter().any(|start| text.starts_with(start)) {
+        if text != VARIABLE && prefixes.iter().any(|prefix| text.starts_with(prefix)) {
             command.env(&name, value);
         }
     }
@@ -163,113 +167,113 @@ fn tell(command: &mut Command, given: impl Iterator<Item = (OsString, OsString)>
 
 /// The test program as it runs in the sandbox, if there is one. It sees the system's programs, itself, and its own folder, which
 /// is all that it may write to.
-pub fn around_test(program: Command) -> Result<Command, String> {
-    let Some(sandbox) = Sandbox::given()? else {
+pub fn wrap_test(program: Command) -> Result<Command, String> {
+    let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(program);
     };
     let mut command = sandbox.command();
     let report = env::var_os("LAB_REPORT").map(PathBuf::from);
-    let own = report.as_deref().and_then(Path::parent);
-    if let Some(own) = own {
-        command.arg("--bind").arg(own.join("work")).arg("/tmp");
-        show(&mut command, "--bind", own);
+    let test_dir = report.as_deref().and_then(Path::parent);
+    if let Some(test_dir) = test_dir {
+        command.arg("--bind").arg(test_dir.join("work")).arg("/tmp");
+        mount(&mut command, "--bind", test_dir);
     }
     // The simulator begins with the failures that the authors have recorded.
     if let Some(package) = env::var_os("LAB_FOLDER") {
         command.arg("--dir").arg(package);
     }
     let graded = sandbox.workbook.join("tests/graded").join(&sandbox.lab);
-    show(
+    mount(
         &mut command,
         "--ro-bind-try",
         &graded.join("regressions.json"),
     );
-    show(&mut command, "--ro-bind", Path::new(program.get_program()));
+    mount(&mut command, "--ro-bind", Path::new(program.get_program()));
     command.args(["--remount-ro", "/", "--chdir"]);
-    match own {
-        Some(own) => command.arg(own.join("work")),
+    match test_dir {
+        Some(test_dir) => command.arg(test_dir.join("work")),
         None => command.arg("/"),
     };
     command.arg("--").arg(program.get_program());
     command.args(program.get_args());
-    tell(&mut command, env::vars_os(), &FOR_A_TEST);
+    forward_env(&mut command, env::vars_os(), &TEST_ENV_PREFIXES);
     command.env("PATH", "/usr/bin:/bin");
     Ok(command)
 }
 
 /// The compiler as it runs in the sandbox, if there is one. It sees the toolchain and the workbook, without the reference, and
 /// writes to the build folder.
-pub fn around_compiler(compiler: Command) -> Result<Command, String> {
-    let Some(sandbox) = Sandbox::given()? else {
+pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
+    let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(compiler);
     };
     let mut command = sandbox.command();
     let temporary = env::temp_dir();
     command.arg("--bind").arg(&temporary).arg("/tmp");
-    show(&mut command, "--bind", &temporary);
-    show(&mut command, "--ro-bind", &sandbox.sysroot);
-    show(&mut command, "--ro-bind", &sandbox.workbook);
-    show(&mut command, "--bind", &sandbox.target);
+    mount(&mut command, "--bind", &temporary);
+    mount(&mut command, "--ro-bind", &sandbox.sysroot);
+    mount(&mut command, "--ro-bind", &sandbox.workbook);
+    mount(&mut command, "--bind", &sandbox.target);
     let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
-    let name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
+    let crate_name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
     // A student's own tests are compiled in a copy of the reference's package.
-    if package.ends_with("-lab") || name == "mine" {
-        for hidden in sandbox.answers() {
+    if package.ends_with("-lab") || crate_name == "mine" {
+        for hidden in sandbox.spoiler_paths() {
             match hidden.is_dir() {
                 true => command.arg("--tmpfs").arg(hidden),
                 false => command.args(["--ro-bind", "/dev/null"]).arg(hidden),
             };
         }
     }
-    let is_library = compiler.get_args().all(|word| word != "--test");
+    let is_library = compiler.get_args().all(|arg| arg != "--test");
     if package.ends_with("-lab") && is_library {
         // What the compiler has kept of the reference.
         let caches = compiler
             .get_args()
-            .filter_map(|word| word.to_str()?.strip_prefix("incremental="));
-        caches.for_each(|folder| _ = command.arg("--tmpfs").arg(folder));
+            .filter_map(|arg| arg.to_str()?.strip_prefix("incremental="));
+        caches.for_each(|dir| _ = command.arg("--tmpfs").arg(dir));
     }
     // Only the two test programs that contain the hidden tests may read them. The student's code could `include_str!` them.
     let graded = sandbox.workbook.join("tests/graded");
-    let unread = |error| {
+    let read_error = |error| {
         format!(
             "cannot look for hidden tests in {}: {error}",
             graded.display()
         )
     };
-    for lab in std::fs::read_dir(&graded).map_err(unread)? {
-        let hidden = lab.map_err(unread)?.path().join("hidden");
-        if hidden.is_dir() && name != "submission" && !name.ends_with("_hidden") {
+    for lab in std::fs::read_dir(&graded).map_err(read_error)? {
+        let hidden = lab.map_err(read_error)?.path().join("hidden");
+        if hidden.is_dir() && crate_name != "submission" && !crate_name.ends_with("_hidden") {
             command.arg("--tmpfs").arg(hidden);
         }
     }
-    let folder = env::current_dir().unwrap_or_else(|_| "/".into());
-    command.arg("--dir").arg(&folder);
-    command.args(["--remount-ro", "/", "--chdir"]).arg(folder);
+    let dir = env::current_dir().unwrap_or_else(|_| "/".into());
+    command.arg("--dir").arg(&dir);
+    command.args(["--remount-ro", "/", "--chdir"]).arg(dir);
     command.arg("--").arg(sandbox.sysroot.join("bin/rustc"));
     command.args(compiler.get_args());
-    tell(&mut command, env::vars_os(), &FOR_THE_COMPILER);
+    forward_env(&mut command, env::vars_os(), &COMPILER_ENV_PREFIXES);
     Ok(command)
 }
 
 impl Sandbox {
     /// The paths that reveal the reference. They are hidden, because `include!` could read them.
-    fn answers(&self) -> Vec<PathBuf> {
+    fn spoiler_paths(&self) -> Vec<PathBuf> {
         let graded = self.workbook.join("tests/graded").join(&self.lab);
-        let mut places = vec![
+        let mut paths = vec![
             self.workbook.join("solutions"),
             self.workbook.join(PROOFS),
             build_folder::of(&self.workbook).join("mutants"),
             graded.join("bugs"),
         ];
-        places.extend(LAB_PROOFS.map(|name| graded.join(name)));
-        places.retain(|place| place.exists());
-        places
+        paths.extend(LAB_PROOFS.map(|name| graded.join(name)));
+        paths.retain(|path| path.exists());
+        paths
     }
 }
 
 /// How the program in the sandbox ended. Bubblewrap tells a signal as a shell does, by 128 and its number.
-pub fn end_inside(end: End) -> End {
+pub fn translate_end(end: End) -> End {
     match end {
         End::Exited(code @ 129..=192) if env::var_os(VARIABLE).is_some() => match code - 128 {
             24 => End::CpuLimit,
@@ -294,11 +298,11 @@ mod tests {
             lab: "toy".into(),
         };
         let mut command = sandbox.command();
-        assert!(command.get_args().any(|word| word == "--unshare-all"));
-        let given = [("LAB_TEST", "a"), ("AWS_SECRET", "b"), (VARIABLE, "c")];
-        let given = given.map(|(name, value)| (name.into(), value.into()));
-        tell(&mut command, given.into_iter(), &FOR_A_TEST);
-        let told: Vec<_> = command.get_envs().map(|(name, _)| name).collect();
-        assert_eq!(told, ["LAB_TEST"]);
+        assert!(command.get_args().any(|arg| arg == "--unshare-all"));
+        let vars = [("LAB_TEST", "a"), ("AWS_SECRET", "b"), (VARIABLE, "c")];
+        let vars = vars.map(|(name, value)| (name.into(), value.into()));
+        forward_env(&mut command, vars.into_iter(), &TEST_ENV_PREFIXES);
+        let forwarded: Vec<_> = command.get_envs().map(|(name, _)| name).collect();
+        assert_eq!(forwarded, ["LAB_TEST"]);
     }
 }

@@ -22,25 +22,25 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Builds once, and runs the stages in order. `shown` receives each result when its stage ends.
+/// Builds once, and runs the stages in order. `on_result` receives each result when its stage ends.
 pub fn run_stages(
     package: &Package,
     lab: &Lab,
     stages: &[&Stage],
     settings: &Settings,
     cancel: &AtomicBool,
-    shown: impl FnMut(&StageResult),
+    on_result: impl FnMut(&StageResult),
 ) -> Result<(Vec<StageResult>, Built), Error> {
     let built = build(package, stages, cancel)?;
     let results = match built.cancelled {
         true => Vec::new(),
-        false => run_built(package, lab, stages, &built, settings, cancel, shown)?,
+        false => run_built(package, lab, stages, &built, settings, cancel, on_result)?,
     };
     Ok((results, built))
 }
 
 /// The target that holds all stages, where they are one program.
-const TOGETHER: &str = "stages";
+const ALL_STAGES_TARGET: &str = "stages";
 
 /// Builds the test programs of the stages.
 pub fn build(package: &Package, stages: &[&Stage], cancel: &AtomicBool) -> Result<Built, Error> {
@@ -53,7 +53,7 @@ pub fn build(package: &Package, stages: &[&Stage], cancel: &AtomicBool) -> Resul
         compiler: package.compiler.times(10),
         ..package.clone()
     };
-    build_together(&package, TOGETHER, stages, cancel)
+    build_together(&package, ALL_STAGES_TARGET, stages, cancel)
 }
 
 /// Builds the test target that holds all stages.
@@ -65,8 +65,8 @@ pub fn build_together(
 ) -> Result<Built, Error> {
     let mut built = cargo::build_tests(package, &[target.to_string()], cancel)?;
     if let Some(program) = built.programs.remove(target) {
-        let each = stages.iter().map(|stage| (stage.target(), program.clone()));
-        built.programs.extend(each);
+        let per_stage = stages.iter().map(|stage| (stage.target(), program.clone()));
+        built.programs.extend(per_stage);
     }
     Ok(built)
 }
@@ -79,18 +79,18 @@ pub fn run_built(
     built: &Built,
     settings: &Settings,
     cancel: &AtomicBool,
-    mut shown: impl FnMut(&StageResult),
+    mut on_result: impl FnMut(&StageResult),
 ) -> Result<Vec<StageResult>, Error> {
     let mut results = Vec::new();
     for stage in stages {
-        let bench = StageRunner {
+        let runner = StageRunner {
             package,
             lab,
             settings,
             cancel,
         };
-        let result = bench.run_stage(stage, built)?;
-        shown(&result);
+        let result = runner.run_stage(stage, built)?;
+        on_result(&result);
         results.push(result);
     }
     Ok(results)
@@ -103,28 +103,28 @@ pub fn run_own(
     name: &str,
     settings: &Settings,
 ) -> Result<Option<TestResult>, Error> {
-    let never = AtomicBool::new(false);
-    let built = cargo::build_tests(package, &["mine".to_string()], &never)?;
+    let no_cancel = AtomicBool::new(false);
+    let built = cargo::build_tests(package, &["mine".to_string()], &no_cancel)?;
     let test = Test::own(name);
     let Some(program) = built.program("mine") else {
-        let why = built.first_error();
-        return Ok(Some(blank(
+        let reason = built.first_error();
+        return Ok(Some(blank_result(
             &test,
             Points::default(),
             Verdict::NotBuilt,
-            why,
+            reason,
         )));
     };
-    if !names(program, &package.folder, &never)?.contains(name) {
+    if !names(program, &package.folder, &no_cancel)?.contains(name) {
         return Ok(None);
     }
-    let bench = StageRunner {
+    let runner = StageRunner {
         package,
         lab,
         settings,
-        cancel: &never,
+        cancel: &no_cancel,
     };
-    bench
+    runner
         .run_one(
             program,
             "",
@@ -147,7 +147,7 @@ pub fn run_unit_tests(
         settings: &Settings::default(),
         cancel,
     };
-    let ignored = list(program, &["--ignored"], &package.folder, cancel)?;
+    let ignored = list_tests(program, &["--ignored"], &package.folder, cancel)?;
     let mut results = Vec::new();
     for name in names(program, &package.folder, cancel)?.difference(&ignored) {
         let test = (&Test::own(name), Points::default());
@@ -178,31 +178,31 @@ impl StageRunner<'_> {
             Some(_) => self.lab.limits().for_many_seeds(),
             None => self.lab.limits(),
         };
-        let one = TestProcess {
+        let process = TestProcess {
             program,
             folder: &self.package.folder,
             lab: &self.lab.name,
             path: &format!("{module}{}", test.function()),
             test: &test.name,
         };
-        let evidence = one.run(&limits, self.cancel, |command| {
+        let evidence = process.run(&limits, self.cancel, |command| {
             command.envs(test.title.iter().map(|title| ("LAB_TITLE", title)));
             self.set_environment(command);
-            if let Some(folder) = &self.settings.failures {
-                command.env("LAB_FAILURE", trace::part_of_failure(folder, &test.name));
+            if let Some(dir) = &self.settings.failures {
+                command.env("LAB_FAILURE", trace::partial_failure_path(dir, &test.name));
             }
         })?;
         let (verdict, mut message) = judge(&evidence);
         if self.settings.locates_fault && test.kind != Kind::Unit {
-            let handler = self.unfinished_handler(&one, &limits, verdict)?;
+            let handler = self.unfinished_handler(&process, &limits, verdict)?;
             message.extend(handler.map(|it| format!("\nThis handler never returned: {it}")));
         }
-        if let Some(folder) = &self.settings.failures
+        if let Some(dir) = &self.settings.failures
             && verdict != Verdict::Passed
         {
-            trace::keep_failure(folder, &test.name);
+            trace::keep_failure(dir, &test.name);
         }
-        let mut result = blank(test, max, verdict, message);
+        let mut result = blank_result(test, max, verdict, message);
         result.seconds = (evidence.ran.seconds * 1000.0).round() / 1000.0;
         result.output = evidence.output();
         if verdict == Verdict::Passed {
@@ -219,7 +219,7 @@ impl StageRunner<'_> {
             // What every test has is no news.
             result.faults = record.of.filter(|of| *of > 0);
             result.location = record.location;
-            result.replay = record.replay.as_deref().map(quoted);
+            result.replay = record.replay.as_deref().map(quote_keep_option);
             // A failure names the invariant in full, `D-I2 Fencing`, and may be about another than the test's.
             if verdict != Verdict::Passed && !record.invariant.is_empty() {
                 result.invariant = record.invariant;
@@ -240,7 +240,7 @@ impl StageRunner<'_> {
         result.location = result
             .location
             .take()
-            .and_then(|place| paths::in_lab(&place, name));
+            .and_then(|location| paths::in_lab(&location, name));
     }
 
     fn set_environment(&self, command: &mut std::process::Command) {
@@ -289,7 +289,7 @@ impl StageRunner<'_> {
     }
 }
 
-fn blank(test: &Test, max: Points, verdict: Verdict, message: String) -> TestResult {
+fn blank_result(test: &Test, max: Points, verdict: Verdict, message: String) -> TestResult {
     TestResult {
         title: test.title.clone(),
         ..TestResult::blank(&test.name, &test.invariant, max, verdict, message)
@@ -297,34 +297,30 @@ fn blank(test: &Test, max: Points, verdict: Verdict, message: String) -> TestRes
 }
 
 /// The tests that a program has, by its own list.
-pub fn names(
-    program: &Path,
-    folder: &Path,
-    cancel: &AtomicBool,
-) -> Result<BTreeSet<String>, Error> {
-    list(program, &[], folder, cancel)
+pub fn names(program: &Path, dir: &Path, cancel: &AtomicBool) -> Result<BTreeSet<String>, Error> {
+    list_tests(program, &[], dir, cancel)
 }
 
-fn list(
+fn list_tests(
     program: &Path,
     filter: &[&str],
-    folder: &Path,
+    dir: &Path,
     cancel: &AtomicBool,
 ) -> Result<BTreeSet<String>, Error> {
-    let ran = process::run(program, &Limits::default(), cancel, |command| {
+    let listing = process::run(program, &Limits::default(), cancel, |command| {
         command
             .args(["--list", "--format", "terse"])
             .args(filter)
-            .current_dir(folder);
+            .current_dir(dir);
     })?;
-    if ran.end != End::Exited(0) && !cancel.load(Ordering::Relaxed) {
+    if listing.end != End::Exited(0) && !cancel.load(Ordering::Relaxed) {
         return Err(Error::Environment(format!(
             "cannot list the tests of {}: {}; run it again",
             program.display(),
-            ran.output.trim()
+            listing.output.trim()
         )));
     }
-    let names = ran
+    let names = listing
         .output
         .lines()
         .filter_map(|line| line.strip_suffix(": test"));
@@ -332,7 +328,7 @@ fn list(
 }
 
 /// Faults are written `drop:1>2#3`, and a shell would take the `>` for a file.
-fn quoted(replay: &str) -> String {
+fn quote_keep_option(replay: &str) -> String {
     match replay.split_once(" --keep ") {
         Some((before, keep)) if !keep.contains(['"', '\'', ' ']) => {
             format!("{before} --keep \"{keep}\"")

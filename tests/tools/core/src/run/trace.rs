@@ -17,20 +17,20 @@ pub fn forget(trace: &Path) -> Result<(), Error> {
 
 /// Where the trace of each failed test of a lab is kept.
 pub fn folder_of_failures(workbook: &Workbook, lab: &str) -> Result<PathBuf, Error> {
-    let folder = workbook.own_folder().join("traces/failures").join(lab);
-    fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    Ok(folder)
+    let dir = workbook.own_folder().join("traces/failures").join(lab);
+    fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
+    Ok(dir)
 }
 
 /// Where a test that is running writes the trace of its failure.
-pub fn part_of_failure(folder: &Path, test: &str) -> PathBuf {
-    folder.join(format!("{test}.part.json"))
+pub fn partial_failure_path(dir: &Path, test: &str) -> PathBuf {
+    dir.join(format!("{test}.part.json"))
 }
 
 /// Makes the trace that a failed test has just written its last failure. A unit test writes no trace.
-pub fn keep_failure(folder: &Path, test: &str) {
-    let kept = folder.join(format!("{test}.json"));
-    if lab::portable::rename(&part_of_failure(folder, test), &kept).is_err() {
+pub fn keep_failure(dir: &Path, test: &str) {
+    let kept = dir.join(format!("{test}.json"));
+    if lab::portable::rename(&partial_failure_path(dir, test), &kept).is_err() {
         // A trace of another failure would tell the wrong story.
         let _ = fs::remove_file(&kept);
     }

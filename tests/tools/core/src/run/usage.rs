@@ -6,7 +6,10 @@ use std::time::Duration;
 
 /// The CPU time so far, or `None` if we can't find the process.
 pub fn cpu_time(root: u32) -> Option<Duration> {
-    let ticks: u64 = family(root)?.iter().map(|process| process.ticks).sum();
+    let ticks: u64 = process_tree(root)?
+        .iter()
+        .map(|process| process.ticks)
+        .sum();
     // Linux has shown hundredths of a second here since 2.6.
     Some(Duration::from_millis(ticks * 10))
 }
@@ -14,25 +17,25 @@ pub fn cpu_time(root: u32) -> Option<Duration> {
 /// The memory that the processes have written to, whether it's in RAM or swapped out. Address space
 /// that's only reserved doesn't count, and neither do mapped files.
 pub fn memory_bytes(root: u32) -> Option<u64> {
-    let processes = family(root)?;
+    let processes = process_tree(root)?;
     Some(processes.iter().map(Process::memory_kib).sum::<u64>() << 10)
 }
 
 /// The process `root` and all its descendants.
-fn family(root: u32) -> Option<Vec<Process>> {
+fn process_tree(root: u32) -> Option<Vec<Process>> {
     let all: Vec<Process> = fs::read_dir("/proc")
         .ok()?
         .flatten()
         .filter_map(|entry| Process::read(entry.file_name().to_str()?.parse().ok()?))
         .collect();
 
-    let mut family = Vec::new();
+    let mut tree = Vec::new();
     let mut unvisited = vec![all.iter().find(|process| process.id == root)?];
     while let Some(process) = unvisited.pop() {
-        family.push(*process);
+        tree.push(*process);
         unvisited.extend(all.iter().filter(|child| child.parent == process.id));
     }
-    Some(family)
+    Some(tree)
 }
 
 #[derive(Clone, Copy)]

@@ -15,10 +15,10 @@ const MARK: &str = "// Lent for the short course: task ";
 const HASH_DIGITS: usize = 6;
 
 /// The tokens that rustfmt adds or removes. An editor may run it on each save, with any settings.
-const LAYOUT: [&str; 4] = ["{", "}", ",", ";"];
+const LAYOUT_TOKENS: [&str; 4] = ["{", "}", ",", ";"];
 
 /// The tokens that the hash in a mark from release 0.6 or earlier leaves out.
-const EARLIER_LAYOUT: [&str; 3] = ["{", "}", ","];
+const LEGACY_LAYOUT_TOKENS: [&str; 3] = ["{", "}", ","];
 
 /// What a lab is lent from.
 pub struct Originals<'s> {
@@ -29,7 +29,7 @@ pub struct Originals<'s> {
 
 struct Mark<'t> {
     /// Where it begins in its text.
-    at: usize,
+    offset: usize,
     task: &'t str,
     hash: &'t str,
 }
@@ -37,34 +37,34 @@ struct Mark<'t> {
 impl Mark<'_> {
     /// Whether `body` has the code that this mark was written for.
     fn matches(&self, body: &str) -> bool {
-        self.hash == hash(body) || self.hash == hash_without(body, &EARLIER_LAYOUT)
+        self.hash == hash(body) || self.hash == hash_without(body, &LEGACY_LAYOUT_TOKENS)
     }
 }
 
 fn marks(text: &str) -> impl Iterator<Item = Mark<'_>> {
-    text.match_indices(MARK).filter_map(|(at, _)| {
-        let line = text[at + MARK.len()..].lines().next()?.trim_end();
+    text.match_indices(MARK).filter_map(|(offset, _)| {
+        let line = text[offset + MARK.len()..].lines().next()?.trim_end();
         let (task, hash) = line.split_once(' ').unwrap_or((line, ""));
         let hash = hash.trim_matches(['(', ')']);
-        Some(Mark { at, task, hash })
+        Some(Mark { offset, task, hash })
     })
 }
 
 /// The lent tasks in these files.
-pub fn tasks(yours: &Sources) -> BTreeSet<String> {
-    let marks = yours.values().flat_map(|text| marks(text));
+pub fn tasks(sources: &Sources) -> BTreeSet<String> {
+    let marks = sources.values().flat_map(|text| marks(text));
     marks.map(|mark| mark.task.to_string()).collect()
 }
 
 /// The tasks whose body is nothing but the skeleton's `todo!`.
-pub fn untouched(yours: &Sources) -> Vec<String> {
+pub fn untouched(sources: &Sources) -> Vec<String> {
     const TODO: &str = "todo!(\"task ";
     let mut tasks = Vec::new();
-    for text in yours.values() {
-        tasks.extend(text.match_indices(TODO).filter_map(|(at, _)| {
-            let (task, after) = text[at + TODO.len()..].split_once("\")")?;
+    for text in sources.values() {
+        tasks.extend(text.match_indices(TODO).filter_map(|(offset, _)| {
+            let (task, after) = text[offset + TODO.len()..].split_once("\")")?;
             let is_alone =
-                text[..at].trim_end().ends_with('{') && after.trim_start().starts_with('}');
+                text[..offset].trim_end().ends_with('{') && after.trim_start().starts_with('}');
             is_alone.then(|| task.to_string())
         }));
     }
@@ -74,44 +74,44 @@ pub fn untouched(yours: &Sources) -> Vec<String> {
 /// The changed files, with today's code in each untouched task that is not among `own`. A lent body that the learner has changed stays.
 ///
 /// A task among `own` can have our code from a release with other steps. It becomes the learner's.
-pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sources {
+pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sources {
     let mut changed = Sources::new();
-    for (path, text) in yours {
+    for (path, text) in sources {
         let (Some(skeleton), Some(reference)) =
             (originals.skeleton.get(path), originals.reference.get(path))
         else {
             continue;
         };
-        let (reference, mut new) = (markers::strip(reference), text.clone());
+        let (reference, mut updated) = (markers::strip(reference), text.clone());
         // From the end, so that the places of the earlier tasks stay valid.
         for task in skeleton::tasks(text).unwrap_or_default().iter().rev() {
-            let place = task.body.0..task.body.1;
-            let body = &text[place.clone()];
+            let range = task.body.0..task.body.1;
+            let body = &text[range.clone()];
             if own.contains(&task.label) {
                 if let Some(mark) = marks(body).next() {
-                    new.replace_range(place, &handed_over(body, &mark, originals, text));
+                    updated.replace_range(range, &hand_over(body, &mark, originals, text));
                 }
                 continue;
             }
-            let (Some(open), Some(solved)) = (
-                same_body(skeleton, text, task),
-                same_body(&reference, text, task),
+            let (Some(starter), Some(solved)) = (
+                matching_body(skeleton, text, task),
+                matching_body(&reference, text, task),
             ) else {
                 continue;
             };
             let ours = lent_code(solved);
-            let is_due = match marks(body).next() {
+            let needs_our_code = match marks(body).next() {
                 Some(mark) => mark.matches(body) && !mark.matches(&ours),
-                None => words(body) == words(open),
+                None => words(body) == words(starter),
             };
-            if is_due {
+            if needs_our_code {
                 let mut lines = vec![format!("{MARK}{} ({})", task.label, hash(&ours))];
-                lines.extend(own_comments(body, open));
-                new.replace_range(place, &with_first_lines(&ours, &lines, text));
+                lines.extend(learner_comments(body, starter));
+                updated.replace_range(range, &with_first_lines(&ours, &lines, text));
             }
         }
-        if new != *text {
-            changed.insert(path.clone(), new);
+        if updated != *text {
+            changed.insert(path.clone(), updated);
         }
     }
     changed
@@ -119,12 +119,12 @@ pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sourc
 
 /// A lent `body` in `file` as the learner's own: open again, or without its mark if they've edited
 /// our code.
-fn handed_over(body: &str, mark: &Mark<'_>, originals: &Originals<'_>, file: &str) -> String {
+fn hand_over(body: &str, mark: &Mark<'_>, originals: &Originals<'_>, file: &str) -> String {
     if mark.matches(body) {
-        let open = open_body(originals.skeleton, mark.task, body);
-        return with_first_lines(&open, &own_comments(body, &open), file);
+        let starter = starter_body(originals.skeleton, mark.task, body);
+        return with_first_lines(&starter, &learner_comments(body, &starter), file);
     }
-    let (before, rest) = body.split_at(mark.at);
+    let (before, rest) = body.split_at(mark.offset);
     let line_end = rest.find(['\r', '\n']).unwrap_or(rest.len());
     format!("{}{}", before.trim_end(), &rest[line_end..])
 }
@@ -139,33 +139,33 @@ pub struct TakenBack {
 }
 
 /// Gives each lent task its `todo!` again. The learner's lines in its body stay there, as comments.
-pub fn take_back(yours: &Sources, originals: &Originals<'_>) -> Result<TakenBack, String> {
+pub fn take_back(sources: &Sources, originals: &Originals<'_>) -> Result<TakenBack, String> {
     let mut taken = TakenBack::default();
-    for (path, text) in yours.iter().filter(|(_, text)| text.contains(MARK)) {
-        let mut new = text.clone();
-        while let Some(mark) = marks(&new).last() {
-            let place = block_around(&new, mark.at).ok_or_else(|| {
+    for (path, text) in sources.iter().filter(|(_, text)| text.contains(MARK)) {
+        let mut updated = text.clone();
+        while let Some(mark) = marks(&updated).last() {
+            let range = block_around(&updated, mark.offset).ok_or_else(|| {
                 let (path, task) = (slashed(path), mark.task);
                 format!("{path} has an unmatched brace, so it's not clear where task {task} ends")
             })?;
-            let body = &new[place.clone()];
-            let open = open_body(originals.skeleton, mark.task, body);
+            let body = &updated[range.clone()];
+            let starter = starter_body(originals.skeleton, mark.task, body);
             let lines = if mark.matches(body) {
-                own_comments(body, &open)
+                learner_comments(body, &starter)
             } else {
                 taken.edited.insert(mark.task.to_string());
-                own_lines(body, originals.reference, mark.task)
+                learner_lines(body, originals.reference, mark.task)
             };
-            new.replace_range(place, &with_first_lines(&open, &lines, text));
+            updated.replace_range(range, &with_first_lines(&starter, &lines, text));
         }
-        taken.files.insert(path.clone(), new);
+        taken.files.insert(path.clone(), updated);
     }
     Ok(taken)
 }
 
 /// The body in `other` of the function that is `task` in `text`. Our body needs our names of the parameters, so the signatures must
 /// be equal.
-fn same_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str> {
+fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str> {
     fn signature<'t>(text: &'t str, task: &Task) -> Vec<&'t str> {
         let before = &text[..task.body.0];
         let mut words = words(&before[before.rfind("fn ").unwrap_or_default()..]);
@@ -173,10 +173,10 @@ fn same_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str> {
         words
     }
     let tasks = skeleton::tasks(other).ok()?;
-    let twin = tasks
-        .iter()
-        .find(|it| it.label == task.label && signature(other, it) == signature(text, task))?;
-    Some(&other[twin.body.0..twin.body.1])
+    let matching = tasks.iter().find(|candidate| {
+        candidate.label == task.label && signature(other, candidate) == signature(text, task)
+    })?;
+    Some(&other[matching.body.0..matching.body.1])
 }
 
 /// The bodies of a task's functions.
@@ -184,8 +184,8 @@ fn bodies<'s>(sources: &'s Sources, task: &str) -> Vec<&'s str> {
     let mut bodies = Vec::new();
     for text in sources.values() {
         let tasks = skeleton::tasks(text).unwrap_or_default().into_iter();
-        let chosen = tasks.filter(|it| it.label == task);
-        bodies.extend(chosen.map(|it| &text[it.body.0..it.body.1]));
+        let chosen = tasks.filter(|function| function.label == task);
+        bodies.extend(chosen.map(|function| &text[function.body.0..function.body.1]));
     }
     bodies
 }
@@ -197,9 +197,9 @@ fn lent_code(body: &str) -> String {
     code[FUNCTION.len()..].to_string()
 }
 
-/// The hash of the code in `body`, without the [`LAYOUT`].
+/// The hash of the code in `body`, without the [`LAYOUT_TOKENS`].
 fn hash(body: &str) -> String {
-    hash_without(body, &LAYOUT)
+    hash_without(body, &LAYOUT_TOKENS)
 }
 
 fn hash_without(body: &str, ignored: &[&str]) -> String {
@@ -209,7 +209,7 @@ fn hash_without(body: &str, ignored: &[&str]) -> String {
 }
 
 /// The innermost block around this place, with its braces.
-fn block_around(text: &str, at: usize) -> Option<Range<usize>> {
+fn block_around(text: &str, offset: usize) -> Option<Range<usize>> {
     let mut open = Vec::new();
     let mut found = None;
     for (index, brace) in code_only(text).match_indices(['{', '}']) {
@@ -218,13 +218,13 @@ fn block_around(text: &str, at: usize) -> Option<Range<usize>> {
             continue;
         }
         let block = open.pop()?..index + 1;
-        found = found.or(block.contains(&at).then_some(block));
+        found = found.or(block.contains(&offset).then_some(block));
     }
     found.filter(|_| open.is_empty())
 }
 
 /// The task's body in the skeleton, for the place of `body`.
-fn open_body(skeleton: &Sources, task: &str, body: &str) -> String {
+fn starter_body(skeleton: &Sources, task: &str, body: &str) -> String {
     let indent = indent_of(body);
     let bare = format!("{{\n{indent}    todo!(\"task {task}\")\n{indent}}}");
     let mut given = bodies(skeleton, task).into_iter();
@@ -239,15 +239,16 @@ fn indent_of(block: &str) -> &str {
 }
 
 /// The comments in `body` that are neither a mark nor the skeleton's.
-fn own_comments(body: &str, open: &str) -> Vec<String> {
-    let all = |text: &str| Vec::from_iter(comments(text).map(|at| text[at].trim_end().to_string()));
-    let (mut own, given) = (all(body), all(open));
-    own.retain(|comment| !comment.starts_with(MARK) && !given.contains(comment));
+fn learner_comments(body: &str, starter: &str) -> Vec<String> {
+    let comments_in =
+        |text: &str| Vec::from_iter(comments(text).map(|range| text[range].trim_end().to_string()));
+    let (mut own, provided) = (comments_in(body), comments_in(starter));
+    own.retain(|comment| !comment.starts_with(MARK) && !provided.contains(comment));
     own
 }
 
 /// The lines of `body` that our code for the task does not have, as comments.
-fn own_lines(body: &str, reference: &Sources, task: &str) -> Vec<String> {
+fn learner_lines(body: &str, reference: &Sources, task: &str) -> Vec<String> {
     let ours = String::from_iter(bodies(reference, task).into_iter().map(lent_code));
     let ours: BTreeSet<&str> = ours.lines().map(str::trim).collect();
     let inside = body[1..body.len() - 1].lines().map(str::trim);

@@ -9,32 +9,37 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Backs up the lab's `src`, prints where the backup is, and writes `files`. With `alone`, all other files in `src` are removed.
-pub fn replace(workbook: &Workbook, lab: &str, files: &Files, alone: bool) -> Result<(), Error> {
+/// Backs up the lab's `src`, prints where the backup is, and writes `files`. With `remove_others`, all other files in `src` are removed.
+pub fn replace(
+    workbook: &Workbook,
+    lab: &str,
+    files: &Files,
+    remove_others: bool,
+) -> Result<(), Error> {
     let package = workbook.lab_folder(lab);
     // Said first: should the disk be full, the copy is what there is.
     keep_and_tell(workbook, lab, &package)?;
-    learner_sources::put(&package, files, alone)
+    learner_sources::put(&package, files, remove_others)
 }
 
 /// Backs up the package's `src` under this name, and prints where the backup is.
 pub fn keep_and_tell(workbook: &Workbook, name: &str, package: &Path) -> Result<(), Error> {
-    if let Some(kept) = keep(workbook, name, package)? {
-        let shown = lab::portable::slashed(kept.strip_prefix(&workbook.root).unwrap_or(&kept));
+    if let Some(backup) = create_backup(workbook, name, package)? {
+        let shown = lab::portable::slashed(backup.strip_prefix(&workbook.root).unwrap_or(&backup));
         style::put(&format!("your work is backed up in {shown}\n"));
     }
     Ok(())
 }
 
 /// Copies the lab's sources; `None` if there are none.
-fn keep(workbook: &Workbook, lab: &str, package: &Path) -> Result<Option<PathBuf>, Error> {
-    let kept = new_folder(&workbook.own_folder().join("backup").join(lab))?;
-    let copied = learner_sources::copy(package, &kept);
+fn create_backup(workbook: &Workbook, lab: &str, package: &Path) -> Result<Option<PathBuf>, Error> {
+    let backup = new_folder(&workbook.own_folder().join("backup").join(lab))?;
+    let copied = learner_sources::copy(package, &backup);
     if !matches!(copied, Ok(true)) {
         // Nothing, or half of it: the work itself is still where it was.
-        let _ = fs::remove_dir_all(&kept);
+        let _ = fs::remove_dir_all(&backup);
     }
-    Ok(copied?.then_some(kept))
+    Ok(copied?.then_some(backup))
 }
 
 /// Creates a folder that is named after the time in UTC. A second folder in the same second gets a number.
@@ -42,20 +47,20 @@ pub fn new_folder(backups: &Path) -> Result<PathBuf, Error> {
     fs::create_dir_all(backups).map_err(Error::file("create", backups))?;
     let seconds = SystemTime::now()
         .duration_since(UNIX_EPOCH)
-        .map_or(0, |t| t.as_secs());
+        .map_or(0, |elapsed| elapsed.as_secs());
     let name = timestamp(seconds);
-    let mut folder = backups.join(&name);
+    let mut dir = backups.join(&name);
     let mut count = 1;
     loop {
-        match fs::create_dir(&folder) {
+        match fs::create_dir(&dir) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {
                 count += 1;
-                folder = backups.join(format!("{name}-{count}"));
+                dir = backups.join(format!("{name}-{count}"));
             }
             created => {
                 return created
-                    .map(|()| folder.clone())
-                    .map_err(Error::file("create", &folder));
+                    .map(|()| dir.clone())
+                    .map_err(Error::file("create", &dir));
             }
         }
     }
@@ -63,7 +68,7 @@ pub fn new_folder(backups: &Path) -> Result<PathBuf, Error> {
 
 /// `2026-03-01T08-05-09`: a date that every file system takes.
 fn timestamp(seconds: u64) -> String {
-    let (days, rest) = (seconds / 86_400, seconds % 86_400);
+    let (days, second_of_day) = (seconds / 86_400, seconds % 86_400);
     // Days since the first of March of the year 0, in cycles of 400 years (Howard Hinnant's `civil_from_days`).
     let days = days + 719_468;
     let (era, day_of_era) = (days / 146_097, days % 146_097);
@@ -76,9 +81,9 @@ fn timestamp(seconds: u64) -> String {
     let year = era * 400 + year_of_era + u64::from(month <= 2);
     format!(
         "{year:04}-{month:02}-{day:02}T{:02}-{:02}-{:02}",
-        rest / 3_600,
-        rest / 60 % 60,
-        rest % 60
+        second_of_day / 3_600,
+        second_of_day / 60 % 60,
+        second_of_day % 60
     )
 }
 

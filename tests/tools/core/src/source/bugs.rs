@@ -10,7 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The largest diff of a bug, in changed lines. A larger change is too obvious to teach anything.
-const MOST_CHANGED_LINES: usize = 15;
+const MAX_CHANGED_LINES: usize = 15;
 
 pub struct Bug {
     pub id: String,
@@ -62,7 +62,7 @@ impl Variant {
 struct Page<'t> {
     file: &'t Path,
     text: &'t str,
-    front: Vec<(usize, &'t str, &'t str)>,
+    front_matter: Vec<(usize, &'t str, &'t str)>,
     diff: String,
     diff_line: usize,
 }
@@ -74,7 +74,7 @@ pub fn read_bugs(graded: &Path, lab: &Lab) -> Result<Vec<Bug>, Error> {
         let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
         bugs.push(parse_bug(&file, &text, lab)?);
     }
-    bugs.sort_by(|a: &Bug, b: &Bug| natural(&a.id, &b.id));
+    bugs.sort_by(|a: &Bug, b: &Bug| natural_order(&a.id, &b.id));
     Ok(bugs)
 }
 
@@ -84,15 +84,15 @@ pub(crate) fn parse_bug(file: &Path, text: &str, lab: &Lab) -> Result<Bug, Error
 
 pub fn read_variants(workbook: &Workbook, lab: &Lab) -> Result<Vec<Variant>, Error> {
     let mut variants = Vec::new();
-    for folder in workbook.proofs(&lab.name, "variants") {
-        variants.extend(variants_in(&folder, lab)?);
+    for dir in workbook.proofs(&lab.name, "variants") {
+        variants.extend(variants_in(&dir, lab)?);
     }
     Ok(variants)
 }
 
-fn variants_in(all: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
+fn variants_in(parent: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
     let mut variants = Vec::new();
-    for file in pages(all)? {
+    for file in pages(parent)? {
         let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
         let page = Page::parse(&file, &text)?;
         let stem = file
@@ -109,38 +109,38 @@ fn variants_in(all: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
             file: file.clone(),
         });
     }
-    let mut folders = entries(all)?;
-    folders.retain(|folder| folder.is_dir());
-    for folder in folders {
-        variants.push(read_variant_folder(folder, lab)?);
+    let mut dirs = entries(parent)?;
+    dirs.retain(|dir| dir.is_dir());
+    for dir in dirs {
+        variants.push(read_variant_dir(dir, lab)?);
     }
     Ok(variants)
 }
 
-fn read_variant_folder(folder: PathBuf, lab: &Lab) -> Result<Variant, Error> {
-    let mut files = skeleton::read_as_sources(&folder)?;
-    let about = files.remove(Path::new("src/README.md")).unwrap_or_default();
-    let last_stage = Page::without_diff(&folder.join("README.md"), &about)?.last_stage(lab)?;
+fn read_variant_dir(dir: PathBuf, lab: &Lab) -> Result<Variant, Error> {
+    let mut files = skeleton::read_as_sources(&dir)?;
+    let readme = files.remove(Path::new("src/README.md")).unwrap_or_default();
+    let last_stage = Page::parse_front_matter(&dir.join("README.md"), &readme)?.last_stage(lab)?;
     // Files that replace nothing are not compiled, so the reference would pass in the variant's name.
     let replaces =
         |path: &PathBuf| path == Path::new("src/lib.rs") || !lab.stages_of(path).is_empty();
     if !files.keys().any(replaces) {
         return Err(Error::Usage(format!(
             "{} doesn't replace any file that a stage lists. Its paths are relative to `src`, so `client.rs` replaces `src/client.rs`",
-            folder.display()
+            dir.display()
         )));
     }
-    let id = folder.file_name().unwrap_or_default().to_string_lossy();
+    let id = dir.file_name().unwrap_or_default().to_string_lossy();
     Ok(Variant {
         id: id.into_owned(),
         change: Change::Files(files),
         last_stage,
-        file: folder,
+        file: dir,
     })
 }
 
-pub(crate) fn pages(folder: &Path) -> Result<Vec<PathBuf>, Error> {
-    let mut files = entries(folder)?;
+pub(crate) fn pages(dir: &Path) -> Result<Vec<PathBuf>, Error> {
+    let mut files = entries(dir)?;
     files.retain(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         // Editors and macOS leave hidden files such as `._A1.md`.
@@ -150,11 +150,11 @@ pub(crate) fn pages(folder: &Path) -> Result<Vec<PathBuf>, Error> {
 }
 
 /// What is in a folder, sorted. A folder that is missing is empty.
-fn entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+fn entries(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut paths = Vec::new();
-    if folder.try_exists().map_err(Error::file("read", folder))? {
-        for entry in fs::read_dir(folder).map_err(Error::file("read", folder))? {
-            paths.push(entry.map_err(Error::file("read", folder))?.path());
+    if dir.try_exists().map_err(Error::file("read", dir))? {
+        for entry in fs::read_dir(dir).map_err(Error::file("read", dir))? {
+            paths.push(entry.map_err(Error::file("read", dir))?.path());
         }
     }
     paths.sort();
@@ -163,16 +163,16 @@ fn entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
 
 impl<'t> Page<'t> {
     fn parse(file: &'t Path, text: &'t str) -> Result<Page<'t>, Error> {
-        let mut page = Page::without_diff(file, text)?;
+        let mut page = Page::parse_front_matter(file, text)?;
         page.read_diff()?;
         Ok(page)
     }
 
-    fn without_diff(file: &'t Path, text: &'t str) -> Result<Page<'t>, Error> {
+    fn parse_front_matter(file: &'t Path, text: &'t str) -> Result<Page<'t>, Error> {
         let mut page = Page {
             file,
             text,
-            front: Vec::new(),
+            front_matter: Vec::new(),
             diff: String::new(),
             diff_line: 0,
         };
@@ -181,7 +181,10 @@ impl<'t> Page<'t> {
             let _ = lines.next();
             for (index, line) in lines.by_ref().take_while(|(_, line)| *line != "---") {
                 match line.split_once(':') {
-                    Some((key, value)) => page.front.push((index + 1, key.trim(), value.trim())),
+                    Some((key, value)) => {
+                        page.front_matter
+                            .push((index + 1, key.trim(), value.trim()))
+                    }
                     None if line.trim().is_empty() => {}
                     None => return Err(page.error(index + 1, "expected `key: value`")),
                 }
@@ -210,9 +213,9 @@ impl<'t> Page<'t> {
     fn bug(&self, lab: &Lab) -> Result<Bug, Error> {
         let patch = self.patch(lab)?;
         let changed = patch.changed_lines();
-        if changed > MOST_CHANGED_LINES {
+        if changed > MAX_CHANGED_LINES {
             let message =
-                format!("{changed} changed lines: a bug can have at most {MOST_CHANGED_LINES}");
+                format!("{changed} changed lines: a bug can have at most {MAX_CHANGED_LINES}");
             return Err(self.error(self.diff_line, &message));
         }
         let (line, stage) = self.stage("stage", lab)?;
@@ -266,13 +269,13 @@ impl<'t> Page<'t> {
     }
 
     fn value(&self, key: &str) -> Option<&'t str> {
-        let found = self.front.iter().find(|(_, name, _)| *name == key);
+        let found = self.front_matter.iter().find(|(_, name, _)| *name == key);
         found.map(|(_, _, value)| *value)
     }
 
     fn required(&self, key: &str) -> Result<(usize, &'t str), Error> {
         let found = self
-            .front
+            .front_matter
             .iter()
             .find(|(_, name, value)| *name == key && !value.is_empty());
         found
@@ -290,7 +293,7 @@ impl<'t> Page<'t> {
 }
 
 /// D2 before D10, G8a before G8b.
-fn natural(a: &str, b: &str) -> Ordering {
+fn natural_order(a: &str, b: &str) -> Ordering {
     let key = |id: &str| {
         let digits: String = id
             .chars()
@@ -309,7 +312,7 @@ mod tests {
     #[test]
     fn bugs_come_in_the_order_of_people() {
         let mut ids = ["D10", "D2", "G8b", "G8a"];
-        ids.sort_by(|a, b| natural(a, b));
+        ids.sort_by(|a, b| natural_order(a, b));
         assert_eq!(ids, ["D2", "G8a", "G8b", "D10"]);
     }
 

@@ -43,9 +43,9 @@ struct Change {
     first: usize,
     removed: usize,
     /// Lines without code between this change and the code above it, if the edit has any.
-    above: Option<usize>,
+    gap_above: Option<usize>,
     /// Lines without code between the start of this change and the code that follows.
-    below: usize,
+    gap_below: usize,
     added: Vec<String>,
 }
 
@@ -61,20 +61,20 @@ impl Edit {
             };
             let first = edit.old.len();
             if run[0].0 == Mark::Kept {
-                edit.expect(&marked(Mark::Kept));
+                edit.push_old_lines(&marked(Mark::Kept));
             } else {
-                edit.expect(&marked(Mark::Removed));
+                edit.push_old_lines(&marked(Mark::Removed));
                 let is_old = |line: &&(Mark, &str)| line.0 != Mark::Added;
                 let (before, rest) = lines.split_at(start);
                 edit.changes.push(Change {
                     first,
                     removed: edit.old.len() - first,
-                    above: before
+                    gap_above: before
                         .iter()
                         .rev()
                         .filter(is_old)
                         .position(|line| has_code(line.1)),
-                    below: rest
+                    gap_below: rest
                         .iter()
                         .filter(is_old)
                         .take_while(|line| !has_code(line.1))
@@ -88,7 +88,7 @@ impl Edit {
     }
 
     /// Appends lines that the source must have next.
-    fn expect(&mut self, lines: &[&str]) {
+    fn push_old_lines(&mut self, lines: &[&str]) {
         // Together, since a string can be longer than a line.
         let text = lines.join("\n");
         self.old.extend(words(&text).into_iter().map(String::from));
@@ -103,41 +103,43 @@ impl Edit {
     /// The places in `source` where all kept and removed code stands: each by the index of its first token.
     pub fn places(&self, source: &Tokens<'_>, within: &Range<usize>) -> Vec<usize> {
         // A string that goes on in the next line may be indented differently.
-        let is_same = |(there, old): (&Range<usize>, &String)| {
-            let there = &source.text[there.clone()];
-            there == *old || there.split_whitespace().eq(old.split_whitespace())
+        let is_same = |(found, old): (&Range<usize>, &String)| {
+            let found = &source.text[found.clone()];
+            found == *old || found.split_whitespace().eq(old.split_whitespace())
         };
         let begin = source
-            .at
+            .ranges
             .partition_point(|token| token.start < within.start);
-        let end = source.at.partition_point(|token| token.end <= within.end);
-        let inside = source.at.get(begin..end).unwrap_or_default();
+        let end = source
+            .ranges
+            .partition_point(|token| token.end <= within.end);
+        let inside = source.ranges.get(begin..end).unwrap_or_default();
         let windows = inside.windows(self.old.len().max(1)).zip(begin..);
-        let fits = |there: &[Range<usize>]| there.iter().zip(&self.old).all(is_same);
+        let matches = |found: &[Range<usize>]| found.iter().zip(&self.old).all(is_same);
         windows
-            .filter(|(there, _)| fits(there))
-            .map(|(_, at)| at)
+            .filter(|(found, _)| matches(found))
+            .map(|(_, index)| index)
             .collect()
     }
 
     /// The source with this edit at one of its [`places`](Edit::places).
-    pub fn apply(&self, source: &Tokens<'_>, place: usize) -> String {
-        let (mut text, mut done) = (String::with_capacity(source.text.len()), 0);
+    pub fn apply(&self, source: &Tokens<'_>, position: usize) -> String {
+        let (mut text, mut copied_to) = (String::with_capacity(source.text.len()), 0);
         for change in &self.changes {
-            let first = place + change.first;
+            let first = position + change.first;
             let mut added = change.added.join("\n");
             let range = source.whole_lines(first, change).unwrap_or_else(|| {
                 added.insert(0, '\n');
-                source.code(first, change.removed)
+                source.byte_range(first, change.removed)
             });
             if !change.added.is_empty() {
                 added.push('\n');
             }
-            text.push_str(&source.text[done..range.start]);
+            text.push_str(&source.text[copied_to..range.start]);
             text.push_str(&added);
-            done = range.end;
+            copied_to = range.end;
         }
-        text.push_str(&source.text[done..]);
+        text.push_str(&source.text[copied_to..]);
         text
     }
 
@@ -145,8 +147,8 @@ impl Edit {
     pub fn missing_line(&self, source: &Tokens<'_>, within: &[Range<usize>]) -> Option<&str> {
         let is_missing = |line: &&String| {
             let alone = Edit::new([(Mark::Kept, line.as_str())]);
-            let is_there = |part| !alone.places(source, part).is_empty();
-            !alone.has_no_place() && !within.iter().any(is_there)
+            let is_found_in = |part| !alone.places(source, part).is_empty();
+            !alone.has_no_place() && !within.iter().any(is_found_in)
         };
         self.lines.iter().find(is_missing).map(|line| line.trim())
     }
@@ -161,9 +163,9 @@ fn has_code(line: &str) -> bool {
 /// A source with the places of its tokens.
 pub struct Tokens<'s> {
     text: &'s str,
-    at: Vec<Range<usize>>,
+    ranges: Vec<Range<usize>>,
     /// Where each line begins, and the end of the text.
-    lines: Vec<usize>,
+    line_starts: Vec<usize>,
 }
 
 impl<'s> Tokens<'s> {
@@ -174,32 +176,39 @@ impl<'s> Tokens<'s> {
         });
         Tokens {
             text,
-            at: tokens(text),
-            lines: std::iter::once(0).chain(ends).collect(),
+            ranges: tokens(text),
+            line_starts: std::iter::once(0).chain(ends).collect(),
         }
     }
 
     /// The line, counted from 0, in which a token begins; behind the last token, the end of the text.
     fn line(&self, token: usize) -> usize {
-        let start = self.at.get(token).map_or(self.text.len(), |at| at.start);
-        self.lines
+        let start = self
+            .ranges
+            .get(token)
+            .map_or(self.text.len(), |range| range.start);
+        self.line_starts
             .partition_point(|line| *line <= start)
             .saturating_sub(1)
     }
 
     /// The line after the one in which the previous token ends.
-    fn line_behind(&self, token: usize) -> usize {
-        let end = token.checked_sub(1).map_or(0, |before| self.at[before].end);
-        self.lines.partition_point(|line| *line < end)
+    fn line_after_previous(&self, token: usize) -> usize {
+        let end = token
+            .checked_sub(1)
+            .map_or(0, |before| self.ranges[before].end);
+        self.line_starts.partition_point(|line| *line < end)
     }
 
     /// The text of the given number of tokens, from this token on.
-    fn code(&self, first: usize, count: usize) -> Range<usize> {
-        match self.at.get(first..first + count) {
+    fn byte_range(&self, first: usize, count: usize) -> Range<usize> {
+        match self.ranges.get(first..first + count) {
             Some([only]) => only.clone(),
             Some([from, .., to]) => from.start..to.end,
             _ => {
-                let end = first.checked_sub(1).map_or(0, |before| self.at[before].end);
+                let end = first
+                    .checked_sub(1)
+                    .map_or(0, |before| self.ranges[before].end);
                 end..end
             }
         }
@@ -207,17 +216,17 @@ impl<'s> Tokens<'s> {
 
     /// The lines whose place a change takes; `None` if other code shares them.
     fn whole_lines(&self, first: usize, change: &Change) -> Option<Range<usize>> {
-        let (earliest, latest) = (self.line_behind(first), self.line(first));
-        let start = match change.above {
-            _ if change.removed > 0 && change.below == 0 => latest,
+        let (earliest, latest) = (self.line_after_previous(first), self.line(first));
+        let start = match change.gap_above {
+            _ if change.removed > 0 && change.gap_below == 0 => latest,
             Some(comments) => (earliest + comments).min(latest),
-            None => latest.saturating_sub(change.below).max(earliest),
+            None => latest.saturating_sub(change.gap_below).max(earliest),
         };
         let end = match change.removed {
             0 => start,
-            removed => self.line_behind(first + removed),
+            removed => self.line_after_previous(first + removed),
         };
         let is_alone = earliest <= start && end <= self.line(first + change.removed);
-        is_alone.then(|| self.lines[start]..self.lines[end])
+        is_alone.then(|| self.line_starts[start]..self.line_starts[end])
     }
 }

@@ -13,16 +13,16 @@ pub fn named(source: &str, path: &str) -> Vec<Range<usize>> {
 
 /// The path and the place of each function that does not stand inside of another one.
 pub fn all(source: &str) -> Vec<(String, Range<usize>)> {
-    let mut owners = Owners::default();
+    let mut scanner = BlockScanner::default();
     let functions = functions(source).into_iter().map(|function| {
-        owners.read(source, function.start);
-        owners.at = function.end;
+        scanner.advance_to(source, function.start);
+        scanner.offset = function.end;
         let name = source[function.start..]
             .split_whitespace()
             .nth(1)
             .unwrap_or_default();
         let name = name.split(['(', '<']).next().unwrap_or_default();
-        let path = match owners.open.iter().rev().find_map(Option::as_deref) {
+        let path = match scanner.open_blocks.iter().rev().find_map(Option::as_deref) {
             Some(owner) => format!("{owner}::{name}"),
             None => name.to_string(),
         };
@@ -31,45 +31,45 @@ pub fn all(source: &str) -> Vec<(String, Range<usize>)> {
     functions.collect()
 }
 
-/// The blocks that are open at `at`, each with the type or trait to which it belongs.
+/// The blocks that are open at `offset`, each with the type or trait to which it belongs.
 #[derive(Default)]
-struct Owners {
-    at: usize,
-    open: Vec<Option<String>>,
+struct BlockScanner {
+    offset: usize,
+    open_blocks: Vec<Option<String>>,
 }
 
-impl Owners {
-    /// Reads on to `to`; between `at` and `to` there is no function.
-    fn read(&mut self, source: &str, to: usize) {
-        let between = &source[self.at..to];
+impl BlockScanner {
+    /// Reads on to `end`; between `offset` and `end` there is no function.
+    fn advance_to(&mut self, source: &str, end: usize) {
+        let between = &source[self.offset..end];
         let mut head: Vec<&str> = Vec::new();
         for token in tokens(between) {
             match &between[token] {
                 "{" => {
-                    self.open.push(owner(&head));
+                    self.open_blocks.push(owner(&head));
                     head.clear();
                 }
                 "}" => {
-                    self.open.pop();
+                    self.open_blocks.pop();
                     head.clear();
                 }
                 ";" => head.clear(),
                 other => head.push(other),
             }
         }
-        self.at = to;
+        self.offset = end;
     }
 }
 
 /// `impl<T> Iterator for Walk<'_, T>` belongs to `Walk`.
 fn owner(head: &[&str]) -> Option<String> {
-    if let Some(at) = head.iter().position(|word| *word == "trait") {
-        return head.get(at + 1).map(|name| (*name).to_string());
+    if let Some(keyword) = head.iter().position(|word| *word == "trait") {
+        return head.get(keyword + 1).map(|name| (*name).to_string());
     }
-    let at = head.iter().position(|word| *word == "impl")?;
+    let keyword = head.iter().position(|word| *word == "impl")?;
     let mut depth = 0_i32;
     let mut name = None;
-    for pair in head[at..].windows(2) {
+    for pair in head[keyword..].windows(2) {
         match pair[1] {
             "<" => depth += 1,
             // Not the one of an arrow.

@@ -22,11 +22,11 @@ pub fn files(sources: &Sources) -> Files {
 /// Everything under `src`, a folder before what is in it.
 fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
     let mut found = Vec::new();
-    let mut open = vec![PathBuf::from("src")];
-    while let Some(relative) = open.pop() {
-        let folder = package.join(&relative);
-        for entry in fs::read_dir(&folder).map_err(Error::file("read", &folder))? {
-            let entry = entry.map_err(Error::file("read", &folder))?;
+    let mut unvisited = vec![PathBuf::from("src")];
+    while let Some(relative) = unvisited.pop() {
+        let dir = package.join(&relative);
+        for entry in fs::read_dir(&dir).map_err(Error::file("read", &dir))? {
+            let entry = entry.map_err(Error::file("read", &dir))?;
             if entry.file_name().as_encoded_bytes().starts_with(b".") {
                 continue;
             }
@@ -35,7 +35,7 @@ fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
                 .map_err(Error::file("read", &entry.path()))?;
             let relative = relative.join(entry.file_name());
             if kind.is_dir() {
-                open.push(relative.clone());
+                unvisited.push(relative.clone());
             }
             found.push((relative, kind));
         }
@@ -77,7 +77,10 @@ fn read(package: &Path) -> Result<BTreeMap<PathBuf, Result<String, Error>>, Erro
         let file = package.join(&path);
         if file.is_file() {
             let bytes = fs::read(&file).map_err(Error::file("read", &file));
-            texts.insert(path, bytes.map(|it| String::from_utf8_lossy(&it).into()));
+            texts.insert(
+                path,
+                bytes.map(|bytes| String::from_utf8_lossy(&bytes).into()),
+            );
         }
     }
     Ok(texts)
@@ -91,8 +94,8 @@ pub fn copy(package: &Path, to: &Path) -> Result<bool, Error> {
     let entries = entries(package)?;
     for (path, kind) in &entries {
         let (from, to) = (package.join(path), to.join(path));
-        if let Some(folder) = to.parent() {
-            fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+        if let Some(dir) = to.parent() {
+            fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         }
         let copied = match kind {
             kind if kind.is_dir() => fs::create_dir_all(&to),
@@ -120,12 +123,12 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
     }
 }
 
-/// Writes `files` into `src`. With `alone`, all other files there are removed. An unchanged file is not written, so that cargo
+/// Writes `files` into `src`. With `remove_others`, all other files there are removed. An unchanged file is not written, so that cargo
 /// does not compile it again.
-pub fn put(package: &Path, files: &Files, alone: bool) -> Result<(), Error> {
+pub fn put(package: &Path, files: &Files, remove_others: bool) -> Result<(), Error> {
     let src = package.join("src");
-    own_folder(&src)?;
-    if alone {
+    ensure_real_dir(&src)?;
+    if remove_others {
         let mut entries = entries(package)?;
         // What is in a folder goes before the folder.
         entries.reverse();
@@ -141,8 +144,8 @@ pub fn put(package: &Path, files: &Files, alone: bool) -> Result<(), Error> {
         if is_file && fs::read(&path).is_ok_and(|old| old == *bytes) {
             continue;
         }
-        if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+        if let Some(dir) = path.parent() {
+            fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         }
         // Renamed into its place: a link's other end, and another name of the same file, stay as they are.
         durable::replace(&path, bytes)?;
@@ -151,24 +154,24 @@ pub fn put(package: &Path, files: &Files, alone: bool) -> Result<(), Error> {
 }
 
 /// Makes `src` a real folder. If it was a link, the linked files are copied, and the originals stay unchanged.
-fn own_folder(src: &Path) -> Result<(), Error> {
+fn ensure_real_dir(src: &Path) -> Result<(), Error> {
     if !src.is_symlink() {
         return fs::create_dir_all(src).map_err(Error::file("create", src));
     }
-    let aside = src.with_file_name(".src.new");
-    match fs::remove_dir_all(&aside) {
+    let staging = src.with_file_name(".src.new");
+    match fs::remove_dir_all(&staging) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
-            return Err(Error::file("remove", &aside)(error));
+            return Err(Error::file("remove", &staging)(error));
         }
         _ => {}
     }
     let package = src.parent().unwrap_or(src);
-    copy(package, &aside)?;
-    let copied = aside.join("src");
+    copy(package, &staging)?;
+    let copied = staging.join("src");
     fs::create_dir_all(&copied).map_err(Error::file("create", &copied))?;
     remove_link(src).map_err(Error::file("remove", src))?;
     lab::portable::rename(&copied, src).map_err(Error::file("create", src))?;
-    fs::remove_dir_all(&aside).map_err(Error::file("remove", &aside))
+    fs::remove_dir_all(&staging).map_err(Error::file("remove", &staging))
 }
 
 fn remove(path: &Path, kind: FileType) -> Result<(), Error> {
@@ -196,7 +199,7 @@ fn remove_link(path: &Path) -> io::Result<()> {
 
 /// Whether the file stands in `src` without a link on the way to it.
 pub fn is_own(package: &Path, path: &Path) -> bool {
-    let folders = path.ancestors().skip(1);
-    let mut below_src = folders.filter(|folder| folder.components().count() > 1);
-    package.join(path).is_file() && !below_src.any(|folder| package.join(folder).is_symlink())
+    let parents = path.ancestors().skip(1);
+    let mut below_src = parents.filter(|dir| dir.components().count() > 1);
+    package.join(path).is_file() && !below_src.any(|dir| package.join(dir).is_symlink())
 }

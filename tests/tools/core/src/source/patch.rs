@@ -25,7 +25,7 @@ struct Hunk {
     /// Context and added lines.
     new: Vec<String>,
     edit: Edit,
-    changed: usize,
+    changed_lines: usize,
 }
 
 impl Patch {
@@ -34,13 +34,15 @@ impl Patch {
     pub fn parse(text: &str, prefix: &str) -> Result<Patch, (usize, String)> {
         let mut files: Vec<FilePatch> = Vec::new();
         let lines: Vec<&str> = text.lines().collect();
-        let mut at = 0;
-        while let Some(line) = lines.get(at) {
-            let complain = |message: &str| Err((at + 1, message.to_string()));
+        let mut index = 0;
+        while let Some(line) = lines.get(index) {
+            let fail = |message: &str| Err((index + 1, message.to_string()));
             if let Some(old) = line.strip_prefix("--- ") {
-                let new = lines.get(at + 1).and_then(|line| line.strip_prefix("+++ "));
-                let Some(path) = new.and_then(|new| same_path(old, new, prefix)) else {
-                    return complain(&format!(
+                let new = lines
+                    .get(index + 1)
+                    .and_then(|line| line.strip_prefix("+++ "));
+                let Some(path) = new.and_then(|new| parse_path(old, new, prefix)) else {
+                    return fail(&format!(
                         "expected `--- a/{prefix}/…` and `+++ b/{prefix}/…` with the same path"
                     ));
                 };
@@ -48,16 +50,16 @@ impl Patch {
                     path,
                     hunks: Vec::new(),
                 });
-                at += 2;
+                index += 2;
             } else if line.starts_with("@@ ") {
                 let Some(file) = files.last_mut() else {
-                    return complain("a hunk before any `---` line");
+                    return fail("a hunk before any `---` line");
                 };
-                let (hunk, end) = read_hunk(&lines, at)?;
+                let (hunk, end) = parse_hunk(&lines, index)?;
                 file.hunks.push(hunk);
-                at = end;
+                index = end;
             } else {
-                return complain("expected `---`, `@@` or a line of a hunk");
+                return fail("expected `---`, `@@` or a line of a hunk");
             }
         }
         if files.iter().all(|file| file.hunks.is_empty()) {
@@ -69,7 +71,7 @@ impl Patch {
     /// The number of changed lines. A removed line and its replacement count as one.
     pub fn changed_lines(&self) -> usize {
         let hunks = self.files.iter().flat_map(|file| &file.hunks);
-        hunks.map(|hunk| hunk.changed).sum()
+        hunks.map(|hunk| hunk.changed_lines).sum()
     }
 
     /// Applies to texts by path; `Err` says what did not match.
@@ -105,7 +107,7 @@ impl Patch {
     }
 }
 
-fn same_path(old: &str, new: &str, prefix: &str) -> Option<PathBuf> {
+fn parse_path(old: &str, new: &str, prefix: &str) -> Option<PathBuf> {
     let path = old.trim_end().strip_prefix("a/")?;
     if new.trim_end().strip_prefix("b/")? != path {
         return None;
@@ -114,8 +116,8 @@ fn same_path(old: &str, new: &str, prefix: &str) -> Option<PathBuf> {
     Some(PathBuf::from(inside))
 }
 
-fn read_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, String)> {
-    let Some(line) = old_line(lines[header]) else {
+fn parse_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, String)> {
+    let Some(line) = parse_start_line(lines[header]) else {
         return Err((
             header + 1,
             "expected a hunk header such as `@@ -12,5 +12,6 @@`".into(),
@@ -124,10 +126,10 @@ fn read_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, Str
     let body = lines[header + 1..].iter();
     let body = body.take_while(|line| !line.starts_with("@@ ") && !line.starts_with("--- "));
     let mut marked = Vec::new();
-    for (line, at) in body.zip(header + 2..) {
+    for (line, line_number) in body.zip(header + 2..) {
         let Some(part) = Mark::split(line) else {
             return Err((
-                at,
+                line_number,
                 "each line of a hunk must start with a space, - or +".into(),
             ));
         };
@@ -143,7 +145,7 @@ fn read_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, Str
         lines.map(|line| line.1.to_string()).collect()
     };
     let runs = marked.chunk_by(|a, b| (a.0 == Mark::Kept) == (b.0 == Mark::Kept));
-    let changed = runs.map(|run| {
+    let changed_lines = runs.map(|run| {
         let count = |mark| run.iter().filter(|line| line.0 == mark).count();
         std::cmp::max(count(Mark::Removed), count(Mark::Added))
     });
@@ -151,13 +153,13 @@ fn read_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, Str
         line: line.saturating_sub(1),
         old: without(Mark::Added),
         new: without(Mark::Removed),
-        changed: changed.sum(),
+        changed_lines: changed_lines.sum(),
         edit,
     };
     Ok((hunk, header + 1 + marked.len()))
 }
 
-fn old_line(header: &str) -> Option<usize> {
+fn parse_start_line(header: &str) -> Option<usize> {
     let numbers = header.strip_prefix("@@ -")?;
     numbers.split([',', ' ']).next()?.parse().ok()
 }
@@ -167,22 +169,22 @@ impl Hunk {
         let lines: Vec<&str> = text.lines().collect();
         let shown = lines.windows(self.old.len());
         let shown = (0..).zip(shown).filter(|(_, window)| *window == self.old);
-        let places: Vec<usize> = shown.map(|(at, _)| at).collect();
-        let at = match places[..] {
-            [] => return self.apply_by_code(text, path),
+        let matches: Vec<usize> = shown.map(|(start, _)| start).collect();
+        let start = match matches[..] {
+            [] => return self.apply_by_tokens(text, path),
             [only] => only,
-            _ if places.contains(&self.line) => self.line,
-            _ => return Err(self.ambiguous(path, places.len())),
+            _ if matches.contains(&self.line) => self.line,
+            _ => return Err(self.ambiguity_error(path, matches.len())),
         };
         let new = self.new.iter().map(String::as_str);
-        let before = lines[..at].iter().copied();
-        let after = lines[at + self.old.len()..].iter().copied();
+        let before = lines[..start].iter().copied();
+        let after = lines[start + self.old.len()..].iter().copied();
         let all: Vec<&str> = before.chain(new).chain(after).collect();
         Ok(all.join("\n") + "\n")
     }
 
     /// Applies the hunk by its code alone, because the comments have changed. The line number is not used.
-    fn apply_by_code(&self, text: &str, path: &Path) -> Result<String, String> {
+    fn apply_by_tokens(&self, text: &str, path: &Path) -> Result<String, String> {
         let source = Tokens::of(text);
         let everywhere = 0..text.len();
         match self.edit.places(&source, &everywhere)[..] {
@@ -195,13 +197,13 @@ impl Hunk {
                     self.line + 1
                 ),
             }),
-            ref several => Err(self.ambiguous(path, several.len())),
+            ref several => Err(self.ambiguity_error(path, several.len())),
         }
     }
 
-    fn ambiguous(&self, path: &Path, places: usize) -> String {
+    fn ambiguity_error(&self, path: &Path, matches: usize) -> String {
         format!(
-            "{}: the hunk at line {} fits {places} places: give it more context",
+            "{}: the hunk at line {} fits {matches} places: give it more context",
             path.display(),
             self.line + 1
         )
@@ -215,7 +217,8 @@ mod tests {
     const DIFF: &str = "--- a/solutions/toy/src/lib.rs\n+++ b/solutions/toy/src/lib.rs\n@@ -2,3 +2,3 @@\n two\n-three\n+THREE\n four\n";
 
     fn apply(diff: &str, text: &str) -> Result<String, String> {
-        let patch = Patch::parse(diff, "solutions/toy").map_err(|(l, m)| format!("{l}: {m}"))?;
+        let patch = Patch::parse(diff, "solutions/toy")
+            .map_err(|(line, message)| format!("{line}: {message}"))?;
         let mut sources = Sources::from([(PathBuf::from("src/lib.rs"), text.to_string())]);
         patch.apply(&mut sources)?;
         Ok(sources.remove(Path::new("src/lib.rs")).unwrap())

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Peekable;
 
 /// The most imports and aliases that are followed from one path.
-pub const DEPTH: usize = 4;
+pub const MAX_ALIAS_DEPTH: usize = 4;
 
 #[derive(Default)]
 pub struct File {
@@ -56,26 +56,26 @@ impl File {
                     let path = open_braces.concat() + &word;
                     let path = path.trim_end_matches("::self");
                     let alias = words.next_if(|it| it.1 == "as").and_then(|_| words.next());
-                    let last_part = path.rsplit("::").next().unwrap_or(path);
+                    let last_segment = path.rsplit("::").next().unwrap_or(path);
                     self.names
-                        .insert(alias.map_or(last_part.into(), |it| it.1), path.into());
+                        .insert(alias.map_or(last_segment.into(), |it| it.1), path.into());
                 }
             }
         }
     }
 
-    /// The path itself, and what the imports can make of it. `all` are the files of the crate.
-    pub fn meanings(&self, path: &str, all: &[&File]) -> BTreeSet<String> {
+    /// The path itself, and what the imports can make of it. `crate_files` are the files of the crate.
+    pub fn meanings(&self, path: &str, crate_files: &[&File]) -> BTreeSet<String> {
         let mut meanings = BTreeSet::from([path.to_string()]);
         if self.expand(path).is_none() {
             meanings.extend(self.globs.iter().map(|glob| format!("{glob}{path}")));
         }
-        for _ in 0..DEPTH {
+        for _ in 0..MAX_ALIAS_DEPTH {
             for path in meanings.clone() {
                 meanings.extend(self.expand(&path));
                 if path.starts_with("crate::") || path.starts_with("super::") {
-                    let item = path.trim_start_matches(|it: char| !it.is_uppercase());
-                    meanings.extend(all.iter().filter_map(|file| file.expand(item)));
+                    let item = path.trim_start_matches(|c: char| !c.is_uppercase());
+                    meanings.extend(crate_files.iter().filter_map(|file| file.expand(item)));
                 }
             }
         }
@@ -83,7 +83,7 @@ impl File {
     }
 
     /// The name that `alias` stands for, if this file gives an item another name.
-    pub fn original(&self, alias: &str) -> Option<&str> {
+    pub fn resolve_alias(&self, alias: &str) -> Option<&str> {
         let name = self.names.get(alias)?.rsplit("::").next()?;
         (name != alias).then_some(name)
     }
@@ -97,7 +97,7 @@ impl File {
 
 /// The tokens with their lines, where a whole path is one token.
 fn words(code: &str) -> Vec<(usize, String)> {
-    let is_name = |it: char| it.is_alphanumeric() || it == '_';
+    let is_ident_char = |c: char| c.is_alphanumeric() || c == '_';
     let mut words: Vec<(usize, String)> = Vec::new();
     let (mut line, mut end) = (1, 0);
     for range in tokens(code) {
@@ -112,9 +112,9 @@ fn words(code: &str) -> Vec<(usize, String)> {
         let is_separator = token == "." || (token == "::" && range.start == end);
         line += code[end..range.start].matches('\n').count();
         end = range.start + token.len();
-        let continues = |path: &str| match path.ends_with(is_name) {
+        let continues = |path: &str| match path.ends_with(is_ident_char) {
             true => is_separator,
-            false => path.starts_with(is_name) && token.starts_with(is_name),
+            false => path.starts_with(is_ident_char) && token.starts_with(is_ident_char),
         };
         match words.last_mut() {
             Some((_, path)) if continues(path) => path.push_str(token),

@@ -9,7 +9,7 @@ use lab::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-const READS: [&str; 4] = [
+const STD_CLOCK_READS: [&str; 4] = [
     "std::time::Instant::now",
     "std::time::SystemTime::now",
     "std::time::SystemTime::UNIX_EPOCH.elapsed",
@@ -17,37 +17,37 @@ const READS: [&str; 4] = [
 ];
 
 /// Only the tests of async code pause this clock. In a node it is a real one.
-const TOKIO: &str = "tokio::time::Instant::now";
+const TOKIO_CLOCK_READ: &str = "tokio::time::Instant::now";
 
 /// The most places that a sentence names.
-const SHOWN: usize = 3;
+const MAX_LOCATIONS_SHOWN: usize = 3;
 
 /// The places that can affect these stages, each as `labs/lock/src/table.rs:12`.
 pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> {
-    let is_in = |stage: &Stage, path: &Path| {
-        stage.files.iter().any(|it| {
+    let owns = |stage: &Stage, path: &Path| {
+        stage.files.iter().any(|file| {
             path.with_extension("")
-                .starts_with(Path::new(it).with_extension(""))
+                .starts_with(Path::new(file).with_extension(""))
         })
     };
-    let is_of_another_stage = |path: &Path| {
+    let belongs_to_other_stage = |path: &Path| {
         lab.independent
-            && lab.stages.iter().any(|it| is_in(it, path))
-            && !stages.iter().any(|it| is_in(it, path))
+            && lab.stages.iter().any(|stage| owns(stage, path))
+            && !stages.iter().any(|stage| owns(stage, path))
     };
-    let folder = workbook.lab_folder(&lab.name);
-    let sources = learner_sources::texts(&folder);
-    reads(&sources)
+    let dir = workbook.lab_folder(&lab.name);
+    let sources = learner_sources::texts(&dir);
+    find_clock_reads(&sources)
         .into_iter()
-        .filter(|(path, _)| !is_of_another_stage(path))
-        .map(|(path, line)| format!("{}/{}:{line}", workbook.shown(&folder), slashed(path)))
+        .filter(|(path, _)| !belongs_to_other_stage(path))
+        .map(|(path, line)| format!("{}/{}:{line}", workbook.shown(&dir), slashed(path)))
         .collect()
 }
 
 /// What these places mean for a result. `None` if there are none.
-pub fn note(places: &[String]) -> Option<String> {
-    let shown = places.chunks(SHOWN).next()?.join(", ");
-    let more = match places.len().saturating_sub(SHOWN) {
+pub fn note(locations: &[String]) -> Option<String> {
+    let shown = locations.chunks(MAX_LOCATIONS_SHOWN).next()?.join(", ");
+    let more = match locations.len().saturating_sub(MAX_LOCATIONS_SHOWN) {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
@@ -57,38 +57,36 @@ pub fn note(places: &[String]) -> Option<String> {
 }
 
 /// The [`note`], with the reason and the remedy.
-pub fn advice(places: &[String]) -> Option<String> {
+pub fn advice(locations: &[String]) -> Option<String> {
     Some(
-        note(places)?
+        note(locations)?
             + ". The simulator doesn't control std's `Instant` and `SystemTime`. Use `cx.now()`, or `tokio::time::Instant` in async code.",
     )
 }
 
 /// Each file and line that reads a clock.
-fn reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
+fn find_clock_reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
     let may_read = |text: &String| {
         ["Instant", "SystemTime", "UNIX_EPOCH"]
             .iter()
-            .any(|it| text.contains(it))
+            .any(|name| text.contains(name))
     };
     if !sources.values().any(may_read) {
         return BTreeSet::new();
     }
     let files: Vec<(&Path, paths::File)> = sources
         .iter()
-        .filter(|(path, _)| is_of_library(path))
+        .filter(|(path, _)| is_library_file(path))
         .map(|(path, text)| (path.as_path(), paths::File::read(&without_tests(text))))
         .collect();
-    let all: Vec<&paths::File> = files.iter().map(|(_, file)| file).collect();
+    let crate_files: Vec<&paths::File> = files.iter().map(|(_, file)| file).collect();
     let mut found = BTreeSet::new();
     for (path, file) in &files {
         let is_node = sources[*path].contains("impl Node for");
         for (line, written) in &file.paths {
-            if file
-                .meanings(written, &all)
-                .iter()
-                .any(|it| READS.contains(&it.as_str()) || (is_node && it == TOKIO))
-            {
+            if file.meanings(written, &crate_files).iter().any(|it| {
+                STD_CLOCK_READS.contains(&it.as_str()) || (is_node && it == TOKIO_CLOCK_READ)
+            }) {
                 found.insert((*path, *line));
             }
         }
@@ -96,9 +94,9 @@ fn reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
     found
 }
 
-fn is_of_library(path: &Path) -> bool {
+fn is_library_file(path: &Path) -> bool {
     path.starts_with("src")
-        && path.extension().is_some_and(|it| it == "rs")
+        && path.extension().is_some_and(|extension| extension == "rs")
         && !path.starts_with("src/bin")
         && !path.ends_with("main.rs")
         && !path.ends_with("tests.rs")
@@ -108,10 +106,10 @@ fn is_of_library(path: &Path) -> bool {
 fn without_tests(source: &str) -> String {
     let mut code = code_only(source);
     for attribute in ["#[cfg(test)]", "#[test]", "#[tokio::test"] {
-        while let Some(at) = code.find(attribute) {
-            let end = at + item_length(&code[at..]);
-            let line_ends = "\n".repeat(code[at..end].matches('\n').count());
-            code.replace_range(at..end, &line_ends);
+        while let Some(offset) = code.find(attribute) {
+            let end = offset + item_length(&code[offset..]);
+            let line_ends = "\n".repeat(code[offset..end].matches('\n').count());
+            code.replace_range(offset..end, &line_ends);
         }
     }
     code
@@ -120,11 +118,11 @@ fn without_tests(source: &str) -> String {
 /// The bytes of the item or the field with which `code` begins.
 fn item_length(code: &str) -> usize {
     let mut depth = 0;
-    for (at, character) in code.char_indices() {
+    for (offset, character) in code.char_indices() {
         match (character, depth) {
             ('(' | '[' | '{', _) => depth += 1,
-            ('}', 1) => return at + 1,
-            (';' | ',' | ')' | ']' | '}', 0) => return at,
+            ('}', 1) => return offset + 1,
+            (';' | ',' | ')' | ']' | '}', 0) => return offset,
             (')' | ']' | '}', _) => depth -= 1,
             _ => {}
         }
@@ -143,7 +141,10 @@ mod tests {
             ("src/node.rs".into(), source.into()),
             ("src/lib.rs".into(), library.into()),
         ]);
-        reads(&sources).into_iter().map(|(_, line)| line).collect()
+        find_clock_reads(&sources)
+            .into_iter()
+            .map(|(_, line)| line)
+            .collect()
     }
 
     #[test]

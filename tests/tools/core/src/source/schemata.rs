@@ -16,7 +16,7 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 /// The code that tells a program which copy it is. It reads the variable once, because every call of a changed function asks.
-const NUMBER: &str = r#"
+const ENV_SELECTOR: &str = r#"
 mod planted {
     pub(crate) fn number() -> u32 {
         static NUMBER: std::sync::OnceLock<u32> = std::sync::OnceLock::new();
@@ -27,7 +27,7 @@ mod planted {
 "#;
 
 /// The same for a program that changes its copy while it runs.
-const SWITCH: &str = r#"
+const SETTABLE_SELECTOR: &str = r#"
 pub mod planted {
     use std::sync::atomic::{AtomicU32, Ordering};
     static NUMBER: AtomicU32 = AtomicU32::new(0);
@@ -41,18 +41,18 @@ pub mod planted {
 "#;
 
 /// Builds the test programs that the caller needs from a package.
-type Build<'a> = Box<dyn Fn(&Package) -> Result<Built, Error> + 'a>;
+type BuildFn<'a> = Box<dyn Fn(&Package) -> Result<Built, Error> + 'a>;
 
 /// A copy's files, or why there are none.
-type Copy = Result<Sources, String>;
+type CopyResult = Result<Sources, String>;
 
 /// Changed copies of a reference, ready to be built and run.
 pub struct Copies<'a> {
     scratch: &'a Scratch,
-    build: Build<'a>,
-    copies: Vec<Copy>,
+    build: BuildFn<'a>,
+    copies: Vec<CopyResult>,
     /// The numbers of the copies that change only bodies, and their program.
-    together: Option<(BTreeSet<u32>, Package, Built)>,
+    combined: Option<(BTreeSet<u32>, Package, Built)>,
     /// Why the combined program did not compile, if it did not.
     pub spoiled: Option<String>,
 }
@@ -68,41 +68,44 @@ struct BodyLocation {
 impl<'a> Copies<'a> {
     pub fn new(
         scratch: &'a Scratch,
-        copies: impl Iterator<Item = Copy>,
-        build: Build<'a>,
+        copies: impl Iterator<Item = CopyResult>,
+        build: BuildFn<'a>,
     ) -> Result<Copies<'a>, Error> {
         let reference = scratch.reference();
-        let mut copies: Vec<Copy> = copies.collect();
-        let (together, spoiled) = loop {
-            let bodies: BTreeMap<u32, &Sources> = (1..)
+        let mut copies: Vec<CopyResult> = copies.collect();
+        let (combined, spoiled) = loop {
+            let combinable: BTreeMap<u32, &Sources> = (1..)
                 .zip(&copies)
                 .filter_map(|(number, copy)| Some((number, copy.as_ref().ok()?)))
                 .filter(|(_, copy)| differs_in_bodies(reference, copy))
                 .collect();
-            if bodies.len() < 2 {
+            if combinable.len() < 2 {
                 break (None, None);
             }
-            let (text, woven) = weave(reference, &bodies, NUMBER);
-            let package = scratch.lay(&text)?;
+            let (sources, locations) = weave(reference, &combinable, ENV_SELECTOR);
+            let package = scratch.lay(&sources)?;
             let mut built = build(&package)?;
             if !built.programs.is_empty() {
-                keep(&mut built, &scratch.kept())?;
-                break (Some((bodies.into_keys().collect(), package, built)), None);
+                preserve_programs(&mut built, &scratch.kept())?;
+                break (
+                    Some((combinable.into_keys().collect(), package, built)),
+                    None,
+                );
             }
             // Who does not compile keeps the others from it: the rest is tried without them.
-            let blamed = blamed(&woven, built.errors());
+            let blamed = blame_copies(&locations, built.errors());
             if blamed.is_empty() {
                 break (None, Some(built.first_error()));
             }
-            for (number, why) in blamed {
-                copies[number as usize - 1] = Err(why);
+            for (number, reason) in blamed {
+                copies[number as usize - 1] = Err(reason);
             }
         };
         Ok(Copies {
             scratch,
             build,
             copies,
-            together,
+            combined,
             spoiled,
         })
     }
@@ -111,11 +114,11 @@ impl<'a> Copies<'a> {
     pub fn program(&self, index: usize) -> Result<Result<(Package, Built), String>, Error> {
         let copy = match &self.copies[index] {
             Ok(copy) => copy,
-            Err(why) => return Ok(Err(why.clone())),
+            Err(reason) => return Ok(Err(reason.clone())),
         };
         let number = u32::try_from(index + 1).ok();
-        if let Some((woven, package, built)) = &self.together
-            && number.is_some_and(|number| woven.contains(&number))
+        if let Some((numbers, package, built)) = &self.combined
+            && number.is_some_and(|number| numbers.contains(&number))
         {
             let mut package = package.clone();
             package.planted = number;
@@ -131,14 +134,14 @@ impl<'a> Copies<'a> {
 }
 
 /// Moves the programs to where the next build does not write.
-fn keep(built: &mut Built, folder: &Path) -> Result<(), Error> {
-    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+fn preserve_programs(built: &mut Built, dir: &Path) -> Result<(), Error> {
+    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     let mut kept: BTreeMap<PathBuf, PathBuf> = BTreeMap::new();
     for program in built.programs.values_mut() {
         let to = match kept.get(program) {
             Some(to) => to.clone(),
             None => {
-                let to = folder.join(program.file_name().unwrap_or_default());
+                let to = dir.join(program.file_name().unwrap_or_default());
                 fs::copy(&*program, &to).map_err(Error::file("copy", program))?;
                 kept.insert(program.clone(), to.clone());
                 to
@@ -178,7 +181,7 @@ fn changed_bodies<'c>(reference: &str, copy: &'c str) -> Option<BTreeMap<usize, 
             return None;
         }
         if reference[a.0..a.1] != copy[b.0..b.1] {
-            if !can_ask(reference, our) {
+            if !can_switch_body(reference, our) {
                 return None;
             }
             changed.insert(index, &copy[b.0..b.1]);
@@ -190,33 +193,34 @@ fn changed_bodies<'c>(reference: &str, copy: &'c str) -> Option<BTreeMap<usize, 
 
 /// Whether the body can be switched at run time. A `const fn` cannot read the environment, and two bodies of an `impl Trait`
 /// function have different types.
-fn can_ask(source: &str, function: &Function) -> bool {
+fn can_switch_body(source: &str, function: &Function) -> bool {
     let Some((body, _)) = function.body else {
         return false;
     };
     let is_const = source[..function.start].trim_end().ends_with("const");
-    let answer = source[function.start..body].rsplit_once("->");
-    !is_const && !answer.is_some_and(|(_, answer)| answer.contains("impl "))
+    let return_type = source[function.start..body].rsplit_once("->");
+    !is_const && !return_type.is_some_and(|(_, return_type)| return_type.contains("impl "))
 }
 
 /// The copies in whose bodies the compiler has found errors, each with its first one.
-fn blamed<'a>(
-    woven: &[BodyLocation],
+fn blame_copies<'a>(
+    bodies: &[BodyLocation],
     errors: impl Iterator<Item = (&'a str, Option<&'a str>)>,
 ) -> BTreeMap<u32, String> {
     let mut blamed = BTreeMap::new();
-    for (error, place) in errors {
+    for (error, location) in errors {
         // `src/lib.rs:7:9`
-        let mut parts = place.unwrap_or_default().rsplitn(3, ':').skip(1);
+        let mut parts = location.unwrap_or_default().rsplitn(3, ':').skip(1);
         let line = parts.next().and_then(|line| line.parse().ok());
         let (Some(line), Some(file)) = (line, parts.next().map(Path::new)) else {
             continue;
         };
-        let has = |body: &&BodyLocation| file.ends_with(&body.file) && body.lines.contains(&line);
-        if let Some(body) = woven.iter().find(has) {
+        let contains_error =
+            |body: &&BodyLocation| file.ends_with(&body.file) && body.lines.contains(&line);
+        if let Some(body) = bodies.iter().find(contains_error) {
             // The compiler's line is one of the program of all, which nobody has written.
-            let why = || format!("{error} ({}, in the changed code)", body.file.display());
-            blamed.entry(body.number).or_insert_with(why);
+            let reason = || format!("{error} ({}, in the changed code)", body.file.display());
+            blamed.entry(body.number).or_insert_with(reason);
         }
     }
     blamed
@@ -224,16 +228,16 @@ fn blamed<'a>(
 
 /// The reference with the bodies of `copies`, which differ only in bodies. `planted::set` chooses one, counted from 1.
 pub fn switchable(reference: &Sources, copies: &[Sources]) -> Sources {
-    weave(reference, &(1..).zip(copies).collect(), SWITCH).0
+    weave(reference, &(1..).zip(copies).collect(), SETTABLE_SELECTOR).0
 }
 
 /// The reference with the bodies of all copies, and where each stands. `planted` is the module that chooses among them.
 fn weave(
     reference: &Sources,
     copies: &BTreeMap<u32, &Sources>,
-    planted: &str,
+    selector: &str,
 ) -> (Sources, Vec<BodyLocation>) {
-    let (mut woven, mut places) = (Sources::new(), Vec::new());
+    let (mut woven, mut locations) = (Sources::new(), Vec::new());
     for (path, text) in reference {
         let mut bodies: BTreeMap<usize, Vec<(u32, &str)>> = BTreeMap::new();
         for (number, copy) in copies.iter().filter(|(_, copy)| copy[path] != *text) {
@@ -242,32 +246,32 @@ fn weave(
             }
         }
         let mut file = String::with_capacity(text.len());
-        let mut done = 0;
+        let mut copied_to = 0;
         for (index, function) in functions(text).iter().enumerate() {
             if let (Some((from, to)), Some(others)) = (function.body, bodies.get(&index)) {
-                file.push_str(&text[done..from]);
+                file.push_str(&text[copied_to..from]);
                 file.push_str("{ match crate::planted::number() {\n");
                 for (number, body) in others {
                     let first = file.matches('\n').count() + 1;
                     // Writing to a string cannot fail.
                     let _ = writeln!(file, "{number} => {body}");
-                    places.push(BodyLocation {
+                    locations.push(BodyLocation {
                         file: path.clone(),
                         lines: first..=first + body.matches('\n').count(),
                         number: *number,
                     });
                 }
                 let _ = write!(file, "_ => {}\n}} }}", &text[from..to]);
-                done = to;
+                copied_to = to;
             }
         }
-        file.push_str(&text[done..]);
+        file.push_str(&text[copied_to..]);
         if path == Path::new("src/lib.rs") {
-            file.push_str(planted);
+            file.push_str(selector);
         }
         woven.insert(path.clone(), file);
     }
-    (woven, places)
+    (woven, locations)
 }
 
 #[cfg(test)]
@@ -276,27 +280,29 @@ mod tests {
 
     const REFERENCE: &str = "pub const A: u8 = 1;\nfn f() -> u8 { 1 }\nconst fn c() -> u8 { 1 }\nfn i() -> impl Copy { 1 }\n";
 
-    fn of(text: &str) -> Sources {
+    fn library(text: &str) -> Sources {
         Sources::from([(PathBuf::from("src/lib.rs"), text.to_string())])
     }
 
     #[test]
     fn a_function_has_the_bodies_of_all_copies_that_change_it() {
         let (two, three) = (
-            of(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 2 }")),
-            of(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 3 }")),
+            library(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 2 }")),
+            library(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 3 }")),
         );
-        let (woven, places) = weave(
-            &of(REFERENCE),
+        let (woven, locations) = weave(
+            &library(REFERENCE),
             &BTreeMap::from([(4, &two), (9, &three)]),
-            NUMBER,
+            ENV_SELECTOR,
         );
         let text = &woven[Path::new("src/lib.rs")];
         let expected = "fn f() -> u8 { match crate::planted::number() {\n4 => { 2 }\n9 => { 3 }\n_ => { 1 }\n} }\nconst";
         assert!(text.contains(expected), "{text}");
         let errors = [1, 4, 5].map(|line| format!("solutions/toy/src/lib.rs:{line}:6"));
-        let errors = errors.iter().map(|place| ("E0308", Some(place.as_str())));
-        let blamed = blamed(&places, errors);
+        let errors = errors
+            .iter()
+            .map(|location| ("E0308", Some(location.as_str())));
+        let blamed = blame_copies(&locations, errors);
         assert_eq!(blamed.into_keys().collect::<Vec<u32>>(), [9]);
     }
 
@@ -305,7 +311,7 @@ mod tests {
         let alone = |from: &str, to: &str| {
             let copy = REFERENCE.replacen(from, to, 1);
             assert_ne!(copy, REFERENCE);
-            !differs_in_bodies(&of(REFERENCE), &of(&copy))
+            !differs_in_bodies(&library(REFERENCE), &library(&copy))
         };
         assert!(alone("A: u8 = 1", "A: u8 = 2"));
         assert!(alone("f() -> u8", "f(_: u8) -> u8"));

@@ -30,7 +30,7 @@ pub struct Scratch {
     root: PathBuf,
     compiler: Limits,
     /// The folder in which the tests run: that of the unchanged reference.
-    run_in: PathBuf,
+    solution_dir: PathBuf,
     sources: Sources,
     /// One user at a time.
     _lock: File,
@@ -52,16 +52,16 @@ impl Scratch {
             root: workbook.root.clone(),
             compiler: workbook.lab(lab)?.compiler_limits(),
             sources: skeleton::read_sources(&solution)?,
-            run_in: solution.clone(),
+            solution_dir: solution.clone(),
             workspace,
             _lock: lock,
         };
-        let folder = &scratch.package;
-        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-        let root = workspace_manifest(&workbook.root, lab)?;
-        write_if_new(&scratch.workspace.join("Cargo.toml"), &root)?;
-        let own = workbook.lab_folder(lab).join("tests/mine.rs");
-        let manifest = package_manifest(&solution, &workbook.graded_folder(lab), &own)?;
+        let dir = &scratch.package;
+        fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+        let root_manifest = workspace_manifest(&workbook.root, lab)?;
+        write_if_new(&scratch.workspace.join("Cargo.toml"), &root_manifest)?;
+        let own_tests = workbook.lab_folder(lab).join("tests/mine.rs");
+        let manifest = package_manifest(&solution, &workbook.graded_folder(lab), &own_tests)?;
         write_if_new(&scratch.package.join("Cargo.toml"), &manifest)?;
         copy_lock(&workbook.root, &scratch.workspace)?;
         Ok(scratch)
@@ -100,7 +100,7 @@ impl Scratch {
             name: self.name.clone(),
             root: self.root.clone(),
             compiler: self.compiler,
-            folder: self.run_in.clone(),
+            folder: self.solution_dir.clone(),
             workspace: self.workspace.join("Cargo.toml"),
             target: Some(self.target.clone()),
             parts: Part::all_of(&self.root, &self.lab, &self.name, &self.package),
@@ -194,14 +194,14 @@ fn package_manifest(solution: &Path, graded: &Path, own_tests: &Path) -> Result<
         }
     }
     if own_tests.is_file() {
-        let mut own = toml::toml! { name = "mine" };
-        set(&mut own, &["path"], own_tests.display().to_string());
-        tests.push(Value::Table(own));
+        let mut target = toml::toml! { name = "mine" };
+        set(&mut target, &["path"], own_tests.display().to_string());
+        tests.push(Value::Table(target));
     }
     table.insert("test".into(), Value::Array(tests));
     Ok(table.to_string())
 }
 
-pub fn make_paths_absolute(table: &mut Table, folder: &Path) {
-    *table = with_paths(table, &|path| folder.join(path).display().to_string());
+pub fn make_paths_absolute(table: &mut Table, dir: &Path) {
+    *table = with_paths(table, &|path| dir.join(path).display().to_string());
 }

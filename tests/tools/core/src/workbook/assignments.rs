@@ -30,19 +30,19 @@ pub struct Due {
 impl Assignments {
     /// Makes these stages the lab's latest assignment.
     pub fn assign(&mut self, lab: &str, stages: StageSet) {
-        let before = self.current.insert(lab.to_string(), stages.clone());
-        if let Some(before) = before.filter(|before| *before != stages) {
-            self.add_earlier(lab, before);
+        let previous = self.current.insert(lab.to_string(), stages.clone());
+        if let Some(previous) = previous.filter(|previous| *previous != stages) {
+            self.add_earlier(lab, previous);
         }
     }
 
     fn add_earlier(&mut self, lab: &str, stages: StageSet) {
-        let all = self
+        let merged = self
             .earlier
             .remove(lab)
             .into_iter()
             .fold(stages, StageSet::union);
-        self.earlier.insert(lab.to_string(), all);
+        self.earlier.insert(lab.to_string(), merged);
     }
 
     /// Adds the assignments of the next handout.

@@ -22,7 +22,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// What a learner is not asked to edit.
-const COVERED: [&str; 5] = [
+const PROVIDED_DIRS: [&str; 5] = [
     "tests",
     "solutions",
     "labs/node",
@@ -31,7 +31,7 @@ const COVERED: [&str; 5] = [
 ];
 
 /// The files that configure cargo. Each of them could replace the tests or the simulator with other code.
-const SETTINGS: [&str; 4] = [
+const CARGO_CONFIG_FILES: [&str; 4] = [
     "Cargo.toml",
     "build.rs",
     ".cargo/config",
@@ -42,21 +42,21 @@ const SETTINGS: [&str; 4] = [
 pub const LAST_RELEASE: &str = "tests/last-release.sha256";
 
 /// Releases up to 0.2.0 have this file, and do not list it.
-const RECORDED: &str = "tests/proofs/labs/recorded.toml";
+const UNLISTED_LEGACY_FILE: &str = "tests/proofs/labs/recorded.toml";
 
 /// Whether the file can affect a verdict. The others are listed only so that an update can see whether the learner has changed them.
-fn is_covered(path: &str) -> bool {
+fn affects_results(path: &str) -> bool {
     let in_labs = path.strip_prefix("labs/");
     let in_lab = in_labs.and_then(|path| Some(path.split_once('/')?.1));
     let mut names = [Some(path), in_labs, in_lab].into_iter().flatten();
-    is_given(path) || names.any(|name| SETTINGS.contains(&name))
+    is_given(path) || names.any(|name| CARGO_CONFIG_FILES.contains(&name))
 }
 
 /// Whether the file is in a folder that a learner is not asked to edit.
 pub fn is_given(path: &str) -> bool {
-    COVERED
+    PROVIDED_DIRS
         .iter()
-        .any(|folder| Path::new(path).starts_with(folder))
+        .any(|dir| Path::new(path).starts_with(dir))
 }
 
 /// The list of the workbook at `root`; empty if it has none.
@@ -94,8 +94,12 @@ pub fn changed_since(workbook: &Workbook, mut baseline: Baseline) -> Result<Vec<
         Source::Unknown if is_handed_out(&workbook.root) => Ok(vec![LIST.to_string()]),
         Source::Unknown => Ok(Vec::new()),
         Source::List | Source::Upstream => {
-            baseline.hashes.retain(|path, _| is_covered(path));
-            differing(workbook, &baseline.hashes, &covered_hashes(&workbook.root)?)
+            baseline.hashes.retain(|path, _| affects_results(path));
+            differing(
+                workbook,
+                &baseline.hashes,
+                &hashes_affecting_results(&workbook.root)?,
+            )
         }
     }
 }
@@ -109,25 +113,25 @@ pub fn differing_from_list(workbook: &Workbook) -> Result<Vec<String>, Error> {
     )
 }
 
-fn differing(workbook: &Workbook, before: &Hashes, here: &Hashes) -> Result<Vec<String>, Error> {
+fn differing(workbook: &Workbook, before: &Hashes, current: &Hashes) -> Result<Vec<String>, Error> {
     let earlier = Earlier::read(&workbook.root)?;
     // A lab's folder from an earlier release has another manifest, or none.
-    let is_earlier_hand_in = |path: &str| match path.split('/').collect::<Vec<_>>()[..] {
+    let is_old_lab_manifest = |path: &str| match path.split('/').collect::<Vec<_>>()[..] {
         ["labs", lab, "Cargo.toml"] if workbook.lab(lab).is_ok() => {
-            here.get(path).is_none_or(|hash| earlier.has(path, hash))
+            current.get(path).is_none_or(|hash| earlier.has(path, hash))
         }
         _ => false,
     };
-    let is_same = |path: &str| match (before.get(path), here.get(path)) {
-        (Some(before), Some(here)) => {
-            before == here
-                || content(&workbook.root.join(path))
+    let is_same = |path: &str| match (before.get(path), current.get(path)) {
+        (Some(before), Some(current)) => {
+            before == current
+                || read_regular_file(&workbook.root.join(path))
                     .is_some_and(|bytes| is_hash_of(before, &bytes))
         }
         _ => false,
     };
-    let mut paths: BTreeSet<&String> = before.keys().chain(here.keys()).collect();
-    paths.retain(|path| !is_same(path) && !is_earlier_hand_in(path));
+    let mut paths: BTreeSet<&String> = before.keys().chain(current.keys()).collect();
+    paths.retain(|path| !is_same(path) && !is_old_lab_manifest(path));
     Ok(paths.into_iter().cloned().collect())
 }
 
@@ -142,7 +146,7 @@ pub fn write_list(root: &Path, hashes: &Hashes) -> Result<(), Error> {
 
 /// The lines of a list, as pairs of a path and a hash.
 fn parse<T: FromIterator<(String, String)>>(path: &Path, text: &str) -> Result<T, Error> {
-    let mut released = Vec::new();
+    let mut entries = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let Some((hash, name)) = line.split_once("  ") else {
             return Err(Error::Manifest {
@@ -151,29 +155,29 @@ fn parse<T: FromIterator<(String, String)>>(path: &Path, text: &str) -> Result<T
                 message: "expected a hash, two spaces and a path; `cargo lab check release --write` regenerates the list".into(),
             });
         };
-        released.push((name.to_string(), hash.to_string()));
+        entries.push((name.to_string(), hash.to_string()));
     }
-    Ok(T::from_iter(released))
+    Ok(T::from_iter(entries))
 }
 
 fn all_hashes(root: &Path) -> Result<Hashes, Error> {
     let mut others = archive::of_folder(root).map_err(Error::file("read", root))?;
-    others.retain(|path, _| !is_covered(path));
-    let mut all = covered_hashes(root)?;
+    others.retain(|path, _| !affects_results(path));
+    let mut all = hashes_affecting_results(root)?;
     all.extend(file_list::of(&others));
     Ok(all)
 }
 
-fn covered_hashes(root: &Path) -> Result<Hashes, Error> {
-    let mut files = files_below(&COVERED.map(|folder| root.join(folder)))?;
+fn hashes_affecting_results(root: &Path) -> Result<Hashes, Error> {
+    let mut files = files_below(&PROVIDED_DIRS.map(|dir| root.join(dir)))?;
     let labs = fs::read_dir(root.join("labs"))
         .into_iter()
         .flatten()
         .flatten();
-    let places = labs
+    let dirs = labs
         .map(|lab| lab.path())
         .chain([root.to_path_buf(), root.join("labs")]);
-    let settings = places.flat_map(|place| SETTINGS.map(|name| place.join(name)));
+    let settings = dirs.flat_map(|dir| CARGO_CONFIG_FILES.map(|name| dir.join(name)));
     files.extend(settings.filter(|file| fs::symlink_metadata(file).is_ok()));
     let mut hashes = Hashes::new();
     for file in files {
@@ -182,7 +186,7 @@ fn covered_hashes(root: &Path) -> Result<Hashes, Error> {
         };
         let parts: Vec<_> = relative.iter().map(|part| part.to_string_lossy()).collect();
         let name = parts.join("/");
-        if name != LIST && name != RECORDED && !archive::is_hidden_test(relative) {
+        if name != LIST && name != UNLISTED_LEGACY_FILE && !archive::is_hidden_test(relative) {
             hashes.insert(name, hash(&file));
         }
     }
@@ -190,35 +194,35 @@ fn covered_hashes(root: &Path) -> Result<Hashes, Error> {
 }
 
 /// Every file at these places that could be part of a release: what tools leave behind is not.
-pub fn files_below(places: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
+pub fn files_below(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
-    for place in places {
-        match place.is_file() {
-            true => files.push(place.clone()),
-            false => collect(place, &mut files)?,
+    for path in paths {
+        match path.is_file() {
+            true => files.push(path.clone()),
+            false => collect_files(path, &mut files)?,
         }
     }
     Ok(files)
 }
 
-fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
-    let entries = match fs::read_dir(folder) {
+fn collect_files(dir: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
+    let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(Error::file("read", folder)(error)),
+        Err(error) => return Err(Error::file("read", dir)(error)),
     };
     for entry in entries {
-        let entry = entry.map_err(Error::file("read", folder))?;
+        let entry = entry.map_err(Error::file("read", dir))?;
         let name = entry.file_name();
         let name = name.to_string_lossy();
-        if archive::is_left_behind(folder, &name) {
+        if archive::is_left_behind(dir, &name) {
             continue;
         }
         let kind = entry
             .file_type()
             .map_err(Error::file("read", &entry.path()))?;
         match kind.is_dir() {
-            true => collect(&entry.path(), files)?,
+            true => collect_files(&entry.path(), files)?,
             // A link to a folder too: it is named, not followed.
             false => files.push(entry.path()),
         }
@@ -228,10 +232,11 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
 
 /// The hash of a file's content. An unreadable file gets a word that differs from every hash.
 fn hash(file: &Path) -> String {
-    content(file).map_or_else(|| "unreadable".to_string(), |bytes| file_list::hash(&bytes))
+    read_regular_file(file)
+        .map_or_else(|| "unreadable".to_string(), |bytes| file_list::hash(&bytes))
 }
 
-fn content(file: &Path) -> Option<Vec<u8>> {
+fn read_regular_file(file: &Path) -> Option<Vec<u8>> {
     // Reading a pipe would not end.
     file.is_file().then(|| fs::read(file).ok())?
 }

@@ -9,15 +9,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Replaces `path` by `bytes`: afterwards the file is the old one or the new one, whole, whatever happens meanwhile.
 pub fn replace(path: &Path, bytes: &[u8]) -> Result<(), Error> {
-    let aside = aside(path);
-    let written = write_and_sync(&aside, bytes)
-        .and_then(|()| lab::portable::rename(&aside, path).map_err(Error::file("replace", path)));
+    let temp = temp_path(path);
+    let written = write_and_sync(&temp, bytes)
+        .and_then(|()| lab::portable::rename(&temp, path).map_err(Error::file("replace", path)));
     if written.is_err() {
         // Half a file would keep the space that is missing.
-        let _ = fs::remove_file(&aside);
+        let _ = fs::remove_file(&temp);
     }
     written?;
-    sync_folder(path);
+    sync_parent(path);
     Ok(())
 }
 
@@ -30,10 +30,10 @@ fn write_and_sync(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     write().map_err(Error::file("write", path))
 }
 
-fn aside(path: &Path) -> PathBuf {
+fn temp_path(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
-    if WITHOUT_LOCKS.load(Ordering::Relaxed) {
+    if LOCKS_UNSUPPORTED.load(Ordering::Relaxed) {
         // Another process may be writing the same file.
         name.push(format!("-{}", std::process::id()));
     }
@@ -41,47 +41,47 @@ fn aside(path: &Path) -> PathBuf {
 }
 
 /// Syncs the folder, which makes a rename in it durable. Windows cannot open a folder, so there it does nothing.
-fn sync_folder(path: &Path) {
-    if let Some(Ok(folder)) = path.parent().map(File::open) {
-        let _ = folder.sync_all();
+fn sync_parent(path: &Path) {
+    if let Some(Ok(dir)) = path.parent().map(File::open) {
+        let _ = dir.sync_all();
     }
 }
 
 /// Locks the folder against other processes, until the returned file is dropped or the process ends.
-pub fn lock(folder: &Path) -> Result<File, Error> {
-    lock_after(folder, || ())
+pub fn lock(dir: &Path) -> Result<File, Error> {
+    lock_with_notice(dir, || ())
 }
 
 /// Like [`lock`], for work that takes minutes: it prints a note while it waits.
-pub fn lock_for_long(folder: &Path) -> Result<File, Error> {
-    lock_after(folder, || {
+pub fn lock_for_long(dir: &Path) -> Result<File, Error> {
+    lock_with_notice(dir, || {
         eprintln!("waiting for another `cargo lab` to finish compiling our solution …");
     })
 }
 
 /// Whether this file system has refused a lock, and so has none.
-static WITHOUT_LOCKS: AtomicBool = AtomicBool::new(false);
+static LOCKS_UNSUPPORTED: AtomicBool = AtomicBool::new(false);
 
-/// Calls `wait` if another process has the lock. On a file system without locks, the work continues without one, because files
+/// Calls `on_wait` if another process has the lock. On a file system without locks, the work continues without one, because files
 /// are replaced atomically anyway.
-fn lock_after(folder: &Path, wait: impl FnOnce()) -> Result<File, Error> {
-    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-    let file = lock_file(folder)?;
+fn lock_with_notice(dir: &Path, on_wait: impl FnOnce()) -> Result<File, Error> {
+    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+    let file = open_lock_file(dir)?;
     let locked = match file.try_lock() {
         Ok(()) => Ok(()),
         Err(TryLockError::WouldBlock) => {
-            wait();
+            on_wait();
             file.lock()
         }
         Err(TryLockError::Error(error)) => Err(error),
     };
     if let Err(error) = locked {
-        WITHOUT_LOCKS.store(true, Ordering::Relaxed);
+        LOCKS_UNSUPPORTED.store(true, Ordering::Relaxed);
         // Said once, and not by each command.
-        if File::create_new(folder.join(".without-locks")).is_ok() {
+        if File::create_new(dir.join(".without-locks")).is_ok() {
             notes::say(&format!(
                 "can't lock {} ({error}): everything still works, as long as you run only one `cargo lab` at a time",
-                folder.display()
+                dir.display()
             ));
         }
     }
@@ -89,14 +89,14 @@ fn lock_after(folder: &Path, wait: impl FnOnce()) -> Result<File, Error> {
 }
 
 /// The name begins with a dot, because the lab `lock` can have a folder in the same place.
-fn lock_file(folder: &Path) -> Result<File, Error> {
-    let path = folder.join(".lock");
+fn open_lock_file(dir: &Path) -> Result<File, Error> {
+    let path = dir.join(".lock");
     File::create(&path).map_err(Error::file("open", &path))
 }
 
 /// Whether files in this folder can be locked.
-pub fn has_locks(folder: &Path) -> bool {
-    let locked = lock_file(folder).map(|file| file.try_lock());
+pub fn has_locks(dir: &Path) -> bool {
+    let locked = open_lock_file(dir).map(|file| file.try_lock());
     !matches!(locked, Ok(Err(TryLockError::Error(_))))
 }
 

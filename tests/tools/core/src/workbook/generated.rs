@@ -22,29 +22,29 @@ pub type Generated = (String, String);
 
 /// All generated files of a lab, apart from its [`lock_file`] and its entries in the book's [`contents`].
 pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
-    let folder = workbook.graded_folder(&lab.name);
+    let dir = workbook.graded_folder(&lab.name);
     let solution = read_table(&workbook.solution_folder(&lab.name).join("Cargo.toml"))?;
-    let graded = manifests::Package::of_solution(lab, &folder, &solution);
+    let graded = manifests::Package::of_solution(lab, &dir, &solution);
     let path = |file: &str| format!("tests/graded/{}/{file}", lab.name);
     let mut files = vec![
         (path("Cargo.toml"), graded.for_grading()),
         (path("cargo-lab/Cargo.toml"), manifests::alias_target(lab)),
     ];
-    let roots = programs::all(lab, &folder).into_iter();
+    let roots = programs::all(lab, &dir).into_iter();
     files.extend(roots.map(|(file, text)| (path(&file), text)));
-    files.extend(in_learners_folder(workbook, lab, &graded)?);
+    files.extend(learner_files(workbook, lab, &graded)?);
     Ok(files)
 }
 
 /// The manifest and the README in `labs/<lab>`. They need no reference, so a handout can restore them too.
 pub fn of_learner(workbook: &Workbook, lab: &Lab) -> Result<[Generated; 2], Error> {
-    let folder = workbook.graded_folder(&lab.name);
-    let manifest = read_table(&folder.join("Cargo.toml"))?;
-    let graded = manifests::Package::of_graded(lab, &folder, &manifest);
-    in_learners_folder(workbook, lab, &graded)
+    let dir = workbook.graded_folder(&lab.name);
+    let manifest = read_table(&dir.join("Cargo.toml"))?;
+    let graded = manifests::Package::of_graded(lab, &dir, &manifest);
+    learner_files(workbook, lab, &graded)
 }
 
-fn in_learners_folder(
+fn learner_files(
     workbook: &Workbook,
     lab: &Lab,
     graded: &manifests::Package<'_>,
@@ -59,8 +59,8 @@ fn in_learners_folder(
 
 /// Whether the workbook has the file with this content, whatever its line ends.
 pub fn is_current(root: &Path, (path, text): &Generated) -> bool {
-    let there = fs::read_to_string(root.join(path));
-    there.is_ok_and(|there| there.replace("\r\n", "\n") == *text)
+    let existing = fs::read_to_string(root.join(path));
+    existing.is_ok_and(|existing| existing.replace("\r\n", "\n") == *text)
 }
 
 /// Writes the file unless it is current, so that cargo compiles nothing again.
@@ -69,8 +69,8 @@ pub fn write(root: &Path, file: &Generated) -> Result<(), Error> {
         return Ok(());
     }
     let path = root.join(&file.0);
-    let folder = path.parent().unwrap_or(root);
-    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+    let dir = path.parent().unwrap_or(root);
+    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     super::durable::replace(&path, file.1.as_bytes())
 }
 
@@ -92,8 +92,8 @@ fn readme(workbook: &Workbook, lab: &Lab) -> String {
         };
         let _ = writeln!(text, "{bullet} [{}](../../{page}): {files}", stage.title);
     }
-    let first = lab.stages.first().map(|stage| stage.target());
-    let first = first.unwrap_or_default();
+    let first_target = lab.stages.first().map(|stage| stage.target());
+    let first_target = first_target.unwrap_or_default();
     let has_own_tests = workbook.graded_folder(name).join("mine.rs").is_file()
         || lab.stages.iter().any(|stage| stage.own_tests);
     let own_tests = match has_own_tests {
@@ -104,7 +104,7 @@ fn readme(workbook: &Workbook, lab: &Lab) -> String {
         text,
         "
 To switch to this lab, run `cargo lab goto {name}`. Then run `cargo lab`, which opens the chapter and tests your code whenever you save.
-You can also use `cargo check`, `cargo test --test {first}` and your editor in this directory.{own_tests}
+You can also use `cargo check`, `cargo test --test {first_target}` and your editor in this directory.{own_tests}
 If `Cargo.toml` is broken or missing, run `cd ../..` and then `cargo lab reset {name} --manifest`. Grading never reads that file.
 "
     );

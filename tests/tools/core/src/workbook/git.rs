@@ -10,9 +10,9 @@ use std::process::Command;
 const MAX_PULLS: usize = 200;
 
 /// Runs git in `root`, and returns the text that it prints.
-pub fn run(root: &Path, words: &[&str]) -> Result<String, Error> {
-    let printed = output(root, words)?;
-    Ok(String::from_utf8_lossy(&printed).trim().to_string())
+pub fn run(root: &Path, args: &[&str]) -> Result<String, Error> {
+    let stdout = output(root, args)?;
+    Ok(String::from_utf8_lossy(&stdout).trim().to_string())
 }
 
 /// Whether `root` is the top of a repository. A download may have been unpacked inside of another one.
@@ -35,14 +35,16 @@ pub fn upstream_commit(root: &Path) -> Option<String> {
         return None;
     }
     let branches = run(root, &["rev-parse", "--remotes"]).ok()?;
-    let mut words = vec!["merge-base", "--all", "HEAD"];
-    words.extend(branches.lines());
+    let mut args = vec!["merge-base", "--all", "HEAD"];
+    args.extend(branches.lines());
     // `git pull ADDRESS` moves no remote's branch, and the next fetch overwrites FETCH_HEAD.
     let fetched = run(root, &["rev-parse", "--verify", "FETCH_HEAD"]);
-    words.extend(fetched.as_deref());
+    args.extend(fetched.as_deref());
     let reflog = run(root, &["reflog", "--format=%H %P:%gs"]).unwrap_or_default();
-    words.extend(reflog.lines().filter_map(pulled_commit).take(MAX_PULLS));
-    run(root, &words).ok().filter(|it| it.lines().count() == 1)
+    args.extend(reflog.lines().filter_map(pulled_commit).take(MAX_PULLS));
+    run(root, &args)
+        .ok()
+        .filter(|bases| bases.lines().count() == 1)
 }
 
 /// The other repository's commit, if this entry of the reflog is a pull. Git does not translate these entries.
@@ -62,22 +64,24 @@ pub fn newest_commit_without(root: &Path, path: &str) -> Option<String> {
     if !is_repository(root) {
         return None;
     }
-    let words = ["log", "-1", "--diff-filter=A", "--format=%H", "--", path];
-    let added = run(root, &words).ok().filter(|it| !it.is_empty())?;
+    let args = ["log", "-1", "--diff-filter=A", "--format=%H", "--", path];
+    let added = run(root, &args).ok().filter(|commit| !commit.is_empty())?;
     let since = format!("{added}..HEAD");
     let descendants = run(root, &["rev-list", "--ancestry-path", &since]).ok()?;
-    let with_it: HashSet<&str> = descendants.lines().chain([added.as_str()]).collect();
+    let after_adding: HashSet<&str> = descendants.lines().chain([added.as_str()]).collect();
     let history = run(root, &["rev-list", "--date-order", "HEAD"]).ok()?;
-    let newest = history.lines().find(|commit| !with_it.contains(commit));
+    let newest = history
+        .lines()
+        .find(|commit| !after_adding.contains(commit));
     newest.map(str::to_string)
 }
 
-fn output(root: &Path, words: &[&str]) -> Result<Vec<u8>, Error> {
-    let failed = |why: &str| Error::Environment(format!("git {}: {why}", words.join(" ")));
-    let output = Command::new("git").current_dir(root).args(words).output();
-    let output = output.map_err(|error| failed(&error.to_string()))?;
+fn output(root: &Path, args: &[&str]) -> Result<Vec<u8>, Error> {
+    let git_error = |reason: &str| Error::Environment(format!("git {}: {reason}", args.join(" ")));
+    let output = Command::new("git").current_dir(root).args(args).output();
+    let output = output.map_err(|error| git_error(&error.to_string()))?;
     match output.status.success() {
         true => Ok(output.stdout),
-        false => Err(failed(String::from_utf8_lossy(&output.stderr).trim())),
+        false => Err(git_error(String::from_utf8_lossy(&output.stderr).trim())),
     }
 }

@@ -24,12 +24,12 @@ impl HintRules {
 static RULES: OnceLock<HintRules> = OnceLock::new();
 
 /// Sets the rules for this process.
-pub fn follow(rules: HintRules) {
+pub fn set_rules(rules: HintRules) {
     // A process opens one workbook to work in.
     let _ = RULES.set(rules);
 }
 
-/// The rules that [`follow`] has set, or else those of a handout.
+/// The rules that [`set_rules`] has set, or else those of a handout.
 pub fn rules() -> HintRules {
     RULES.get().copied().unwrap_or(HintRules::usual(true))
 }

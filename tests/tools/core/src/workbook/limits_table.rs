@@ -16,14 +16,14 @@ pub struct LimitsTable {
 
 impl LimitsTable {
     /// What one test may use.
-    pub fn of_test(&self) -> Limits {
-        let usual = Limits::default();
-        let mebibytes = |given: Option<u64>, usual| given.map_or(usual, |mib| mib << 20);
+    pub fn for_test(&self) -> Limits {
+        let default = Limits::default();
+        let bytes_or = |mib: Option<u64>, default| mib.map_or(default, |mib| mib << 20);
         Limits {
-            wall: self.wall_seconds.map_or(usual.wall, Duration::from_secs),
-            cpu_seconds: self.cpu_seconds.unwrap_or(usual.cpu_seconds),
-            memory_bytes: mebibytes(self.memory_mib, usual.memory_bytes),
-            output_bytes: mebibytes(self.output_mib, usual.output_bytes),
+            wall: self.wall_seconds.map_or(default.wall, Duration::from_secs),
+            cpu_seconds: self.cpu_seconds.unwrap_or(default.cpu_seconds),
+            memory_bytes: bytes_or(self.memory_mib, default.memory_bytes),
+            output_bytes: bytes_or(self.output_mib, default.output_bytes),
         }
     }
 

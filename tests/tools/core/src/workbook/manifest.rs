@@ -257,7 +257,7 @@ impl Lab {
     }
 
     pub fn limits(&self) -> Limits {
-        self.limits.of_test()
+        self.limits.for_test()
     }
 
     /// The compiler's limits for one target of the lab.
@@ -271,8 +271,13 @@ impl Lab {
 
     /// The stages that list this file, such as `src/client.rs`, in `files`.
     pub fn stages_of(&self, file: &Path) -> Vec<u32> {
-        let has = |stage: &&Stage| stage.files.iter().any(|listed| Path::new(listed) == file);
-        self.stages.iter().filter(has).map(Stage::number).collect()
+        let lists_file =
+            |stage: &&Stage| stage.files.iter().any(|listed| Path::new(listed) == file);
+        self.stages
+            .iter()
+            .filter(lists_file)
+            .map(Stage::number)
+            .collect()
     }
 
     /// By number or by slug.
@@ -308,8 +313,8 @@ impl Stage {
     /// If `task` turns no test green, the next task that does.
     pub fn next_green_task(&self, task: &str) -> Option<&String> {
         let mut from_here = self.tasks.iter().skip_while(|other| *other != task);
-        let green = from_here.find(|other| !self.groundwork.contains(other));
-        green.filter(|green| *green != task)
+        let next = from_here.find(|other| !self.groundwork.contains(other));
+        next.filter(|next| *next != task)
     }
 
     /// The name of the `[[test]]` target and of its file, without `.rs`.

@@ -12,10 +12,10 @@ pub fn folder(lab: &str) -> String {
 
 /// Removes the kept skeleton, because the lab begins again with the skeleton or the reference of the workbook.
 pub fn forget(root: &Path, lab: &str) -> Result<(), Error> {
-    let kept = root.join(folder(lab));
-    match fs::remove_dir_all(&kept) {
+    let base = root.join(folder(lab));
+    match fs::remove_dir_all(&base) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
-            Err(Error::file("remove", &kept)(error))
+            Err(Error::file("remove", &base)(error))
         }
         _ => Ok(()),
     }

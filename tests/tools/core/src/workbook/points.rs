@@ -34,16 +34,19 @@ impl Points {
     /// Splits the points into shares proportional to `weights`. The remainder of the rounding goes to the first shares, one
     /// thousandth each.
     pub fn split(self, weights: &[Points]) -> Vec<Points> {
-        let total: u64 = weights.iter().map(|w| w.0).sum();
+        let total: u64 = weights.iter().map(|weight| weight.0).sum();
         if total == 0 {
             return vec![Points(0); weights.len()];
         }
-        let mut shares: Vec<u64> = weights.iter().map(|w| self.0 * w.0 / total).collect();
-        let mut left = self.0 - shares.iter().sum::<u64>();
+        let mut shares: Vec<u64> = weights
+            .iter()
+            .map(|weight| self.0 * weight.0 / total)
+            .collect();
+        let mut remainder = self.0 - shares.iter().sum::<u64>();
         for (share, weight) in shares.iter_mut().zip(weights) {
-            if left > 0 && weight.0 > 0 {
+            if remainder > 0 && weight.0 > 0 {
                 *share += 1;
-                left -= 1;
+                remainder -= 1;
             }
         }
         shares.into_iter().map(Points).collect()
@@ -65,33 +68,33 @@ impl Sub for Points {
 }
 
 impl Sum for Points {
-    fn sum<I: Iterator<Item = Points>>(all: I) -> Points {
-        all.fold(Points(0), Add::add)
+    fn sum<I: Iterator<Item = Points>>(iter: I) -> Points {
+        iter.fold(Points(0), Add::add)
     }
 }
 
 impl fmt::Display for Points {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, rest) = (self.0 / 1000, self.0 % 1000);
-        match rest {
+        let (whole, thousandths) = (self.0 / 1000, self.0 % 1000);
+        match thousandths {
             0 => write!(f, "{whole}"),
-            _ => f.write_str(format!("{whole}.{rest:03}").trim_end_matches('0')),
+            _ => f.write_str(format!("{whole}.{thousandths:03}").trim_end_matches('0')),
         }
     }
 }
 
 impl Serialize for Points {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.0 % 1000 {
-            0 => to.serialize_u64(self.0 / 1000),
-            _ => to.serialize_f64(self.0 as f64 / 1000.0),
+            0 => serializer.serialize_u64(self.0 / 1000),
+            _ => serializer.serialize_f64(self.0 as f64 / 1000.0),
         }
     }
 }
 
 impl<'de> Deserialize<'de> for Points {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Points, D::Error> {
-        let points = f64::deserialize(from)?;
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Points, D::Error> {
+        let points = f64::deserialize(deserializer)?;
         if !(0.0..1e9).contains(&points) {
             return Err(serde::de::Error::custom(
                 "points must be between 0 and 10^9",

@@ -23,14 +23,14 @@ pub struct Progress {
     #[serde(default)]
     pub in_lab_order: bool,
     #[serde(default)]
-    pub labs: Reached,
+    pub labs: ProgressByLab,
     /// What was reached with lent code. It stands apart, so that it never counts for points: see [`Progress::exchange`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    short: Reached,
+    short: ProgressByLab,
 }
 
 /// Lab → stage → what was reached.
-type Reached = BTreeMap<String, BTreeMap<u32, StageProgress>>;
+type ProgressByLab = BTreeMap<String, BTreeMap<u32, StageProgress>>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StageId {
@@ -54,14 +54,14 @@ pub struct StageProgress {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub honours: BTreeSet<String>,
     /// The stage's points under an earlier release, before the cost of hints. New tests never lower them.
-    #[serde(default, skip_serializing_if = "is_nothing")]
+    #[serde(default, skip_serializing_if = "is_zero")]
     kept: Points,
     /// Whether the stage has our solution, from `solution --write`. Later stages can then build on it, although it has not run here.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub taken: bool,
 }
 
-fn is_nothing(points: &Points) -> bool {
+fn is_zero(points: &Points) -> bool {
     *points == Points::default()
 }
 
@@ -75,7 +75,7 @@ const VERSION: u32 = 1;
 
 impl Progress {
     pub fn file(workbook: &Workbook) -> PathBuf {
-        file(&workbook.own_folder())
+        main_path(&workbook.own_folder())
     }
 
     /// With nothing reached yet.
@@ -88,14 +88,14 @@ impl Progress {
     }
 
     pub fn load(workbook: &Workbook) -> Result<Loaded, Error> {
-        let folder = workbook.own_folder();
+        let dir = workbook.own_folder();
         // The file is replaced whole, so a reader needs no lock, nor the right to write.
-        let mut progress = match (read(&file(&folder)), copy(&folder).exists()) {
-            (Read::Whole(progress), _) => progress,
-            (Read::Missing, false) => Progress::fresh(),
+        let mut progress = match (read(&main_path(&dir)), backup_path(&dir).exists()) {
+            (ReadOutcome::Valid(progress), _) => progress,
+            (ReadOutcome::Missing, false) => Progress::fresh(),
             _ => return Progress::update(workbook, |_| ()),
         };
-        progress.exchange(workbook);
+        progress.swap_short_course(workbook);
         Ok(Loaded {
             progress,
             warning: None,
@@ -107,26 +107,27 @@ impl Progress {
         workbook: &Workbook,
         change: impl FnOnce(&mut Progress),
     ) -> Result<Loaded, Error> {
-        let folder = workbook.own_folder();
-        let _lock = durable::lock(&folder)?;
-        let mut loaded = load_locked(&folder)?;
-        loaded.progress.exchange(workbook);
+        let dir = workbook.own_folder();
+        let _lock = durable::lock(&dir)?;
+        let mut loaded = load_locked(&dir)?;
+        loaded.progress.swap_short_course(workbook);
         let before = loaded.progress.clone();
         change(&mut loaded.progress);
         if loaded.progress != before || loaded.warning.is_some() {
             let mut stored = loaded.progress.clone();
-            stored.exchange(workbook);
-            save_locked(&folder, &stored)?;
+            stored.swap_short_course(workbook);
+            save_locked(&dir, &stored)?;
         }
         Ok(loaded)
     }
 
     /// Swaps the two records of each stage that has lent tasks. It is called after reading and before writing, so all other code
     /// finds the record that applies in `labs`.
-    fn exchange(&mut self, workbook: &Workbook) {
+    fn swap_short_course(&mut self, workbook: &Workbook) {
         for lab in &workbook.labs {
             for stage in lab.stages.iter().filter(|stage| stage.has_lent_tasks) {
-                let take = |from: &mut Reached| from.get_mut(&lab.name)?.remove(&stage.number());
+                let take =
+                    |from: &mut ProgressByLab| from.get_mut(&lab.name)?.remove(&stage.number());
                 let (full, short) = (take(&mut self.labs), take(&mut self.short));
                 for (to, record) in [(&mut self.labs, short), (&mut self.short, full)] {
                     let stages = to.entry(lab.name.clone()).or_default();
@@ -144,7 +145,9 @@ impl Progress {
 
     /// Whether the learner has tested the stage here, or has taken one of its hints.
     pub fn knows(&self, lab: &str, stage: u32) -> bool {
-        self.labs.get(lab).is_some_and(|it| it.contains_key(&stage))
+        self.labs
+            .get(lab)
+            .is_some_and(|stages| stages.contains_key(&stage))
     }
 
     pub fn record(&mut self, lab: &str, result: &StageResult) {
@@ -171,10 +174,10 @@ impl Progress {
             let passed = result
                 .stars
                 .iter()
-                .filter(|it| it.verdict == Verdict::Passed);
+                .filter(|test| test.verdict == Verdict::Passed);
             stage
                 .honours
-                .extend(passed.map(|it| it.shown().replace('_', " ")));
+                .extend(passed.map(|test| test.shown().replace('_', " ")));
         }
     }
 
@@ -188,13 +191,13 @@ impl Progress {
         is_done: bool,
     ) {
         let stages = self.labs.entry(lab.to_string()).or_default();
-        let reached = stages.entry(stage.number()).or_default();
-        reached.kept = reached.kept.max(points);
+        let record = stages.entry(stage.number()).or_default();
+        record.kept = record.kept.max(points);
         if is_done {
             // An extra test has to stay unrecorded until it runs: see `is_unchecked`.
             let graded = stage.tests().iter().filter(|test| test.extra.is_none());
             let names = graded.map(|test| (test.name.clone(), true));
-            reached.tests.extend(names);
+            record.tests.extend(names);
         }
     }
 
@@ -229,28 +232,28 @@ impl Progress {
     /// An extra test of the short course counts as passed until it runs, so a step stays done when
     /// a release gives it one.
     pub fn is_done(&self, lab: &str, stage: &crate::workbook::manifest::Stage) -> bool {
-        let reached = self.stage(lab, stage.number());
+        let record = self.stage(lab, stage.number());
         stage.tests().iter().all(|test| {
-            let passed = reached.tests.get(&test.name).copied();
+            let passed = record.tests.get(&test.name).copied();
             passed.unwrap_or(test.extra.is_some())
         })
     }
 
     /// Whether the stage is done, but has an extra test that has never run.
     pub fn is_unchecked(&self, lab: &str, stage: &crate::workbook::manifest::Stage) -> bool {
-        let (reached, mut tests) = (self.stage(lab, stage.number()), stage.tests().iter());
-        self.is_done(lab, stage) && tests.any(|test| !reached.tests.contains_key(&test.name))
+        let (record, mut tests) = (self.stage(lab, stage.number()), stage.tests().iter());
+        self.is_done(lab, stage) && tests.any(|test| !record.tests.contains_key(&test.name))
     }
 
-    /// The points that the learner's own tests can still earn in the stage. `own` names the tests that stand for its bugs.
+    /// The points that the learner's own tests can still earn in the stage. `bug_tests` names the tests that stand for its bugs.
     pub fn open_own_points(
         &self,
         lab: &str,
         stage: &crate::workbook::manifest::Stage,
-        own: &[String],
+        bug_tests: &[String],
     ) -> Points {
         let hints_used = self.stage(lab, stage.number()).hints_used;
-        self.own_points(lab, stage, own, false)
+        self.own_points(lab, stage, bug_tests, false)
             .percent(percent_after_hints(hints_used))
     }
 
@@ -259,14 +262,14 @@ impl Progress {
         &self,
         lab: &str,
         stage: &crate::workbook::manifest::Stage,
-        own: &[String],
+        bug_tests: &[String],
         caught: bool,
     ) -> Points {
-        let reached = self.stage(lab, stage.number());
-        let shares = own
+        let record = self.stage(lab, stage.number());
+        let shares = bug_tests
             .iter()
-            .zip(crate::report::learner_tests::shares(stage, own.len()));
-        let chosen = shares.filter(|(name, _)| (reached.tests.get(*name) == Some(&true)) == caught);
+            .zip(crate::report::learner_tests::shares(stage, bug_tests.len()));
+        let chosen = shares.filter(|(name, _)| (record.tests.get(*name) == Some(&true)) == caught);
         chosen.map(|(_, points)| points).sum()
     }
 
@@ -274,72 +277,72 @@ impl Progress {
         &self,
         lab: &str,
         stage: &crate::workbook::manifest::Stage,
-        own: &[String],
+        bug_tests: &[String],
     ) -> Points {
-        let reached = self.stage(lab, stage.number());
-        let passed = |name: &String| reached.tests.get(name) == Some(&true);
+        let record = self.stage(lab, stage.number());
+        let passed = |name: &String| record.tests.get(name) == Some(&true);
         let graded = stage.tests().iter().zip(stage.test_points());
         let graded = graded
             .filter(|(test, _)| passed(&test.name))
             .map(|(_, points)| points);
-        let own = self.own_points(lab, stage, own, true);
-        (graded.sum::<Points>() + own)
-            .max(reached.kept.min(stage.points()))
-            .percent(percent_after_hints(reached.hints_used))
+        let bug_tests = self.own_points(lab, stage, bug_tests, true);
+        (graded.sum::<Points>() + bug_tests)
+            .max(record.kept.min(stage.points()))
+            .percent(percent_after_hints(record.hints_used))
     }
 }
 
-fn file(folder: &Path) -> PathBuf {
-    folder.join("progress.json")
+fn main_path(dir: &Path) -> PathBuf {
+    dir.join("progress.json")
 }
 
-fn copy(folder: &Path) -> PathBuf {
-    folder.join("progress.copy.json")
+fn backup_path(dir: &Path) -> PathBuf {
+    dir.join("progress.copy.json")
 }
 
-fn save_locked(folder: &Path, progress: &Progress) -> Result<(), Error> {
+fn save_locked(dir: &Path, progress: &Progress) -> Result<(), Error> {
     let mut text = serde_json::to_string_pretty(progress)
         .map_err(|error| Error::Environment(format!("cannot write progress: {error}")))?;
     text.push('\n');
-    durable::replace(&file(folder), text.as_bytes())?;
-    durable::replace(&copy(folder), text.as_bytes())
+    durable::replace(&main_path(dir), text.as_bytes())?;
+    durable::replace(&backup_path(dir), text.as_bytes())
 }
 
-fn load_locked(folder: &Path) -> Result<Loaded, Error> {
-    let (path, copy) = (file(folder), copy(folder));
-    let told = match read(&path) {
-        Read::Whole(progress) => {
+fn load_locked(dir: &Path) -> Result<Loaded, Error> {
+    let (path, copy) = (main_path(dir), backup_path(dir));
+    let problem = match read(&path) {
+        ReadOutcome::Valid(progress) => {
             return Ok(Loaded {
                 progress,
                 warning: None,
             });
         }
-        Read::Missing if !copy.exists() => {
+        ReadOutcome::Missing if !copy.exists() => {
             return Ok(Loaded {
                 progress: Progress::fresh(),
                 warning: None,
             });
         }
-        Read::Missing => "progress.json was missing, so it was rebuilt".to_string(),
-        Read::Newer => return Err(newer(&path)),
-        Read::Refused(error) => return Err(Error::file("read", &path)(error)),
-        Read::Damaged(why) => {
-            let kept = set_aside(&path)?;
+        ReadOutcome::Missing => "progress.json was missing, so it was rebuilt".to_string(),
+        ReadOutcome::Newer => return Err(newer_version_error(&path)),
+        ReadOutcome::Unreadable(error) => return Err(Error::file("read", &path)(error)),
+        ReadOutcome::Damaged(reason) => {
+            let moved_to = set_aside(&path)?;
             format!(
-                "progress.json was damaged ({why}), so it was moved to {} and rebuilt",
-                kept.display()
+                "progress.json was damaged ({reason}), so it was moved to {} and rebuilt",
+                moved_to.display()
             )
         }
     };
     let (progress, from) = match read(&copy) {
-        Read::Whole(progress) => (progress, "from its backup"),
-        Read::Newer => return Err(newer(&copy)),
-        Read::Refused(error) => return Err(Error::file("read", &copy)(error)),
+        ReadOutcome::Valid(progress) => (progress, "from its backup"),
+        ReadOutcome::Newer => return Err(newer_version_error(&copy)),
+        ReadOutcome::Unreadable(error) => return Err(Error::file("read", &copy)(error)),
         other => {
-            if matches!(other, Read::Damaged(_)) {
+            if matches!(other, ReadOutcome::Damaged(_)) {
                 set_aside(&copy)?;
             }
-            match results::reached(folder) {
+            match results::rebuild_progress(dir) {
                 Some(progress) => (
                     progress,
                     "from the latest test results; run `cargo lab grade` to fill in the rest",
@@ -353,49 +356,49 @@ fn load_locked(folder: &Path) -> Result<Loaded, Error> {
     };
     Ok(Loaded {
         progress,
-        warning: Some(format!("{told} {from}")),
+        warning: Some(format!("{problem} {from}")),
     })
 }
 
-fn newer(path: &Path) -> Error {
+fn newer_version_error(path: &Path) -> Error {
     Error::Environment(format!(
         "{} was written by a newer workbook: update this one (`git pull`), or move the file somewhere else",
         path.display()
     ))
 }
 
-enum Read {
-    Whole(Progress),
+enum ReadOutcome {
+    Valid(Progress),
     Missing,
     Newer,
     Damaged(String),
     /// The file could not be read, so its content is unknown.
-    Refused(io::Error),
+    Unreadable(io::Error),
 }
 
-fn read(path: &Path) -> Read {
+fn read(path: &Path) -> ReadOutcome {
     let bytes = match fs::read(path) {
         Ok(bytes) => bytes,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Read::Missing,
-        Err(error) => return Read::Refused(error),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return ReadOutcome::Missing,
+        Err(error) => return ReadOutcome::Unreadable(error),
     };
     match serde_json::from_slice::<Progress>(&bytes) {
-        Ok(progress) if progress.version > VERSION => Read::Newer,
-        Ok(progress) => Read::Whole(progress),
-        Err(error) => Read::Damaged(error.to_string()),
+        Ok(progress) if progress.version > VERSION => ReadOutcome::Newer,
+        Ok(progress) => ReadOutcome::Valid(progress),
+        Err(error) => ReadOutcome::Damaged(error.to_string()),
     }
 }
 
 fn set_aside(path: &Path) -> Result<PathBuf, Error> {
     let now = SystemTime::now()
         .duration_since(UNIX_EPOCH)
-        .map_or(0, |t| t.as_secs());
-    let mut kept = path.with_extension(format!("damaged-{now}.json"));
+        .map_or(0, |elapsed| elapsed.as_secs());
+    let mut moved_to = path.with_extension(format!("damaged-{now}.json"));
     let mut count = 1;
-    while kept.exists() {
+    while moved_to.exists() {
         count += 1;
-        kept = path.with_extension(format!("damaged-{now}-{count}.json"));
+        moved_to = path.with_extension(format!("damaged-{now}-{count}.json"));
     }
-    lab::portable::rename(path, &kept).map_err(Error::file("set aside", path))?;
-    Ok(kept)
+    lab::portable::rename(path, &moved_to).map_err(Error::file("set aside", path))?;
+    Ok(moved_to)
 }

@@ -58,23 +58,25 @@ pub fn keep(
 }
 
 /// The file is only a copy for the pages, so a damaged one counts as none.
-fn stored(workbook: &Workbook) -> Option<Results> {
+fn load(workbook: &Workbook) -> Option<Results> {
     serde_json::from_str(&fs::read_to_string(workbook.own_folder().join("results.json")).ok()?).ok()
 }
 
 /// The last result of a stage.
 pub fn of_stage(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageResult> {
-    let lab = stored(workbook)?
+    let lab = load(workbook)?
         .labs
         .into_iter()
-        .find(|it| it.lab == lab.name)?;
-    lab.stages.into_iter().find(|it| it.stage == stage.number())
+        .find(|result| result.lab == lab.name)?;
+    lab.stages
+        .into_iter()
+        .find(|result| result.stage == stage.number())
 }
 
 /// The lab and the stage that were tested last.
 pub fn last_tested(workbook: &Workbook) -> Option<(&Lab, &Stage)> {
-    let Current { lab, stage } = stored(workbook)?.current;
-    let lab = workbook.labs.iter().find(|it| it.name == lab)?;
+    let Current { lab, stage } = load(workbook)?.current;
+    let lab = workbook.labs.iter().find(|other| other.name == lab)?;
     Some((lab, lab.stage(stage)?))
 }
 
@@ -86,15 +88,15 @@ pub fn publish(
     fresh: &[StageResult],
     progress: &Progress,
 ) -> Result<(), Error> {
-    let folder = workbook.own_folder();
-    let _lock = durable::lock(&folder)?;
-    let path = folder.join("results.json");
+    let dir = workbook.own_folder();
+    let _lock = durable::lock(&dir)?;
+    let path = dir.join("results.json");
     let old = fs::read_to_string(&path).ok();
     let old: Option<Results> = old.and_then(|text| serde_json::from_str(&text).ok());
-    let (before, labs) = old.map(|old| (old.current, old.labs)).unzip();
+    let (previous, labs) = old.map(|old| (old.current, old.labs)).unzip();
     let mut labs: Vec<LabResult> = labs.unwrap_or_default();
-    labs.retain(|one| workbook.labs.iter().any(|lab| lab.name == one.lab));
-    if !labs.iter().any(|one| one.lab == lab.name) {
+    labs.retain(|result| workbook.labs.iter().any(|lab| lab.name == result.lab));
+    if !labs.iter().any(|result| result.lab == lab.name) {
         labs.push(LabResult {
             lab: lab.name.clone(),
             points: Points::default(),
@@ -103,19 +105,19 @@ pub fn publish(
             real_clocks: Vec::new(),
         });
     }
-    for one in labs.iter_mut().filter(|one| one.lab == lab.name) {
-        merge(workbook, one, lab, fresh, progress);
+    for result in labs.iter_mut().filter(|result| result.lab == lab.name) {
+        merge(workbook, result, lab, fresh, progress);
     }
     let results = Results {
         version: 1,
-        current: match (stage, before) {
-            (None, Some(before)) => before,
+        current: match (stage, previous) {
+            (None, Some(previous)) => previous,
             (stage, _) => Current {
                 lab: lab.name.clone(),
                 stage: stage.map_or(1, Stage::number),
             },
         },
-        done: done(workbook, progress),
+        done: done_stages(workbook, progress),
         free_hints: rules().free,
         short: !workbook.steps.is_empty(),
         points: labs.iter().map(|lab| lab.points).sum(),
@@ -141,7 +143,7 @@ pub fn start_again(
     publish(workbook, lab, Some(stage), &[], progress)
 }
 
-fn done(workbook: &Workbook, progress: &Progress) -> Vec<Current> {
+fn done_stages(workbook: &Workbook, progress: &Progress) -> Vec<Current> {
     let of_lab = |lab: &Lab| {
         let stages = lab.stages.iter();
         let done = stages.filter(|stage| progress.is_done(&lab.name, stage));
@@ -155,8 +157,8 @@ fn done(workbook: &Workbook, progress: &Progress) -> Vec<Current> {
 }
 
 /// Rebuilds a lost progress from the last results.
-pub fn reached(own_folder: &Path) -> Option<Progress> {
-    let text = fs::read_to_string(own_folder.join("results.json")).ok()?;
+pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
+    let text = fs::read_to_string(state_dir.join("results.json")).ok()?;
     let results: Results = serde_json::from_str(&text).ok()?;
     let mut progress = Progress::fresh();
     progress.current = Some(StageId {
@@ -165,7 +167,11 @@ pub fn reached(own_folder: &Path) -> Option<Progress> {
     });
     for lab in &results.labs {
         // A stage with lent tasks has no points, and must not get them from here.
-        for stage in lab.stages.iter().filter(|it| it.max > Points::default()) {
+        for stage in lab
+            .stages
+            .iter()
+            .filter(|stage| stage.max > Points::default())
+        {
             progress.record(&lab.lab, stage);
             progress.take_hint(&lab.lab, stage.stage, stage.hints_used);
         }
@@ -175,24 +181,27 @@ pub fn reached(own_folder: &Path) -> Option<Progress> {
 
 fn merge(
     workbook: &Workbook,
-    old: &mut LabResult,
+    stored: &mut LabResult,
     lab: &Lab,
     fresh: &[StageResult],
     progress: &Progress,
 ) {
     for result in fresh {
-        let before = old.stages.iter().position(|one| one.stage == result.stage);
-        match before {
-            Some(at) => update(&mut old.stages[at], result),
-            None => old.stages.push(result.clone()),
+        let existing = stored
+            .stages
+            .iter()
+            .position(|other| other.stage == result.stage);
+        match existing {
+            Some(index) => merge_stage(&mut stored.stages[index], result),
+            None => stored.stages.push(result.clone()),
         }
     }
     // The page must know what the next hint costs, also in a stage that was never tested.
     for stage in &lab.stages {
         let number = stage.number();
-        let is_known = old.stages.iter().any(|one| one.stage == number);
+        let is_known = stored.stages.iter().any(|other| other.stage == number);
         if !is_known && progress.stage(&lab.name, number).hints_used > 0 {
-            old.stages.push(StageResult {
+            stored.stages.push(StageResult {
                 stage: number,
                 title: stage.title.clone(),
                 points: Points::default(),
@@ -203,34 +212,36 @@ fn merge(
             });
         }
     }
-    old.stages.retain(|one| lab.stage(one.stage).is_some());
-    old.stages.sort_by_key(|one| one.stage);
-    for stage in &mut old.stages {
-        let Some(now) = lab.stage(stage.stage) else {
+    stored
+        .stages
+        .retain(|other| lab.stage(other.stage).is_some());
+    stored.stages.sort_by_key(|other| other.stage);
+    for stage in &mut stored.stages {
+        let Some(manifest) = lab.stage(stage.stage) else {
             continue;
         };
-        let is_there = |name: &str| now.tests().iter().any(|test| test.name == name);
+        let still_exists = |name: &str| manifest.tests().iter().any(|test| test.name == name);
         stage
             .tests
-            .retain(|test| is_there(&test.name) || test.is_own());
+            .retain(|test| still_exists(&test.name) || test.is_own());
         stage.hints_used = progress.stage(&lab.name, stage.stage).hints_used;
         // Those that were earned, which the last run does not take away.
-        stage.points = standing::stage_points(workbook, progress, lab, now);
-        stage.max = now.points();
+        stage.points = standing::stage_points(workbook, progress, lab, manifest);
+        stage.max = manifest.points();
     }
-    old.points = old.stages.iter().map(|stage| stage.points).sum();
-    old.max = lab.points();
+    stored.points = stored.stages.iter().map(|stage| stage.points).sum();
+    stored.max = lab.points();
 }
 
 /// A run of one test leaves the others as they were.
-fn update(old: &mut StageResult, fresh: &StageResult) {
-    old.title.clone_from(&fresh.title);
-    old.stars.clone_from(&fresh.stars);
+fn merge_stage(stored: &mut StageResult, fresh: &StageResult) {
+    stored.title.clone_from(&fresh.title);
+    stored.stars.clone_from(&fresh.stars);
     for test in &fresh.tests {
-        let same = |other: &&mut TestResult| other.name == test.name;
-        match old.tests.iter_mut().find(same) {
-            Some(before) => *before = test.clone(),
-            None => old.tests.push(test.clone()),
+        let is_same_test = |other: &&mut TestResult| other.name == test.name;
+        match stored.tests.iter_mut().find(is_same_test) {
+            Some(existing) => *existing = test.clone(),
+            None => stored.tests.push(test.clone()),
         }
     }
 }

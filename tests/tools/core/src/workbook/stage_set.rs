@@ -26,14 +26,15 @@ impl StageSet {
     /// The stages that a copy of the lab was handed out with. A stage that was added later is among them if the copy has one of its
     /// files, or if `library`, the text of its `lib.rs`, names that module.
     pub fn handed_out(lab: &Lab, library: &str, has_file: impl Fn(&Path) -> bool) -> StageSet {
-        let is_there = |file: &Path| {
+        let is_present = |file: &Path| {
             let module = file.file_stem().unwrap_or_default().to_string_lossy();
             has_file(file) || library.contains(&format!("mod {module}"))
         };
         let stages = lab.stages.iter();
-        let had =
-            stages.filter(|it| !it.added_later || it.files.iter().map(Path::new).any(is_there));
-        StageSet(had.map(|stage| stage.number()).collect())
+        let stages = stages.filter(|stage| {
+            !stage.added_later || stage.files.iter().map(Path::new).any(is_present)
+        });
+        StageSet(stages.map(|stage| stage.number()).collect())
     }
 
     /// The stages of both sets.
@@ -80,13 +81,13 @@ impl FromStr for StageSet {
     type Err = String;
 
     fn from_str(text: &str) -> Result<StageSet, String> {
-        let wrong = || "give the stages as numbers, such as 1-3 or 1,2,5".to_string();
+        let syntax_error = || "give the stages as numbers, such as 1-3 or 1,2,5".to_string();
         // A `u8` keeps a range small.
         let number = |word: &str| {
             word.trim()
                 .parse::<u8>()
                 .map(u32::from)
-                .map_err(|_| wrong())
+                .map_err(|_| syntax_error())
         };
         let mut stages = BTreeSet::new();
         // A word processor turns the hyphen of a range into a dash.
@@ -94,7 +95,7 @@ impl FromStr for StageSet {
             let (first, last) = part.split_once('-').unwrap_or((part, part));
             let range = number(first)?..=number(last)?;
             if range.is_empty() {
-                return Err(wrong());
+                return Err(syntax_error());
             }
             stages.extend(range);
         }
@@ -103,14 +104,14 @@ impl FromStr for StageSet {
 }
 
 impl fmt::Display for StageSet {
-    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
         let numbers = Vec::from_iter(&self.0);
-        let runs = numbers.chunk_by(|one, next| **one + 1 == **next);
+        let runs = numbers.chunk_by(|previous, next| **previous + 1 == **next);
         let runs = runs.map(|run| match run {
             [first, .., last] => format!("{first}-{last}"),
             _ => run[0].to_string(),
         });
-        out.write_str(&runs.collect::<Vec<_>>().join(","))
+        f.write_str(&runs.collect::<Vec<_>>().join(","))
     }
 }
 

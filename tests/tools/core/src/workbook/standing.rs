@@ -20,47 +20,47 @@ pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: 
 /// "3 of 44 stages done · 45/1000 points", over the labs that are there, and which of the done ones do not pass now.
 pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     if !workbook.steps.is_empty() {
-        return steps_so_far(workbook, progress);
+        return short_course_summary(workbook, progress);
     }
     let stages = || {
         workbook
             .labs
             .iter()
-            .flat_map(|lab| lab.stages.iter().map(move |s| (lab, s)))
+            .flat_map(|lab| lab.stages.iter().map(move |stage| (lab, stage)))
     };
     let done = stages()
         .filter(|(lab, stage)| progress.is_done(&lab.name, stage))
         .count();
-    let reached: Points = stages()
+    let earned: Points = stages()
         .map(|(lab, stage)| stage_points(workbook, progress, lab, stage))
         .sum();
     let max: Points = workbook.labs.iter().map(Lab::points).sum();
-    let red: Vec<String> = stages()
+    let failing: Vec<String> = stages()
         .filter(|(lab, stage)| {
             progress.is_done(&lab.name, stage) && !progress.is_green(&lab.name, stage)
         })
         .map(|(lab, stage)| format!("{} {}", lab.name, stage.number()))
         .collect();
-    let red = match red.is_empty() {
+    let failing = match failing.is_empty() {
         true => String::new(),
-        false => format!(" · failing: {}", red.join(", ")),
+        false => format!(" · failing: {}", failing.join(", ")),
     };
     format!(
-        "{done} of {} stages done · {}/{max} points{red}",
+        "{done} of {} stages done · {}/{max} points{failing}",
         stages().count(),
-        reached.in_hundredths()
+        earned.in_hundredths()
     )
 }
 
 /// "short course, step 4 of 15". Away from the steps, and at the end, it counts those that are done.
-fn steps_so_far(workbook: &Workbook, progress: &Progress) -> String {
-    let (steps, all) = (short::path(workbook), workbook.steps.len());
+fn short_course_summary(workbook: &Workbook, progress: &Progress) -> String {
+    let (steps, total) = (short::path(workbook), workbook.steps.len());
     let is_done = |(lab, stage): &&(&Lab, &Stage)| progress.is_done(&lab.name, stage);
     let done = steps.iter().filter(is_done).count();
-    let here = current(workbook, progress).ok();
-    match here.and_then(|(lab, stage)| short::step(workbook, lab, stage)) {
-        Some((number, _)) if done < all => format!("short course, step {number} of {all}"),
-        _ => format!("short course, {done} of {all} steps done"),
+    let position = current(workbook, progress).ok();
+    match position.and_then(|(lab, stage)| short::step(workbook, lab, stage)) {
+        Some((number, _)) if done < total => format!("short course, step {number} of {total}"),
+        _ => format!("short course, {done} of {total} steps done"),
     }
 }
 
@@ -68,7 +68,7 @@ fn steps_so_far(workbook: &Workbook, progress: &Progress) -> String {
 pub const SHOP: &str = "capstone";
 
 /// The order of the labs before `lab.toml` stated it. A learner who began in this order, and never chose a stage, goes on in it.
-const EARLIER_ORDER: [&str; 6] = [
+const LEGACY_LAB_ORDER: [&str; 6] = [
     "hash-ring",
     "cache",
     "lock",
@@ -82,16 +82,16 @@ pub fn current<'w>(
     workbook: &'w Workbook,
     progress: &Progress,
 ) -> Result<(&'w Lab, &'w Stage), Error> {
-    let chosen = progress.current.as_ref().and_then(|place| {
-        let lab = workbook.labs.iter().find(|lab| lab.name == place.lab)?;
-        Some((lab, lab.stage(place.stage)?))
+    let chosen = progress.current.as_ref().and_then(|id| {
+        let lab = workbook.labs.iter().find(|lab| lab.name == id.lab)?;
+        Some((lab, lab.stage(id.stage)?))
     });
     let mut labs: Vec<&Lab> = workbook.labs.iter().collect();
     if !progress.in_lab_order && !progress.labs.is_empty() {
-        let place = |lab: &&Lab| EARLIER_ORDER.iter().position(|name| *name == lab.name);
-        labs.sort_by_key(|lab| place(lab).unwrap_or(usize::MAX));
+        let position = |lab: &&Lab| LEGACY_LAB_ORDER.iter().position(|name| *name == lab.name);
+        labs.sort_by_key(|lab| position(lab).unwrap_or(usize::MAX));
     }
-    let path = path(workbook, &labs);
+    let path = recommended_order(workbook, &labs);
     let all = || path.iter().copied();
     chosen
         .or_else(|| all().find(|(lab, stage)| !progress.is_done(&lab.name, stage)))
@@ -105,17 +105,19 @@ pub fn current<'w>(
 
 /// The stages of these labs in the recommended order. A stage with `before` waits for that lab, if it is one of the later labs.
 /// On the short course, they are its steps.
-fn path<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
+fn recommended_order<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
     if !workbook.steps.is_empty() {
         return short::path(workbook);
     }
-    let place = |name: &String| labs.iter().position(|lab| lab.name == *name);
-    let mut path = Vec::new();
+    let position = |name: &String| labs.iter().position(|lab| lab.name == *name);
+    let mut stages = Vec::new();
     for lab in labs {
-        path.extend(lab.stages.iter().map(|stage| (*lab, stage)));
+        stages.extend(lab.stages.iter().map(|stage| (*lab, stage)));
     }
-    path.sort_by_key(|(lab, stage)| place(&lab.name).max(stage.before.as_ref().and_then(place)));
-    path
+    stages.sort_by_key(|(lab, stage)| {
+        position(&lab.name).max(stage.before.as_ref().and_then(position))
+    });
+    stages
 }
 
 /// The first stage after this one that is not done. From the end it starts over.
@@ -131,32 +133,33 @@ pub fn following<'w>(
     lab: &Lab,
     stage: &Stage,
 ) -> Option<(&'w Lab, &'w Stage)> {
-    let all = path(workbook, &Vec::from_iter(&workbook.labs));
-    let is_open = |(lab, stage): &&(&Lab, &Stage)| !progress.is_done(&lab.name, stage);
-    let here = all
-        .iter()
-        .position(|(l, s)| l.name == lab.name && s.number() == stage.number());
-    let Some(here) = here else {
+    let stages = recommended_order(workbook, &Vec::from_iter(&workbook.labs));
+    let is_unfinished = |(lab, stage): &&(&Lab, &Stage)| !progress.is_done(&lab.name, stage);
+    let index = stages.iter().position(|(other_lab, other)| {
+        other_lab.name == lab.name && other.number() == stage.number()
+    });
+    let Some(index) = index else {
         // The stage lies beside the short course.
-        return all.iter().find(is_open).copied();
+        return stages.iter().find(is_unfinished).copied();
     };
     let ends_the_shop = lab.name == SHOP && lab.stage(stage.number() + 1).is_none();
-    let mut elsewhere = all.iter().filter(|(lab, _)| lab.name != SHOP);
-    if ends_the_shop && elsewhere.all(|stage| is_open(&stage)) {
-        return all.iter().find(is_open).copied();
+    let mut elsewhere = stages.iter().filter(|(lab, _)| lab.name != SHOP);
+    if ends_the_shop && elsewhere.all(|stage| is_unfinished(&stage)) {
+        return stages.iter().find(is_unfinished).copied();
     }
-    let end_of = |name: &String| {
-        all.iter()
-            .rposition(|(l, s)| l.name == *name && s.before.is_none())
+    let last_index_of = |name: &String| {
+        stages
+            .iter()
+            .rposition(|(other_lab, other)| other_lab.name == *name && other.before.is_none())
     };
-    let is_early = stage.before.is_some() && all[..here].last().filter(is_open).is_some();
+    let is_early = stage.before.is_some() && stages[..index].last().filter(is_unfinished).is_some();
     let return_to = match progress.is_done(&lab.name, stage) {
-        true if is_early => end_of(&lab.name),
-        true => stage.after.as_ref().and_then(end_of),
+        true if is_early => last_index_of(&lab.name),
+        true => stage.after.as_ref().and_then(last_index_of),
         false => None,
     };
-    let (passed, ahead) = all.split_at(return_to.unwrap_or(here) + 1);
-    ahead.iter().chain(passed).find(is_open).copied()
+    let (earlier, later) = stages.split_at(return_to.unwrap_or(index) + 1);
+    later.iter().chain(earlier).find(is_unfinished).copied()
 }
 
 /// The chapter of a stage.

@@ -132,7 +132,7 @@ pub mod machine {
     /// In the place of a hidden test's message.
     pub const CONCEALED: &str = "the grader's machine may be the cause";
 
-    pub(super) const SIGNS: [&str; 5] = [BUSY, KILLED, COMPILER_KILLED, COMPILER_SLOW, CONCEALED];
+    pub(super) const PHRASES: [&str; 5] = [BUSY, KILLED, COMPILER_KILLED, COMPILER_SLOW, CONCEALED];
 }
 
 impl TestResult {
@@ -156,16 +156,16 @@ impl TestResult {
     /// Whether the verdict may be the fault of the machine, and not of the code. A learner's own test that runs out of time is reported
     /// as failed, so any verdict but a pass counts.
     pub fn may_be_the_machine(&self) -> bool {
-        let blames = |sign: &&str| self.message.contains(sign);
-        self.verdict != Verdict::Passed && machine::SIGNS.iter().any(blames)
+        let is_mentioned = |phrase: &&str| self.message.contains(phrase);
+        self.verdict != Verdict::Passed && machine::PHRASES.iter().any(is_mentioned)
     }
 
     /// Whether both tests were not run for the same reason, so that the screen prints the reason once.
-    pub fn is_unrun_like(&self, other: &TestResult) -> bool {
-        self.is_unrun() && other.is_unrun() && self.message == other.message
+    pub fn skipped_for_same_reason(&self, other: &TestResult) -> bool {
+        self.did_not_run() && other.did_not_run() && self.message == other.message
     }
 
-    fn is_unrun(&self) -> bool {
+    fn did_not_run(&self) -> bool {
         self.untried || self.verdict == Verdict::NotBuilt
     }
 
@@ -256,7 +256,10 @@ impl StageResult {
     }
 
     pub fn count(&self, verdict: Verdict) -> usize {
-        self.tests.iter().filter(|t| t.verdict == verdict).count()
+        self.tests
+            .iter()
+            .filter(|test| test.verdict == verdict)
+            .count()
     }
 }
 
@@ -274,7 +277,7 @@ pub fn percent_after_hints(hints_used: u8) -> u64 {
 /// A title in the form of a test's name, so that it can be typed into a command.
 pub fn as_name(title: &str) -> String {
     let letters = title.replace('\'', "");
-    let words = letters.split(|letter: char| !letter.is_alphanumeric());
+    let words = letters.split(|c: char| !c.is_alphanumeric());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
     words.join("_").to_lowercase()
 }

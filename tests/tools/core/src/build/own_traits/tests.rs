@@ -4,8 +4,8 @@ fn sources(text: &str) -> Sources {
     Sources::from([(PathBuf::from("src/view.rs"), text.to_string())])
 }
 
-fn derived(yours: &str, reference: &str) -> Option<String> {
-    let derived = with_derives(&sources(yours), &sources(reference))?;
+fn derived(learner: &str, reference: &str) -> Option<String> {
+    let derived = with_derives(&sources(learner), &sources(reference))?;
     derived.into_values().next()
 }
 
@@ -17,30 +17,30 @@ pub struct LeaseView { pub token: u64 }
 
 #[test]
 fn an_own_comparison_gives_way_to_the_derived_one() {
-    let yours = "#[derive(Clone, Eq, Hash, Serialize)]
+    let learner = "#[derive(Clone, Eq, Hash, Serialize)]
 pub struct LeaseView { pub token: u64 }
 // impl PartialEq for LeaseView
 impl std::cmp::PartialEq for LeaseView { fn eq(&self, _: &Self) -> bool { true } }
 ";
-    let wanted = "#[derive(::core::cmp::PartialEq)] #[derive(Clone, Eq, Hash, Serialize)]
+    let expected = "#[derive(::core::cmp::PartialEq)] #[derive(Clone, Eq, Hash, Serialize)]
 pub struct LeaseView { pub token: u64 }
 // impl PartialEq for LeaseView
 #[cfg(any())] impl std::cmp::PartialEq for LeaseView { fn eq(&self, _: &Self) -> bool { true } }
 ";
-    assert_eq!(derived(yours, VIEW).as_deref(), Some(wanted));
+    assert_eq!(derived(learner, VIEW).as_deref(), Some(expected));
     assert_eq!(derived(VIEW, VIEW), None);
 }
 
 #[test]
 fn a_type_that_a_macro_names_is_one_too() {
-    let given = "macro_rules! bytes { ($name:ident) => {
+    let provided = "macro_rules! bytes { ($name:ident) => {
             #[derive(PartialEq, Ord)] pub struct $name(Arc<[u8]>);
             impl fmt::Debug for $name { }
         } }";
-    let yours = given
+    let learner = provided
         .replace("PartialEq, ", "")
         .replace("impl fmt", "impl PartialEq<$name> for $name { } impl fmt");
-    let text = derived(&yours, given).unwrap();
+    let text = derived(&learner, provided).unwrap();
     assert!(
         text.contains("#[cfg(any())] impl PartialEq<$name> for $name"),
         "{text}"
@@ -51,12 +51,12 @@ fn a_type_that_a_macro_names_is_one_too() {
 #[test]
 fn types_of_one_name_in_two_modules_are_two_types() {
     let both =
-        |text: &str| Sources::from(["src/a.rs", "src/b.rs"].map(|it| (it.into(), text.into())));
-    let yours = both("enum Op {} impl Ord for Op {}");
-    let wanted = both("#[derive(::core::cmp::Ord)] enum Op {} #[cfg(any())] impl Ord for Op {}");
+        |text: &str| Sources::from(["src/a.rs", "src/b.rs"].map(|path| (path.into(), text.into())));
+    let learner = both("enum Op {} impl Ord for Op {}");
+    let expected = both("#[derive(::core::cmp::Ord)] enum Op {} #[cfg(any())] impl Ord for Op {}");
     assert_eq!(
-        with_derives(&yours, &both("#[derive(Ord)] enum Op {}")),
-        Some(wanted)
+        with_derives(&learner, &both("#[derive(Ord)] enum Op {}")),
+        Some(expected)
     );
 }
 
@@ -80,12 +80,12 @@ fn a_comparison_is_found_under_any_name() {
         "type View = LeaseView; impl PartialEq<LeaseView> for View",
         "use LeaseView as View; impl crate::Shared\r\n\tfor\tView\nwhere\nu8: Eq",
     ] {
-        let mut yours = sources(&format!("pub struct LeaseView;\n{head} {{}}"));
-        yours.insert(
+        let mut learner = sources(&format!("pub struct LeaseView;\n{head} {{}}"));
+        learner.insert(
             "src/lib.rs".into(),
             "pub use std::cmp::PartialEq as Shared;".into(),
         );
-        let derived = with_derives(&yours, &sources(VIEW)).expect(head);
+        let derived = with_derives(&learner, &sources(VIEW)).expect(head);
         let text = &derived[Path::new("src/view.rs")];
         assert!(text.contains("#[cfg(any())] impl"), "{text}");
     }

@@ -14,11 +14,11 @@ use std::sync::mpsc;
 use std::time::Duration;
 use std::{fs, thread};
 
-/// The file is read this often. If it is the same at `STUCK` looks in a row, the handler hangs. After `MOST` looks, the test is
+/// The file is read this often. If it is the same at `POLLS_UNTIL_STUCK` looks in a row, the handler hangs. After `MAX_POLLS` looks, the test is
 /// taken to be slow in many handlers. None of this changes a verdict.
-const PAUSE: Duration = Duration::from_millis(100);
-const STUCK: usize = 20;
-const MOST: usize = 300;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const POLLS_UNTIL_STUCK: usize = 20;
+const MAX_POLLS: usize = 300;
 
 impl StageRunner<'_> {
     /// `on_op of office 1, with Take { customer: 7 }`, if a handler is the cause of this verdict.
@@ -34,29 +34,30 @@ impl StageRunner<'_> {
         ) {
             return Ok(None);
         }
-        let folder = PrivateFolder::new()?;
-        let (file, stop) = (&folder.join("handler"), &AtomicBool::new(false));
-        let (send, ended) = mpsc::channel();
+        let dir = PrivateFolder::new()?;
+        let (file, stop) = (&dir.join("handler"), &AtomicBool::new(false));
+        let (sender, rerun) = mpsc::channel();
         let last = thread::scope(|scope| {
             scope.spawn(move || {
                 let evidence = test.run(limits, stop, |command| {
                     self.set_environment(command);
                     command.env("LAB_BREADCRUMB", file);
                 });
-                send.send(evidence.map(|it| it.verdict().0))
+                sender
+                    .send(evidence.map(|evidence| evidence.verdict().0))
                     .expect("the receiver outlives this thread");
             });
             let watch = || {
                 let (mut last, mut since) = (String::new(), 0);
-                for look in (0..MOST).take_while(|_| !self.cancel.load(Ordering::Relaxed)) {
-                    let end = ended.recv_timeout(PAUSE).ok().transpose()?;
-                    let now = read(file)?;
+                for look in (0..MAX_POLLS).take_while(|_| !self.cancel.load(Ordering::Relaxed)) {
+                    let end = rerun.recv_timeout(POLL_INTERVAL).ok().transpose()?;
+                    let now = read_breadcrumb(file)?;
                     match end {
                         Some(end) => {
                             return Ok((end == verdict && end != Verdict::Timeout).then_some(now));
                         }
                         None if now != last => (last, since) = (now, look),
-                        None if look - since >= STUCK => return Ok(Some(now)),
+                        None if look - since >= POLLS_UNTIL_STUCK => return Ok(Some(now)),
                         None => {}
                     }
                 }
@@ -67,11 +68,11 @@ impl StageRunner<'_> {
             last
         })?;
         let handler = last.as_deref().and_then(|text| text.lines().next());
-        Ok(handler.filter(|it| !it.is_empty()).map(channel::short))
+        Ok(handler.filter(|line| !line.is_empty()).map(channel::short))
     }
 }
 
-fn read(file: &Path) -> Result<String, Error> {
+fn read_breadcrumb(file: &Path) -> Result<String, Error> {
     match fs::read(file) {
         Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),

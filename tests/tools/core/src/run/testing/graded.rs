@@ -9,7 +9,7 @@ use lab::error::Error;
 use std::path::Path;
 
 /// The seed key that gives the public seeds. Like every key, it leaves out the failures that were recorded on this machine.
-const PUBLIC: &str = "0";
+const PUBLIC_SEED_KEY: &str = "0";
 
 impl StageRunner<'_> {
     /// A random test that has passed with secret seeds must pass with the public ones too. So no key is lucky for a mistake that
@@ -25,7 +25,7 @@ impl StageRunner<'_> {
         let needs_public = self.settings.seed_key.is_some() && !self.settings.skips_public_seeds;
         if needs_public && is_random && result.verdict == Verdict::Passed {
             let settings = &Settings {
-                seed_key: Some(PUBLIC.into()),
+                seed_key: Some(PUBLIC_SEED_KEY.into()),
                 ..self.settings.clone()
             };
             let public = StageRunner { settings, ..*self };

@@ -18,7 +18,7 @@ pub enum Side {
 
 pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
     let compiler = lab.compiler_limits();
-    let (features, independent) = (features(lab), Module::all_of(lab));
+    let (features, independent) = (features(lab), Module::for_lab(lab));
     let lab = lab.name.as_str();
     let (suffix, folder) = match side {
         Side::Learner => ("lab", workbook.lab_folder(lab)),
@@ -42,22 +42,22 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
         settings: Vec::new(),
     };
     match &workbook.hunt {
-        Some(hunt) => of_hunt(hunt, package),
+        Some(hunt) => for_hunt(hunt, package),
         None => package,
     }
 }
 
 /// A hunt is built like the learner's code, but in a workspace of its own.
-fn of_hunt(hunt: &Hunt, code: Package) -> Package {
-    let (name, folder) = (hunt.package_name(), hunt.package_folder(&code.root));
-    let mut parts = Part::all_of(&code.root, &hunt.lab, &name, &code.folder);
+fn for_hunt(hunt: &Hunt, base: Package) -> Package {
+    let (name, folder) = (hunt.package_name(), hunt.package_folder(&base.root));
+    let mut parts = Part::all_of(&base.root, &hunt.lab, &name, &base.folder);
     parts.retain(|part| !part.is_own_tests);
     Package {
         name,
         parts,
         workspace: folder.join("Cargo.toml"),
         folder,
-        ..code
+        ..base
     }
 }
 

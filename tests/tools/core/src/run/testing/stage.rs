@@ -1,6 +1,6 @@
 //! The tests of one stage, as many at a time as there are processors.
 
-use super::{Settings, StageRunner, blank, names};
+use super::{Settings, StageRunner, blank_result, names};
 use crate::build::cargo::{self, Built};
 use crate::workbook::manifest::{Extra, Kind, Stage, Test};
 use crate::workbook::points::Points;
@@ -24,7 +24,7 @@ impl StageRunner<'_> {
             .filter(|(test, _)| self.settings.filter.takes(test))
             .partition(|(test, _)| test.extra.is_some());
         let mut tests = self.run_rows(&stage.target(), built, &rows)?;
-        let is_star = |test: &mut TestResult| stage.stars.iter().any(|it| it.name == test.name);
+        let is_star = |test: &mut TestResult| stage.stars.iter().any(|star| star.name == test.name);
         let mut stars: Vec<TestResult> = tests.extract_if(.., is_star).collect();
         // A borrowed test needs another program. Only a save that passes the stage's own tests
         // waits for it.
@@ -82,11 +82,11 @@ impl StageRunner<'_> {
         rows: &[Row<'_>],
     ) -> Result<Vec<TestResult>, Error> {
         if let Some(program) = built.program(target) {
-            return self.run_all(target, program, rows);
+            return self.run_in_parallel(target, program, rows);
         }
         let reason = built.error_of(target);
         let not_built = |(test, max): &Row<'_>| {
-            blank(
+            blank_result(
                 test,
                 max.unwrap_or_default(),
                 Verdict::NotBuilt,
@@ -97,23 +97,29 @@ impl StageRunner<'_> {
     }
 
     /// The results are in the manifest's order.
-    fn run_all(
+    fn run_in_parallel(
         &self,
         target: &str,
         program: &Path,
         rows: &[Row<'_>],
     ) -> Result<Vec<TestResult>, Error> {
         let present = names(program, &self.package.folder, self.cancel)?;
-        let run = |test: &Test, max: Points| match module_of(&present, target, test.function()) {
+        let run = |test: &Test, max: Points| match module_prefix(&present, target, test.function())
+        {
             Some(module) => self.run_graded(program, module, (test, max)),
-            None => Ok(blank(test, max, Verdict::NotBuilt, absent(&test.name))),
+            None => Ok(blank_result(
+                test,
+                max,
+                Verdict::NotBuilt,
+                missing_test_message(&test.name),
+            )),
         };
-        let (next, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
-        let take = || {
-            let index = next.fetch_add(1, Ordering::Relaxed);
+        let (next_index, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let run_next = || {
+            let index = next_index.fetch_add(1, Ordering::Relaxed);
             let (test, max) = rows.get(index)?;
-            let is_needless = self.settings.until_one_fails || max.is_none();
-            if is_needless && failed.load(Ordering::Relaxed) {
+            let skip_after_failure = self.settings.until_one_fails || max.is_none();
+            if skip_after_failure && failed.load(Ordering::Relaxed) {
                 return None;
             }
             let result = run(test, max.unwrap_or_default());
@@ -121,12 +127,12 @@ impl StageRunner<'_> {
             failed.fetch_or(max.is_some() && !has_passed, Ordering::Relaxed);
             Some((index, result))
         };
-        let (finished, results) = mpsc::channel();
+        let (sender, results) = mpsc::channel();
         let (mut done, mut announce) = (Vec::new(), self.settings.first_failure);
         let workers = thread::available_parallelism().map_or(1, usize::from);
         thread::scope(|scope| {
-            for finished in vec![finished; workers] {
-                scope.spawn(move || std::iter::from_fn(take).all(|it| finished.send(it).is_ok()));
+            for sender in vec![sender; workers] {
+                scope.spawn(move || std::iter::from_fn(run_next).all(|it| sender.send(it).is_ok()));
             }
             for (index, result) in results {
                 let (test, max) = rows[index];
@@ -147,7 +153,7 @@ impl StageRunner<'_> {
 
 /// The path in front of a test's name in its program. The stage's file is a module of the program or its root, and a long stage
 /// has a module for each subject.
-fn module_of<'n>(names: &'n BTreeSet<String>, stage: &str, test: &str) -> Option<&'n str> {
+fn module_prefix<'n>(names: &'n BTreeSet<String>, stage: &str, test: &str) -> Option<&'n str> {
     let stage = format!("{stage}::");
     let paths = names.iter().filter_map(|name| name.strip_suffix(test));
     let in_stage = paths.filter(|path| path.starts_with(&stage) && path.ends_with("::"));
@@ -155,6 +161,6 @@ fn module_of<'n>(names: &'n BTreeSet<String>, stage: &str, test: &str) -> Option
     outermost.or_else(|| names.contains(test).then_some(""))
 }
 
-fn absent(name: &str) -> String {
+fn missing_test_message(name: &str) -> String {
     format!("the stage's file has no test `{name}`: restore tests/graded, or correct lab.toml")
 }

@@ -26,27 +26,27 @@ fn skeleton() -> String {
 }
 
 /// The learner's file after task 1.1 of `reference` is lent to it.
-fn lent_from(reference: &str, yours: &str) -> String {
+fn lent_from(reference: &str, learner: &str) -> String {
     let (skeleton, reference) = (&file(&skeleton()), &file(reference));
     let originals = Originals {
         skeleton,
         reference,
     };
-    let changed = lend(&file(yours), &originals, &["1.2".into()]);
-    changed.into_values().next().unwrap_or(yours.to_string())
+    let changed = lend(&file(learner), &originals, &["1.2".into()]);
+    changed.into_values().next().unwrap_or(learner.to_string())
 }
 
 fn lent() -> String {
     lent_from(REFERENCE, &skeleton())
 }
 
-fn taken_back(yours: &str) -> Result<String, String> {
+fn taken_back(learner: &str) -> Result<String, String> {
     let (skeleton, reference) = (&file(&skeleton()), &file(REFERENCE));
     let originals = Originals {
         skeleton,
         reference,
     };
-    let taken = take_back(&file(yours), &originals)?;
+    let taken = take_back(&file(learner), &originals)?;
     Ok(taken.files.into_values().collect())
 }
 
@@ -75,14 +75,14 @@ fn a_mark_from_release_0_6_still_matches_its_code() {
 }
 
 /// The learner's file after a release has made task 1.1 their own, and lends task 1.2.
-fn with_other_steps(yours: &str) -> String {
+fn with_other_steps(learner: &str) -> String {
     let (skeleton, reference) = (&file(&skeleton()), &file(REFERENCE));
     let originals = Originals {
         skeleton,
         reference,
     };
-    let changed = lend(&file(yours), &originals, &["1.1".into()]);
-    changed.into_values().next().unwrap_or(yours.to_string())
+    let changed = lend(&file(learner), &originals, &["1.1".into()]);
+    changed.into_values().next().unwrap_or(learner.to_string())
 }
 
 #[test]
@@ -122,9 +122,9 @@ fn a_task_that_the_learner_has_begun_is_not_lent() {
 
 #[test]
 fn a_changed_line_stays_as_a_comment_and_ours_go() {
-    let yours = lent().replace("left + right;", "left.wrapping_add(right); // Why?");
+    let learner = lent().replace("left + right;", "left.wrapping_add(right); // Why?");
     let kept = "// let sum = left.wrapping_add(right); // Why?\n    todo!(\"task 1.1\")";
-    let open = taken_back(&yours).unwrap();
+    let open = taken_back(&learner).unwrap();
     assert_eq!(open, skeleton().replace("todo!(\"task 1.1\")", kept));
     assert_eq!(taken_back(&lent_from(REFERENCE, &open)).unwrap(), open);
 }
@@ -161,16 +161,16 @@ fn each_lab_gets_all_other_tasks_and_then_its_exact_skeleton_again() {
         let Some(own) = short::own_tasks(&steps, lab) else {
             continue;
         };
-        let folder = workbook.solution_folder(&lab.name);
-        let skeleton = &skeleton::derive(&folder).unwrap();
-        let reference = &skeleton::read_sources(&folder).unwrap();
+        let dir = workbook.solution_folder(&lab.name);
+        let skeleton = &skeleton::derive(&dir).unwrap();
+        let reference = &skeleton::read_sources(&dir).unwrap();
         let originals = Originals {
             skeleton,
             reference,
         };
-        let mut yours = skeleton.clone();
-        yours.extend(lend(skeleton, &originals, &own));
-        let lent = tasks(&yours);
+        let mut learner = skeleton.clone();
+        learner.extend(lend(skeleton, &originals, &own));
+        let lent = tasks(&learner);
         for task in lab.stages.iter().flat_map(|stage| &stage.tasks) {
             assert_ne!(
                 own.contains(task),
@@ -184,12 +184,12 @@ fn each_lab_gets_all_other_tasks_and_then_its_exact_skeleton_again() {
                 skeleton
             };
             let code = |sources| Vec::from_iter(bodies(sources, task).into_iter().map(lent_code));
-            assert_eq!(code(&yours), code(source), "{} {task}", lab.name);
+            assert_eq!(code(&learner), code(source), "{} {task}", lab.name);
         }
-        let taken = take_back(&yours, &originals).unwrap();
-        yours.extend(taken.files);
+        let taken = take_back(&learner, &originals).unwrap();
+        learner.extend(taken.files);
         assert!(
-            yours == *skeleton && taken.edited.is_empty(),
+            learner == *skeleton && taken.edited.is_empty(),
             "{}",
             lab.name
         );

@@ -53,16 +53,16 @@ fn upstream(root: &Path) -> Option<Hashes> {
     if is_handed_out(root) {
         return None;
     }
-    let of_remote = git::upstream_commit(root).and_then(|commit| if_ours(root, &commit));
-    if of_remote.is_some() || !root.join(LIST).is_file() {
-        return of_remote;
+    let from_remote = git::upstream_commit(root).and_then(|commit| hashes_if_ours(root, &commit));
+    if from_remote.is_some() || !root.join(LIST).is_file() {
+        return from_remote;
     }
     // An instructor has committed a list, and may have merged our later commits since.
-    if_ours(root, &git::newest_commit_without(root, LIST)?)
+    hashes_if_ours(root, &git::newest_commit_without(root, LIST)?)
 }
 
 /// The files of a commit, unless it may be the user's own: a commit of ours between two releases has no list, and untouched labs.
-fn if_ours(root: &Path, commit: &str) -> Option<Hashes> {
+fn hashes_if_ours(root: &Path, commit: &str) -> Option<Hashes> {
     let files = git::files(root, commit, archive::is_of_workbook).ok()?;
     if files.contains_key(LIST) {
         return None;
@@ -78,11 +78,12 @@ fn if_ours(root: &Path, commit: &str) -> Option<Hashes> {
 
 /// The list of a clone, with the changes that `git pull` has brought since the list was written.
 fn listed_or_pulled(root: &Path, upstream: &Hashes) -> Result<Hashes, Error> {
-    let here = super::all_hashes(root)?;
+    let current = super::all_hashes(root)?;
     let mut hashes = super::listed(root)?;
-    hashes.retain(|path, _| here.contains_key(path) || upstream.contains_key(path));
+    hashes.retain(|path, _| current.contains_key(path) || upstream.contains_key(path));
     hashes.extend(
-        here.into_iter()
+        current
+            .into_iter()
             .filter(|(path, hash)| upstream.get(path) == Some(hash)),
     );
     Ok(hashes)

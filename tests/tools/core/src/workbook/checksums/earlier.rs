@@ -21,7 +21,7 @@ pub const FILE: &str = "tests/earlier-files.txt";
 pub const SKELETONS: &str = "tests/earlier-skeletons.txt";
 
 /// The digits of a hash that the list keeps: enough to notice a change.
-const DIGITS: usize = 16;
+const HASH_DIGITS: usize = 16;
 
 /// Pairs of a path and a hash. A path can have one hash for each release.
 #[derive(Default, PartialEq, Eq)]
@@ -116,5 +116,5 @@ fn is_lab(files: &Files, name: &str) -> bool {
 }
 
 fn entry(path: &str, hash: &str) -> (String, String) {
-    (path.to_string(), hash.chars().take(DIGITS).collect())
+    (path.to_string(), hash.chars().take(HASH_DIGITS).collect())
 }

@@ -47,8 +47,8 @@ pub fn as_written(manifest: &[u8]) -> Option<String> {
 }
 
 impl fmt::Display for Version {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parts: Vec<String> = self.0.iter().map(u64::to_string).collect();
-        out.write_str(&parts.join("."))
+        f.write_str(&parts.join("."))
     }
 }

@@ -9,9 +9,9 @@ use std::fs;
 pub const FILE: &str = "book/src/SUMMARY.md";
 
 /// The part that follows from the labs.
-const LABS: &str = "# The labs\n";
+const LABS_HEADING: &str = "# The labs\n";
 /// If the contents have this part, the warm-up is listed there.
-const WARM_UP: &str = "# The warm-up\n";
+const WARM_UP_HEADING: &str = "# The warm-up\n";
 const WARM_UP_LAB: &str = "rpc";
 
 /// The table of contents with the workbook's labs.
@@ -24,10 +24,13 @@ pub fn of(workbook: &Workbook) -> Result<Generated, Error> {
 /// The table of contents with these labs. `read` returns a file of the workbook.
 pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<String, Error> {
     let old = read(FILE).unwrap_or_default().replace("\r\n", "\n");
-    let has_warm_up = old.contains(WARM_UP);
+    let has_warm_up = old.contains(WARM_UP_HEADING);
     let (mut warm_up, mut others) = (Vec::new(), Vec::new());
-    let before = old.split(WARM_UP).flat_map(|it| it.split(LABS)).next();
-    let before = before.unwrap_or_default();
+    let preface = old
+        .split(WARM_UP_HEADING)
+        .flat_map(|part| part.split(LABS_HEADING))
+        .next();
+    let preface = preface.unwrap_or_default();
     for lab in labs {
         let lines = match has_warm_up && lab.name == WARM_UP_LAB {
             true => &mut warm_up,
@@ -49,7 +52,7 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
             let (number, title, slug) = (stage.number(), &stage.title, &stage.slug);
             let link = format!("({name}/{number}-{slug}.md)");
             // A stage may stand before the labs, and mdBook refuses a page that is listed twice.
-            if !before.contains(&link) {
+            if !preface.contains(&link) {
                 lines.push(match &stage.difficulty {
                     Some(difficulty) => format!("  - [{title} ({difficulty})]{link}\n"),
                     None => format!("  - [{number}. {title}]{link}\n"),
@@ -59,12 +62,12 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
         }
         lines.push(lab.pages.iter().map(page).collect::<Result<_, _>>()?);
     }
-    let text = with_part(&old, LABS, &others).ok_or_else(|| {
+    let text = replace_part(&old, LABS_HEADING, &others).ok_or_else(|| {
         Error::Usage(format!(
             "{FILE} has no line `# The labs`: add it where the labs belong"
         ))
     })?;
-    Ok(with_part(&text, WARM_UP, &warm_up).unwrap_or(text))
+    Ok(replace_part(&text, WARM_UP_HEADING, &warm_up).unwrap_or(text))
 }
 
 /// The stages of `lab` as the book lists them. A challenge stands in the order of the lab that it follows.
@@ -78,15 +81,15 @@ pub fn stages_in_order<'l>(labs: &[Lab], lab: &'l Lab) -> Vec<&'l Stage> {
 }
 
 /// Puts `lines` between `heading` and the next heading. Returns `None` if `heading` is missing.
-fn with_part(text: &str, heading: &str, lines: &[String]) -> Option<String> {
+fn replace_part(text: &str, heading: &str, lines: &[String]) -> Option<String> {
     let (before, rest) = text.split_once(heading)?;
-    let after = rest.find("\n# ").map_or("", |at| &rest[at..]);
+    let after = rest.find("\n# ").map_or("", |offset| &rest[offset..]);
     Some(format!("{before}{heading}\n{}{after}", lines.concat()))
 }
 
 /// Removes the warm-up's heading if no page is listed under it.
 pub fn without_empty_warm_up(text: &str) -> String {
-    text.replace(&format!("{WARM_UP}\n\n# "), "# ")
+    text.replace(&format!("{WARM_UP_HEADING}\n\n# "), "# ")
 }
 
 #[cfg(test)]
@@ -97,7 +100,7 @@ mod tests {
     fn only_an_empty_warm_up_loses_its_heading() {
         let full = "# The warm-up\n\n- [Calls](rpc/README.md)\n\n# The labs\n";
         assert_eq!(without_empty_warm_up(full), full);
-        let empty = with_part(full, WARM_UP, &[]).unwrap();
-        assert_eq!(without_empty_warm_up(&empty), LABS);
+        let empty = replace_part(full, WARM_UP_HEADING, &[]).unwrap();
+        assert_eq!(without_empty_warm_up(&empty), LABS_HEADING);
     }
 }

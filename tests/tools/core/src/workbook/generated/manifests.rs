@@ -23,7 +23,7 @@ todo = \"allow\"
 ";
 
 /// The feature behind which a lab has its servers.
-const SERVER: &str = "server";
+const SERVER_FEATURE: &str = "server";
 
 /// The package `<lab>-lab`. Its paths begin at the workbook's folder.
 pub struct Package<'l> {
@@ -41,7 +41,8 @@ pub struct Package<'l> {
 impl<'l> Package<'l> {
     /// `graded` is the folder of the lab's graded tests.
     pub fn of_solution(lab: &'l Lab, graded: &Path, solution: &Table) -> Self {
-        let mut package = Package::of(lab, graded, solution, &format!("solutions/{}", lab.name));
+        let mut package =
+            Package::from_manifest(lab, graded, solution, &format!("solutions/{}", lab.name));
         for bin in &mut package.bins {
             if let Some(Value::String(name)) = bin.get_mut("name") {
                 name.push_str("-lab");
@@ -55,11 +56,11 @@ impl<'l> Package<'l> {
     }
 
     pub fn of_graded(lab: &'l Lab, graded: &Path, manifest: &Table) -> Self {
-        Package::of(lab, graded, manifest, &format!("tests/graded/{}", lab.name))
+        Package::from_manifest(lab, graded, manifest, &format!("tests/graded/{}", lab.name))
     }
 
-    fn of(lab: &'l Lab, graded: &Path, manifest: &Table, folder: &str) -> Self {
-        let from_root = |path: &str| joined(folder, path);
+    fn from_manifest(lab: &'l Lab, graded: &Path, manifest: &Table, dir: &str) -> Self {
+        let from_root = |path: &str| join_path(dir, path);
         let bins = manifest.get("bin").and_then(Value::as_array);
         let bins = bins.into_iter().flatten().filter_map(Value::as_table);
         let mut package = table(manifest, "package");
@@ -100,16 +101,16 @@ impl<'l> Package<'l> {
 # from lab.toml and solutions/{name}/Cargo.toml: edit those.
 "
         );
-        let to_here = |path: &str| relative(&format!("tests/graded/{name}"), path);
+        let relativize = |path: &str| relative_path(&format!("tests/graded/{name}"), path);
         let mut lib = self.lib.clone();
         // In this workspace, the solution's documentation has the same name.
         lib.insert("doc".into(), false.into());
-        self.write_targets(&mut text, &lib, &to_here);
+        self.write_targets(&mut text, &lib, &relativize);
         for bin in &self.bins {
-            section(&mut text, "[[bin]]", &with_paths(bin, &to_here));
+            write_section(&mut text, "[[bin]]", &with_paths(bin, &relativize));
         }
-        section(&mut text, "[features]", &self.features);
-        self.write_dependencies(&mut text, &self.dependencies, &to_here);
+        write_section(&mut text, "[features]", &self.features);
+        self.write_dependencies(&mut text, &self.dependencies, &relativize);
         text + LINTS
     }
 
@@ -121,11 +122,11 @@ impl<'l> Package<'l> {
 # `cargo lab reset {name} --manifest` restores it.
 "
         );
-        let to_here = |path: &str| relative(&format!("labs/{name}"), path);
-        self.write_targets(&mut text, &self.lib, &to_here);
+        let relativize = |path: &str| relative_path(&format!("labs/{name}"), path);
+        self.write_targets(&mut text, &self.lib, &relativize);
         let (features, dependencies) = self.without_servers();
-        section(&mut text, "[features]", &features);
-        self.write_dependencies(&mut text, &dependencies, &to_here);
+        write_section(&mut text, "[features]", &features);
+        self.write_dependencies(&mut text, &dependencies, &relativize);
         let _ = write!(
             text,
             "{LINTS}
@@ -137,7 +138,7 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
 "
         );
         let workspace = table(root, "workspace");
-        section(
+        write_section(
             &mut text,
             "[workspace.package]",
             &table(&workspace, "package"),
@@ -146,8 +147,8 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
         inherited.retain(|name, _| {
             dependencies.contains_key(name) || self.dev_dependencies.contains_key(name)
         });
-        let inherited = with_paths(&inherited, &to_here);
-        section(&mut text, "[workspace.dependencies]", &inherited);
+        let inherited = with_paths(&inherited, &relativize);
+        write_section(&mut text, "[workspace.dependencies]", &inherited);
         // The workbook's settings, so that a crate that is compiled there is not compiled again.
         for name in ["dev", "runner"] {
             let mut profile = table(&table(root, "profile"), name);
@@ -156,48 +157,48 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
             // Here `cargo test` runs a learner's code.
             let runner = table(&table(root, "profile"), "runner");
             profile.extend(runner.into_iter().filter(|(key, _)| key == "debug"));
-            section(&mut text, &format!("[profile.{name}]"), &profile);
-            section(
+            write_section(&mut text, &format!("[profile.{name}]"), &profile);
+            write_section(
                 &mut text,
                 &format!("[profile.{name}.package.\"*\"]"),
                 &others,
             );
         }
         let debugger = table(&table(root, "profile"), "debugger");
-        section(&mut text, "[profile.debugger]", &debugger);
+        write_section(&mut text, "[profile.debugger]", &debugger);
         text
     }
 
-    fn write_targets(&self, text: &mut String, lib: &Table, to_here: &dyn Fn(&str) -> String) {
+    fn write_targets(&self, text: &mut String, lib: &Table, relativize: &dyn Fn(&str) -> String) {
         let name = &self.lab.name;
         let mut package = self.package.clone();
         package.insert("name".into(), format!("{name}-lab").into());
         // A lab of the first release can still have a `src/main.rs`.
         package.insert("autobins".into(), false.into());
-        section(text, "[package]", &package);
-        section(text, "[lib]", &with_paths(lib, to_here));
+        write_section(text, "[package]", &package);
+        write_section(text, "[lib]", &with_paths(lib, relativize));
         let graded = |file: &str| format!("tests/graded/{name}/{file}");
-        let mut test = |target: &str, path: String, features: &[String]| {
+        let mut write_test = |target: &str, path: String, features: &[String]| {
             let mut test = Table::new();
             test.insert("name".into(), target.into());
-            test.insert("path".into(), to_here(&path).into());
+            test.insert("path".into(), relativize(&path).into());
             if !features.is_empty() {
                 test.insert("required-features".into(), features.to_vec().into());
             }
-            section(text, "[[test]]", &test);
+            write_section(text, "[[test]]", &test);
         };
         for stage in &self.lab.stages {
-            test(
+            write_test(
                 &stage.target(),
                 graded(&programs::root_of(stage)),
                 &stage.features,
             );
         }
         if self.has_scenes {
-            test("explore", graded("explore.rs"), &[]);
+            write_test("explore", graded("explore.rs"), &[]);
         }
         if self.has_own_tests {
-            test("mine", format!("labs/{name}/tests/mine.rs"), &[]);
+            write_test("mine", format!("labs/{name}/tests/mine.rs"), &[]);
         }
     }
 
@@ -205,29 +206,29 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
         &self,
         text: &mut String,
         normal: &Table,
-        to_here: &dyn Fn(&str) -> String,
+        relativize: &dyn Fn(&str) -> String,
     ) {
-        section(text, "[dependencies]", &with_paths(normal, to_here));
-        let dev = with_paths(&self.dev_dependencies, to_here);
-        section(text, "[dev-dependencies]", &dev);
+        write_section(text, "[dependencies]", &with_paths(normal, relativize));
+        let dev = with_paths(&self.dev_dependencies, relativize);
+        write_section(text, "[dev-dependencies]", &dev);
     }
 
     /// The features apart from `server` and those that turn it on, and the dependencies that are needed then.
     fn without_servers(&self) -> (Table, Table) {
         let mut features = self.features.clone();
-        features.remove(SERVER);
+        features.remove(SERVER_FEATURE);
         if let Some(Value::Array(default)) = features.get_mut("default") {
-            default.retain(|item| item.as_str() != Some(SERVER));
+            default.retain(|item| item.as_str() != Some(SERVER_FEATURE));
         }
-        features.retain(|_, feature| !items(feature).any(|item| item == SERVER));
-        let named = features.values().flat_map(items);
-        let named =
-            named.filter_map(|item| item.trim_start_matches("dep:").split(['/', '?']).next());
-        let named: BTreeSet<&str> = named.collect();
+        features.retain(|_, feature| !feature_items(feature).any(|item| item == SERVER_FEATURE));
+        let enabled = features.values().flat_map(feature_items);
+        let enabled =
+            enabled.filter_map(|item| item.trim_start_matches("dep:").split(['/', '?']).next());
+        let enabled: BTreeSet<&str> = enabled.collect();
         let mut dependencies = self.dependencies.clone();
         dependencies.retain(|name, dependency| {
             dependency.get("optional").and_then(Value::as_bool) != Some(true)
-                || named.contains(name)
+                || enabled.contains(name)
         });
         (features, dependencies)
     }
@@ -256,9 +257,9 @@ doc = false
     )
 }
 
-fn items(feature: &Value) -> impl Iterator<Item = &str> {
-    let items = feature.as_array().into_iter().flatten();
-    items.filter_map(Value::as_str)
+fn feature_items(feature: &Value) -> impl Iterator<Item = &str> {
+    let feature_items = feature.as_array().into_iter().flatten();
+    feature_items.filter_map(Value::as_str)
 }
 
 pub fn table(parent: &Table, name: &str) -> Table {
@@ -296,7 +297,7 @@ pub fn set(parent: &mut Table, key: &[&str], value: impl Into<Value>) {
 }
 
 /// Writes a table that is not empty, with one line for each key and `name` first.
-fn section(text: &mut String, header: &str, table: &Table) {
+fn write_section(text: &mut String, header: &str, table: &Table) {
     if table.is_empty() {
         return;
     }
@@ -323,8 +324,8 @@ pub fn with_paths(table: &Table, change: &dyn Fn(&str) -> String) -> Table {
 }
 
 /// `a/b` and `../c` are `a/c`.
-fn joined(folder: &str, path: &str) -> String {
-    let mut parts: Vec<&str> = folder.split('/').collect();
+fn join_path(dir: &str, path: &str) -> String {
+    let mut parts: Vec<&str> = dir.split('/').collect();
     for part in path.split('/') {
         match part {
             ".." if parts.last().is_some_and(|last| *last != "..") => drop(parts.pop()),
@@ -335,11 +336,11 @@ fn joined(folder: &str, path: &str) -> String {
     parts.join("/")
 }
 
-/// The way from `folder` to `path`, which both begin at the workbook's folder.
-fn relative(folder: &str, path: &str) -> String {
-    match path.strip_prefix(&format!("{folder}/")) {
+/// The way from `dir` to `path`, which both begin at the workbook's folder.
+fn relative_path(dir: &str, path: &str) -> String {
+    match path.strip_prefix(&format!("{dir}/")) {
         Some(inside) => inside.to_string(),
-        None => "../".repeat(folder.split('/').count()) + path,
+        None => "../".repeat(dir.split('/').count()) + path,
     }
 }
 

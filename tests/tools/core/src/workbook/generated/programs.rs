@@ -1,15 +1,16 @@
 //! The root files of a lab's test programs. They only declare modules.
 //!
 //! A learner has one program for each stage. So a save builds little, and a stage compiles without the tests of later stages. The
-//! reference has one program for all stages, in which the simulator and `support` are compiled once.
+//! reference has one program for all stages, in which the simulator and `support_module` are compiled once.
 
 use crate::workbook::manifest::{Lab, Stage};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-const GENERATED: &str = "//! Generated from `lab.toml` by `cargo lab check generated --write`.";
+const GENERATED_NOTICE: &str =
+    "//! Generated from `lab.toml` by `cargo lab check generated --write`.";
 
-/// The module of `support` whose items the tests know as `support::*`.
+/// The module of `support_module` whose items the tests know as `support::*`.
 const COMMON: &str = "common";
 
 /// The file below the lab's graded folder at which the stage's own program begins.
@@ -24,9 +25,12 @@ pub fn root_of(stage: &Stage) -> String {
 pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
     let modules = lab.stages.iter().filter(|stage| stage.support.is_some());
     let alone = |stage: &Stage| {
-        let about = format!("//! Stage {} as a program of its own.", stage.number());
-        let modules = stage_module(stage, false) + &support(&[stage], graded);
-        (root_of(stage), format!("{about}\n{GENERATED}\n\n{modules}"))
+        let header = format!("//! Stage {} as a program of its own.", stage.number());
+        let modules = stage_module(stage, false) + &support_module(&[stage], graded);
+        (
+            root_of(stage),
+            format!("{header}\n{GENERATED_NOTICE}\n\n{modules}"),
+        )
     };
     let mut files: Vec<_> = modules.map(alone).collect();
     if graded
@@ -36,7 +40,7 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
         .is_file()
         && !files.is_empty()
     {
-        files.push(("support.rs".into(), for_other_tests(graded)));
+        files.push(("support.rs".into(), shared_support_file(graded)));
     }
     // The scenes of a lab with modules are a program of `tests/proofs/labs`.
     let others = match files.is_empty() {
@@ -46,12 +50,14 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
     let others = others
         .iter()
         .filter(|name| graded.join(format!("{name}.rs")).is_file());
-    let others: String = others.map(|name| module(name, files.is_empty())).collect();
-    let about = "//! All stages as one program, so that the reference and its changed copies compile the simulator once.";
+    let others: String = others
+        .map(|name| declare_module(name, files.is_empty()))
+        .collect();
+    let header = "//! All stages as one program, so that the reference and its changed copies compile the simulator once.";
     let modules = together(lab.stages.iter().collect(), graded, &others);
     files.push((
         "stages.rs".into(),
-        format!("{about}\n{GENERATED}\n\n{modules}"),
+        format!("{header}\n{GENERATED_NOTICE}\n\n{modules}"),
     ));
     files
 }
@@ -67,49 +73,53 @@ pub fn together(mut stages: Vec<&Stage>, graded: &Path, others: &str) -> String 
     }
     text += others;
     text.extend(stages.iter().map(|stage| stage_module(stage, true)));
-    text + &support(&stages, graded)
+    text + &support_module(&stages, graded)
 }
 
-fn stage_module(stage: &Stage, is_among_others: bool) -> String {
-    let features = stage.features.iter().filter(|_| is_among_others);
-    let gates: String = features.map(|feature| gate(feature)).collect();
-    gates + &module(&stage.target(), stage.support.is_none())
+fn stage_module(stage: &Stage, is_combined: bool) -> String {
+    let features = stage.features.iter().filter(|_| is_combined);
+    let gates: String = features.map(|feature| feature_gate(feature)).collect();
+    gates + &declare_module(&stage.target(), stage.support.is_none())
 }
 
-fn gate(feature: &str) -> String {
+fn feature_gate(feature: &str) -> String {
     format!("#[cfg(feature = \"{feature}\")]\n")
 }
 
 /// A file that `is_program` looks for its modules beside itself, and `#[path]` keeps that so.
-fn module(name: &str, is_program: bool) -> String {
+fn declare_module(name: &str, is_program: bool) -> String {
     match is_program {
         true => format!("#[path = \"{name}.rs\"]\nmod {name};\n"),
         false => format!("mod {name};\n"),
     }
 }
 
-/// The module `support` with the parts that these stages use.
-fn support(stages: &[&Stage], graded: &Path) -> String {
+/// The module `support_module` with the parts that these stages use.
+fn support_module(stages: &[&Stage], graded: &Path) -> String {
     let names = stages
         .iter()
         .flat_map(|stage| stage.support.iter().flatten());
     let names: BTreeSet<&str> = names.map(String::as_str).collect();
     // A part that only a stage with features uses may need these features too.
     let gates = |name: &str| {
-        let uses = |stage: &&&Stage| stage.support.iter().flatten().any(|it| it == name);
+        let uses = |stage: &&&Stage| stage.support.iter().flatten().any(|used| used == name);
         match stages.iter().filter(uses).collect::<Vec<_>>()[..] {
             [only] if stages.len() > 1 => only
                 .features
                 .iter()
-                .map(|it| format!("    {}", gate(it)))
+                .map(|feature| format!("    {}", feature_gate(feature)))
                 .collect(),
             _ => String::new(),
         }
     };
-    support_of(&names, graded, gates)
+    declare_support(&names, graded, gates)
 }
 
-fn support_of(names: &BTreeSet<&str>, graded: &Path, gates: impl Fn(&str) -> String) -> String {
+fn declare_support(
+    names: &BTreeSet<&str>,
+    graded: &Path,
+    gates: impl Fn(&str) -> String,
+) -> String {
     if names.is_empty() {
         return String::new();
     }
@@ -133,10 +143,10 @@ fn support_of(names: &BTreeSet<&str>, graded: &Path, gates: impl Fn(&str) -> Str
     text + "}\n"
 }
 
-fn for_other_tests(graded: &Path) -> String {
-    let modules = support_of(&BTreeSet::from([COMMON]), graded, |_| String::new());
+fn shared_support_file(graded: &Path) -> String {
+    let modules = declare_support(&BTreeSet::from([COMMON]), graded, |_| String::new());
     format!(
-        "//! What the graded tests share, for your own tests and for hidden tests. They include this file by its path.\n{GENERATED}\n\n\
+        "//! What the graded tests share, for your own tests and for hidden tests. They include this file by its path.\n{GENERATED_NOTICE}\n\n\
          #![allow(clippy::module_inception, unused_imports)]\n{modules}\npub use support::*;\n"
     )
 }

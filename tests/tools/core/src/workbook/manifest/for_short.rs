@@ -18,9 +18,9 @@ pub struct Extra {
 }
 
 impl Lab {
-    /// Leaves out the tasks that are lent in `yours`. A stage with such a task has no points, and stays only if it is one of the `steps`.
-    pub(crate) fn leave_out(&mut self, yours: &Sources, steps: &[Step]) {
-        let lent = lending::tasks(yours);
+    /// Leaves out the tasks that are lent in `sources`. A stage with such a task has no points, and stays only if it is one of the `steps`.
+    pub(crate) fn hide_lent_tasks(&mut self, sources: &Sources, steps: &[Step]) {
+        let lent = lending::tasks(sources);
         let own = short::own_tasks(steps, self);
         let steps = Vec::from_iter(steps.iter().filter(|step| step.lab == self.name));
         for step in &steps {
@@ -29,7 +29,11 @@ impl Lab {
             let is_started = |task: &String| {
                 own.as_ref().is_some_and(|own| !own.contains(task)) && !lent.contains(task)
             };
-            if !self.after(step).flat_map(|it| &it.tasks).any(is_started) {
+            if !self
+                .stages_after(step)
+                .flat_map(|stage| &stage.tasks)
+                .any(is_started)
+            {
                 self.add_extra_tests(step);
             }
         }
@@ -38,7 +42,7 @@ impl Lab {
                 return true;
             }
             let step = steps.iter().find(|step| step.stage == stage.number());
-            step.map(|step| stage.leave_out(&lent, step, yours))
+            step.map(|step| stage.hide_lent_tasks(&lent, step, sources))
                 .is_some()
         });
         self.lent = lent;
@@ -47,7 +51,7 @@ impl Lab {
     /// Appends the tests that `step` borrows, and those that only it has, to the tests of its
     /// stage.
     pub fn add_extra_tests(&mut self, step: &Step) {
-        let Some(index) = self.stages.iter().position(|it| step.is(self, it)) else {
+        let Some(index) = self.stages.iter().position(|stage| step.is(self, stage)) else {
             return;
         };
         let own_target = || self.stages[index].target();
@@ -56,11 +60,11 @@ impl Lab {
             tests.push(Test::extra(name, own_target(), None));
         }
         for (name, borrowed) in &step.borrows {
-            let row = |stage: &&Stage| stage.tests().iter().any(|test| test.name == *name);
+            let has_test = |stage: &&Stage| stage.tests().iter().any(|test| test.name == *name);
             // A name that no later stage has is reported when it runs, like any other missing test.
             let target = self
-                .after(step)
-                .find(row)
+                .stages_after(step)
+                .find(has_test)
                 .map_or_else(own_target, Stage::target);
             tests.push(Test {
                 title: Some(borrowed.title.clone()),
@@ -71,8 +75,10 @@ impl Lab {
     }
 
     /// The stages after the one of `step`.
-    fn after(&self, step: &Step) -> impl Iterator<Item = &Stage> {
-        self.stages.iter().filter(|it| it.number() > step.stage)
+    fn stages_after(&self, step: &Step) -> impl Iterator<Item = &Stage> {
+        self.stages
+            .iter()
+            .filter(|stage| stage.number() > step.stage)
     }
 
     /// The end of a message that a stage or a task is missing. It is empty in the full course.
@@ -97,7 +103,7 @@ impl Test {
 }
 
 impl Stage {
-    fn leave_out(&mut self, lent: &BTreeSet<String>, step: &Step, yours: &Sources) {
+    fn hide_lent_tasks(&mut self, lent: &BTreeSet<String>, step: &Step, sources: &Sources) {
         self.has_lent_tasks = true;
         self.tasks.retain(|task| !lent.contains(task));
         let has_own_task = |text: &String| {
@@ -106,19 +112,23 @@ impl Stage {
         };
         let files = self.files.iter().cloned();
         self.own_files = files
-            .filter(|file| yours.get(Path::new(file)).is_some_and(has_own_task))
+            .filter(|file| sources.get(Path::new(file)).is_some_and(has_own_task))
             .collect();
         self.groundwork.clear();
         self.own_tests = false;
         *self.points.get_mut() = Points::default();
         let hints = self.hints.get_mut();
-        for (hint, own) in hints.iter_mut().zip([&step.question, &step.idea]) {
-            if let Some(own) = own {
-                hint.clone_from(own);
+        for (hint, replacement) in hints.iter_mut().zip([&step.question, &step.idea]) {
+            if let Some(replacement) = replacement {
+                hint.clone_from(replacement);
             }
         }
         // Each line of the third hint begins with its task.
-        let is_lent = |line: &&str| line.split(':').next().is_some_and(|it| lent.contains(it));
+        let is_lent = |line: &&str| {
+            line.split(':')
+                .next()
+                .is_some_and(|task| lent.contains(task))
+        };
         let own_lines = Vec::from_iter(hints[2].lines().filter(|line| !is_lent(line)));
         hints[2] = own_lines.join("\n");
     }

@@ -1,6 +1,6 @@
 use super::*;
 
-const GOOD: &str = r#"
+const VALID_LAB: &str = r#"
 lab = "toy"
 title = "Toy"
 points = 20
@@ -17,7 +17,7 @@ tests = [
 ]
 "#;
 
-fn check(text: &str) -> Result<Lab, Error> {
+fn parse_and_validate(text: &str) -> Result<Lab, Error> {
     let lab: Lab = parse(Path::new("lab.toml"), text)?;
     validate(&lab)
         .and_then(|()| validate_points(&lab))
@@ -31,17 +31,17 @@ fn check(text: &str) -> Result<Lab, Error> {
 
 #[test]
 fn own_tests_take_fifteen_percent_and_the_rest_is_shared() {
-    let lab = check(GOOD).unwrap();
+    let lab = parse_and_validate(VALID_LAB).unwrap();
     let stage = &lab.stages[0];
     assert_eq!(stage.target(), "s1_sum_up");
     assert_eq!(stage.own_points().to_string(), "3");
-    let each: Vec<String> = stage.test_points().iter().map(Points::to_string).collect();
-    assert_eq!(each, ["12.75", "4.25"]);
+    let test_points: Vec<String> = stage.test_points().iter().map(Points::to_string).collect();
+    assert_eq!(test_points, ["12.75", "4.25"]);
 }
 
 #[test]
 fn a_missing_field_is_told_with_its_line() {
-    let error = check(&GOOD.replace(", kind = \"swarm\"", "")).unwrap_err();
+    let error = parse_and_validate(&VALID_LAB.replace(", kind = \"swarm\"", "")).unwrap_err();
     assert!(
         error
             .to_string()
@@ -52,7 +52,7 @@ fn a_missing_field_is_told_with_its_line() {
 
 #[test]
 fn points_that_do_not_add_up_are_told_with_their_line() {
-    let error = check(&GOOD.replace("points = 5", "points = 6")).unwrap_err();
+    let error = parse_and_validate(&VALID_LAB.replace("points = 5", "points = 6")).unwrap_err();
     assert!(
         error
             .to_string()
@@ -63,6 +63,6 @@ fn points_that_do_not_add_up_are_told_with_their_line() {
 
 #[test]
 fn a_broken_line_is_told_with_its_number() {
-    let error = check(&GOOD.replace("slug = ", "slug ")).unwrap_err();
+    let error = parse_and_validate(&VALID_LAB.replace("slug = ", "slug ")).unwrap_err();
     assert!(error.to_string().starts_with("lab.toml:7: "), "{error}");
 }

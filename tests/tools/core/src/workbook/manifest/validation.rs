@@ -4,16 +4,16 @@ use super::{Lab, Stage};
 use crate::workbook::points::Points;
 use std::ops::Range;
 
-type ParseError = (Range<usize>, String);
+type ValidationError = (Range<usize>, String);
 
-pub(super) fn validate(lab: &Lab) -> Result<(), ParseError> {
+pub(super) fn validate(lab: &Lab) -> Result<(), ValidationError> {
     for (index, stage) in lab.stages.iter().enumerate() {
         validate_stage(stage, index as u32 + 1)?;
     }
     Ok(())
 }
 
-pub(super) fn validate_points(lab: &Lab) -> Result<(), ParseError> {
+pub(super) fn validate_points(lab: &Lab) -> Result<(), ValidationError> {
     for stage in &lab.stages {
         let weights: Points = stage.tests().iter().flat_map(|test| test.points).sum();
         let allowed = [stage.points(), stage.points() - stage.own_points()];
@@ -36,7 +36,7 @@ pub(super) fn validate_points(lab: &Lab) -> Result<(), ParseError> {
     Ok(())
 }
 
-fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ParseError> {
+fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ValidationError> {
     if stage.number() != expected {
         let message = format!(
             "found stage {} where stage {expected} should be: number them 1, 2, 3, …",
