@@ -20,6 +20,7 @@ use std::path::{Path, PathBuf};
 
 /// The folder in which each started hunt has its code.
 pub const CODE: &str = ".lab/hunts";
+
 /// The folder with all else. It lies outside of the code's folder, so that a search in the editor finds only code.
 const RUNS_DIR: &str = ".lab/hunt-runs";
 
@@ -96,11 +97,13 @@ impl Hunt {
         let Some((before, block, _)) = split_block(page) else {
             return Ok(None);
         };
+
         // With as many lines in front, an error names the line of the page.
         let lines_above = before.lines().count();
         let block: Block = manifest::parse(file, &("\n".repeat(lines_above) + block))?;
         let bug = bugs::parse_bug(file, page, lab)?;
         let last_stage = block.last_stage.unwrap_or(bug.stage);
+
         let reject = |message: &str| {
             Err(Error::Manifest {
                 file: file.to_path_buf(),
@@ -116,6 +119,7 @@ impl Hunt {
                 "a hunt's `last_stage` must be the bug's stage or a later stage of the same lab",
             );
         }
+
         Ok(Some(Hunt {
             name: block.name,
             lab: lab.name.clone(),
@@ -155,9 +159,10 @@ impl Hunt {
 
     /// Whether the learner has done each stage whose solution the hunt shows.
     pub fn is_ready(&self, lab: &Lab, progress: &Progress) -> bool {
-        let stages = lab.stages.iter();
-        let mut shown = stages.filter(|stage| stage.number() <= self.last_stage);
-        shown.all(|stage| progress.is_done(&lab.name, stage))
+        lab.stages
+            .iter()
+            .filter(|stage| stage.number() <= self.last_stage)
+            .all(|stage| progress.is_done(&lab.name, stage))
     }
 
     pub fn is_started(&self, root: &Path) -> bool {

@@ -52,8 +52,13 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
         Ok(lab) => return Ok(Named { lab, stage: None }),
         Err(error) => error,
     };
-    let labs = workbook.labs.iter().filter(|lab| matches_lab(lab, word));
-    let mut found: Vec<Named<'_>> = labs.map(|lab| Named { lab, stage: None }).collect();
+
+    let mut found: Vec<Named<'_>> = workbook
+        .labs
+        .iter()
+        .filter(|lab| matches_lab(lab, word))
+        .map(|lab| Named { lab, stage: None })
+        .collect();
     if found.is_empty() {
         found.extend(find_by_path(workbook, word)?);
     }
@@ -64,11 +69,13 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
         });
         found.extend(in_each_lab.filter(|named| named.stage.is_some()));
     }
+
     match found[..] {
         [named] => Ok(named),
         [] => Err(Error::Usage(match lab_of_hunt(workbook, word)? {
             Some(lab) => format!(
-                "`{word}` is a hunt, but this command only works on a lab, such as `{lab}`. To open the hunt, run `cargo lab hunt {word}`"
+                "`{word}` is a hunt, but this command only works on a lab, such as `{lab}`. To \
+                 open the hunt, run `cargo lab hunt {word}`"
             ),
             None => format!("{no_such_lab}{}", suggest_similar(workbook, word)),
         })),
@@ -88,6 +95,7 @@ pub fn find_for_learner<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<
     if extract_number(word).is_none() || workbook.lab(word).is_ok() {
         return find(workbook, word);
     }
+
     let (lab, _) = standing::current(workbook, &standing::load(workbook)?)?;
     let stage = Some(stage(lab, word)?);
     Ok(Named { lab, stage })
@@ -115,6 +123,7 @@ pub fn find_stage<'l>(lab: &'l Lab, word: &str) -> Option<&'l Stage> {
     if let Some(stage) = lab.find_stage(word) {
         return Some(stage);
     }
+
     let number = extract_number(word);
     let mut found = lab.stages.iter().filter(|stage| match &number {
         Some(number) => number.parse() == Ok(stage.number()) || stage.tasks.contains(number),
@@ -166,6 +175,7 @@ fn find_by_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'
     if !word.contains(['/', '.']) {
         return Ok(None);
     }
+
     let root = resolved(&workbook.root)?;
     let bases = [Path::new("."), &root, &root.join("labs")];
     for path in bases.iter().flat_map(|base| resolved(&base.join(&word))) {
@@ -174,13 +184,15 @@ fn find_by_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'
             .filter_map(|parent| path.strip_prefix(root.join(parent)).ok())
             .find_map(|relative| lab_and_file(workbook, relative));
         let Some((lab, file)) = in_lab else { continue };
+
         let stage = find_stage(lab, file);
         if stage.is_some() || ["", "src"].contains(&file) {
             return Ok(Some(Named { lab, stage }));
         }
         if path.exists() {
             return Err(Error::Usage(format!(
-                "`{word}` belongs to the lab `{0}`, but not to a single stage: use `{0}`, or a stage such as `{0} 1`",
+                "`{word}` belongs to the lab `{0}`, but not to a single stage: use `{0}`, or a \
+                 stage such as `{0} 1`",
                 lab.name
             )));
         }
@@ -198,10 +210,11 @@ fn lab_and_file<'w, 'p>(workbook: &'w Workbook, path: &'p Path) -> Option<(&'w L
 
 /// Reads a list such as `1-3,5`, in which each stage may have any of its names.
 fn parse_stage_set(lab: &Lab, text: &str) -> Result<StageSet, Error> {
-    let parts = text
+    let numbers = text
         .split([',', ';'])
-        .map(|part| resolve_to_numbers(lab, part.trim()));
-    let numbers = parts.collect::<Result<Vec<String>, Error>>()?.join(",");
+        .map(|part| resolve_to_numbers(lab, part.trim()))
+        .collect::<Result<Vec<String>, Error>>()?
+        .join(",");
     let stages: StageSet = numbers
         .parse()
         .map_err(|reason| Error::Usage(format!("--stages: {reason}")))?;
@@ -213,6 +226,7 @@ fn resolve_to_numbers(lab: &Lab, part: &str) -> Result<String, Error> {
     if !part.contains(|c: char| c.is_alphabetic() || c == '.') {
         return Ok(part.to_string());
     }
+
     let number = |word: &str| find_stage(lab, word.trim()).map(Stage::number);
     // Names have hyphens too, so each hyphen is tried as the middle of a range.
     let mut ranges = part

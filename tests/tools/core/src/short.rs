@@ -86,9 +86,10 @@ impl Step {
 /// The steps of the workbook at `root`. A handout has none.
 pub fn steps(root: &Path) -> Result<Vec<Step>, Error> {
     let file = root.join(FILE);
-    match file.is_file() {
-        true => Ok(manifest::read_toml::<Course>(&file)?.step),
-        false => Ok(Vec::new()),
+    if file.is_file() {
+        Ok(manifest::read_toml::<Course>(&file)?.step)
+    } else {
+        Ok(Vec::new())
     }
 }
 
@@ -100,8 +101,11 @@ pub fn parse(text: &str) -> Result<Vec<Step>, Error> {
 /// The tasks that the learner writes in this lab. `None` if the course lends nothing there: it
 /// leaves the lab out, takes only its first stage, whole, or the stages don't need each other.
 pub fn own_tasks(steps: &[Step], lab: &Lab) -> Option<Vec<String>> {
-    let steps = steps.iter().filter(|step| step.lab == lab.name);
-    let own: Vec<String> = steps.flat_map(|step| step.tasks.clone()).collect();
+    let own: Vec<String> = steps
+        .iter()
+        .filter(|step| step.lab == lab.name)
+        .flat_map(|step| step.tasks.clone())
+        .collect();
     let is_fully_covered = |stage: &Stage| stage.tasks == own && !stage.has_lent_tasks;
     let is_first_stage = lab.stage(1).is_some_and(is_fully_covered);
     (!own.is_empty() && !is_first_stage && !lab.independent).then_some(own)
@@ -115,10 +119,11 @@ pub fn lent(workbook: &Workbook, lab: &Lab) -> BTreeSet<String> {
 /// The workbook without the lent tasks. If it has any, the learner is on the short course, and the result has its steps.
 pub fn view(mut workbook: Workbook) -> Result<Workbook, Error> {
     let texts = |lab: &Lab| learner_sources::texts(&workbook.lab_folder(&lab.name));
-    let sources = Vec::from_iter(workbook.labs.iter().map(texts));
+    let sources: Vec<_> = workbook.labs.iter().map(texts).collect();
     if sources.iter().all(|files| lending::tasks(files).is_empty()) {
         return Ok(workbook);
     }
+
     workbook.steps = steps(&workbook.root)?;
     for (lab, files) in workbook.labs.iter_mut().zip(&sources) {
         lab.hide_lent_tasks(files, &workbook.steps);

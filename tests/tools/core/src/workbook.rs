@@ -85,11 +85,13 @@ impl Workbook {
     pub fn at(root: PathBuf) -> Result<Workbook, Error> {
         let graded = root.join("tests/graded");
         let catalogue: Catalogue = manifest::read_toml(&graded.join("catalogue.toml"))?;
+
         let mut labs = Vec::new();
         for name in manifest::lab_names(&graded)? {
             labs.push(manifest::read_lab(&graded.join(&name).join("lab.toml"))?);
         }
         manifest::sort(&mut labs);
+
         Ok(Workbook {
             root,
             catalogue,
@@ -114,7 +116,8 @@ impl Workbook {
     pub fn stage<'l>(&self, lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
         lab.find_stage(name).ok_or_else(|| {
             Error::Usage(format!(
-                "the lab `{}` has no stage `{name}`: use a number from 1 to {}, or a name from `cargo lab list`",
+                "the lab `{}` has no stage `{name}`: use a number from 1 to {}, or a name from \
+                 `cargo lab list`",
                 lab.name,
                 lab.stages.len()
             ))
@@ -123,8 +126,12 @@ impl Workbook {
 
     /// The stages whose points count: those of the handout's assignment, or else all.
     pub fn assigned(&self, lab: &Lab) -> StageSet {
-        let named = self.catalogue.assignments.current.get(&lab.name).cloned();
-        named.unwrap_or_else(|| StageSet::all(lab))
+        self.catalogue
+            .assignments
+            .current
+            .get(&lab.name)
+            .cloned()
+            .unwrap_or_else(|| StageSet::all(lab))
     }
 
     /// As [`Workbook::assigned`], but a lab's folder from an earlier release has only the stages of that release.
@@ -154,15 +161,20 @@ impl Workbook {
 
     /// Returns an error with advice if the lab's `lib.rs` is missing. Cargo's own message does not say how to restore it.
     pub fn require_lib(&self, lab: &str) -> Result<(), Error> {
-        match self.lab_folder(lab).join("src/lib.rs").is_file() {
-            true => Ok(()),
-            false if self.hunt.is_some() => Err(Error::Environment(format!(
-                "the hunt's src/lib.rs is missing: run `cargo lab reset {lab}` to restore its code"
-            ))),
-            false => Err(Error::Environment(format!(
-                "labs/{lab}/src/lib.rs is missing: run `cargo lab reset {lab}` to restore the starter code (your other files are backed up in .lab/backup)"
-            ))),
+        if self.lab_folder(lab).join("src/lib.rs").is_file() {
+            return Ok(());
         }
+        Err(Error::Environment(if self.hunt.is_some() {
+            format!(
+                "the hunt's src/lib.rs is missing: run `cargo lab reset {lab}` to restore its \
+                 code"
+            )
+        } else {
+            format!(
+                "labs/{lab}/src/lib.rs is missing: run `cargo lab reset {lab}` to restore the \
+                 starter code (your other files are backed up in .lab/backup)"
+            )
+        }))
     }
 
     pub fn solution_folder(&self, lab: &str) -> PathBuf {
@@ -184,9 +196,11 @@ impl Workbook {
 
     /// The places at which the lab has this one of the [`LAB_PROOFS`].
     pub fn proofs(&self, lab: &str, name: &str) -> Vec<PathBuf> {
-        let places = [self.proofs_folder(lab), self.graded_folder(lab)];
-        let places = places.into_iter().map(|dir| dir.join(name));
-        places.filter(|path| path.exists()).collect()
+        [self.proofs_folder(lab), self.graded_folder(lab)]
+            .into_iter()
+            .map(|dir| dir.join(name))
+            .filter(|path| path.exists())
+            .collect()
     }
 
     /// Progress, backups, traces: the learner's, never in git.

@@ -67,7 +67,9 @@ pub struct Package {
 impl Package {
     /// The name of the lab.
     pub fn lab(&self) -> &str {
-        self.name.rsplit_once('-').map_or(&self.name, |it| it.0)
+        self.name
+            .rsplit_once('-')
+            .map_or(&self.name, |(lab, _)| lab)
     }
 
     /// Tells a test program which copy it is.
@@ -140,8 +142,10 @@ impl Built {
 
     /// The compiler's whole text for the error that `reason` names. `reason` comes from [`Built::error_of`].
     pub fn rendered_error(&self, reason: &str) -> Option<&str> {
-        let mut errors = self.errors.iter();
-        let error = errors.find(|error| reason.contains(&error.describe()))?;
+        let error = self
+            .errors
+            .iter()
+            .find(|error| reason.contains(&error.describe()))?;
         Some(&error.rendered)
     }
 
@@ -167,8 +171,25 @@ impl Built {
 
     /// Each of the compiler's errors, and its place if it has one: `src/lib.rs:7:9`.
     pub fn errors(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
-        let errors = self.errors.iter();
-        errors.map(|error| (error.summary.as_str(), error.location.as_deref()))
+        self.errors
+            .iter()
+            .map(|error| (error.summary.as_str(), error.location.as_deref()))
+    }
+
+    fn cancelled() -> Built {
+        Built {
+            cancelled: true,
+            ..Built::default()
+        }
+    }
+
+    /// Prints an error that we found before starting cargo, and returns it as a failed build.
+    fn rejected(reason: String) -> Built {
+        eprintln!("error: {reason}");
+        Built {
+            errors: vec![CompileError::from_runner(reason)],
+            ..Built::default()
+        }
     }
 }
 
@@ -184,8 +205,10 @@ pub fn build_tests(
         // The reference: its files are written by who builds it.
         return build(package, targets, None, cancel);
     };
+
     with_lock(package, dir, cancel, || {
         let mut built = build(package, targets, None, cancel)?;
+
         // One program for all stages could not tell a stage that is left out from one that is to do.
         let can_skip_stages =
             !package.independent.is_empty() && !package.together && targets != [UNIT_TESTS];
@@ -198,10 +221,12 @@ pub fn build_tests(
                 build(&quiet, remaining, Some(copy), cancel)
             })?;
         }
-        let pinned = |(target, program): (&String, &PathBuf)| {
-            (target.clone(), Arc::new(PinnedProgram::new(program)))
-        };
-        built.pinned = built.programs.iter().map(pinned).collect();
+
+        built.pinned = built
+            .programs
+            .iter()
+            .map(|(target, program)| (target.clone(), Arc::new(PinnedProgram::new(program))))
+            .collect();
         Ok(built)
     })
     .map(|done| done.unwrap_or_else(|not_tried| not_tried))
@@ -222,26 +247,10 @@ pub fn with_lock<T>(
     if let Err(reason) = freshness::before(dir, &package.workspace, &package.parts)? {
         return Ok(Err(Built::rejected(reason)));
     }
+
     let built = build()?;
     freshness::after(dir, &package.parts)?;
     Ok(Ok(built))
-}
-
-impl Built {
-    fn cancelled() -> Built {
-        Built {
-            cancelled: true,
-            ..Built::default()
-        }
-    }
-
-    fn rejected(reason: String) -> Built {
-        eprintln!("error: {reason}");
-        Built {
-            errors: vec![CompileError::from_runner(reason)],
-            ..Built::default()
-        }
-    }
 }
 
 /// Runs cargo once. With `copy`, these sources are compiled in the place of the learner's.
@@ -259,14 +268,17 @@ fn build(
         command.args(["build", "--keep-going"]);
         command.args(targets.iter().flat_map(|target| ["--test", target]));
     }
+
     let color = style::errors_in_color() && !package.quiet;
-    command.args(match color {
-        true => [
+    if color {
+        command.args([
             "--color=always",
             "--message-format=json-diagnostic-rendered-ansi",
-        ],
-        false => ["--color=never", "--message-format=json"],
-    });
+        ]);
+    } else {
+        command.args(["--color=never", "--message-format=json"]);
+    }
+
     command.arg("--manifest-path").arg(&package.workspace);
     command.args(["--package", &package.name]);
     command.args(
@@ -282,11 +294,13 @@ fn build(
         command.args(["--no-default-features", "--features"]);
         command.arg(features.concat().join(","));
     }
+
     if let Some(dir) = &package.target {
         build_in(&mut command, dir);
         own_traits::substitute_sources(&mut command, package, dir, copy)?;
     }
     rustc_wrapper::install_wrapper(&mut command, Some(&package.compiler));
+
     let mut built = run(&command, package.quiet, cancel)?;
     let is_missing = |target: &String| !built.programs.contains_key(target);
     if !built.cancelled && targets.iter().any(is_missing) {
@@ -334,17 +348,20 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
     let mut child = command
         .spawn()
         .map_err(Error::file("start", Path::new("cargo")))?;
-    let (messages, stderr) = (child.stdout.take(), child.stderr.take());
+
+    let stdout = child.stdout.take();
+    let stderr = child.stderr.take();
     let (messages, stderr) = launcher::while_wanted(&mut child, cancel, || {
         thread::scope(|scope| {
             let stderr = scope.spawn(|| diagnostics::forward_stderr(stderr, quiet));
-            let messages = Messages::read(messages, quiet);
+            let messages = Messages::read(stdout, quiet);
             (messages, stderr.join().unwrap_or_default())
         })
     });
     let status = child
         .wait()
         .map_err(Error::file("wait for", Path::new("cargo")))?;
+
     // Cargo's closing words stand below what the compiler said, as cargo would have them.
     stderr.print_deferred(quiet);
     if status.code() == Some(launcher::NOT_STARTED.into()) && messages.is_empty() {
@@ -353,6 +370,7 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
             "{stderr}. Install Rust from https://rustup.rs, or run `cargo lab doctor`"
         )));
     }
+
     let mut programs = messages.programs("test");
     if let Some((_, program)) = messages.programs("lib").pop_first() {
         programs.insert(UNIT_TESTS.into(), program);

@@ -9,7 +9,7 @@ use crate::workbook::{Workbook, checksums};
 use lab::error::Error;
 use std::collections::BTreeSet;
 use std::fs;
-use toml::Table;
+use toml::{Table, Value};
 
 /// How the compiler says that it knows no crate of some name.
 const UNKNOWN_CRATE_PHRASES: [&str; 3] =
@@ -17,9 +17,10 @@ const UNKNOWN_CRATE_PHRASES: [&str; 3] =
 
 /// The compiler's text without its advice to add a crate.
 pub fn strip_advice(rendered: &str) -> String {
-    let lines = rendered.split_inclusive('\n');
-    let is_advice = |line: &&str| line.contains("if you wanted to use a crate named");
-    lines.filter(|line| !is_advice(line)).collect()
+    rendered
+        .split_inclusive('\n')
+        .filter(|line| !line.contains("if you wanted to use a crate named"))
+        .collect()
 }
 
 /// A line that names the lab's crates, if one of the errors may be about another crate.
@@ -32,19 +33,22 @@ pub fn hint(package: &Package, errors: &[CompileError]) -> Result<Option<String>
     if !errors.iter().any(is_unknown) {
         return Ok(None);
     }
+
     let lab = package.lab();
     let graded = package.root.join("tests/graded").join(lab);
     let manifest = read_table(&graded.join("Cargo.toml"))?;
-    let crates = manifest.get("dependencies").and_then(|it| it.as_table());
+    let crates = manifest.get("dependencies").and_then(Value::as_table);
     let mut names = vec!["std".to_string()];
     for (name, entry) in crates.into_iter().flatten() {
-        names.push(match entry.get("optional").and_then(|it| it.as_bool()) {
+        names.push(match entry.get("optional").and_then(Value::as_bool) {
             Some(true) => format!("{name} (only in the stages that need it)"),
             _ => name.clone(),
         });
     }
+
     Ok(Some(format!(
-        "hint: you can't add a crate to a lab, because grading doesn't use labs/{lab}/Cargo.toml. This lab can use: {}",
+        "hint: you can't add a crate to a lab, because grading doesn't use labs/{lab}/Cargo.toml. \
+         This lab can use: {}",
         names.join(", ")
     )))
 }
@@ -56,6 +60,7 @@ pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> 
     }
     let path = format!("tests/graded/{}/Cargo.toml", lab.name);
     let file = workbook.root.join(&path);
+
     // Without the reference, only the hash of the original is known.
     if !workbook.has_reference(&lab.name) {
         let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
@@ -65,19 +70,20 @@ pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> 
             format!("restore {path}. Grading uses the original, so you can't add a crate to a lab")
         }));
     }
+
     let solution = read_table(&workbook.solution_folder(&lab.name).join("Cargo.toml"))?;
     let package =
         manifests::Package::of_solution(lab, &workbook.graded_folder(&lab.name), &solution);
     let original = dependencies(&manifest::parse(&file, &package.for_grading())?);
     let current = dependencies(&read_table(&file)?);
-    let added = Vec::from_iter(
-        current
-            .difference(&original)
-            .map(|(_, name)| format!("`{name}`")),
-    );
+    let added: Vec<_> = current
+        .difference(&original)
+        .map(|(_, name)| format!("`{name}`"))
+        .collect();
     Ok((!added.is_empty()).then(|| {
         format!(
-            "remove {} from {path}. Course grading and updates both use the original, so you can't add a crate to a lab",
+            "remove {} from {path}. Course grading and updates both use the original, so you can't \
+             add a crate to a lab",
             added.join(", ")
         )
     }))
@@ -93,6 +99,7 @@ fn dependencies(manifest: &Table) -> BTreeSet<(&'static str, String)> {
                 .map(|(name, _)| (section, name)),
         );
     }
+
     let platforms = table(manifest, "target");
     for platform in platforms.keys() {
         all.extend(dependencies(&table(&platforms, platform)));

@@ -138,23 +138,24 @@ impl Messages {
         if !quiet {
             show(&rendered);
         }
+
         let plain = style::without_colors(&rendered);
         if message.level.starts_with("error") {
             let code = message.code.as_ref().map(|code| code.code.as_str());
-            let location = message.spans.iter().find(|span| span.points_at_code());
+            let span = message.spans.iter().find(|span| span.points_at_code());
             self.errors.push(CompileError {
                 summary: plain.lines().next().unwrap_or_default().to_string(),
-                location: location.map(Span::describe),
-                origin: location.map(Span::origin),
+                location: span.map(Span::describe),
+                origin: span.map(Span::origin),
                 plain: plain.clone(),
                 rendered: rendered.to_string(),
                 caused_by_code: code == Some(rustc_wrapper::LIMIT_ERROR_CODE),
             });
         }
+
         self.output.push_str(&plain);
         if self.output.len() >= MAX_OUTPUT_BYTES {
-            let rest = "error: too much compiler output to show; fix the errors above first\n";
-            show(rest);
+            show("error: too much compiler output to show; fix the errors above first\n");
         }
     }
 
@@ -164,8 +165,8 @@ impl Messages {
 
     /// The programs of a kind (`bin`, `test`), by target.
     pub fn programs(&self, kind: &str) -> BTreeMap<String, PathBuf> {
-        let programs = self.programs.iter();
-        programs
+        self.programs
+            .iter()
             .filter(|(target, _)| target.kind.iter().any(|other| other == kind))
             .map(|(target, program)| (target.name.clone(), program.clone()))
             .collect()
@@ -190,8 +191,7 @@ impl Span {
     }
 
     fn describe(&self) -> String {
-        let (line, column) = (self.line_start, self.column_start);
-        format!("{}:{line}:{column}", self.file())
+        format!("{}:{}:{}", self.file(), self.line_start, self.column_start)
     }
 }
 
@@ -219,6 +219,7 @@ pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
     let Some(pipe) = pipe else {
         return stderr;
     };
+
     let mut reader = BufReader::new(pipe);
     let mut line = Vec::new();
     while matches!(reader.read_until(b'\n', &mut line), Ok(1..)) {
@@ -281,6 +282,7 @@ pub fn check_environment(
     } else {
         fault_behind(errors, directory, limits)?
     };
+
     let Some(Fault { cause, advice }) = fault else {
         return Ok(());
     };
@@ -315,6 +317,7 @@ fn fault_behind(
         .filter(|error| error.location.is_none() && !error.caused_by_code)
         .map(|error| error.plain.as_str())
         .collect();
+
     let known = machine::fault(&text, directory);
     if known.is_some() || !text.contains(machine::LINK_FAILED) {
         return Ok(known);

@@ -38,14 +38,16 @@ pub struct Module {
 impl Module {
     /// The modules of all stages; none if the stages build on each other.
     pub fn for_lab(lab: &Lab) -> Vec<Module> {
-        let stages = lab.stages.iter().filter(|_| lab.independent);
-        let modules = stages.flat_map(|stage| {
-            stage.files.iter().map(|file| Module {
-                name: module_of(Path::new(file)),
-                target: stage.target(),
+        lab.stages
+            .iter()
+            .filter(|_| lab.independent)
+            .flat_map(|stage| {
+                stage.files.iter().map(|file| Module {
+                    name: module_of(Path::new(file)),
+                    target: stage.target(),
+                })
             })
-        });
-        modules.collect()
+            .collect()
     }
 
     /// Whether `file` is the one that the stage lists, where the learner designs the types.
@@ -74,6 +76,7 @@ pub fn build_remaining(
         causes: BTreeMap::new(),
     };
     let mut errors = combined.errors.clone();
+
     for rebuilds in 0..=MAX_REBUILDS {
         let before = copy.clone();
         for error in &errors {
@@ -89,6 +92,7 @@ pub fn build_remaining(
             }
             copy.remove_faulty_code(&before, error, cause, &mut combined);
         }
+
         let mut remaining = targets.to_vec();
         remaining.retain(|target| {
             !combined.programs.contains_key(target) && !combined.left_out.contains_key(target)
@@ -103,6 +107,7 @@ pub fn build_remaining(
             }
             break;
         }
+
         if rebuilds == 0 {
             combined.append_output(
                 "note: building the other stages without the code that doesn't compile\n",
@@ -135,7 +140,8 @@ impl PrunedSources<'_> {
     /// The file of an error, below the folder of the lab or of its graded tests, and the item there.
     fn locate(&self, error: &CompileError) -> Option<(PathBuf, Option<Range<usize>>)> {
         let (file, line) = error.origin.as_ref()?;
-        let (file, lab) = (file.replace('\\', "/"), self.package.lab());
+        let file = file.replace('\\', "/");
+        let lab = self.package.lab();
         let split_at_dir = |dir: &str| file.rsplit_once(&format!("{dir}/{lab}/"));
         let file = PathBuf::from(
             split_at_dir("labs")
@@ -150,6 +156,7 @@ impl PrunedSources<'_> {
     fn cause_of(&self, error: &CompileError) -> Option<String> {
         let (file, item) = self.locate(error)?;
         let text = self.sources.get(&file)?;
+
         // The library names all modules.
         let words = words(if file == Path::new(LIB_RS) {
             &text[item?]
@@ -175,12 +182,14 @@ impl PrunedSources<'_> {
         let Some((file, item)) = before.locate(error) else {
             return;
         };
+
         let code = item.clone().map(|item| words(&before.sources[&file][item]));
         // The error about a file that is missing, or is not UTF-8, points to its declaration.
         let declared = match code.as_deref() {
             Some([.., "mod", name, ";"]) => Some(name.to_string()),
             _ => None,
         };
+
         let is_owner = |module: &&Module| match &declared {
             Some(name) if *name == module.name => true,
             _ => module.owns(&file),
@@ -194,6 +203,7 @@ impl PrunedSources<'_> {
             owners.retain(|module| !combined.programs.contains_key(&module.target));
         }
         owners.retain(|module| !before.causes.contains_key(&module.name));
+
         let affects_all_stages = file == Path::new(LIB_RS) && declared.is_none() && cause.is_none();
         let reason = cause.unwrap_or_else(|| error.describe());
         for module in &owners {
@@ -207,6 +217,7 @@ impl PrunedSources<'_> {
                 .or_insert_with(|| reason.clone());
             self.restore_skeleton(module);
         }
+
         if let (Some(item), Some(text)) = (item, self.sources.get_mut(&file))
             && owners.is_empty()
             && !affects_all_stages
@@ -230,6 +241,7 @@ impl PrunedSources<'_> {
         let stage_files = self.skeleton.iter().filter(|(file, _)| module.owns(file));
         self.sources
             .extend(stage_files.map(|(file, text)| (file.clone(), text.clone())));
+
         let declares = |text: &String| {
             words(text)
                 .windows(2)
@@ -256,7 +268,10 @@ fn items_at(text: &str, line: usize) -> Range<usize> {
     let lines = text.split_inclusive('\n');
     let line_start: usize = lines.clone().take(line - 1).map(str::len).sum();
     let line_end: usize = lines.take(line).map(str::len).sum();
-    let (tokens, mut depth, mut item_start) = (tokens(text), 0_usize, 0);
+
+    let tokens = tokens(text);
+    let mut depth = 0_usize;
+    let mut item_start = 0;
     for (index, token) in tokens.iter().enumerate() {
         let word = &text[token.clone()];
         match word {
@@ -264,6 +279,7 @@ fn items_at(text: &str, line: usize) -> Range<usize> {
             "}" | ")" | "]" => depth = depth.saturating_sub(1),
             _ => {}
         }
+
         let next = tokens.get(index + 1);
         let semicolon_follows = next.is_some_and(|next| &text[next.clone()] == ";");
         if depth > 0 || semicolon_follows || ![";", "}"].contains(&word) {
@@ -275,6 +291,7 @@ fn items_at(text: &str, line: usize) -> Range<usize> {
             return item_start..token.end;
         }
     }
+
     match tokens.last() {
         Some(last) if last.end > item_start => item_start..text.len(),
         _ => 0..text.len(),

@@ -37,6 +37,7 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
     if output.status.success() {
         return Ok(None);
     }
+
     let diagnostics = Messages::read(Some(&output.stdout[..]), true).output;
     let errors = diagnostics + &String::from_utf8_lossy(&output.stderr);
     let fault = machine::fault(&errors, build_directory).unwrap_or_else(|| Fault {

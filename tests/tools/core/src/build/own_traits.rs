@@ -30,8 +30,11 @@ const TRAITS: [(&str, &str); 6] = [
     ("Serialize", "::serde::Serialize"),
 ];
 
-/// The environment variables for the rustc wrapper: the folder of the learner's sources, and the copy to compile instead.
-const INSTEAD: [&str; 2] = ["LAB_SOURCES", "LAB_INSTEAD"];
+/// The environment variable that tells the rustc wrapper where the learner's sources are.
+const SOURCES_VAR: &str = "LAB_SOURCES";
+
+/// The environment variable that tells it which copy to compile instead.
+const COPY_VAR: &str = "LAB_INSTEAD";
 
 /// Makes cargo compile a copy of the sources, if one is needed or `copy` is given. `dir` is the build folder.
 pub fn substitute_sources(
@@ -43,13 +46,15 @@ pub fn substitute_sources(
     let Some(lab) = package.name.strip_suffix("-lab") else {
         return Ok(());
     };
+
     // Only the given types count: the learner's own types may have any `impl`.
     // A handout has the same skeleton as the instructor's workbook, so student and grader compile the same code.
     let mut reference = match skeleton::derive(&package.root.join("solutions").join(lab)) {
         Ok(reference) => reference,
         Err(error) => {
             lab::notes::say(&format!(
-                "can't read solutions/{lab}/src, so any hand-written `PartialEq`, `Ord` or `Hash` is compiled as is, even though grading uses the derived one ({error})"
+                "can't read solutions/{lab}/src, so any hand-written `PartialEq`, `Ord` or `Hash` \
+                 is compiled as is, even though grading uses the derived one ({error})"
             ));
             Sources::new()
         }
@@ -57,36 +62,41 @@ pub fn substitute_sources(
     let mut sources = copy
         .cloned()
         .unwrap_or_else(|| learner_sources::with_unused_texts(&package.folder));
+
     // In the file of an independent stage, the skeleton's types are only examples.
     for (file, text) in &mut reference {
         if package.independent.iter().any(|module| module.is_in(file)) {
             text.clear();
         }
     }
+
     let derived = with_derives(&modules::compiled(sources.clone()), &reference);
     if derived.is_some() || copy.is_some() {
         // The other files stay, because `include_str!` may need them.
         sources.extend(derived.unwrap_or_default());
         let copy_dir = dir.join("derived").join(&package.name);
         skeleton::lay(&copy_dir, &sources)?;
+
         // With another setting, cargo keeps the programs of the copy apart from those of the learner's files.
         let setting = format!(
             "profile.{PROFILE}.package.{}.codegen-units=255",
             package.name
         );
         cargo.args(["--config", &setting]);
-        cargo.env(INSTEAD[0], package.folder.join("src"));
-        cargo.env(INSTEAD[1], copy_dir.join("src"));
+        cargo.env(SOURCES_VAR, package.folder.join("src"));
+        cargo.env(COPY_VAR, copy_dir.join("src"));
     }
     Ok(())
 }
 
 /// The compiler's arguments, with the copy in the place of the learner's sources.
-pub fn redirect_arguments(arguments: Vec<OsString>) -> Vec<OsString> {
-    let [Some(sources), Some(copy)] = INSTEAD.map(|name| std::env::var_os(name).map(PathBuf::from))
+pub fn redirect_arguments(mut arguments: Vec<OsString>) -> Vec<OsString> {
+    let [Some(sources), Some(copy)] =
+        [SOURCES_VAR, COPY_VAR].map(|name| std::env::var_os(name).map(PathBuf::from))
     else {
         return arguments;
     };
+
     let library = fs::canonicalize(sources.join("lib.rs")).ok();
     let is_library = |argument: &OsString| {
         let is_rust = Path::new(argument)
@@ -97,7 +107,7 @@ pub fn redirect_arguments(arguments: Vec<OsString>) -> Vec<OsString> {
     let Some(index) = arguments.iter().position(is_library) else {
         return arguments;
     };
-    let mut arguments = arguments;
+
     let real_path = PathBuf::from(&arguments[index]);
     arguments[index] = copy.join("lib.rs").into();
     let mut prefix = OsString::from("--remap-path-prefix=");
@@ -110,42 +120,55 @@ pub fn redirect_arguments(arguments: Vec<OsString>) -> Vec<OsString> {
 
 /// Returns `sources` with the reference's derives in the place of the learner's `impl`s, or `None` if there is no such `impl`.
 fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
-    let (wanted, mut own) = (all_types(reference), all_types(sources));
+    let provided_types = all_types(reference);
+    let mut learner_types = all_types(sources);
+    let files: Vec<File> = sources.values().map(|text| File::read(text)).collect();
+
     let mut inserts: Vec<(&PathBuf, usize, String)> = Vec::new();
-    let files = Vec::from_iter(sources.values().map(|text| File::read(text)));
     for ((path, text), file) in sources.iter().zip(&files) {
-        let resolve = |written: &str| resolve_alias(&last_segment(written), file, &files, &own);
-        for (at, name, of) in impls(path, &code_only(text), resolve) {
-            let Some((_, derive)) = TRAITS.iter().find(|(short, _)| *short == name) else {
+        let resolve =
+            |written: &str| resolve_alias(&last_segment(written), file, &files, &learner_types);
+        for (impl_start, trait_name, type_name) in impls(path, &code_only(text), resolve) {
+            let Some((_, derive)) = TRAITS.iter().find(|(name, _)| *name == trait_name) else {
                 continue;
             };
-            // Several modules may have a type of this name.
-            let lacks =
-                |index: &usize| own[*index].1.name == of && !own[*index].1.derives.contains(&name);
-            let distance = |index: &usize| {
-                (
-                    own[*index].0 != path,
-                    module_of(own[*index].0) != module_of(path),
-                )
-            };
-            let Some(index) = (0..own.len()).filter(lacks).min_by_key(distance) else {
-                continue;
-            };
-            let (place, start) = (own[index].0, own[index].1.start);
-            let is_moved = |file| !own.iter().any(|(it, here)| *it == file && here.name == of);
-            let mut given = wanted
+
+            // Several modules may have a type with this name, so take the one nearest the `impl`.
+            let nearest = learner_types
                 .iter()
-                .filter(|(file, it)| it.name == of && (*file == place || is_moved(*file)));
-            if given.any(|(_, it)| it.is_data && it.derives.contains(&name)) {
-                inserts.push((path, at, "#[cfg(any())] ".into()));
-                inserts.push((place, start, format!("#[derive({derive})] ")));
-                own[index].1.derives.push(name);
+                .enumerate()
+                .filter(|(_, (_, ty))| ty.name == type_name && !ty.derives.contains(&trait_name))
+                .min_by_key(|(_, (file, _))| (*file != path, module_of(file) != module_of(path)));
+            let Some((index, (type_path, definition))) = nearest else {
+                continue;
+            };
+
+            let was_moved_from = |old_path| {
+                !learner_types
+                    .iter()
+                    .any(|(file, ty)| *file == old_path && ty.name == type_name)
+            };
+            let must_derive = provided_types
+                .iter()
+                .filter(|(file, ty)| {
+                    ty.name == type_name && (file == type_path || was_moved_from(*file))
+                })
+                .any(|(_, ty)| ty.is_data && ty.derives.contains(&trait_name));
+            if must_derive {
+                inserts.push((path, impl_start, "#[cfg(any())] ".into()));
+                inserts.push((
+                    *type_path,
+                    definition.start,
+                    format!("#[derive({derive})] "),
+                ));
+                learner_types[index].1.derives.push(trait_name);
             }
         }
     }
     if inserts.is_empty() {
         return None;
     }
+
     // From the end, so that what is before stays where it is.
     inserts.sort_by_key(|(_, offset, _)| std::cmp::Reverse(*offset));
     let mut derived = sources.clone();
@@ -159,7 +182,9 @@ fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
 fn resolve_alias(name: &str, file: &File, files: &[File], types: &[(&PathBuf, TypeDef)]) -> String {
     let mut name = name;
     for _ in 0..paths::MAX_ALIAS_DEPTH {
-        if TRAITS.iter().any(|it| it.0 == name) || types.iter().any(|it| it.1.name == name) {
+        if TRAITS.iter().any(|(known, _)| *known == name)
+            || types.iter().any(|(_, ty)| ty.name == name)
+        {
             break;
         }
         let mut nearest_first = std::iter::once(file).chain(files);
@@ -182,10 +207,9 @@ struct TypeDef {
 }
 
 fn all_types(sources: &Sources) -> Vec<(&PathBuf, TypeDef)> {
-    let files = sources
+    sources
         .iter()
-        .map(|(path, text)| (path, types(path, &code_only(text))));
-    files
+        .map(|(path, text)| (path, types(path, &code_only(text))))
         .flat_map(|(path, types)| types.into_iter().map(move |ty| (path, ty)))
         .collect()
 }
@@ -199,6 +223,7 @@ fn types(path: &Path, code: &str) -> Vec<TypeDef> {
             if name.is_empty() {
                 continue;
             }
+
             let (start, derives) = attributes(code, offset);
             let has = |name: &str| derives.iter().any(|derive| derive == name);
             let is_data = keyword == "enum"
@@ -225,18 +250,20 @@ fn attributes(code: &str, offset: usize) -> (usize, Vec<String>) {
         let before = code[..start].trim_end();
         if let Some(rest) = before.strip_suffix("pub") {
             start = rest.len();
-        } else if let Some(open) = before
-            .ends_with(')')
-            .then(|| before.rfind("pub("))
-            .flatten()
+        } else if before.ends_with(')')
+            && let Some(open) = before.rfind("pub(")
         {
             start = open;
-        } else if let Some(open) = before.ends_with(']').then(|| before.rfind("#[")).flatten() {
+        } else if before.ends_with(']')
+            && let Some(open) = before.rfind("#[")
+        {
             let list = before[open..].strip_prefix("#[derive(");
-            let names = list
-                .into_iter()
-                .flat_map(|list| list.split([',', ')', ']']));
-            derives.extend(names.map(last_segment).filter(|name| !name.is_empty()));
+            derives.extend(
+                list.into_iter()
+                    .flat_map(|list| list.split([',', ')', ']']))
+                    .map(last_segment)
+                    .filter(|name| !name.is_empty()),
+            );
             start = open;
         } else {
             return (start, derives);
@@ -252,7 +279,10 @@ fn all_fields_public(body: &str) -> bool {
     else {
         return true;
     };
-    let (mut depth, mut at_field_start, mut all_public) = (0, true, true);
+
+    let mut depth = 0;
+    let mut at_field_start = true;
+    let mut all_public = true;
     let mut rest = body[open..].char_indices();
     while let Some((offset, c)) = rest.next() {
         match c {
@@ -293,6 +323,7 @@ fn impls(
         let Some((trait_name, type_name)) = head.split_once(" for ") else {
             continue;
         };
+
         let type_name = resolve(type_name);
         let (trait_name, other_type) = trait_name.split_once('<').unwrap_or((trait_name, "Self>"));
         let other_type = resolve(other_type.trim_end_matches(['>', ' ']));
@@ -329,9 +360,10 @@ fn last_segment(path: &str) -> String {
 }
 
 fn type_key(path: &Path, name: &str) -> String {
-    match name.starts_with('$') {
-        true => format!("{} {name}", path.display()),
-        false => name.to_string(),
+    if name.starts_with('$') {
+        format!("{} {name}", path.display())
+    } else {
+        name.to_string()
     }
 }
 

@@ -19,6 +19,7 @@ fn tidy_word(word: &str) -> String {
     if path.contains(&format!("../{}/", hunt::CODE)) {
         return path.replace("../", "");
     }
+
     let Some((package, file)) = path.split_once(GRADED_TO_LABS) else {
         return word.to_string();
     };
@@ -34,6 +35,7 @@ pub fn with_short_dbg(line: &str) -> Option<String> {
     let (position, value) = after.split_once(']')?;
     let (row, column) = position.split_once(':')?;
     let (_, name) = path.rsplit_once(['/', '\\'])?;
+
     let is_position = row.parse::<u32>().is_ok() && column.parse::<u32>().is_ok();
     is_position.then(|| format!("{prefix}[{name}.rs:{row}]{value}"))
 }
@@ -57,7 +59,8 @@ mod tests {
 
     #[test]
     fn a_learners_file_is_named_as_the_learner_knows_it() {
-        let text = "  --> tests/graded/lock/../../../labs/lock/src/lib.rs:1:2\n ::: tests/graded/lock/../../../labs/lock/src/a.rs:3\n";
+        let text = "  --> tests/graded/lock/../../../labs/lock/src/lib.rs:1:2\n ::: \
+                    tests/graded/lock/../../../labs/lock/src/a.rs:3\n";
         let tidied = "  --> labs/lock/src/lib.rs:1:2\n ::: labs/lock/src/a.rs:3\n";
         assert_eq!(tidy(text), tidied);
         assert_eq!(tidy(&text.replace('/', "\\")), tidied);

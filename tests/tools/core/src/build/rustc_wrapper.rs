@@ -26,9 +26,10 @@ const ALWAYS_FORBIDDEN: [&str; 2] = ["unsafe_code", "unsafe-code"];
 /// Makes cargo start the compiler through this program. The `limits` are for the package that cargo is asked for.
 pub fn install_wrapper(cargo: &mut Command, limits: Option<&Limits>) {
     // A runner whose file cargo has replaced is still to be had by its process.
-    let executable = std::env::current_exe().ok().filter(|path| path.is_file());
-    let executable =
-        executable.unwrap_or_else(|| PathBuf::from(format!("/proc/{}/exe", std::process::id())));
+    let executable = std::env::current_exe()
+        .ok()
+        .filter(|path| path.is_file())
+        .unwrap_or_else(|| PathBuf::from(format!("/proc/{}/exe", std::process::id())));
     let limits = serde_json::to_string(&limits).unwrap_or_default();
     cargo
         .env("RUSTC_WRAPPER", executable)
@@ -47,6 +48,7 @@ pub fn run(arguments: &[OsString]) -> u8 {
     let mut command = Command::new(compiler);
     let arguments = own_traits::redirect_arguments(without_denials(rest));
     command.args(arguments).env_remove(LIMITS_VAR);
+
     // Cargo says so of the package that was asked for: the lab's. The others are the workbook's and the registry's.
     if std::env::var_os("CARGO_PRIMARY_PACKAGE").is_none() {
         return launcher::exec_or_report(&mut command);
@@ -56,6 +58,7 @@ pub fn run(arguments: &[OsString]) -> u8 {
     let Some(limits) = limits else {
         return launcher::exec_or_report(&mut command);
     };
+
     let command = match sandbox::wrap_compiler(command) {
         Ok(command) => command,
         Err(reason) => {
@@ -70,6 +73,7 @@ pub fn run(arguments: &[OsString]) -> u8 {
         max_memory_bytes: Some(limits.memory_bytes),
         ..Guard::default()
     };
+
     match guard.run(command) {
         Ok((ended, status)) => {
             if let Some(reason) = stop_reason(sandbox::translate_end(ended.end), &limits) {
@@ -86,25 +90,31 @@ pub fn run(arguments: &[OsString]) -> u8 {
 
 /// Why the compiler was stopped, if it was.
 fn stop_reason(end: End, limits: &Limits) -> Option<String> {
-    let (seconds, memory_mib) = (limits.cpu_seconds, limits.memory_bytes >> 20);
+    let seconds = limits.cpu_seconds;
+    let memory_mib = limits.memory_bytes >> 20;
     let stopped = match end {
         End::Exited(_) | End::Cancelled => return None,
         End::WallLimit | End::CpuLimit => {
             return Some(format!(
-                "{} after {seconds} s of CPU time or waiting. Look for an infinite loop in a constant, a macro that expands forever, or a pipe where a file should be.",
+                "{} after {seconds} s of CPU time or waiting. Look for an infinite loop in a \
+                 constant, a macro that expands forever, or a pipe where a file should be.",
                 machine::COMPILER_SLOW
             ));
         }
         End::OutputLimit => {
-            let reason = "it wrote a file that's too large. Look for a very large static.";
-            return Some(format!("the compiler was stopped: {reason}"));
+            return Some(
+                "the compiler was stopped: it wrote a file that's too large. Look for a very large \
+                 static."
+                .to_string(),
+            );
         }
         End::MemoryLimit => "the compiler was stopped: it used too much memory".to_string(),
         End::Signalled(9) => machine::COMPILER_KILLED.to_string(),
         End::Signalled(signal) => format!("the compiler was stopped: signal {signal} ended it"),
     };
     Some(format!(
-        "{stopped}. Its memory limit is {memory_mib} MiB. Look for a very large static, a macro that expands forever, or very deep nesting."
+        "{stopped}. Its memory limit is {memory_mib} MiB. Look for a very large static, a macro \
+         that expands forever, or very deep nesting."
     ))
 }
 
@@ -132,9 +142,12 @@ fn without_denials(arguments: &[OsString]) -> Vec<OsString> {
             arguments.next().map(|lint| lint.to_string_lossy())
         } else {
             let flags = ["--deny=", "--forbid=", "-D", "-F"];
-            let lint = flags.iter().find_map(|flag| text.strip_prefix(flag));
-            lint.map(|lint| lint.to_string().into())
+            flags
+                .iter()
+                .find_map(|flag| text.strip_prefix(flag))
+                .map(|lint| lint.to_string().into())
         };
+
         match lint {
             None => kept.push(argument.clone()),
             Some(lint) if ALWAYS_FORBIDDEN.contains(&&*lint) => {
@@ -153,7 +166,8 @@ mod tests {
 
     #[test]
     fn warnings_stay_warnings_and_unsafe_code_an_error() {
-        let line = "--crate-name a --forbid=unsafe_code --deny=unused_mut -Wmissing_docs -D warnings -Dunused -F x -C opt-level=1 --deny y";
+        let line = "--crate-name a --forbid=unsafe_code --deny=unused_mut -Wmissing_docs -D \
+                    warnings -Dunused -F x -C opt-level=1 --deny y";
         let arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();
         let kept: Vec<String> = without_denials(&arguments)
             .iter()

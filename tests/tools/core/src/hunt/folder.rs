@@ -17,8 +17,10 @@ const STAMP_FILE: &str = "given";
 /// Writes the code unless the learner has it already, and all that its build needs. `lab` is the lab as the hunt has it.
 pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     let root = &workbook.root;
-    let (code_dir, runs_dir) = (root.join(hunt.code_folder()), hunt.runs_folder(root));
+    let code_dir = root.join(hunt.code_folder());
+    let runs_dir = hunt.runs_folder(root);
     let _lock = durable::lock(&runs_dir)?;
+
     if !code_dir.join("src").exists() {
         write_code(workbook, hunt)?;
     }
@@ -31,9 +33,11 @@ pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(),
 
 fn write_code(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
-    let (code_dir, runs_dir) = (root.join(hunt.code_folder()), hunt.runs_folder(root));
+    let code_dir = root.join(hunt.code_folder());
+    let runs_dir = hunt.runs_folder(root);
     let buggy = sources::with_bug(workbook, hunt)?;
     generated::write(&runs_dir, &stamp(&buggy))?;
+
     // The files are written in the order of their names, so their times say nothing. They appear together or not at all.
     skeleton::lay(&runs_dir, &sources::formatted(root, buggy)?)?;
     fs::create_dir_all(&code_dir).map_err(Error::file("create", &code_dir))?;
@@ -47,6 +51,7 @@ pub fn reset(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let buggy = sources::with_bug(workbook, hunt)?;
     let stamp = stamp(&buggy);
     let files = learner_sources::files(&sources::formatted(root, buggy)?);
+
     let code_dir = root.join(hunt.code_folder());
     backup::keep_and_tell(workbook, &hunt.name, &code_dir)?;
     learner_sources::put(&code_dir, &files, true)?;
@@ -71,15 +76,18 @@ fn stamp(buggy: &Sources) -> generated::Generated {
 }
 
 fn readme(hunt: &Hunt) -> String {
-    let (name, report, scope) = (&hunt.name, &hunt.report, hunt.scope());
+    let Hunt { name, report, .. } = hunt;
+    let scope = hunt.scope();
     format!(
         "# You're on call
 
 > {report}
 
-`src` is our solution to {scope}, with one bug in it. The doc comments are correct, and your fix has to keep them true.
+`src` is our solution to {scope}, with one bug in it. The doc comments are correct, and your fix \
+has to keep them true.
 Any `todo!` belongs to a later stage.
-Open this directory in your editor, and run `cargo lab hunt {name}` to test the code whenever you save.
+Open this directory in your editor, and run `cargo lab hunt {name}` to test the code whenever you \
+save.
 [Bug hunts](../../../book/src/hunts.md) explains the rest.
 "
     )
@@ -92,6 +100,7 @@ fn copy_regressions(root: &Path, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     if !file.is_file() {
         return Ok(());
     }
+
     let json_error = |error: serde_json::Error| Error::Manifest {
         file: file.clone(),
         line: error.line(),
@@ -99,12 +108,14 @@ fn copy_regressions(root: &Path, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     };
     let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
     let mut recorded: Regressions = serde_json::from_slice(&bytes).map_err(json_error)?;
+
     for entry in &mut recorded.entries {
         let mut tests = lab.stages.iter().flat_map(Stage::tests);
         if let Some(test) = tests.find(|test| test.function() == entry.test) {
             entry.test.clone_from(&test.name);
         }
     }
+
     let text = serde_json::to_string(&recorded).map_err(json_error)?;
     generated::write(&hunt.runs_folder(root), &(path, text))
 }

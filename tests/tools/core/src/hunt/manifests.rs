@@ -44,7 +44,9 @@ pub fn write(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let [(path, text), _] = generated::of_learner(workbook, workbook.lab(&hunt.lab)?)?;
     let mut lab_manifest: Table = manifest::parse(Path::new(&path), &text)?;
     set(&mut lab_manifest, &["package", "name"], hunt.package_name());
-    let (code_dir, package_dir) = (root.join(hunt.code_folder()), hunt.package_folder(root));
+
+    let code_dir = root.join(hunt.code_folder());
+    let package_dir = hunt.package_folder(root);
     write_with_header(
         &code_dir,
         "Cargo.toml",
@@ -54,6 +56,7 @@ pub fn write(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     write_with_header(&code_dir.join(ALIAS_DIR), "Cargo.toml", ALIAS_MANIFEST)?;
     generated::write(&code_dir, &(NOTE_FILE.into(), NOTE_SOURCE.into()))?;
     write_with_header(&root.join(CODE), ".cargo/config.toml", CARGO_CONFIG)?;
+
     let mut manifest = for_runner(&lab_manifest, hunt);
     fs::create_dir_all(&package_dir).map_err(Error::file("create", &package_dir))?;
     copy_lock(root, &package_dir)?;
@@ -86,6 +89,7 @@ fn write_with_header(dir: &Path, file: &str, text: &str) -> Result<(), Error> {
 
 fn for_editor(lab_manifest: &Table) -> Table {
     let mut manifest = relocate(lab_manifest, "../../../");
+
     let note = toml::toml! {
         name = "note"
         path = NOTE_FILE
@@ -94,6 +98,7 @@ fn for_editor(lab_manifest: &Table) -> Table {
     set(&mut manifest, &["test"], vec![note]);
     // Their "ok" would stand below the note.
     set(&mut manifest, &["lib", "doctest"], false);
+
     manifest.remove("dev-dependencies");
     // Cargo would warn about a workspace dependency that nothing uses.
     let used = table(&manifest, "dependencies");
@@ -107,14 +112,21 @@ fn for_editor(lab_manifest: &Table) -> Table {
 fn for_runner(lab_manifest: &Table, hunt: &Hunt) -> Table {
     const TO_ROOT: &str = "../../../../../";
     let mut manifest = relocate(lab_manifest, TO_ROOT);
+
     // A trace names a file by what follows the last `../`, and the replay page looks for it below the workbook's folder.
     let library = format!("{TO_ROOT}{}/src/lib.rs", hunt.code_folder());
     set(&mut manifest, &["lib", "path"], library);
     set(&mut manifest, &["workspace", "members"], vec!["."]);
-    let tests = lab_manifest.get("test").and_then(Value::as_array);
-    let tests = tests.into_iter().flatten().filter_map(Value::as_table);
-    let stage_tests = tests.take(hunt.last_stage as usize);
-    let stage_tests = Vec::from_iter(stage_tests.map(|test| relocate(test, TO_ROOT)));
+
+    let stage_tests: Vec<_> = lab_manifest
+        .get("test")
+        .and_then(Value::as_array)
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_table)
+        .take(hunt.last_stage as usize)
+        .map(|test| relocate(test, TO_ROOT))
+        .collect();
     set(&mut manifest, &["test"], stage_tests);
     manifest
 }

@@ -15,8 +15,10 @@ use std::process::{Command, Stdio};
 /// The code that the learner gets, before it is [`formatted`].
 pub fn with_bug(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
     let mut sources = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
-    let applied = hunt.bug.patch.apply(&mut sources);
-    applied.map_err(|reason| page_error(hunt, reason))?;
+    hunt.bug
+        .patch
+        .apply(&mut sources)
+        .map_err(|reason| page_error(hunt, reason))?;
     remove_spoilers(workbook, hunt, &sources)
 }
 
@@ -33,6 +35,7 @@ fn remove_spoilers(workbook: &Workbook, hunt: &Hunt, solution: &Sources) -> Resu
         let reason = format!("{path} also solves a later stage: raise the hunt's `last_stage`");
         return Err(page_error(hunt, reason));
     }
+
     let mut sources = later_stages::remove(solution, lab, hunt.last_stage);
     for text in rust_files(&mut sources) {
         // A patch changes the line ends of its file.
@@ -52,8 +55,9 @@ fn page_error(hunt: &Hunt, message: String) -> Error {
 
 fn rust_files(sources: &mut Sources) -> impl Iterator<Item = &mut String> {
     let is_rust = |path: &Path| path.extension().is_some_and(|extension| extension == "rs");
-    let files = sources.iter_mut();
-    files.filter_map(move |(path, text)| is_rust(path).then_some(text))
+    sources
+        .iter_mut()
+        .filter_map(move |(path, text)| is_rust(path).then_some(text))
 }
 
 /// Removes plain comments and debug assertions, because they can describe a line that the bug has changed. Doc comments stay,
@@ -71,6 +75,7 @@ pub(crate) fn without_remarks(text: &str) -> String {
                 .any(|function| (function.start..function.end).contains(&comment.start))
     });
     let mut text = remove_ranges(text, remarks);
+
     while let Some(assertion) = first_assertion(&code_only(&text)) {
         text = remove_ranges(&text, [assertion]);
     }
@@ -80,8 +85,11 @@ pub(crate) fn without_remarks(text: &str) -> String {
 /// The first statement that is a debug assertion, in `code` without comments and strings.
 fn first_assertion(code: &str) -> Option<Range<usize>> {
     let begins_statement = |offset: &usize| code[..*offset].trim_end().ends_with(['{', '}', ';']);
-    let mut starts = code.match_indices("debug_assert").map(|(offset, _)| offset);
-    let start = starts.find(begins_statement)?;
+    let start = code
+        .match_indices("debug_assert")
+        .map(|(offset, _)| offset)
+        .find(begins_statement)?;
+
     let mut depth = 0;
     let length = code[start..].find(|c| {
         depth += i32::from(c == '(') - i32::from(c == ')');
@@ -93,7 +101,8 @@ fn first_assertion(code: &str) -> Option<Range<usize>> {
 
 /// Removes each part together with the white space before it, so that no empty line marks its place.
 fn remove_ranges(text: &str, ranges: impl IntoIterator<Item = Range<usize>>) -> String {
-    let (mut kept, mut copied_to) = (String::new(), 0);
+    let mut kept = String::new();
+    let mut copied_to = 0;
     for range in ranges {
         let before = text[copied_to..range.start].trim_end_matches([' ', '\t']);
         kept += before.strip_suffix('\n').unwrap_or(before);
@@ -125,13 +134,16 @@ fn rustfmt(root: &Path, text: &str) -> io::Result<String> {
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()?;
+
     // It reads all of its input before it writes.
     let input = child.stdin.as_mut().expect("the input is a pipe");
     input.write_all(text.as_bytes())?;
+
     let output = child.wait_with_output()?;
-    match output.status.success() {
-        true => String::from_utf8(output.stdout).map_err(io::Error::other),
-        false => Err(io::Error::other(output.status.to_string())),
+    if output.status.success() {
+        String::from_utf8(output.stdout).map_err(io::Error::other)
+    } else {
+        Err(io::Error::other(output.status.to_string()))
     }
 }
 
@@ -155,8 +167,8 @@ fn grant() {
     assert!(is_sent());
 }
 "#;
-        let expected =
-            "/// Grants.\nfn grant() {\n    send(\"a // b\");\n    assert!(is_sent());\n}\n";
+        let expected = "/// Grants.\nfn grant() {\n    send(\"a // b\");\n    assert!(is_sent());\n\
+                        }\n";
         assert_eq!(without_remarks(text), expected);
     }
 }

@@ -18,10 +18,12 @@ fn strip_label(line: &str) -> String {
     let Some((indent, labeled)) = line.split_once("/// **Task ") else {
         return line.to_string();
     };
+
     let mut rest = labeled.split_once("**").map_or(labeled, |(_, rest)| rest);
     if rest.starts_with(" (") {
         rest = rest.split_once("):").map_or(rest, |(_, rest)| rest);
     }
+
     let mut contract = rest.trim_start_matches([':', ' ']).to_string();
     if let Some(first_letter) = contract.get_mut(..1) {
         first_letter.make_ascii_uppercase();
@@ -34,10 +36,12 @@ fn strip_advice(literal: &str) -> String {
     let Some(task) = find_task_number(literal) else {
         return literal.to_string();
     };
+
     let (before, after) = literal.split_at(task);
     if let (Some(before), Some((_, after))) = (before.strip_suffix(" ("), after.split_once(')')) {
         return strip_advice(&format!("{before}{after}"));
     }
+
     let clause_ends = [". ", ": ", "; "].map(|end| before.rfind(end));
     match clause_ends.into_iter().flatten().max() {
         Some(end) => format!("{}\"", &before[..end]),
@@ -49,11 +53,13 @@ fn strip_advice(literal: &str) -> String {
 /// Where "task" or "tasks" stands before a number. The literal may continue on the next line between the two.
 fn find_task_number(literal: &str) -> Option<usize> {
     let lower = literal.to_ascii_lowercase();
-    let mut starts = lower.match_indices("task").map(|(offset, _)| offset);
-    starts.find(|offset| {
-        let rest = lower[offset + "task".len()..].trim_start_matches(['s', ' ', '\\', '\n']);
-        rest.starts_with(|c: char| c.is_ascii_digit())
-    })
+    lower
+        .match_indices("task")
+        .map(|(offset, _)| offset)
+        .find(|offset| {
+            let rest = lower[offset + "task".len()..].trim_start_matches(['s', ' ', '\\', '\n']);
+            rest.starts_with(|c: char| c.is_ascii_digit())
+        })
 }
 
 #[cfg(test)]

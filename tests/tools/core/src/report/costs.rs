@@ -16,6 +16,7 @@ pub fn table(costs: &[Cost], show_stars: bool) -> String {
     let Some(first) = costs.first() else {
         return String::new();
     };
+
     let designs = first.designs.iter().map(|(name, _)| visible(name));
     let header = ["".into(), "yours".into()]
         .into_iter()
@@ -26,25 +27,33 @@ pub fn table(costs: &[Cost], show_stars: bool) -> String {
         let designs = cost.designs.iter().map(|(_, figure)| *figure);
         let figures = [cost.seen].into_iter().chain(designs).chain([cost.budget]);
         let mut row = vec![visible(&cost.name)];
-        row.extend(figures.map(|figure| format!("{figure:.*}", usize::from(figure < 100.0))));
-        row.extend((show_stars && cost.beats_all()).then(|| "★".to_string()));
+        for figure in figures {
+            let decimals = if figure < 100.0 { 1 } else { 0 };
+            row.push(format!("{figure:.decimals$}"));
+        }
+        if show_stars && cost.beats_all() {
+            row.push("★".to_string());
+        }
         rows.push(row);
     }
+
     let width = |column: usize| {
-        let cells = rows.iter().filter_map(|row| row.get(column));
-        cells.map(|cell| cell.chars().count()).max().unwrap_or(0)
+        rows.iter()
+            .filter_map(|row| row.get(column))
+            .map(|cell| cell.chars().count())
+            .max()
+            .unwrap_or(0)
     };
-    let cell = |(column, cell): (usize, &String)| match column {
+    let pad = |(column, cell): (usize, &String)| match column {
         0 => format!("{cell:<0$}", width(0)),
         _ => format!("  {cell:>0$}", width(column)),
     };
-    let line = |row: &Vec<String>| {
-        format!(
-            "      {}\n",
-            row.iter().enumerate().map(cell).collect::<String>()
-        )
-    };
-    rows.iter().map(line).collect()
+    rows.iter()
+        .map(|row| {
+            let cells: String = row.iter().enumerate().map(pad).collect();
+            format!("      {cells}\n")
+        })
+        .collect()
 }
 
 #[cfg(test)]

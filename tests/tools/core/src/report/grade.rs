@@ -51,9 +51,11 @@ impl Args {
         line.at_most(1)?;
         let stages = line.text("stages");
         if stages.is_some() && line.word(0).is_none() {
-            let advice = "--stages needs a lab, as in `cargo lab grade lock --stages 1-3`";
-            return Err(Error::Usage(advice.into()));
+            return Err(Error::Usage(
+                "--stages needs a lab, as in `cargo lab grade lock --stages 1-3`".into(),
+            ));
         }
+
         Ok(Args {
             lab: line.word(0),
             format: Format::of(line)?,
@@ -74,15 +76,19 @@ pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
         Some(path) => SeedKey::read(path)?,
         None => SeedKey::public(),
     };
+
     let labs = match named {
         Some(named) => {
-            let stages = named.stages(args.stages.as_deref())?;
-            vec![(
-                named.lab,
-                stages.unwrap_or_else(|| workbook.graded(named.lab)),
-            )]
+            let stages = named
+                .stages(args.stages.as_deref())?
+                .unwrap_or_else(|| workbook.graded(named.lab));
+            vec![(named.lab, stages)]
         }
-        None => Vec::from_iter(workbook.labs.iter().map(|lab| (lab, workbook.graded(lab)))),
+        None => workbook
+            .labs
+            .iter()
+            .map(|lab| (lab, workbook.graded(lab)))
+            .collect::<Vec<_>>(),
     };
     grade(workbook, &labs, args.format, &key)
 }
@@ -143,6 +149,7 @@ fn grade(
     for (lab, stages) in chosen {
         labs.push(grade_lab(workbook, lab, stages, format, key)?);
     }
+
     let baseline = Baseline::of(&workbook.root)?;
     let report = Report {
         version: 1,
@@ -159,6 +166,7 @@ fn grade(
         limits: Enforced::here(),
         labs,
     };
+
     match format {
         Format::Text => style::put(&text_report(&report)),
         Format::Json => {
@@ -186,11 +194,19 @@ fn grade_lab(
         ..Settings::default()
     };
     let package = testing::package(workbook, lab, Side::Learner);
-    let stages = lab.stages.iter();
-    let mut stages: Vec<&Stage> = stages.filter(|stage| chosen.has(stage.number())).collect();
+
+    let mut stages: Vec<&Stage> = lab
+        .stages
+        .iter()
+        .filter(|stage| chosen.has(stage.number()))
+        .collect();
     let lent = short::lent(workbook, lab);
     let has_lent = |stage: &mut &Stage| stage.tasks.iter().any(|task| lent.contains(task));
-    let ungraded = Vec::from_iter(stages.extract_if(.., has_lent).map(ungraded_result));
+    let ungraded: Vec<_> = stages
+        .extract_if(.., has_lent)
+        .map(ungraded_result)
+        .collect();
+
     let no_cancel = AtomicBool::new(false);
     let show = |result: &StageResult| {
         let outputs = result.tests.iter().map(screen::printed);
@@ -204,6 +220,7 @@ fn grade_lab(
         let (package, built) = build(package, &stages, &no_cancel)?;
         results = testing::run_built(&package, lab, &stages, &built, &settings, &no_cancel, show)?;
     }
+
     // Judging the learner's own tests takes minutes: Ctrl-C then takes nothing away.
     results::keep(workbook, lab, None, &results)?;
     learner_tests::grade(workbook, lab, &mut results)?;
@@ -213,6 +230,7 @@ fn grade_lab(
         result.hints_used = hints;
         result.points = result.points.percent(percent_after_hints(hints));
     }
+
     if format == Format::Text && !ungraded.is_empty() {
         let stages = style::count(ungraded.len(), "stage");
         style::put(&fit(&format!(
@@ -222,6 +240,7 @@ fn grade_lab(
     }
     results.extend(ungraded);
     results.sort_by_key(|result| result.stage);
+
     Ok(LabResult {
         lab: lab.name.clone(),
         points: results.iter().map(|stage| stage.points).sum(),
@@ -276,6 +295,7 @@ fn build(
             return Ok((together, built));
         }
     }
+
     let built = testing::build(&package, stages, no_cancel)?;
     Ok((package, built))
 }
@@ -306,12 +326,18 @@ fn text_report(report: &Report) -> String {
             ));
         }
     }
+
     let total = format!("{} of {} points", report.points, report.max);
     text.push_str(&format!("  {}\n", style::paint(style::Color::Bold, &total)));
     text.push_str(&clock_notes(report));
+
     if !report.changed.is_empty() {
-        let shown = report.changed.iter().take(MAX_CHANGES_SHOWN);
-        let shown: Vec<&str> = shown.map(String::as_str).collect();
+        let shown: Vec<&str> = report
+            .changed
+            .iter()
+            .take(MAX_CHANGES_SHOWN)
+            .map(String::as_str)
+            .collect();
         let rest = match report.changed.len() - shown.len() {
             0 => String::new(),
             more => format!(" and {more} more; `--format json` lists them all"),
@@ -329,6 +355,7 @@ fn text_report(report: &Report) -> String {
             "  can't tell whether any provided files changed: this copy has no list of them\n",
         );
     }
+
     text.push_str(&screen::limits());
     text
 }

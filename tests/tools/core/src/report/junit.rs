@@ -16,13 +16,18 @@ pub fn of_student(report: &Report, student: &str) -> String {
 
 /// The report on a student without a test run: one case gives the reason. It is an error if the instructor has to look.
 pub fn without_tests(lab: &str, student: &str, is_error: bool, reason: &str) -> String {
-    let (errors, skipped) = (u8::from(is_error), u8::from(!is_error));
+    let errors = u8::from(is_error);
+    let skipped = u8::from(!is_error);
     let element = if is_error { "error" } else { "skipped" };
-    let (lab, student, reason) = (escape(lab), escape(student), escape(reason));
+    let lab = escape(lab);
+    let student = escape(student);
+    let reason = escape(reason);
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-         <testsuites name=\"workbook\" tests=\"1\" failures=\"0\" errors=\"{errors}\" skipped=\"{skipped}\">\n  \
-         <testsuite name=\"{lab}\" tests=\"1\" failures=\"0\" errors=\"{errors}\" skipped=\"{skipped}\" time=\"0\">\n    \
+         <testsuites name=\"workbook\" tests=\"1\" failures=\"0\" errors=\"{errors}\" \
+         skipped=\"{skipped}\">\n  \
+         <testsuite name=\"{lab}\" tests=\"1\" failures=\"0\" errors=\"{errors}\" \
+         skipped=\"{skipped}\" time=\"0\">\n    \
          <testcase classname=\"{student}.{lab}\" name=\"submission\" time=\"0\">\
          <{element} message=\"{reason}\">{reason}</{element}></testcase>\n  \
          </testsuite>\n</testsuites>\n"
@@ -34,11 +39,13 @@ fn render(report: &Report, student: Option<&str>) -> String {
     let total: usize = stages().map(|stage| stage.tests.len()).sum();
     let total_with =
         |wanted: Outcome| -> usize { stages().map(|stage| count(stage, wanted)).sum() };
+
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
     // Writing to a String does not fail.
     let _ = writeln!(
         xml,
-        "<testsuites name=\"workbook\" tests=\"{total}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\">",
+        "<testsuites name=\"workbook\" tests=\"{total}\" failures=\"{}\" errors=\"{}\" \
+         skipped=\"{}\">",
         total_with(Outcome::Failure),
         total_with(Outcome::Error),
         total_with(Outcome::Skipped)
@@ -71,15 +78,19 @@ fn outcome(verdict: Verdict) -> Outcome {
 }
 
 fn count(stage: &StageResult, wanted: Outcome) -> usize {
-    let tests = stage.tests.iter();
-    tests.filter(|test| outcome(test.verdict) == wanted).count()
+    stage
+        .tests
+        .iter()
+        .filter(|test| outcome(test.verdict) == wanted)
+        .count()
 }
 
 fn write_suite(xml: &mut String, student: Option<&str>, lab: &LabResult, stage: &StageResult) {
     let seconds: f64 = stage.tests.iter().map(|test| test.seconds).sum();
     let _ = writeln!(
         xml,
-        "  <testsuite name=\"{} {}: {}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{seconds:.3}\">",
+        "  <testsuite name=\"{} {}: {}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" \
+         time=\"{seconds:.3}\">",
         escape(&lab.lab),
         stage.stage,
         escape(&stage.title),
@@ -90,9 +101,11 @@ fn write_suite(xml: &mut String, student: Option<&str>, lab: &LabResult, stage: 
     );
     let _ = writeln!(
         xml,
-        "    <properties><property name=\"points\" value=\"{}\"/><property name=\"max\" value=\"{}\"/><property name=\"hints_used\" value=\"{}\"/></properties>",
+        "    <properties><property name=\"points\" value=\"{}\"/><property name=\"max\" \
+         value=\"{}\"/><property name=\"hints_used\" value=\"{}\"/></properties>",
         stage.points, stage.max, stage.hints_used
     );
+
     for test in &stage.tests {
         write_case(xml, student, lab, stage, test);
     }
@@ -115,6 +128,7 @@ fn write_case(
         escape(&test.name),
         test.seconds
     );
+
     let element = match outcome(test.verdict) {
         Outcome::Passed => {
             xml.push_str("/>\n");
@@ -124,6 +138,7 @@ fn write_case(
         Outcome::Error => "error",
         Outcome::Skipped => "skipped",
     };
+
     let _ = write!(xml, "><{element} ");
     if element != "skipped" {
         let _ = write!(xml, "type=\"{}\" ", test.verdict.name());
@@ -134,6 +149,7 @@ fn write_case(
         escape(&test.invariant),
         escape(&test.message)
     );
+
     let replay = test.replay.as_deref().filter(|_| element != "skipped");
     match (student, replay) {
         (None, None) => xml.push_str("/>"),

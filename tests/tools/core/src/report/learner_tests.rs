@@ -39,8 +39,10 @@ pub fn names(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Vec<String> {
         return Vec::new();
     }
     let bugs = bugs::read_bugs(&workbook.graded_folder(&lab.name), lab).unwrap_or_default();
-    let assigned = bugs.iter().filter(|bug| is_asked(bug, stage));
-    assigned.map(test_name).collect()
+    bugs.iter()
+        .filter(|bug| is_asked(bug, stage))
+        .map(test_name)
+        .collect()
 }
 
 fn is_asked(bug: &Bug, stage: &Stage) -> bool {
@@ -57,6 +59,7 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
         leave_to_the_instructor(lab, results);
         return Ok(());
     }
+
     let bugs = bugs::read_bugs(&workbook.graded_folder(&lab.name), lab)?;
     let graded = || results.iter().filter_map(|result| lab.stage(result.stage));
     let is_assigned = |bug: &&Bug| graded().any(|stage| is_asked(bug, stage));
@@ -64,6 +67,7 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
     if assigned.is_empty() {
         return Ok(());
     }
+
     let scratch = Scratch::of(workbook, &lab.name)?;
     let grader = Grader::new(workbook, lab, &scratch, &assigned)?;
     for stage in lab.stages.iter().filter(|stage| stage.own_tests) {
@@ -73,8 +77,11 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
         else {
             continue;
         };
-        let stage_bugs = assigned.iter().enumerate();
-        let stage_bugs: Vec<_> = stage_bugs.filter(|(_, bug)| is_asked(bug, stage)).collect();
+        let stage_bugs: Vec<_> = assigned
+            .iter()
+            .enumerate()
+            .filter(|(_, bug)| is_asked(bug, stage))
+            .collect();
         for ((index, bug), max) in stage_bugs.iter().zip(shares(stage, stage_bugs.len())) {
             let test = grader.grade_bug(bug, 1 + index, max)?;
             result.points = result.points + test.points;
@@ -87,7 +94,8 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
 
 /// A handout has no reference, so the instructor's grading gives these points.
 fn leave_to_the_instructor(lab: &Lab, results: &mut [StageResult]) {
-    let reason = "your instructor will grade your own tests, because this handout doesn't include the reference solution";
+    let reason = "your instructor will grade your own tests, because this handout doesn't include \
+                  the reference solution";
     for result in results {
         let stage = lab.stage(result.stage).filter(|stage| stage.own_tests);
         if let Some(max) = stage.map(Stage::own_points) {
@@ -122,9 +130,11 @@ impl ProgressPrinter {
         let number = self.done.get() + 1;
         self.done.set(number);
         let start = Instant::now();
+
         // Standard output is the report's.
         let label = format!("  {number} of {}  your tests on {subject} … ", self.total);
         eprint!("{}", style::paint_error(style::Color::Dim, &label));
+
         let outcome = work();
         let summary = match &outcome {
             Ok(Outcome::AllPass { tests: 1 }) if number == 1 => "1 test passes".to_string(),
@@ -176,28 +186,30 @@ impl<'a> Grader<'a> {
             total: 1 + assigned.len(),
             done: Cell::new(0),
         };
+
         let test_file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
         let mut copies = None;
-        let reference = match test_file.is_file() {
-            true => {
-                let subject = match scratch.is_new() {
-                    true => "our solution (compiling the simulator first)",
-                    false => "our solution",
-                };
-                progress.step(subject, || {
-                    let patched = assigned.iter().map(|bug| scratch.patched(&bug.patch));
-                    let sources = once(Ok(scratch.reference().clone())).chain(patched);
-                    let prepared = Copies::new(scratch, sources, Box::new(build))?;
-                    let outcome = run(prepared.program(0)?, false);
-                    copies = Some(prepared);
-                    outcome
-                })?
-            }
-            false => Outcome::NotBuilt(format!(
+        let reference = if test_file.is_file() {
+            let subject = if scratch.is_new() {
+                "our solution (compiling the simulator first)"
+            } else {
+                "our solution"
+            };
+            progress.step(subject, || {
+                let patched = assigned.iter().map(|bug| scratch.patched(&bug.patch));
+                let sources = once(Ok(scratch.reference().clone())).chain(patched);
+                let prepared = Copies::new(scratch, sources, Box::new(build))?;
+                let outcome = run(prepared.program(0)?, false);
+                copies = Some(prepared);
+                outcome
+            })?
+        } else {
+            Outcome::NotBuilt(format!(
                 "labs/{}/tests/mine.rs doesn't exist: create it and put your tests there",
                 lab.name
-            )),
+            ))
         };
+
         Ok(Grader {
             copies,
             reference,
@@ -211,7 +223,8 @@ impl<'a> Grader<'a> {
             Outcome::Flaky { test, failure } => (
                 Verdict::Failed,
                 format!(
-                    "your test `{test}` sometimes passes and sometimes fails on our solution. It must always give the same result for the same code. It failed with: {}",
+                    "your test `{test}` sometimes passes and sometimes fails on our solution. It \
+                     must always give the same result for the same code. It failed with: {}",
                     failure.message
                 ),
             ),
@@ -228,6 +241,7 @@ impl<'a> Grader<'a> {
             ),
             Outcome::AllPass { .. } => self.try_bug(bug, copy)?,
         };
+
         let mut result = TestResult::blank(&test_name(bug), &bug.invariant, max, verdict, message);
         if verdict == Verdict::Passed {
             result.points = max;
@@ -246,6 +260,7 @@ impl<'a> Grader<'a> {
         let outcome = self
             .progress
             .step(&bug.id, || run(copies.program(copy)?, true))?;
+
         Ok(match outcome {
             Outcome::AllPass { .. } => (
                 Verdict::Failed,
@@ -260,7 +275,8 @@ impl<'a> Grader<'a> {
             Outcome::Flaky { test, .. } => (
                 Verdict::Failed,
                 format!(
-                    "your test `{test}` only catches this bug in some runs, but it has to catch it every time"
+                    "your test `{test}` only catches this bug in some runs, but it has to catch it \
+                     every time"
                 ),
             ),
             Outcome::NotBuilt(reason) => (Verdict::NotBuilt, reason),
@@ -280,6 +296,7 @@ fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outco
     let Some(program) = built.programs.get("mine") else {
         return Ok(Outcome::NotBuilt(built.first_error()));
     };
+
     let names = testing::names(program, &package.folder, &NO_CANCEL)?;
     let mut flaky = None;
     for test in &names {
@@ -303,7 +320,8 @@ fn repeat(
     has_bug: bool,
     run_one: impl Fn() -> Result<Option<(Verdict, Failure)>, Error>,
 ) -> Result<Outcome, Error> {
-    let (mut passed, mut first_failure) = (false, None);
+    let mut passed = false;
+    let mut first_failure = None;
     for _ in 0..RUNS_PER_TEST {
         match run_one()? {
             None if has_bug && first_failure.is_none() => break,
@@ -318,6 +336,7 @@ fn repeat(
             break;
         }
     }
+
     let test = test.to_string();
     Ok(match first_failure {
         None => Outcome::AllPass { tests: 1 },
@@ -344,6 +363,7 @@ fn run_one(
         package.set_copy(command)
     })?;
     let (verdict, message) = evidence.own_verdict();
+
     let root = lab::portable::slashed(&package.root);
     let relative_to_root = |location: &str| {
         location
@@ -355,6 +375,7 @@ fn run_one(
         message,
         location: evidence.place().map(relative_to_root),
     };
+
     // A search that gives up has found nothing.
     let is_inconclusive = has_bug && verdict == Verdict::Unknown;
     Ok((verdict != Verdict::Passed && !is_inconclusive).then_some((verdict, failure)))
@@ -369,6 +390,7 @@ pub fn command(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
             lab.name
         )));
     }
+
     let mut results: Vec<StageResult> = stages
         .iter()
         .map(|stage| StageResult {
@@ -383,6 +405,7 @@ pub fn command(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         .collect();
     grade(workbook, lab, &mut results)?;
     results::keep(workbook, lab, None, &results)?;
+
     for result in &results {
         style::put(&screen::stage(&lab.name, result));
     }

@@ -23,8 +23,11 @@ pub fn cut(line: &str, width: usize) -> String {
     if plain.chars().count() <= width {
         return line;
     }
-    let kept = plain.chars().take(width.saturating_sub(1));
-    kept.chain(['…']).collect()
+    plain
+        .chars()
+        .take(width.saturating_sub(1))
+        .chain(['…'])
+        .collect()
 }
 
 /// Prints prose.

@@ -10,9 +10,9 @@ use lab::wrap::{self, indented};
 /// Lines of a failed test's output that are shown.
 const MAX_OUTPUT_LINES: usize = 200;
 
-/// The most printed lines that are shown for each test that did not fail, and for all such tests of a stage. More would push the
-/// verdicts off the screen.
-const OTHER_LINES: (usize, usize) = (10, 40);
+/// How much output we show for a test that didn't fail, and for all such tests in a stage. Any more would push the results off the screen.
+const MAX_BRIEF_LINES_PER_TEST: usize = 10;
+const MAX_BRIEF_LINES_PER_STAGE: usize = 40;
 
 /// The most characters that are shown of a remark's line.
 const MAX_REMARK_CHARS: usize = 400;
@@ -77,38 +77,29 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
         // The names of the tests would push the compiler's message off the screen.
         return text + &fit(&indented("    ", &first.message));
     }
+
     let width = name_width(result);
-    let (each, mut room) = match result.tests.len() {
+    let (lines_per_test, mut lines_left) = match result.tests.len() {
         1 => (MAX_OUTPUT_LINES, MAX_OUTPUT_LINES),
-        _ => OTHER_LINES,
+        _ => (MAX_BRIEF_LINES_PER_TEST, MAX_BRIEF_LINES_PER_STAGE),
     };
     let mut hidden_outputs = 0;
-    for (index, one) in result.tests.iter().enumerate() {
-        let next = result.tests.get(index + 1);
-        let repeated = next.is_some_and(|next| one.skipped_for_same_reason(next));
-        let is_like = |it: &&TestResult| {
-            has_failed(it) && !it.skipped_for_same_reason(one) && is_same_failure(it, one)
-        };
-        // One reason for all of them stands below the last.
-        if repeated {
-            text.push_str(&test_row(one, width, &side_note(one)));
-        } else if let Some(first) = result.tests[..index].iter().find(is_like)
-            && one.explanation.is_none()
-        {
-            text.push_str(&test_row(one, width, &format!("like {}", first.shown())));
-        } else {
-            text.push_str(&row_with_details(one, width));
+    for (index, test) in result.tests.iter().enumerate() {
+        text += &entry_without_repeats(&result.tests, index, width);
+        text += &costs::table(&test.costs, result.earns_stars());
+        if has_failed(test) {
+            continue;
         }
-        text.push_str(&costs::table(&one.costs, result.earns_stars()));
-        if !has_failed(one) {
-            text += &indented(MARGIN, &remarks(one));
-        }
-        if !has_failed(one) && !one.output.printed.is_empty() {
-            hidden_outputs += usize::from(room == 0);
-            text.push_str(&last_lines(one, each.min(room)));
-            room -= one.output.printed.lines().count().min(each).min(room);
+
+        text += &indented(MARGIN, &remarks(test));
+        if !test.output.printed.is_empty() {
+            let max_lines = lines_per_test.min(lines_left);
+            hidden_outputs += usize::from(lines_left == 0);
+            text += &last_lines(test, max_lines);
+            lines_left -= test.output.printed.lines().count().min(max_lines);
         }
     }
+
     text += &stars(result, width);
     let command = format!("cargo lab test {lab} {}", result.stage);
     if hidden_outputs > 0 {
@@ -118,6 +109,30 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
         ));
     }
     text
+}
+
+/// Formats the test at `index`, leaving out its details if another test shows the same ones.
+fn entry_without_repeats(tests: &[TestResult], index: usize, width: usize) -> String {
+    let test = &tests[index];
+    // If consecutive tests didn't run for the same reason, it's shown below the last of them.
+    if tests
+        .get(index + 1)
+        .is_some_and(|next| test.skipped_for_same_reason(next))
+    {
+        return test_row(test, width, &side_note(test));
+    }
+
+    let same_failure = tests[..index].iter().find(|earlier| {
+        has_failed(earlier)
+            && !earlier.skipped_for_same_reason(test)
+            && is_same_failure(earlier, test)
+    });
+    match same_failure {
+        Some(first) if test.explanation.is_none() => {
+            test_row(test, width, &format!("like {}", first.shown()))
+        }
+        _ => row_with_details(test, width),
+    }
 }
 
 /// Whether two tests have failed for one reason. A panic is known by its line.
@@ -141,7 +156,8 @@ fn stars(result: &StageResult, width: usize) -> String {
     }
     if result.stars.iter().any(has_failed) {
         text += &fit(
-            "    Star tests go beyond what the chapter promises. Failing one doesn't cost any points.\n",
+            "    Star tests go beyond what the chapter promises. Failing one doesn't cost \
+                      any points.\n",
         );
     }
     text
@@ -164,11 +180,13 @@ pub fn summary(result: &StageResult) -> String {
     if total == 0 && !result.stars.is_empty() {
         return "for a star".into();
     }
+
     let passed = result.count(Verdict::Passed);
     let todo = result.count(Verdict::Todo);
     let not_built = result.count(Verdict::NotBuilt);
     let untried = result.tests.iter().filter(|test| test.untried).count();
     let failed = total - passed - todo - not_built - untried;
+
     let mut parts = Vec::new();
     for (count, word) in [
         (passed, "passed"),
@@ -245,8 +263,11 @@ fn failure_details(test: &TestResult) -> String {
 
 /// The name of the broken invariant, which is empty if the test knows only its code.
 pub fn invariant(test: &TestResult) -> String {
-    let stated = test.message.split_once(": ").map(|(label, _)| label);
-    let stated = stated.filter(|label| label.split(' ').next().is_some_and(is_code));
+    let stated = test
+        .message
+        .split_once(": ")
+        .map(|(label, _)| label)
+        .filter(|label| label.split(' ').next().is_some_and(is_code));
     let name = without_codes(stated.unwrap_or(&test.invariant));
     if is_code(&name) { String::new() } else { name }
 }
@@ -256,6 +277,7 @@ pub fn what_broke(test: &TestResult) -> String {
     if test.verdict != Verdict::Failed || test.untried {
         return without_codes(&test.message);
     }
+
     let labeled = test.message.split_once(": ");
     let message = match labeled.filter(|(label, _)| is_code(label)) {
         Some((_, message)) => without_codes(message),
@@ -271,11 +293,14 @@ pub fn what_broke(test: &TestResult) -> String {
 pub fn verdict(test: &TestResult) -> String {
     let message = what_broke(test);
     let message = match &test.explanation {
-        Some(explanation) if test.seed.is_some() => {
-            Vec::from_iter(message.lines().take(explanation.verdict_lines)).join("\n")
-        }
+        Some(explanation) if test.seed.is_some() => message
+            .lines()
+            .take(explanation.verdict_lines)
+            .collect::<Vec<_>>()
+            .join("\n"),
         _ => message,
     };
+
     // A test that damages a file expects this stop, and passes.
     if test.verdict == Verdict::Panicked && message.contains(BROKEN_DISK) {
         return format!(
@@ -305,12 +330,11 @@ fn how_to_replay(test: &TestResult) -> Option<String> {
             (None, _) => format!("seed {seed}"),
         });
     }
+
     // By the name that the reader sees in the line above; `replay` takes both.
-    parts.extend(
-        test.replay
-            .as_ref()
-            .map(|r| r.replace(&test.name, &test.shown())),
-    );
+    if let Some(command) = &test.replay {
+        parts.push(command.replace(&test.name, &test.shown()));
+    }
     (!parts.is_empty()).then(|| parts.join(" · "))
 }
 
@@ -319,8 +343,10 @@ pub fn remarks(test: &TestResult) -> String {
     if test.verdict == Verdict::Todo {
         return String::new();
     }
-    let lines = test.output.remarks.lines().take(MAX_OUTPUT_LINES);
-    lines
+    test.output
+        .remarks
+        .lines()
+        .take(MAX_OUTPUT_LINES)
         .map(|line| readable::cut(&without_codes(line), MAX_REMARK_CHARS) + "\n")
         .collect()
 }
@@ -328,8 +354,9 @@ pub fn remarks(test: &TestResult) -> String {
 /// The learner's functions that were running when the code panicked, a line for each.
 pub fn backtrace(test: &TestResult) -> String {
     let labels = std::iter::once("in").chain(std::iter::repeat("called by"));
-    let frames = labels.zip(&test.output.frames).take(MAX_FRAMES);
-    frames
+    labels
+        .zip(&test.output.frames)
+        .take(MAX_FRAMES)
         .map(|(label, frame)| format!("{label} {frame}\n"))
         .collect()
 }
@@ -338,7 +365,7 @@ pub fn backtrace(test: &TestResult) -> String {
 pub fn printed(test: &TestResult) -> String {
     let max_lines = match test.verdict {
         // A test that has hit a limit may have printed a flood.
-        Verdict::Resource | Verdict::Timeout => OTHER_LINES.0,
+        Verdict::Resource | Verdict::Timeout => MAX_BRIEF_LINES_PER_TEST,
         _ => MAX_OUTPUT_LINES,
     };
     indented(MARGIN, &remarks(test)) + &last_lines(test, max_lines)
@@ -349,6 +376,7 @@ fn last_lines(test: &TestResult, max_lines: usize) -> String {
     if lines.is_empty() || max_lines == 0 {
         return String::new();
     }
+
     let skipped = lines.len().saturating_sub(max_lines);
     let mut text = match skipped {
         0 => "      it printed:\n".to_string(),

@@ -71,8 +71,13 @@ fn normalize(bytes: &[u8]) -> Vec<u8> {
     let Some(text) = text else {
         return bytes.trim_ascii().to_vec();
     };
-    let lines = text.trim_ascii().lines().map(str::trim_ascii_end);
-    let lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
+
+    let lines: Vec<&str> = text
+        .trim_ascii()
+        .lines()
+        .map(str::trim_ascii_end)
+        .filter(|line| !line.is_empty())
+        .collect();
     lines.join("\n").into_bytes()
 }
 

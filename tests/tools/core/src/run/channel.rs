@@ -38,57 +38,34 @@ pub fn short(message: &str) -> String {
     while !message.is_char_boundary(end) {
         end -= 1;
     }
+
     let text = style::visible(&message[..end]);
-    match end == message.len() {
-        true => text,
-        false => format!("{text} … (truncated from {} bytes)", message.len()),
+    if end == message.len() {
+        text
+    } else {
+        format!("{text} … (truncated from {} bytes)", message.len())
     }
 }
 
 /// The verdict, and a sentence where the record has none.
 pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) {
-    let said = |record: &Record| record.message.clone();
     match (process.end, record) {
-        (End::WallLimit, _) => (
-            Verdict::Timeout,
-            format!(
-                "not finished after {:.0} s: look for an infinite loop, or a wait that never ends{}",
-                process.seconds,
-                process::overload().map_or_else(String::new, |load| format!(
-                    ". Or maybe {} ({load}), so try again when it's idle", machine::BUSY
-                )),
-            ),
-        ),
+        (End::WallLimit, _) => (Verdict::Timeout, timeout_message(process.seconds)),
         (End::CpuLimit, _) => (
             Verdict::Timeout,
             "used up its CPU time: is there an infinite loop?".into(),
         ),
         (End::OutputLimit, _) => (
             Verdict::Resource,
-            "printed too much output: is there a debug print in a loop, or in a function that's called very often?".into(),
+            "printed too much output: is there a debug print in a loop, or in a function that's \
+             called very often?"
+                .into(),
         ),
         (End::MemoryLimit, _) => (Verdict::Resource, "used too much memory".into()),
         (End::Cancelled, _) => (Verdict::Unknown, "stopped before it finished".into()),
         (End::Signalled(9), _) => (Verdict::Crashed, machine::KILLED.into()),
         (End::Signalled(signal), _) => judge_signal(signal, &process.output),
-        (End::Exited(0), None) => (
-            Verdict::EarlyExit,
-            "the process ended with exit code 0 before the test reported a result: something called `exit`".into(),
-        ),
-        (End::Exited(0), Some(record)) if record.outcome == protocol::Verdict::Passed => match record.checks {
-            0 => (Verdict::Unknown, "the test finished without checking anything".into()),
-            _ => (Verdict::Passed, said(record)),
-        },
-        (End::Exited(code), Some(record)) => match record.outcome {
-            protocol::Verdict::Passed => (
-                Verdict::EarlyExit,
-                format!("the checks passed, but then the process ended with exit code {code}"),
-            ),
-            protocol::Verdict::Failed => (Verdict::Failed, said(record)),
-            protocol::Verdict::Todo => (Verdict::Todo, said(record)),
-            protocol::Verdict::Panicked => (Verdict::Panicked, said(record)),
-            protocol::Verdict::Unknown => (Verdict::Unknown, said(record)),
-        },
+        (End::Exited(code), Some(record)) => judge_record(record, code),
         // Rust's own test harness says so after a panic. A call of `exit` leaves it no time.
         (End::Exited(101), None) if process.output.contains("test result: FAILED") => {
             (Verdict::Panicked, panic_message(&process.output))
@@ -96,10 +73,47 @@ pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, Stri
         (End::Exited(code), None) => (
             Verdict::EarlyExit,
             format!(
-                "the process ended with exit code {code} before the test reported a result: something called `exit`"
+                "the process ended with exit code {code} before the test reported a result: \
+                 something called `exit`"
             ),
         ),
     }
+}
+
+fn judge_record(record: &Record, code: i32) -> (Verdict, String) {
+    let verdict = match record.outcome {
+        protocol::Verdict::Passed if code != 0 => {
+            return (
+                Verdict::EarlyExit,
+                format!("the checks passed, but then the process ended with exit code {code}"),
+            );
+        }
+        protocol::Verdict::Passed if record.checks == 0 => {
+            return (
+                Verdict::Unknown,
+                "the test finished without checking anything".into(),
+            );
+        }
+        protocol::Verdict::Passed => Verdict::Passed,
+        protocol::Verdict::Failed => Verdict::Failed,
+        protocol::Verdict::Todo => Verdict::Todo,
+        protocol::Verdict::Panicked => Verdict::Panicked,
+        protocol::Verdict::Unknown => Verdict::Unknown,
+    };
+    (verdict, record.message.clone())
+}
+
+fn timeout_message(seconds: f64) -> String {
+    let load_hint = process::overload().map_or_else(String::new, |load| {
+        format!(
+            ". Or maybe {} ({load}), so try again when it's idle",
+            machine::BUSY
+        )
+    });
+    format!(
+        "not finished after {seconds:.0} s: look for an infinite loop, or a wait that never \
+         ends{load_hint}"
+    )
 }
 
 fn judge_signal(signal: i32, output: &str) -> (Verdict, String) {

@@ -94,6 +94,7 @@ impl TestProcess<'_> {
         let report = test_dir.join("report");
         let nonce = process::random_hex();
         channel::prepare(&report, &nonce)?;
+
         let ran = process::run(self.program, limits, cancel, |command| {
             test_dir.give_to(command, self.folder);
             command
@@ -110,6 +111,7 @@ impl TestProcess<'_> {
                 .env_remove("RUST_LIB_BACKTRACE");
             set_environment(command);
         })?;
+
         let record = channel::read(&report, &nonce, self.test);
         Ok(Evidence {
             ran,
@@ -128,11 +130,13 @@ impl Evidence {
         // The system's limit is one for each file, what is printed being one of them.
         if self.ran.end == End::OutputLimit && (self.ran.output.len() as u64) < max_bytes {
             let message = format!(
-                "wrote a file of more than {} MiB, the limit for a test: is something writing in an infinite loop?",
+                "wrote a file of more than {} MiB, the limit for a test: is something writing in \
+                 an infinite loop?",
                 max_bytes >> 20
             );
             return (Verdict::Resource, message);
         }
+
         let (verdict, message) = channel::judge(&self.ran, self.record.as_ref());
         (verdict, channel::short(&message))
     }
@@ -147,16 +151,15 @@ impl Evidence {
 
     /// Where it failed: the file and the line, as the test's record or the panic says.
     pub fn place(&self) -> Option<&str> {
-        let panicked = || {
-            let mut lines = self.ran.output.lines();
-            let (_, place) = lines.find_map(|line| line.split_once(" panicked at "))?;
-            Some(place.trim_end_matches(':'))
-        };
-        let recorded = self.record.as_ref().map(|record| &record.location);
-        match recorded {
-            Some(location) => location.as_deref(),
-            None => panicked(),
+        if let Some(record) = &self.record {
+            return record.location.as_deref();
         }
+        let (_, location) = self
+            .ran
+            .output
+            .lines()
+            .find_map(|line| line.split_once(" panicked at "))?;
+        Some(location.trim_end_matches(':'))
     }
 
     /// What the process has written, fit for a terminal.

@@ -63,6 +63,7 @@ impl Guard<'_> {
         let start = Instant::now();
         let mut child = program.spawn()?;
         let pid = child.id();
+
         let (running, has_ended) = mpsc::channel::<()>();
         let (status, stop) = thread::scope(|scope| {
             let watcher = scope.spawn(move || self.watch(pid, start, &has_ended));
@@ -71,6 +72,7 @@ impl Guard<'_> {
             (status, watcher.join().ok().flatten())
         });
         let seconds = start.elapsed().as_secs_f64();
+
         // Windows finds descendants only through a process that still runs.
         if cfg!(unix) {
             kill_group_by_id(pid);
@@ -79,6 +81,7 @@ impl Guard<'_> {
         if let Some(StopReason::RunnerGone) = stop {
             self.remove_leftovers();
         }
+
         let status = status?;
         let end = match stop {
             None => classify_exit(status),
@@ -94,12 +97,10 @@ impl Guard<'_> {
         let mut deadline = self.limits.map(Deadline::new);
         let mut memory_measured_at = start;
         loop {
-            if !matches!(
-                has_ended.recv_timeout(POLL_INTERVAL),
-                Err(RecvTimeoutError::Timeout)
-            ) {
+            if has_ended.recv_timeout(POLL_INTERVAL) != Err(RecvTimeoutError::Timeout) {
                 return None;
             }
+
             let request = requests
                 .as_ref()
                 .and_then(|requests| requests.try_recv().ok());
@@ -117,6 +118,7 @@ impl Guard<'_> {
             } else {
                 None
             };
+
             if stop.is_some() {
                 process::kill(pid);
                 return stop;
@@ -186,6 +188,7 @@ fn adopt_orphans() {}
 fn kill_descendants() {
     use rustix::io::Errno;
     use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
+
     let start = Instant::now();
     // One that the system cannot end, because its disk does not answer, is left to the system.
     while start.elapsed() < Duration::from_secs(5) {
@@ -216,8 +219,10 @@ fn children() -> Vec<i32> {
         let fields = stat.rsplit(") ").next().unwrap_or_default();
         fields.split(' ').nth(1) == Some(&our_pid)
     };
-    let ids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    ids.filter(is_child).collect()
+    processes
+        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+        .filter(is_child)
+        .collect()
 }
 
 /// The wall-clock deadline of a process. The deadline is extended while the process uses processor time, up to its limit of
@@ -244,9 +249,11 @@ impl Deadline {
         if elapsed <= self.until {
             return false;
         }
+
         let before = self.cpu_time;
         self.cpu_time = usage::cpu_time(pid).unwrap_or(before);
         self.until += self.wall;
+
         // A fiftieth of the time is what a computing process gets among a hundred others on two processors.
         let is_computing = self.cpu_time > before + self.wall / 50;
         !is_computing || elapsed > self.wall * MAX_WALL_FACTOR

@@ -56,17 +56,14 @@ impl Limits {
             ..self
         }
     }
-}
 
-impl Limits {
     /// Multiplies every limit.
     pub fn times(self, factor: u32) -> Limits {
-        let many = u64::from(factor);
         Limits {
             wall: self.wall * factor,
-            cpu_seconds: self.cpu_seconds * many,
-            memory_bytes: self.memory_bytes * many,
-            output_bytes: self.output_bytes * many,
+            cpu_seconds: self.cpu_seconds * u64::from(factor),
+            memory_bytes: self.memory_bytes * u64::from(factor),
+            output_bytes: self.output_bytes * u64::from(factor),
         }
     }
 }
@@ -100,12 +97,13 @@ impl Enforced {
         .into_iter()
         .filter_map(|(is_enforced, name)| (!is_enforced).then_some(name))
         .collect();
-        match missing.is_empty() {
-            true => None,
-            false => Some(format!(
+        if missing.is_empty() {
+            None
+        } else {
+            Some(format!(
                 "this system can't limit a test's {}; if that matters, grade on Linux",
                 missing.join(" and ")
-            )),
+            ))
         }
     }
 }
@@ -140,6 +138,7 @@ fn wrap(program: &Command, mode: &str) -> Result<Command, Error> {
     if mode == CHILD_MODE {
         command.args(process::leftovers()).arg(SEPARATOR);
     }
+
     command.arg(program.get_program());
     for (name, value) in program.get_envs() {
         match value {
@@ -154,6 +153,7 @@ fn wrap(program: &Command, mode: &str) -> Result<Command, Error> {
 const TEST_MODE: &str = "test";
 const BACKGROUND_MODE: &str = "background";
 const CHILD_MODE: &str = "child";
+
 /// Separates the guard's arguments from the program's.
 const SEPARATOR: &str = "--";
 
@@ -174,6 +174,7 @@ pub fn while_wanted<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce
                 }
             }
         });
+
         let result = work();
         drop(working);
         result
@@ -249,6 +250,7 @@ fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
     let limits: Limits = serde_json::from_str(&limits.to_string_lossy())
         .map_err(|error| format!("the limits cannot be read: {error}"))?;
     let (leftovers, program) = parse_guard_args(rest).ok_or("no program")?;
+
     let mut program = sandbox::wrap_test(program)?;
     program.stdin(Stdio::null()).stdout(std::io::stderr());
     let guard = Guard {
@@ -258,6 +260,7 @@ fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
         stops_on_request: true,
         leftovers: &leftovers,
     };
+
     limit_self(&limits);
     limit_address_space(limits.memory_bytes);
     let (mut ended, _) = run(&guard, program)?;

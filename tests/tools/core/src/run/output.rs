@@ -89,10 +89,13 @@ fn function_name(frame: &str) -> String {
     let path = path.rsplit_once(">::").map_or(path, |(_, name)| name);
     let path = path.split_once('<').map_or(path, |(name, _)| name);
     let name = path.rsplit_once("::").map_or(path, |(_, name)| name);
-    match name.starts_with('{') {
-        true if name.contains("async") => "async code".into(),
-        true => "a closure".into(),
-        false => format!("`{name}`"),
+
+    if !name.starts_with('{') {
+        format!("`{name}`")
+    } else if name.contains("async") {
+        "async code".into()
+    } else {
+        "a closure".into()
     }
 }
 

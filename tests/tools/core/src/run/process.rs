@@ -105,8 +105,8 @@ pub struct PinnedProgram {
 impl PinnedProgram {
     /// Uses the program's own path if the file system has no hard links.
     pub fn new(program: &Path) -> PinnedProgram {
-        let link = unique_path(program.parent().unwrap_or(program));
-        let link = link.with_extension(std::env::consts::EXE_EXTENSION);
+        let link = unique_path(program.parent().unwrap_or(program))
+            .with_extension(std::env::consts::EXE_EXTENSION);
         let is_link = fs::hard_link(program, &link).is_ok();
         PinnedProgram {
             program: if is_link { link } else { program.into() },
@@ -130,13 +130,8 @@ impl Drop for PinnedProgram {
 
 /// 64 bits that another process cannot guess: the standard library seeds its hash maps from the system.
 pub fn random_hex() -> String {
-    use std::hash::{BuildHasher, Hasher};
-    let word = || {
-        std::collections::hash_map::RandomState::new()
-            .build_hasher()
-            .finish()
-    };
-    format!("{:016x}", word())
+    use std::hash::{BuildHasher, Hasher, RandomState};
+    format!("{:016x}", RandomState::new().build_hasher().finish())
 }
 
 /// Runs `program` to its end or to a limit. `configure` adds arguments, folder and environment.
@@ -156,6 +151,7 @@ pub fn run(
         .write(true)
         .open(&path)
         .map_err(|error| temporary::write_error(&path, error))?;
+
     let mut command = launcher::command(program, limits, &path)?;
     configure(&mut command);
     command
@@ -165,6 +161,7 @@ pub fn run(
     // Ctrl-C is for the runner: the guard has to outlive it.
     own_group(&mut command);
     let mut guard = command.spawn().map_err(Error::file("start", program))?;
+
     let mut stdout = guard.stdout.take();
     let report = launcher::while_wanted(&mut guard, cancel, || {
         let mut text = String::new();
@@ -173,6 +170,7 @@ pub fn run(
         text
     });
     let status = guard.wait().map_err(Error::file("wait for", program))?;
+
     let output = read_capped(&path, limits.output_bytes);
     if status.code() == Some(launcher::NOT_STARTED.into()) {
         return Err(Error::Environment(output.trim().to_string()));
@@ -182,6 +180,7 @@ pub fn run(
         end: classify_exit(status),
         seconds: 0.0,
     });
+
     // What could not be written down is no evidence against the program.
     if ended.end != End::Cancelled {
         temporary::has_room(temporary::MIN_FREE_BYTES_FOR_TEST)?;
@@ -264,7 +263,6 @@ pub fn classify_exit(status: ExitStatus) -> End {
 }
 
 fn read_capped(path: &Path, max_bytes: u64) -> String {
-    use std::io::Read;
     let mut bytes = Vec::new();
     if let Ok(file) = File::open(path) {
         // What cannot be read is not shown; the verdict does not depend on it.

@@ -74,7 +74,8 @@ fn load(workbook: &Workbook, lab: &str, sim_version: u32) -> Result<Regressions,
         }),
         Some(stored) if stored.version == sim_version => Ok(stored),
         Some(stored) => Err(format!(
-            "skipping {shown}, which was recorded by version {} of the simulator. Its seeds produce different runs in version {sim_version}, so delete the file",
+            "skipping {shown}, which was recorded by version {} of the simulator. Its seeds \
+             produce different runs in version {sim_version}, so delete the file",
             stored.version
         )),
     }
@@ -124,8 +125,9 @@ fn complexity(test: &TestResult) -> (bool, bool, usize, Option<usize>) {
 
 /// The number of the faults that a failure needs. Its other keys say which operations the run has.
 pub fn faults(test: &TestResult) -> usize {
-    let kinds = test.kept.iter().filter_map(|key| key.split(':').next());
-    kinds
+    test.kept
+        .iter()
+        .filter_map(|key| key.split(':').next())
         .filter(|kind| !["skip", "scene", "probe"].contains(kind))
         .count()
 }
@@ -140,6 +142,7 @@ pub fn record(
     let Some((stage, chosen)) = most_telling(results) else {
         return Ok(());
     };
+
     let _lock = durable::lock(&workbook.own_folder())?;
     let failure = Failure {
         lab: lab.to_string(),
@@ -151,8 +154,10 @@ pub fn record(
         code,
     };
     write(&last_failure_path(workbook), &failure)?;
-    let tests = results.iter().flat_map(StageResult::all);
-    let seeded: Vec<&TestResult> = tests
+
+    let seeded: Vec<&TestResult> = results
+        .iter()
+        .flat_map(StageResult::all)
         .filter(|test| found_a_bug(test) && test.seed.is_some())
         .collect();
     let Some(sim_version) = seeded.iter().find_map(|test| test.kit) else {
@@ -165,14 +170,15 @@ pub fn record(
             return Ok(());
         }
     };
+
     let before = stored.clone();
     for test in seeded {
         add_seed(&mut stored.entries, test);
     }
-    match stored == before {
-        true => Ok(()),
-        false => write(&regressions_path(workbook, lab), &stored),
+    if stored != before {
+        write(&regressions_path(workbook, lab), &stored)?;
     }
+    Ok(())
 }
 
 /// Adds a seed at the front, and removes an older entry with the same seed.
@@ -189,6 +195,7 @@ fn add_seed(stored: &mut Vec<Regression>, test: &TestResult) {
         ..Regression::default()
     };
     stored.insert(0, new);
+
     let mut count = 0;
     stored.retain(|entry| {
         count += usize::from(entry.test == test.name);
@@ -210,12 +217,14 @@ pub fn keep_path(
         Ok(stored) => stored,
         Err(reason) => return Ok(Err(reason)),
     };
+
     let is_same_path = |entry: &&Regression| {
         entry.scene.as_deref() == Some(scene) && entry.steps.as_ref() == Some(&steps)
     };
     if let Some(known) = stored.entries.iter().find(is_same_path) {
         return Ok(Ok(known.test.clone()));
     }
+
     let number = |entry: &Regression| entry.test.strip_prefix("path-")?.parse::<u32>().ok();
     let last = stored.entries.iter().filter_map(number).max().unwrap_or(0);
     let name = format!("path-{}", last + 1);
@@ -234,18 +243,20 @@ pub fn keep_path(
 pub fn paths(workbook: &Workbook, lab: &str) -> Vec<String> {
     let stored: Regressions =
         read_or_warn(workbook, &regressions_path(workbook, lab)).unwrap_or_default();
-    let paths = stored
+    stored
         .entries
         .into_iter()
-        .filter(|entry| entry.steps.is_some());
-    paths.map(|entry| entry.test).collect()
+        .filter(|entry| entry.steps.is_some())
+        .map(|entry| entry.test)
+        .collect()
 }
 
 /// The value of `--keep` for these faults, also if there are none.
 pub fn keep_of(kept: &[String]) -> String {
-    match kept.is_empty() {
-        true => "none".to_string(),
-        false => kept.join(","),
+    if kept.is_empty() {
+        "none".to_string()
+    } else {
+        kept.join(",")
     }
 }
 

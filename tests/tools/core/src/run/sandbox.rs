@@ -80,6 +80,7 @@ impl Sandbox {
             target: root.to_path_buf(),
             lab: lab.to_string(),
         };
+
         let mut probe = sandbox.command();
         probe.args(["--", "/bin/sh", "-c", "exit 0"]);
         Ok(match probe.stdin(Stdio::null()).output() {
@@ -87,7 +88,8 @@ impl Sandbox {
             Ok(output) => {
                 let stderr = String::from_utf8_lossy(&output.stderr);
                 Err(format!(
-                    "bubblewrap doesn't work here ({}; on Ubuntu, an administrator can allow it with `sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`)",
+                    "bubblewrap doesn't work here ({}; on Ubuntu, an administrator can allow it \
+                     with `sysctl -w kernel.apparmor_restrict_unprivileged_userns=0`)",
                     stderr.trim()
                 ))
             }
@@ -99,7 +101,8 @@ impl Sandbox {
     pub fn text(&self) -> Result<String, Error> {
         serde_json::to_string(self).map_err(|error| {
             Error::Environment(format!(
-                "can't set up the sandbox ({error}): move the workbook to a directory whose path is valid UTF-8"
+                "can't set up the sandbox ({error}): move the workbook to a directory whose path \
+                 is valid UTF-8"
             ))
         })
     }
@@ -109,8 +112,7 @@ impl Sandbox {
         let Some(text) = env::var_os(VARIABLE) else {
             return Ok(None);
         };
-        let sandbox = serde_json::from_str(&text.to_string_lossy());
-        sandbox
+        serde_json::from_str(&text.to_string_lossy())
             .map(Some)
             .map_err(|error| format!("{VARIABLE} cannot be read: {error}"))
     }
@@ -127,6 +129,20 @@ impl Sandbox {
         command.env_clear();
         command
     }
+
+    /// Returns the paths that reveal the reference solution, which `include!` could read.
+    fn spoiler_paths(&self) -> Vec<PathBuf> {
+        let graded = self.workbook.join("tests/graded").join(&self.lab);
+        let mut paths = vec![
+            self.workbook.join("solutions"),
+            self.workbook.join(PROOFS),
+            build_folder::of(&self.workbook).join("mutants"),
+            graded.join("bugs"),
+        ];
+        paths.extend(LAB_PROOFS.map(|name| graded.join(name)));
+        paths.retain(|path| path.exists());
+        paths
+    }
 }
 
 /// The folder of the toolchain that the workbook at `root` is compiled with.
@@ -138,11 +154,12 @@ pub fn sysroot(root: &Path) -> Result<PathBuf, Error> {
         .output()
         .map_err(Error::file("start", Path::new("rustc")))?;
     let path = String::from_utf8_lossy(&output.stdout).trim().to_string();
-    match output.status.success() && !path.is_empty() {
-        true => Ok(path.into()),
-        false => Err(Error::Environment(
+    if output.status.success() && !path.is_empty() {
+        Ok(path.into())
+    } else {
+        Err(Error::Environment(
             "rustc didn't report where its toolchain is: run `cargo lab doctor`".into(),
-        )),
+        ))
     }
 }
 
@@ -171,6 +188,7 @@ pub fn wrap_test(program: Command) -> Result<Command, String> {
     let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(program);
     };
+
     let mut command = sandbox.command();
     let report = env::var_os("LAB_REPORT").map(PathBuf::from);
     let test_dir = report.as_deref().and_then(Path::parent);
@@ -178,6 +196,7 @@ pub fn wrap_test(program: Command) -> Result<Command, String> {
         command.arg("--bind").arg(test_dir.join("work")).arg("/tmp");
         mount(&mut command, "--bind", test_dir);
     }
+
     // The simulator begins with the failures that the authors have recorded.
     if let Some(package) = env::var_os("LAB_FOLDER") {
         command.arg("--dir").arg(package);
@@ -189,6 +208,7 @@ pub fn wrap_test(program: Command) -> Result<Command, String> {
         &graded.join("regressions.json"),
     );
     mount(&mut command, "--ro-bind", Path::new(program.get_program()));
+
     command.args(["--remount-ro", "/", "--chdir"]);
     match test_dir {
         Some(test_dir) => command.arg(test_dir.join("work")),
@@ -207,6 +227,7 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(compiler);
     };
+
     let mut command = sandbox.command();
     let temporary = env::temp_dir();
     command.arg("--bind").arg(&temporary).arg("/tmp");
@@ -214,25 +235,31 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     mount(&mut command, "--ro-bind", &sandbox.sysroot);
     mount(&mut command, "--ro-bind", &sandbox.workbook);
     mount(&mut command, "--bind", &sandbox.target);
+
     let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
     let crate_name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
     // A student's own tests are compiled in a copy of the reference's package.
     if package.ends_with("-lab") || crate_name == "mine" {
         for hidden in sandbox.spoiler_paths() {
-            match hidden.is_dir() {
-                true => command.arg("--tmpfs").arg(hidden),
-                false => command.args(["--ro-bind", "/dev/null"]).arg(hidden),
-            };
+            if hidden.is_dir() {
+                command.arg("--tmpfs").arg(hidden);
+            } else {
+                command.args(["--ro-bind", "/dev/null"]).arg(hidden);
+            }
         }
     }
+
     let is_library = compiler.get_args().all(|arg| arg != "--test");
     if package.ends_with("-lab") && is_library {
         // What the compiler has kept of the reference.
         let caches = compiler
             .get_args()
             .filter_map(|arg| arg.to_str()?.strip_prefix("incremental="));
-        caches.for_each(|dir| _ = command.arg("--tmpfs").arg(dir));
+        for cache in caches {
+            command.arg("--tmpfs").arg(cache);
+        }
     }
+
     // Only the two test programs that contain the hidden tests may read them. The student's code could `include_str!` them.
     let graded = sandbox.workbook.join("tests/graded");
     let read_error = |error| {
@@ -247,6 +274,7 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
             command.arg("--tmpfs").arg(hidden);
         }
     }
+
     let dir = env::current_dir().unwrap_or_else(|_| "/".into());
     command.arg("--dir").arg(&dir);
     command.args(["--remount-ro", "/", "--chdir"]).arg(dir);
@@ -256,28 +284,12 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     Ok(command)
 }
 
-impl Sandbox {
-    /// The paths that reveal the reference. They are hidden, because `include!` could read them.
-    fn spoiler_paths(&self) -> Vec<PathBuf> {
-        let graded = self.workbook.join("tests/graded").join(&self.lab);
-        let mut paths = vec![
-            self.workbook.join("solutions"),
-            self.workbook.join(PROOFS),
-            build_folder::of(&self.workbook).join("mutants"),
-            graded.join("bugs"),
-        ];
-        paths.extend(LAB_PROOFS.map(|name| graded.join(name)));
-        paths.retain(|path| path.exists());
-        paths
-    }
-}
-
 /// How the program in the sandbox ended. Bubblewrap tells a signal as a shell does, by 128 and its number.
 pub fn translate_end(end: End) -> End {
     match end {
         End::Exited(code @ 129..=192) if env::var_os(VARIABLE).is_some() => match code - 128 {
-            24 => End::CpuLimit,
-            25 => End::OutputLimit,
+            24 => End::CpuLimit,    // SIGXCPU
+            25 => End::OutputLimit, // SIGXFSZ
             signal => End::Signalled(signal),
         },
         end => end,

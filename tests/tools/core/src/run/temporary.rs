@@ -15,9 +15,11 @@ pub fn dir() -> Result<PathBuf, Error> {
     if dir.is_absolute() && dir.is_dir() {
         return Ok(dir);
     }
-    let problem = match dir.is_absolute() {
-        true => "doesn't exist: create it, or set TMPDIR to an existing directory",
-        false => "is a relative path: set TMPDIR to an absolute one, as in `export TMPDIR=/tmp`",
+
+    let problem = if dir.is_absolute() {
+        "doesn't exist: create it, or set TMPDIR to an existing directory"
+    } else {
+        "is a relative path: set TMPDIR to an absolute one, as in `export TMPDIR=/tmp`"
     };
     Err(Error::Environment(format!(
         "the temporary directory {} (from TMPDIR) {problem}. No tests were run",
@@ -40,10 +42,12 @@ pub fn write_error(path: &Path, error: io::Error) -> Error {
     let dir = dir.display();
     Error::Environment(match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => format!(
-            "the temporary directory {dir} is full: free up some space there, or set TMPDIR to another directory. This isn't a test failure"
+            "the temporary directory {dir} is full: free up some space there, or set TMPDIR to \
+             another directory. This isn't a test failure"
         ),
         _ => format!(
-            "cannot write {} ({error}): make the temporary directory {dir} writable, or set TMPDIR to another one. This isn't a test failure",
+            "cannot write {} ({error}): make the temporary directory {dir} writable, or set TMPDIR \
+             to another one. This isn't a test failure",
             path.display()
         ),
     })

@@ -12,6 +12,7 @@ use crate::build::paths;
 use crate::run::evidence::{Evidence, TestProcess};
 use crate::run::launcher::Limits;
 use crate::run::process::{self, End};
+use crate::run::protocol::Record;
 pub use crate::run::settings::{Filter, Settings};
 use crate::run::trace;
 use crate::workbook::manifest::{Kind, Lab, Stage, Test};
@@ -32,9 +33,10 @@ pub fn run_stages(
     on_result: impl FnMut(&StageResult),
 ) -> Result<(Vec<StageResult>, Built), Error> {
     let built = build(package, stages, cancel)?;
-    let results = match built.cancelled {
-        true => Vec::new(),
-        false => run_built(package, lab, stages, &built, settings, cancel, on_result)?,
+    let results = if built.cancelled {
+        Vec::new()
+    } else {
+        run_built(package, lab, stages, &built, settings, cancel, on_result)?
     };
     Ok((results, built))
 }
@@ -48,6 +50,7 @@ pub fn build(package: &Package, stages: &[&Stage], cancel: &AtomicBool) -> Resul
         let targets: Vec<String> = stages.iter().map(|stage| stage.target()).collect();
         return cargo::build_tests(package, &targets, cancel);
     }
+
     // All stages at once, and in a check many copies of a lab with them.
     let package = Package {
         compiler: package.compiler.times(10),
@@ -118,6 +121,7 @@ pub fn run_own(
     if !names(program, &package.folder, &no_cancel)?.contains(name) {
         return Ok(None);
     }
+
     let runner = StageRunner {
         package,
         lab,
@@ -147,6 +151,7 @@ pub fn run_unit_tests(
         settings: &Settings::default(),
         cancel,
     };
+
     let ignored = list_tests(program, &["--ignored"], &package.folder, cancel)?;
     let mut results = Vec::new();
     for name in names(program, &package.folder, cancel)?.difference(&ignored) {
@@ -186,22 +191,28 @@ impl StageRunner<'_> {
             test: &test.name,
         };
         let evidence = process.run(&limits, self.cancel, |command| {
-            command.envs(test.title.iter().map(|title| ("LAB_TITLE", title)));
+            if let Some(title) = &test.title {
+                command.env("LAB_TITLE", title);
+            }
             self.set_environment(command);
             if let Some(dir) = &self.settings.failures {
                 command.env("LAB_FAILURE", trace::partial_failure_path(dir, &test.name));
             }
         })?;
+
         let (verdict, mut message) = judge(&evidence);
-        if self.settings.locates_fault && test.kind != Kind::Unit {
-            let handler = self.unfinished_handler(&process, &limits, verdict)?;
-            message.extend(handler.map(|it| format!("\nThis handler never returned: {it}")));
+        if self.settings.locates_fault
+            && test.kind != Kind::Unit
+            && let Some(handler) = self.unfinished_handler(&process, &limits, verdict)?
+        {
+            message += &format!("\nThis handler never returned: {handler}");
         }
         if let Some(dir) = &self.settings.failures
             && verdict != Verdict::Passed
         {
             trace::keep_failure(dir, &test.name);
         }
+
         let mut result = blank_result(test, max, verdict, message);
         result.seconds = (evidence.ran.seconds * 1000.0).round() / 1000.0;
         result.output = evidence.output();
@@ -209,21 +220,7 @@ impl StageRunner<'_> {
             result.points = max;
         }
         if let Some(record) = evidence.record {
-            result.kit = Some(record.kit);
-            result.hits = record.hits.zip(record.runs);
-            result.checks = record.checks;
-            (result.runs, result.costs, result.events) =
-                (record.judged, record.costs, record.events);
-            result.seed = record.seed;
-            result.kept = record.kept;
-            // What every test has is no news.
-            result.faults = record.of.filter(|of| *of > 0);
-            result.location = record.location;
-            result.replay = record.replay.as_deref().map(quote_keep_option);
-            // A failure names the invariant in full, `D-I2 Fencing`, and may be about another than the test's.
-            if verdict != Verdict::Passed && !record.invariant.is_empty() {
-                result.invariant = record.invariant;
-            }
+            copy_record(record, &mut result);
         }
         self.adapt_to_hunt(&mut result);
         Ok(result)
@@ -231,9 +228,11 @@ impl StageRunner<'_> {
 
     /// In a hunt, a result names the hunt in the place of its lab, and points to no test's source.
     fn adapt_to_hunt(&self, result: &mut TestResult) {
-        let (Some(original), name) = (&self.lab.original, &self.lab.name) else {
+        let Some(original) = &self.lab.original else {
             return;
         };
+        let name = &self.lab.name;
+
         if let Some(command) = &mut result.replay {
             *command = command.replace(&format!("replay {original} "), &format!("replay {name} "));
         }
@@ -274,7 +273,7 @@ impl StageRunner<'_> {
             command.env("LAB_PART", part.to_string());
         }
         if !settings.takeover.is_empty() {
-            let numbers = Vec::from_iter(settings.takeover.iter().map(usize::to_string));
+            let numbers: Vec<_> = settings.takeover.iter().map(usize::to_string).collect();
             command.env("LAB_TAKEOVER", numbers.join(","));
         }
         if settings.locates_fault {
@@ -286,6 +285,26 @@ impl StageRunner<'_> {
         if settings.count {
             command.env("LAB_COUNT", "1");
         }
+    }
+}
+
+/// Copies the details that a test reported into its result.
+fn copy_record(record: Record, result: &mut TestResult) {
+    result.kit = Some(record.kit);
+    result.hits = record.hits.zip(record.runs);
+    result.checks = record.checks;
+    result.runs = record.judged;
+    result.costs = record.costs;
+    result.events = record.events;
+    result.seed = record.seed;
+    result.kept = record.kept;
+    result.faults = record.of.filter(|faults| *faults > 0);
+    result.location = record.location;
+    result.replay = record.replay.as_deref().map(quote_keep_option);
+
+    // A failure has the invariant's full name (`D-I2 Fencing`), and it may not be the invariant that the test is about.
+    if result.verdict != Verdict::Passed && !record.invariant.is_empty() {
+        result.invariant = record.invariant;
     }
 }
 
@@ -320,11 +339,13 @@ fn list_tests(
             listing.output.trim()
         )));
     }
-    let names = listing
+
+    Ok(listing
         .output
         .lines()
-        .filter_map(|line| line.strip_suffix(": test"));
-    Ok(names.map(str::to_string).collect())
+        .filter_map(|line| line.strip_suffix(": test"))
+        .map(str::to_string)
+        .collect())
 }
 
 /// Faults are written `drop:1>2#3`, and a shell would take the `>` for a file.

@@ -52,8 +52,11 @@ fn marks(text: &str) -> impl Iterator<Item = Mark<'_>> {
 
 /// The lent tasks in these files.
 pub fn tasks(sources: &Sources) -> BTreeSet<String> {
-    let marks = sources.values().flat_map(|text| marks(text));
-    marks.map(|mark| mark.task.to_string()).collect()
+    sources
+        .values()
+        .flat_map(|text| marks(text))
+        .map(|mark| mark.task.to_string())
+        .collect()
 }
 
 /// The tasks whose body is nothing but the skeleton's `todo!`.
@@ -82,7 +85,9 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
         else {
             continue;
         };
-        let (reference, mut updated) = (markers::strip(reference), text.clone());
+
+        let reference = markers::strip(reference);
+        let mut updated = text.clone();
         // From the end, so that the places of the earlier tasks stay valid.
         for task in skeleton::tasks(text).unwrap_or_default().iter().rev() {
             let range = task.body.0..task.body.1;
@@ -93,6 +98,7 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
                 }
                 continue;
             }
+
             let (Some(starter), Some(solved)) = (
                 matching_body(skeleton, text, task),
                 matching_body(&reference, text, task),
@@ -110,6 +116,7 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
                 updated.replace_range(range, &with_first_lines(&ours, &lines, text));
             }
         }
+
         if updated != *text {
             changed.insert(path.clone(), updated);
         }
@@ -124,6 +131,7 @@ fn hand_over(body: &str, mark: &Mark<'_>, originals: &Originals<'_>, file: &str)
         let starter = starter_body(originals.skeleton, mark.task, body);
         return with_first_lines(&starter, &learner_comments(body, &starter), file);
     }
+
     let (before, rest) = body.split_at(mark.offset);
     let line_end = rest.find(['\r', '\n']).unwrap_or(rest.len());
     format!("{}{}", before.trim_end(), &rest[line_end..])
@@ -145,7 +153,8 @@ pub fn take_back(sources: &Sources, originals: &Originals<'_>) -> Result<TakenBa
         let mut updated = text.clone();
         while let Some(mark) = marks(&updated).last() {
             let range = block_around(&updated, mark.offset).ok_or_else(|| {
-                let (path, task) = (slashed(path), mark.task);
+                let path = slashed(path);
+                let task = mark.task;
                 format!("{path} has an unmatched brace, so it's not clear where task {task} ends")
             })?;
             let body = &updated[range.clone()];
@@ -172,6 +181,7 @@ fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str>
         words.retain(|word| *word != ",");
         words
     }
+
     let tasks = skeleton::tasks(other).ok()?;
     let matching = tasks.iter().find(|candidate| {
         candidate.label == task.label && signature(other, candidate) == signature(text, task)
@@ -183,9 +193,13 @@ fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str>
 fn bodies<'s>(sources: &'s Sources, task: &str) -> Vec<&'s str> {
     let mut bodies = Vec::new();
     for text in sources.values() {
-        let tasks = skeleton::tasks(text).unwrap_or_default().into_iter();
-        let chosen = tasks.filter(|function| function.label == task);
-        bodies.extend(chosen.map(|function| &text[function.body.0..function.body.1]));
+        bodies.extend(
+            skeleton::tasks(text)
+                .unwrap_or_default()
+                .into_iter()
+                .filter(|function| function.label == task)
+                .map(|function| &text[function.body.0..function.body.1]),
+        );
     }
     bodies
 }
@@ -227,9 +241,10 @@ fn block_around(text: &str, offset: usize) -> Option<Range<usize>> {
 fn starter_body(skeleton: &Sources, task: &str, body: &str) -> String {
     let indent = indent_of(body);
     let bare = format!("{{\n{indent}    todo!(\"task {task}\")\n{indent}}}");
-    let mut given = bodies(skeleton, task).into_iter();
-    let starter = given.find(|given| words(given) != words(&bare));
-    starter.map_or(bare, str::to_string)
+    bodies(skeleton, task)
+        .into_iter()
+        .find(|starter| words(starter) != words(&bare))
+        .map_or(bare, str::to_string)
 }
 
 /// The white space before a block's closing brace.
@@ -240,16 +255,20 @@ fn indent_of(block: &str) -> &str {
 
 /// The comments in `body` that are neither a mark nor the skeleton's.
 fn learner_comments(body: &str, starter: &str) -> Vec<String> {
-    let comments_in =
-        |text: &str| Vec::from_iter(comments(text).map(|range| text[range].trim_end().to_string()));
-    let (mut own, provided) = (comments_in(body), comments_in(starter));
+    let comments_in = |text: &str| {
+        comments(text)
+            .map(|range| text[range].trim_end().to_string())
+            .collect::<Vec<_>>()
+    };
+    let mut own = comments_in(body);
+    let provided = comments_in(starter);
     own.retain(|comment| !comment.starts_with(MARK) && !provided.contains(comment));
     own
 }
 
 /// The lines of `body` that our code for the task does not have, as comments.
 fn learner_lines(body: &str, reference: &Sources, task: &str) -> Vec<String> {
-    let ours = String::from_iter(bodies(reference, task).into_iter().map(lent_code));
+    let ours: String = bodies(reference, task).into_iter().map(lent_code).collect();
     let ours: BTreeSet<&str> = ours.lines().map(str::trim).collect();
     let inside = body[1..body.len() - 1].lines().map(str::trim);
     inside
@@ -267,10 +286,12 @@ fn with_first_lines(block: &str, lines: &[String], file: &str) -> String {
     if !lines.is_empty() && !block[1..].starts_with(['\r', '\n']) {
         text.push('\n');
     }
+
     let text = (text + &block[1..]).replace("\r\n", "\n");
-    match file.contains("\r\n") {
-        true => text.replace('\n', "\r\n"),
-        false => text,
+    if file.contains("\r\n") {
+        text.replace('\n', "\r\n")
+    } else {
+        text
     }
 }
 

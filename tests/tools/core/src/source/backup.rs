@@ -25,7 +25,7 @@ pub fn replace(
 /// Backs up the package's `src` under this name, and prints where the backup is.
 pub fn keep_and_tell(workbook: &Workbook, name: &str, package: &Path) -> Result<(), Error> {
     if let Some(backup) = create_backup(workbook, name, package)? {
-        let shown = lab::portable::slashed(backup.strip_prefix(&workbook.root).unwrap_or(&backup));
+        let shown = workbook.shown(&backup);
         style::put(&format!("your work is backed up in {shown}\n"));
     }
     Ok(())
@@ -49,6 +49,7 @@ pub fn new_folder(backups: &Path) -> Result<PathBuf, Error> {
         .duration_since(UNIX_EPOCH)
         .map_or(0, |elapsed| elapsed.as_secs());
     let name = timestamp(seconds);
+
     let mut dir = backups.join(&name);
     let mut count = 1;
     loop {
@@ -57,21 +58,21 @@ pub fn new_folder(backups: &Path) -> Result<PathBuf, Error> {
                 count += 1;
                 dir = backups.join(format!("{name}-{count}"));
             }
-            created => {
-                return created
-                    .map(|()| dir.clone())
-                    .map_err(Error::file("create", &dir));
-            }
+            Err(error) => return Err(Error::file("create", &dir)(error)),
+            Ok(()) => return Ok(dir),
         }
     }
 }
 
 /// `2026-03-01T08-05-09`: a date that every file system takes.
 fn timestamp(seconds: u64) -> String {
-    let (days, second_of_day) = (seconds / 86_400, seconds % 86_400);
+    let days = seconds / 86_400;
+    let second_of_day = seconds % 86_400;
+
     // Days since the first of March of the year 0, in cycles of 400 years (Howard Hinnant's `civil_from_days`).
     let days = days + 719_468;
-    let (era, day_of_era) = (days / 146_097, days % 146_097);
+    let era = days / 146_097;
+    let day_of_era = days % 146_097;
     let leap = day_of_era / 1_460;
     let year_of_era = (day_of_era - leap + day_of_era / 36_524 - day_of_era / 146_096) / 365;
     let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
@@ -79,6 +80,7 @@ fn timestamp(seconds: u64) -> String {
     let day = day_of_year - (153 * month_from_march + 2) / 5 + 1;
     let month = (month_from_march + 2) % 12 + 1;
     let year = era * 400 + year_of_era + u64::from(month <= 2);
+
     format!(
         "{year:04}-{month:02}-{day:02}T{:02}-{:02}-{:02}",
         second_of_day / 3_600,

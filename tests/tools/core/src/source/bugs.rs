@@ -109,6 +109,7 @@ fn variants_in(parent: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
             file: file.clone(),
         });
     }
+
     let mut dirs = entries(parent)?;
     dirs.retain(|dir| dir.is_dir());
     for dir in dirs {
@@ -121,15 +122,18 @@ fn read_variant_dir(dir: PathBuf, lab: &Lab) -> Result<Variant, Error> {
     let mut files = skeleton::read_as_sources(&dir)?;
     let readme = files.remove(Path::new("src/README.md")).unwrap_or_default();
     let last_stage = Page::parse_front_matter(&dir.join("README.md"), &readme)?.last_stage(lab)?;
+
     // Files that replace nothing are not compiled, so the reference would pass in the variant's name.
     let replaces =
         |path: &PathBuf| path == Path::new("src/lib.rs") || !lab.stages_of(path).is_empty();
     if !files.keys().any(replaces) {
         return Err(Error::Usage(format!(
-            "{} doesn't replace any file that a stage lists. Its paths are relative to `src`, so `client.rs` replaces `src/client.rs`",
+            "{} doesn't replace any file that a stage lists. Its paths are relative to `src`, so \
+             `client.rs` replaces `src/client.rs`",
             dir.display()
         )));
     }
+
     let id = dir.file_name().unwrap_or_default().to_string_lossy();
     Ok(Variant {
         id: id.into_owned(),
@@ -176,6 +180,7 @@ impl<'t> Page<'t> {
             diff: String::new(),
             diff_line: 0,
         };
+
         let mut lines = text.lines().enumerate().peekable();
         if lines.peek().is_some_and(|(_, line)| *line == "---") {
             let _ = lines.next();
@@ -205,6 +210,7 @@ impl<'t> Page<'t> {
             let line = line_of(self.text, second.place.start);
             return Err(self.error(line, "a second ```diff block: a page can only have one"));
         }
+
         self.diff = self.text[block.code].replace("\r\n", "\n");
         self.diff_line = line_of(self.text, block.place.start);
         Ok(())
@@ -218,6 +224,7 @@ impl<'t> Page<'t> {
                 format!("{changed} changed lines: a bug can have at most {MAX_CHANGED_LINES}");
             return Err(self.error(self.diff_line, &message));
         }
+
         let (line, stage) = self.stage("stage", lab)?;
         let mine = match self.value("mine") {
             None | Some("false") => false,
@@ -226,6 +233,7 @@ impl<'t> Page<'t> {
                 return Err(self.error(line, &format!("mine: `{other}` is neither true nor false")));
             }
         };
+
         Ok(Bug {
             id: self.required("id")?.1.to_string(),
             name: self.value("name").map(str::to_string),
@@ -243,7 +251,9 @@ impl<'t> Page<'t> {
     fn story(&self) -> String {
         let above_diff = self.text.lines().take(self.diff_line - 1);
         let body = above_diff.skip(1).skip_while(|line| *line != "---").skip(1);
-        let lines = Vec::from_iter(body.take_while(|line| !line.starts_with("<details")));
+        let lines: Vec<_> = body
+            .take_while(|line| !line.starts_with("<details"))
+            .collect();
         lines.join("\n").trim().to_string()
     }
 
@@ -269,16 +279,16 @@ impl<'t> Page<'t> {
     }
 
     fn value(&self, key: &str) -> Option<&'t str> {
-        let found = self.front_matter.iter().find(|(_, name, _)| *name == key);
-        found.map(|(_, _, value)| *value)
+        self.front_matter
+            .iter()
+            .find(|(_, name, _)| *name == key)
+            .map(|(_, _, value)| *value)
     }
 
     fn required(&self, key: &str) -> Result<(usize, &'t str), Error> {
-        let found = self
-            .front_matter
+        self.front_matter
             .iter()
-            .find(|(_, name, value)| *name == key && !value.is_empty());
-        found
+            .find(|(_, name, value)| *name == key && !value.is_empty())
             .map(|(line, _, value)| (*line, *value))
             .ok_or_else(|| self.error(1, &format!("the front matter needs `{key}: …`")))
     }

@@ -7,10 +7,12 @@ pub fn unified(old: &str, new: &str) -> String {
             .flat_map(|line| [line, "\n"])
             .collect::<String>()
     });
+
     let patch = diffy::create_patch(&old, &new);
     // As git writes it: an empty line of context begins with a space.
     let formatter = diffy::PatchFormatter::new().suppress_blank_empty(false);
     let text = formatter.fmt_patch(&patch).to_string();
+
     // The caller writes the two lines with the files' names.
     text.split_inclusive('\n').skip(2).collect()
 }
@@ -26,7 +28,8 @@ mod tests {
         let new = new.replacen("x\n", "two and a half\n", 1);
         assert_eq!(
             unified(old, &new),
-            "@@ -1,5 +1,6 @@\n 1\n 2\n+two and a half\n 3\n 4\n 5\n@@ -11,5 +12,4 @@\n 11\n 12\n 13\n-14\n 15\n"
+            "@@ -1,5 +1,6 @@\n 1\n 2\n+two and a half\n 3\n 4\n 5\n\
+             @@ -11,5 +12,4 @@\n 11\n 12\n 13\n-14\n 15\n"
         );
         assert_eq!(unified(old, old), "");
         assert_eq!(

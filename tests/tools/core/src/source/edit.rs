@@ -56,9 +56,12 @@ impl Edit {
         let mut start = 0;
         for run in lines.chunk_by(|a, b| (a.0 == Mark::Kept) == (b.0 == Mark::Kept)) {
             let marked = |mark: Mark| -> Vec<&str> {
-                let of_mark = run.iter().filter(|line| line.0 == mark);
-                of_mark.map(|line| line.1).collect()
+                run.iter()
+                    .filter(|(kind, _)| *kind == mark)
+                    .map(|(_, code)| *code)
+                    .collect()
             };
+
             let first = edit.old.len();
             if run[0].0 == Mark::Kept {
                 edit.push_old_lines(&marked(Mark::Kept));
@@ -66,19 +69,21 @@ impl Edit {
                 edit.push_old_lines(&marked(Mark::Removed));
                 let is_old = |line: &&(Mark, &str)| line.0 != Mark::Added;
                 let (before, rest) = lines.split_at(start);
+                let gap_above = before
+                    .iter()
+                    .rev()
+                    .filter(is_old)
+                    .position(|(_, code)| has_code(code));
+                let gap_below = rest
+                    .iter()
+                    .filter(is_old)
+                    .take_while(|(_, code)| !has_code(code))
+                    .count();
                 edit.changes.push(Change {
                     first,
                     removed: edit.old.len() - first,
-                    gap_above: before
-                        .iter()
-                        .rev()
-                        .filter(is_old)
-                        .position(|line| has_code(line.1)),
-                    gap_below: rest
-                        .iter()
-                        .filter(is_old)
-                        .take_while(|line| !has_code(line.1))
-                        .count(),
+                    gap_above,
+                    gap_below,
                     added: marked(Mark::Added).into_iter().map(String::from).collect(),
                 });
             }
@@ -107,6 +112,7 @@ impl Edit {
             let found = &source.text[found.clone()];
             found == *old || found.split_whitespace().eq(old.split_whitespace())
         };
+
         let begin = source
             .ranges
             .partition_point(|token| token.start < within.start);
@@ -114,9 +120,10 @@ impl Edit {
             .ranges
             .partition_point(|token| token.end <= within.end);
         let inside = source.ranges.get(begin..end).unwrap_or_default();
-        let windows = inside.windows(self.old.len().max(1)).zip(begin..);
         let matches = |found: &[Range<usize>]| found.iter().zip(&self.old).all(is_same);
-        windows
+        inside
+            .windows(self.old.len().max(1))
+            .zip(begin..)
             .filter(|(found, _)| matches(found))
             .map(|(_, index)| index)
             .collect()
@@ -124,7 +131,8 @@ impl Edit {
 
     /// The source with this edit at one of its [`places`](Edit::places).
     pub fn apply(&self, source: &Tokens<'_>, position: usize) -> String {
-        let (mut text, mut copied_to) = (String::with_capacity(source.text.len()), 0);
+        let mut text = String::with_capacity(source.text.len());
+        let mut copied_to = 0;
         for change in &self.changes {
             let first = position + change.first;
             let mut added = change.added.join("\n");
@@ -135,6 +143,7 @@ impl Edit {
             if !change.added.is_empty() {
                 added.push('\n');
             }
+
             text.push_str(&source.text[copied_to..range.start]);
             text.push_str(&added);
             copied_to = range.end;
@@ -216,7 +225,8 @@ impl<'s> Tokens<'s> {
 
     /// The lines whose place a change takes; `None` if other code shares them.
     fn whole_lines(&self, first: usize, change: &Change) -> Option<Range<usize>> {
-        let (earliest, latest) = (self.line_after_previous(first), self.line(first));
+        let earliest = self.line_after_previous(first);
+        let latest = self.line(first);
         let start = match change.gap_above {
             _ if change.removed > 0 && change.gap_below == 0 => latest,
             Some(comments) => (earliest + comments).min(latest),
@@ -226,6 +236,7 @@ impl<'s> Tokens<'s> {
             0 => start,
             removed => self.line_after_previous(first + removed),
         };
+
         let is_alone = earliest <= start && end <= self.line(first + change.removed);
         is_alone.then(|| self.line_starts[start]..self.line_starts[end])
     }

@@ -6,17 +6,20 @@ use std::ops::Range;
 /// Where the functions with this path stand, from `fn` to the end of the body. There can be several, such as the `from` of two
 /// conversions.
 pub fn named(source: &str, path: &str) -> Vec<Range<usize>> {
-    let all = all(source).into_iter();
-    all.filter_map(|(found, range)| (found == path).then_some(range))
+    all(source)
+        .into_iter()
+        .filter_map(|(found, range)| (found == path).then_some(range))
         .collect()
 }
 
 /// The path and the place of each function that does not stand inside of another one.
 pub fn all(source: &str) -> Vec<(String, Range<usize>)> {
     let mut scanner = BlockScanner::default();
-    let functions = functions(source).into_iter().map(|function| {
+    let mut paths = Vec::new();
+    for function in functions(source) {
         scanner.advance_to(source, function.start);
         scanner.offset = function.end;
+
         let name = source[function.start..]
             .split_whitespace()
             .nth(1)
@@ -26,9 +29,9 @@ pub fn all(source: &str) -> Vec<(String, Range<usize>)> {
             Some(owner) => format!("{owner}::{name}"),
             None => name.to_string(),
         };
-        (path, function.start..function.end)
-    });
-    functions.collect()
+        paths.push((path, function.start..function.end));
+    }
+    paths
 }
 
 /// The blocks that are open at `offset`, each with the type or trait to which it belongs.
@@ -66,6 +69,7 @@ fn owner(head: &[&str]) -> Option<String> {
     if let Some(keyword) = head.iter().position(|word| *word == "trait") {
         return head.get(keyword + 1).map(|name| (*name).to_string());
     }
+
     let keyword = head.iter().position(|word| *word == "impl")?;
     let mut depth = 0_i32;
     let mut name = None;
@@ -106,8 +110,10 @@ fn last<T>() {}
     #[test]
     fn a_function_is_found_by_its_path() {
         let texts = |path| -> Vec<&str> {
-            let found = named(SOURCE, path).into_iter();
-            found.map(|range| &SOURCE[range]).collect()
+            named(SOURCE, path)
+                .into_iter()
+                .map(|range| &SOURCE[range])
+                .collect()
         };
         assert_eq!(texts("free"), ["fn free() { fn inner() {} }"]);
         assert_eq!(texts("deep"), ["fn deep() {}"]);

@@ -7,27 +7,35 @@ use std::path::Path;
 
 /// The reference with the tasks after `stage` still to do, except in files that are [`inseparable`].
 pub fn remove(reference: &Sources, lab: &Lab, stage: u32) -> Sources {
-    let later = |label: &String| {
-        let mut stages = lab.stages.iter();
-        stages.any(|other| other.number() > stage && other.tasks.contains(label))
-    };
-    let emptied = |path: &Path, text: &String| {
-        if !markers::any(text) {
-            let tasks = skeleton::tasks(text).ok()?;
-            return Some(skeleton::empty(text, &tasks, |task| later(&task.label)));
-        }
-        // No label says to which stage a marked item belongs, so the file stays whole from its first stage on.
-        let first = lab.stages_of(path).into_iter().min();
-        first.filter(|first| *first > stage)?;
-        // A `mod` line may name a file that the skeleton lacks.
-        Some(skeleton::derive_file(text).ok()?.unwrap_or_default())
-    };
-    let files = reference.iter().map(|(path, text)| {
-        // `check LAB` reports a file that cannot be read.
-        let text = emptied(path, text).unwrap_or_else(|| text.clone());
-        (path.clone(), text)
-    });
-    files.collect()
+    reference
+        .iter()
+        .map(|(path, text)| {
+            let text = remove_from_file(path, text, lab, stage).unwrap_or_else(|| text.clone());
+            (path.clone(), text)
+        })
+        .collect()
+}
+
+/// Returns the file's new text, or `None` to leave it as it is. That includes a file that we can't parse, which `cargo lab check` reports.
+fn remove_from_file(path: &Path, text: &str, lab: &Lab, stage: u32) -> Option<String> {
+    if !markers::any(text) {
+        let is_later = |label: &String| {
+            lab.stages
+                .iter()
+                .any(|other| other.number() > stage && other.tasks.contains(label))
+        };
+        let tasks = skeleton::tasks(text).ok()?;
+        return Some(skeleton::empty(text, &tasks, |task| is_later(&task.label)));
+    }
+
+    // Markers don't say which stage an item belongs to, so the file is complete from its first stage on.
+    let first_stage = lab.stages_of(path).into_iter().min()?;
+    if first_stage <= stage {
+        return None;
+    }
+
+    // If the skeleton doesn't have this file, keep an empty one, because a `mod` may refer to it.
+    Some(skeleton::derive_file(text).ok()?.unwrap_or_default())
 }
 
 /// A file that [`remove`] leaves whole although it may solve a later stage.
@@ -37,6 +45,9 @@ pub fn inseparable<'s>(reference: &'s Sources, lab: &Lab, stage: u32) -> Option<
         [_] => false,
         [first, .., last] => (first..last).contains(&stage),
     };
-    let marked = reference.iter().filter(|(_, text)| markers::any(text));
-    marked.map(|(path, _)| path.as_path()).find(is_shared)
+    reference
+        .iter()
+        .filter(|(_, text)| markers::any(text))
+        .map(|(path, _)| path.as_path())
+        .find(is_shared)
 }

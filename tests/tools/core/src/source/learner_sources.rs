@@ -15,8 +15,10 @@ pub type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// The same sources as bytes.
 pub fn files(sources: &Sources) -> Files {
-    let bytes = |(path, text): (&PathBuf, &String)| (path.clone(), text.clone().into_bytes());
-    sources.iter().map(bytes).collect()
+    sources
+        .iter()
+        .map(|(path, text)| (path.clone(), text.clone().into_bytes()))
+        .collect()
 }
 
 /// Everything under `src`, a folder before what is in it.
@@ -30,6 +32,7 @@ fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
             if entry.file_name().as_encoded_bytes().starts_with(b".") {
                 continue;
             }
+
             let kind = entry
                 .file_type()
                 .map_err(Error::file("read", &entry.path()))?;
@@ -50,15 +53,17 @@ pub fn texts(package: &Path) -> Sources {
 
 /// Like [`texts`], but with the files that no `mod` reaches. Use this to copy a lab, and never to search it.
 pub fn with_unused_texts(package: &Path) -> Sources {
-    let files = read(package).unwrap_or_default().into_iter();
-    files
+    read(package)
+        .unwrap_or_default()
+        .into_iter()
         .filter_map(|(path, text)| Some((path, text.ok()?)))
         .collect()
 }
 
 /// Like [`texts`], but it's an error if one of those files is unreadable.
 pub fn try_texts(package: &Path) -> Result<Sources, Error> {
-    let (mut sources, mut errors) = (Sources::new(), BTreeMap::new());
+    let mut sources = Sources::new();
+    let mut errors = BTreeMap::new();
     for (path, text) in read(package)? {
         let text = text.unwrap_or_else(|error| {
             errors.insert(path.clone(), error);
@@ -66,6 +71,7 @@ pub fn try_texts(package: &Path) -> Result<Sources, Error> {
         });
         sources.insert(path, text);
     }
+
     let sources = modules::compiled(sources);
     let error = sources.keys().find_map(|path| errors.remove(path));
     error.map_or(Ok(sources), Err)
@@ -91,9 +97,11 @@ pub fn copy(package: &Path, to: &Path) -> Result<bool, Error> {
     if !package.join("src").is_dir() {
         return Ok(false);
     }
+
     let entries = entries(package)?;
     for (path, kind) in &entries {
-        let (from, to) = (package.join(path), to.join(path));
+        let from = package.join(path);
+        let to = to.join(path);
         if let Some(dir) = to.parent() {
             fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         }
@@ -117,9 +125,10 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
 /// Links need a right of their own on Windows: a file behind one is copied.
 #[cfg(not(unix))]
 fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
-    match from.is_file() {
-        true => fs::copy(from, to).map(|_bytes| ()),
-        false => std::os::windows::fs::symlink_dir(fs::read_link(from)?, to),
+    if from.is_file() {
+        fs::copy(from, to).map(|_bytes| ())
+    } else {
+        std::os::windows::fs::symlink_dir(fs::read_link(from)?, to)
     }
 }
 
@@ -128,6 +137,7 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
 pub fn put(package: &Path, files: &Files, remove_others: bool) -> Result<(), Error> {
     let src = package.join("src");
     ensure_real_dir(&src)?;
+
     if remove_others {
         let mut entries = entries(package)?;
         // What is in a folder goes before the folder.
@@ -138,6 +148,7 @@ pub fn put(package: &Path, files: &Files, remove_others: bool) -> Result<(), Err
             }
         }
     }
+
     for (path, bytes) in files {
         let path = package.join(path);
         let is_file = fs::symlink_metadata(&path).is_ok_and(|old| old.is_file());
@@ -158,6 +169,7 @@ fn ensure_real_dir(src: &Path) -> Result<(), Error> {
     if !src.is_symlink() {
         return fs::create_dir_all(src).map_err(Error::file("create", src));
     }
+
     let staging = src.with_file_name(".src.new");
     match fs::remove_dir_all(&staging) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -165,10 +177,12 @@ fn ensure_real_dir(src: &Path) -> Result<(), Error> {
         }
         _ => {}
     }
+
     let package = src.parent().unwrap_or(src);
     copy(package, &staging)?;
     let copied = staging.join("src");
     fs::create_dir_all(&copied).map_err(Error::file("create", &copied))?;
+
     remove_link(src).map_err(Error::file("remove", src))?;
     lab::portable::rename(&copied, src).map_err(Error::file("create", src))?;
     fs::remove_dir_all(&staging).map_err(Error::file("remove", &staging))
@@ -199,7 +213,9 @@ fn remove_link(path: &Path) -> io::Result<()> {
 
 /// Whether the file stands in `src` without a link on the way to it.
 pub fn is_own(package: &Path, path: &Path) -> bool {
-    let parents = path.ancestors().skip(1);
-    let mut below_src = parents.filter(|dir| dir.components().count() > 1);
+    let mut below_src = path
+        .ancestors()
+        .skip(1)
+        .filter(|dir| dir.components().count() > 1);
     package.join(path).is_file() && !below_src.any(|dir| package.join(dir).is_symlink())
 }

@@ -62,6 +62,7 @@ impl Patch {
                 return fail("expected `---`, `@@` or a line of a hunk");
             }
         }
+
         if files.iter().all(|file| file.hunks.is_empty()) {
             return Err((1, "the diff has no hunk".into()));
         }
@@ -70,8 +71,11 @@ impl Patch {
 
     /// The number of changed lines. A removed line and its replacement count as one.
     pub fn changed_lines(&self) -> usize {
-        let hunks = self.files.iter().flat_map(|file| &file.hunks);
-        hunks.map(|hunk| hunk.changed_lines).sum()
+        self.files
+            .iter()
+            .flat_map(|file| &file.hunks)
+            .map(|hunk| hunk.changed_lines)
+            .sum()
     }
 
     /// Applies to texts by path; `Err` says what did not match.
@@ -92,8 +96,7 @@ impl Patch {
         self.files.iter().all(|file| {
             let text = sources.get(&file.path).map_or("", String::as_str);
             let lines: Vec<&str> = text.lines().collect();
-            let mut hunks = file.hunks.iter();
-            hunks.all(|hunk| {
+            file.hunks.iter().all(|hunk| {
                 lines
                     .windows(hunk.old.len())
                     .any(|window| window == hunk.old)
@@ -123,8 +126,10 @@ fn parse_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, St
             "expected a hunk header such as `@@ -12,5 +12,6 @@`".into(),
         ));
     };
-    let body = lines[header + 1..].iter();
-    let body = body.take_while(|line| !line.starts_with("@@ ") && !line.starts_with("--- "));
+
+    let body = lines[header + 1..]
+        .iter()
+        .take_while(|line| !line.starts_with("@@ ") && !line.starts_with("--- "));
     let mut marked = Vec::new();
     for (line, line_number) in body.zip(header + 2..) {
         let Some(part) = Mark::split(line) else {
@@ -135,20 +140,28 @@ fn parse_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, St
         };
         marked.push(part);
     }
+
     let edit = Edit::new(marked.iter().copied());
     if edit.has_no_place() {
-        let message = "a hunk without context could match anywhere: add a line of code";
-        return Err((header + 1, message.into()));
+        return Err((
+            header + 1,
+            "a hunk without context could match anywhere: add a line of code".into(),
+        ));
     }
+
     let without = |mark: Mark| -> Vec<String> {
-        let lines = marked.iter().filter(|line| line.0 != mark);
-        lines.map(|line| line.1.to_string()).collect()
+        marked
+            .iter()
+            .filter(|(kind, _)| *kind != mark)
+            .map(|(_, code)| code.to_string())
+            .collect()
     };
-    let runs = marked.chunk_by(|a, b| (a.0 == Mark::Kept) == (b.0 == Mark::Kept));
-    let changed_lines = runs.map(|run| {
-        let count = |mark| run.iter().filter(|line| line.0 == mark).count();
-        std::cmp::max(count(Mark::Removed), count(Mark::Added))
-    });
+    let changed_lines = marked
+        .chunk_by(|a, b| (a.0 == Mark::Kept) == (b.0 == Mark::Kept))
+        .map(|run| {
+            let count = |mark| run.iter().filter(|line| line.0 == mark).count();
+            std::cmp::max(count(Mark::Removed), count(Mark::Added))
+        });
     let hunk = Hunk {
         line: line.saturating_sub(1),
         old: without(Mark::Added),
@@ -167,15 +180,18 @@ fn parse_start_line(header: &str) -> Option<usize> {
 impl Hunk {
     fn apply(&self, text: &str, path: &Path) -> Result<String, String> {
         let lines: Vec<&str> = text.lines().collect();
-        let shown = lines.windows(self.old.len());
-        let shown = (0..).zip(shown).filter(|(_, window)| *window == self.old);
-        let matches: Vec<usize> = shown.map(|(start, _)| start).collect();
+        let matches: Vec<usize> = (0..)
+            .zip(lines.windows(self.old.len()))
+            .filter(|(_, window)| *window == self.old)
+            .map(|(start, _)| start)
+            .collect();
         let start = match matches[..] {
             [] => return self.apply_by_tokens(text, path),
             [only] => only,
             _ if matches.contains(&self.line) => self.line,
             _ => return Err(self.ambiguity_error(path, matches.len())),
         };
+
         let new = self.new.iter().map(String::as_str);
         let before = lines[..start].iter().copied();
         let after = lines[start + self.old.len()..].iter().copied();
@@ -214,7 +230,8 @@ impl Hunk {
 mod tests {
     use super::*;
 
-    const DIFF: &str = "--- a/solutions/toy/src/lib.rs\n+++ b/solutions/toy/src/lib.rs\n@@ -2,3 +2,3 @@\n two\n-three\n+THREE\n four\n";
+    const DIFF: &str = "--- a/solutions/toy/src/lib.rs\n+++ b/solutions/toy/src/lib.rs\n\
+        @@ -2,3 +2,3 @@\n two\n-three\n+THREE\n four\n";
 
     fn apply(diff: &str, text: &str) -> Result<String, String> {
         let patch = Patch::parse(diff, "solutions/toy")

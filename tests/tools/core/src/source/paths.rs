@@ -24,13 +24,15 @@ impl File {
         while let Some((line, word)) = words.next() {
             match word.as_str() {
                 // Neither `r#use` nor `impl Trait + use<>` is an import.
-                "#" => drop(words.next_if(|it| it.1 == "use")),
-                "use" if words.peek().is_some_and(|it| it.1 == "<") => {}
+                "#" => drop(words.next_if(|(_, next)| next == "use")),
+                "use" if words.peek().is_some_and(|(_, next)| next == "<") => {}
                 "use" => file.read_import(&mut words),
                 "type" => {
-                    if let (Some((_, name)), Some(_), Some((_, path))) =
-                        (words.next(), words.next_if(|it| it.1 == "="), words.next())
-                    {
+                    if let (Some((_, name)), Some(_), Some((_, path))) = (
+                        words.next(),
+                        words.next_if(|(_, next)| next == "="),
+                        words.next(),
+                    ) {
                         file.names.insert(name, path);
                     }
                 }
@@ -45,7 +47,7 @@ impl File {
     fn read_import(&mut self, words: &mut Peekable<impl Iterator<Item = (usize, String)>>) {
         let mut open_braces: Vec<String> = Vec::new();
         let mut prefix = String::new();
-        while let Some((_, word)) = words.next_if(|it| it.1 != ";") {
+        while let Some((_, word)) = words.next_if(|(_, next)| next != ";") {
             match word.as_str() {
                 "{" => open_braces.push(std::mem::take(&mut prefix)),
                 "}" => drop(open_braces.pop()),
@@ -55,10 +57,14 @@ impl File {
                 _ => {
                     let path = open_braces.concat() + &word;
                     let path = path.trim_end_matches("::self");
-                    let alias = words.next_if(|it| it.1 == "as").and_then(|_| words.next());
+                    let alias = words
+                        .next_if(|(_, next)| next == "as")
+                        .and_then(|_| words.next());
                     let last_segment = path.rsplit("::").next().unwrap_or(path);
-                    self.names
-                        .insert(alias.map_or(last_segment.into(), |it| it.1), path.into());
+                    self.names.insert(
+                        alias.map_or(last_segment.into(), |(_, alias)| alias),
+                        path.into(),
+                    );
                 }
             }
         }
@@ -70,6 +76,7 @@ impl File {
         if self.expand(path).is_none() {
             meanings.extend(self.globs.iter().map(|glob| format!("{glob}{path}")));
         }
+
         for _ in 0..MAX_ALIAS_DEPTH {
             for path in meanings.clone() {
                 meanings.extend(self.expand(&path));
@@ -99,7 +106,8 @@ impl File {
 fn words(code: &str) -> Vec<(usize, String)> {
     let is_ident_char = |c: char| c.is_alphanumeric() || c == '_';
     let mut words: Vec<(usize, String)> = Vec::new();
-    let (mut line, mut end) = (1, 0);
+    let mut line = 1;
+    let mut end = 0;
     for range in tokens(code) {
         let Some(token) = code.get(range.clone()).filter(|_| range.start >= end) else {
             continue;
@@ -112,9 +120,13 @@ fn words(code: &str) -> Vec<(usize, String)> {
         let is_separator = token == "." || (token == "::" && range.start == end);
         line += code[end..range.start].matches('\n').count();
         end = range.start + token.len();
-        let continues = |path: &str| match path.ends_with(is_ident_char) {
-            true => is_separator,
-            false => path.starts_with(is_ident_char) && token.starts_with(is_ident_char),
+
+        let continues = |path: &str| {
+            if path.ends_with(is_ident_char) {
+                is_separator
+            } else {
+                path.starts_with(is_ident_char) && token.starts_with(is_ident_char)
+            }
         };
         match words.last_mut() {
             Some((_, path)) if continues(path) => path.push_str(token),

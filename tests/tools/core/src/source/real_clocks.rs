@@ -35,6 +35,7 @@ pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> 
             && lab.stages.iter().any(|stage| owns(stage, path))
             && !stages.iter().any(|stage| owns(stage, path))
     };
+
     let dir = workbook.lab_folder(&lab.name);
     let sources = learner_sources::texts(&dir);
     find_clock_reads(&sources)
@@ -60,7 +61,8 @@ pub fn note(locations: &[String]) -> Option<String> {
 pub fn advice(locations: &[String]) -> Option<String> {
     Some(
         note(locations)?
-            + ". The simulator doesn't control std's `Instant` and `SystemTime`. Use `cx.now()`, or `tokio::time::Instant` in async code.",
+            + ". The simulator doesn't control std's `Instant` and `SystemTime`. Use `cx.now()`, \
+               or `tokio::time::Instant` in async code.",
     )
 }
 
@@ -74,19 +76,26 @@ fn find_clock_reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
     if !sources.values().any(may_read) {
         return BTreeSet::new();
     }
+
     let files: Vec<(&Path, paths::File)> = sources
         .iter()
         .filter(|(path, _)| is_library_file(path))
         .map(|(path, text)| (path.as_path(), paths::File::read(&without_tests(text))))
         .collect();
     let crate_files: Vec<&paths::File> = files.iter().map(|(_, file)| file).collect();
+
     let mut found = BTreeSet::new();
     for (path, file) in &files {
         let is_node = sources[*path].contains("impl Node for");
+        let is_clock_read = |meaning: &String| {
+            STD_CLOCK_READS.contains(&meaning.as_str()) || (is_node && meaning == TOKIO_CLOCK_READ)
+        };
         for (line, written) in &file.paths {
-            if file.meanings(written, &crate_files).iter().any(|it| {
-                STD_CLOCK_READS.contains(&it.as_str()) || (is_node && it == TOKIO_CLOCK_READ)
-            }) {
+            if file
+                .meanings(written, &crate_files)
+                .iter()
+                .any(is_clock_read)
+            {
                 found.insert((*path, *line));
             }
         }

@@ -82,6 +82,7 @@ impl<'a> Copies<'a> {
             if combinable.len() < 2 {
                 break (None, None);
             }
+
             let (sources, locations) = weave(reference, &combinable, ENV_SELECTOR);
             let package = scratch.lay(&sources)?;
             let mut built = build(&package)?;
@@ -92,6 +93,7 @@ impl<'a> Copies<'a> {
                     None,
                 );
             }
+
             // Who does not compile keeps the others from it: the rest is tried without them.
             let blamed = blame_copies(&locations, built.errors());
             if blamed.is_empty() {
@@ -101,6 +103,7 @@ impl<'a> Copies<'a> {
                 copies[number as usize - 1] = Err(reason);
             }
         };
+
         Ok(Copies {
             scratch,
             build,
@@ -116,6 +119,7 @@ impl<'a> Copies<'a> {
             Ok(copy) => copy,
             Err(reason) => return Ok(Err(reason.clone())),
         };
+
         let number = u32::try_from(index + 1).ok();
         if let Some((numbers, package, built)) = &self.combined
             && number.is_some_and(|number| numbers.contains(&number))
@@ -124,11 +128,13 @@ impl<'a> Copies<'a> {
             package.planted = number;
             return Ok(Ok((package, built.clone())));
         }
+
         let package = self.scratch.lay(copy)?;
         let built = (self.build)(&package)?;
-        Ok(match built.programs.is_empty() {
-            true => Err(built.first_error()),
-            false => Ok((package, built)),
+        Ok(if built.programs.is_empty() {
+            Err(built.first_error())
+        } else {
+            Ok((package, built))
         })
     }
 }
@@ -163,32 +169,36 @@ pub fn differs_in_bodies(reference: &Sources, copy: &Sources) -> bool {
 
 /// Function of `reference` → its other body in `copy`; `None` if anything else differs.
 fn changed_bodies<'c>(reference: &str, copy: &'c str) -> Option<BTreeMap<usize, &'c str>> {
-    let (ours, theirs) = (functions(reference), functions(copy));
-    if ours.len() != theirs.len() {
+    let old_functions = functions(reference);
+    let new_functions = functions(copy);
+    if old_functions.len() != new_functions.len() {
         return None;
     }
+
     let mut changed = BTreeMap::new();
-    let (mut our_end, mut their_end) = (0, 0);
-    for (index, (our, their)) in ours.iter().zip(&theirs).enumerate() {
-        let (Some(a), Some(b)) = (our.body, their.body) else {
-            // What has no body belongs to what stands between them.
-            if our.body.is_some() || their.body.is_some() {
-                return None;
-            }
-            continue;
+    let mut old_offset = 0;
+    let mut new_offset = 0;
+    for (index, (old, new)) in old_functions.iter().zip(&new_functions).enumerate() {
+        let ((old_start, old_end), (new_start, new_end)) = match (old.body, new.body) {
+            (Some(old_body), Some(new_body)) => (old_body, new_body),
+            // A declaration without a body is compared as part of the text between bodies.
+            (None, None) => continue,
+            _ => return None,
         };
-        if reference[our_end..a.0] != copy[their_end..b.0] {
+        if reference[old_offset..old_start] != copy[new_offset..new_start] {
             return None;
         }
-        if reference[a.0..a.1] != copy[b.0..b.1] {
-            if !can_switch_body(reference, our) {
+
+        if reference[old_start..old_end] != copy[new_start..new_end] {
+            if !can_switch_body(reference, old) {
                 return None;
             }
-            changed.insert(index, &copy[b.0..b.1]);
+            changed.insert(index, &copy[new_start..new_end]);
         }
-        (our_end, their_end) = (a.1, b.1);
+        old_offset = old_end;
+        new_offset = new_end;
     }
-    (reference[our_end..] == copy[their_end..]).then_some(changed)
+    (reference[old_offset..] == copy[new_offset..]).then_some(changed)
 }
 
 /// Whether the body can be switched at run time. A `const fn` cannot read the environment, and two bodies of an `impl Trait`
@@ -215,6 +225,7 @@ fn blame_copies<'a>(
         let (Some(line), Some(file)) = (line, parts.next().map(Path::new)) else {
             continue;
         };
+
         let contains_error =
             |body: &&BodyLocation| file.ends_with(&body.file) && body.lines.contains(&line);
         if let Some(body) = bodies.iter().find(contains_error) {
@@ -237,7 +248,8 @@ fn weave(
     copies: &BTreeMap<u32, &Sources>,
     selector: &str,
 ) -> (Sources, Vec<BodyLocation>) {
-    let (mut woven, mut locations) = (Sources::new(), Vec::new());
+    let mut woven = Sources::new();
+    let mut locations = Vec::new();
     for (path, text) in reference {
         let mut bodies: BTreeMap<usize, Vec<(u32, &str)>> = BTreeMap::new();
         for (number, copy) in copies.iter().filter(|(_, copy)| copy[path] != *text) {
@@ -245,6 +257,7 @@ fn weave(
                 bodies.entry(function).or_default().push((*number, body));
             }
         }
+
         let mut file = String::with_capacity(text.len());
         let mut copied_to = 0;
         for (index, function) in functions(text).iter().enumerate() {
@@ -266,6 +279,7 @@ fn weave(
             }
         }
         file.push_str(&text[copied_to..]);
+
         if path == Path::new("src/lib.rs") {
             file.push_str(selector);
         }
@@ -278,7 +292,8 @@ fn weave(
 mod tests {
     use super::*;
 
-    const REFERENCE: &str = "pub const A: u8 = 1;\nfn f() -> u8 { 1 }\nconst fn c() -> u8 { 1 }\nfn i() -> impl Copy { 1 }\n";
+    const REFERENCE: &str = "pub const A: u8 = 1;\nfn f() -> u8 { 1 }\nconst fn c() -> u8 { 1 }\n\
+        fn i() -> impl Copy { 1 }\n";
 
     fn library(text: &str) -> Sources {
         Sources::from([(PathBuf::from("src/lib.rs"), text.to_string())])
@@ -286,17 +301,16 @@ mod tests {
 
     #[test]
     fn a_function_has_the_bodies_of_all_copies_that_change_it() {
-        let (two, three) = (
-            library(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 2 }")),
-            library(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 3 }")),
-        );
+        let two = library(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 2 }"));
+        let three = library(&REFERENCE.replace("f() -> u8 { 1 }", "f() -> u8 { 3 }"));
         let (woven, locations) = weave(
             &library(REFERENCE),
             &BTreeMap::from([(4, &two), (9, &three)]),
             ENV_SELECTOR,
         );
         let text = &woven[Path::new("src/lib.rs")];
-        let expected = "fn f() -> u8 { match crate::planted::number() {\n4 => { 2 }\n9 => { 3 }\n_ => { 1 }\n} }\nconst";
+        let expected = "fn f() -> u8 { match crate::planted::number() {\n4 => { 2 }\n9 => { 3 }\n\
+                        _ => { 1 }\n} }\nconst";
         assert!(text.contains(expected), "{text}");
         let errors = [1, 4, 5].map(|line| format!("solutions/toy/src/lib.rs:{line}:6"));
         let errors = errors

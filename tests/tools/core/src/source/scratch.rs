@@ -56,6 +56,7 @@ impl Scratch {
             workspace,
             _lock: lock,
         };
+
         let dir = &scratch.package;
         fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         let root_manifest = workspace_manifest(&workbook.root, lab)?;
@@ -123,7 +124,8 @@ pub fn write_if_new(path: &Path, text: &str) -> Result<(), Error> {
 
 /// The same crate versions as everywhere; cargo drops what the copy does not need.
 pub(crate) fn copy_lock(root: &Path, workspace: &Path) -> Result<(), Error> {
-    let (from, to) = (root.join("Cargo.lock"), workspace.join("Cargo.lock"));
+    let from = root.join("Cargo.lock");
+    let to = workspace.join("Cargo.lock");
     let is_newer = |a: &Path, b: &Path| {
         let time = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();
         time(a) > time(b)
@@ -154,8 +156,10 @@ fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
         workspace.remove("exclude");
         make_paths_absolute(workspace, root);
     }
+
     // Nobody debugs a mutant, and linking is most of what one costs.
     set(&mut table, &["profile", build_folder::PROFILE, "debug"], 0);
+
     // A learner's code lacks the reference's assertions, so the tests must catch each mistake without them.
     // This also replaces `incremental = false`, because here the reference changes from build to build.
     let package = format!("{lab}-solution");
@@ -166,6 +170,7 @@ fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
 
 fn package_manifest(solution: &Path, graded: &Path, own_tests: &Path) -> Result<String, Error> {
     let mut table = read_table(&solution.join("Cargo.toml"))?;
+
     // What the graded tests need is what the lab has; a learner's machine may know no other crates, and no network.
     if let Some(mut needed) = read_table(&graded.join("Cargo.toml"))?.remove("dev-dependencies") {
         if let Value::Table(needed) = &mut needed {
@@ -173,6 +178,7 @@ fn package_manifest(solution: &Path, graded: &Path, own_tests: &Path) -> Result<
         }
         table.insert("dev-dependencies".into(), needed);
     }
+
     for name in ["bin", "example", "bench"] {
         table.remove(name);
     }
@@ -184,6 +190,7 @@ fn package_manifest(solution: &Path, graded: &Path, own_tests: &Path) -> Result<
             make_paths_absolute(dependencies, solution);
         }
     }
+
     let mut tests = match table.remove("test") {
         Some(Value::Array(tests)) => tests,
         _ => Vec::new(),

@@ -65,6 +65,7 @@ impl Assignments {
                 .filter(|due| due.lab == lab)
                 .map(|_| "due now");
         }
+
         let was_assigned = self
             .earlier
             .get(lab)
@@ -75,9 +76,16 @@ impl Assignments {
     /// For example: "Due now: week-2, stages 1-4 of `lock`, by 16 October".
     pub fn due_in_words(&self) -> Option<String> {
         let Due { name, lab, date } = self.due.as_ref()?;
-        let mut parts = Vec::from_iter((!name.is_empty()).then(|| name.clone()));
-        parts.push(format!("{} of `{lab}`", self.current.get(lab)?.in_words()));
-        parts.extend((!date.is_empty()).then(|| format!("by {date}")));
+        let stages = self.current.get(lab)?;
+
+        let mut parts = Vec::new();
+        if !name.is_empty() {
+            parts.push(name.clone());
+        }
+        parts.push(format!("{} of `{lab}`", stages.in_words()));
+        if !date.is_empty() {
+            parts.push(format!("by {date}"));
+        }
         Some(lab::style::visible(&format!(
             "Due now: {}",
             parts.join(", ")

@@ -76,9 +76,10 @@ pub fn is_hash_of(listed: &str, bytes: &[u8]) -> bool {
 
 /// The text of a file; empty if the file does not exist.
 pub fn read_if_there(path: &Path) -> Result<String, Error> {
-    match path.is_file() {
-        true => fs::read_to_string(path).map_err(Error::file("read", path)),
-        false => Ok(String::new()),
+    if path.is_file() {
+        fs::read_to_string(path).map_err(Error::file("read", path))
+    } else {
+        Ok(String::new())
     }
 }
 
@@ -130,6 +131,7 @@ fn differing(workbook: &Workbook, before: &Hashes, current: &Hashes) -> Result<V
         }
         _ => false,
     };
+
     let mut paths: BTreeSet<&String> = before.keys().chain(current.keys()).collect();
     paths.retain(|path| !is_same(path) && !is_old_lab_manifest(path));
     Ok(paths.into_iter().cloned().collect())
@@ -152,12 +154,14 @@ fn parse<T: FromIterator<(String, String)>>(path: &Path, text: &str) -> Result<T
             return Err(Error::Manifest {
                 file: path.to_path_buf(),
                 line: index + 1,
-                message: "expected a hash, two spaces and a path; `cargo lab check release --write` regenerates the list".into(),
+                message: "expected a hash, two spaces and a path; `cargo lab check release \
+                          --write` regenerates the list"
+                    .into(),
             });
         };
         entries.push((name.to_string(), hash.to_string()));
     }
-    Ok(T::from_iter(entries))
+    Ok(entries.into_iter().collect())
 }
 
 fn all_hashes(root: &Path) -> Result<Hashes, Error> {
@@ -179,6 +183,7 @@ fn hashes_affecting_results(root: &Path) -> Result<Hashes, Error> {
         .chain([root.to_path_buf(), root.join("labs")]);
     let settings = dirs.flat_map(|dir| CARGO_CONFIG_FILES.map(|name| dir.join(name)));
     files.extend(settings.filter(|file| fs::symlink_metadata(file).is_ok()));
+
     let mut hashes = Hashes::new();
     for file in files {
         let Ok(relative) = file.strip_prefix(root) else {
@@ -197,9 +202,10 @@ fn hashes_affecting_results(root: &Path) -> Result<Hashes, Error> {
 pub fn files_below(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
     for path in paths {
-        match path.is_file() {
-            true => files.push(path.clone()),
-            false => collect_files(path, &mut files)?,
+        if path.is_file() {
+            files.push(path.clone());
+        } else {
+            collect_files(path, &mut files)?;
         }
     }
     Ok(files)
@@ -218,13 +224,15 @@ fn collect_files(dir: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
         if archive::is_left_behind(dir, &name) {
             continue;
         }
+
         let kind = entry
             .file_type()
             .map_err(Error::file("read", &entry.path()))?;
-        match kind.is_dir() {
-            true => collect_files(&entry.path(), files)?,
-            // A link to a folder too: it is named, not followed.
-            false => files.push(entry.path()),
+        // A symlink to a directory is listed, not followed.
+        if kind.is_dir() {
+            collect_files(&entry.path(), files)?;
+        } else {
+            files.push(entry.path());
         }
     }
     Ok(())
@@ -244,15 +252,14 @@ fn read_regular_file(file: &Path) -> Option<Vec<u8>> {
 /// Hashes the bytes with Unix line ends, because git may have converted them.
 pub fn hash_of(bytes: &[u8]) -> String {
     let mut hash = hmac_sha256::Hash::new();
-    match bytes.windows(2).any(|pair| pair == b"\r\n") {
-        false => hash.update(bytes),
-        true => {
-            for (index, byte) in bytes.iter().enumerate() {
-                if !(*byte == b'\r' && bytes.get(index + 1) == Some(&b'\n')) {
-                    hash.update([*byte]);
-                }
+    if bytes.windows(2).any(|pair| pair == b"\r\n") {
+        for (index, byte) in bytes.iter().enumerate() {
+            if !(*byte == b'\r' && bytes.get(index + 1) == Some(&b'\n')) {
+                hash.update([*byte]);
             }
         }
+    } else {
+        hash.update(bytes);
     }
     hex(&hash.finalize())
 }

@@ -23,9 +23,9 @@ impl DesignCosts {
     pub fn add_to(&self, test: &str, costs: &mut [Cost]) {
         for cost in costs.iter_mut().filter(|cost| cost.designs.is_empty()) {
             for (design, figures) in self.0.get(test).into_iter().flatten() {
-                let figure = figures.get(&cost.name);
-                cost.designs
-                    .extend(figure.map(|figure| (design.clone(), *figure)));
+                if let Some(figure) = figures.get(&cost.name) {
+                    cost.designs.push((design.clone(), *figure));
+                }
             }
             cost.designs.sort_by_key(|(design, _)| design != REFERENCE);
         }

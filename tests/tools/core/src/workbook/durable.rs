@@ -17,6 +17,7 @@ pub fn replace(path: &Path, bytes: &[u8]) -> Result<(), Error> {
         let _ = fs::remove_file(&temp);
     }
     written?;
+
     sync_parent(path);
     Ok(())
 }
@@ -75,12 +76,14 @@ fn lock_with_notice(dir: &Path, on_wait: impl FnOnce()) -> Result<File, Error> {
         }
         Err(TryLockError::Error(error)) => Err(error),
     };
+
     if let Err(error) = locked {
         LOCKS_UNSUPPORTED.store(true, Ordering::Relaxed);
         // Said once, and not by each command.
         if File::create_new(dir.join(".without-locks")).is_ok() {
             notes::say(&format!(
-                "can't lock {} ({error}): everything still works, as long as you run only one `cargo lab` at a time",
+                "can't lock {} ({error}): everything still works, as long as you run only one \
+                 `cargo lab` at a time",
                 dir.display()
             ));
         }

@@ -25,6 +25,7 @@ pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
     let dir = workbook.graded_folder(&lab.name);
     let solution = read_table(&workbook.solution_folder(&lab.name).join("Cargo.toml"))?;
     let graded = manifests::Package::of_solution(lab, &dir, &solution);
+
     let path = |file: &str| format!("tests/graded/{}/{file}", lab.name);
     let mut files = vec![
         (path("Cargo.toml"), graded.for_grading()),
@@ -59,8 +60,8 @@ fn learner_files(
 
 /// Whether the workbook has the file with this content, whatever its line ends.
 pub fn is_current(root: &Path, (path, text): &Generated) -> bool {
-    let existing = fs::read_to_string(root.join(path));
-    existing.is_ok_and(|existing| existing.replace("\r\n", "\n") == *text)
+    fs::read_to_string(root.join(path))
+        .is_ok_and(|existing| existing.replace("\r\n", "\n") == *text)
 }
 
 /// Writes the file unless it is current, so that cargo compiles nothing again.
@@ -68,10 +69,12 @@ pub fn write(root: &Path, file: &Generated) -> Result<(), Error> {
     if is_current(root, file) {
         return Ok(());
     }
-    let path = root.join(&file.0);
+
+    let (relative, text) = file;
+    let path = root.join(relative);
     let dir = path.parent().unwrap_or(root);
     fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
-    super::durable::replace(&path, file.1.as_bytes())
+    super::durable::replace(&path, text.as_bytes())
 }
 
 fn read_table(path: &Path) -> Result<Table, Error> {
@@ -79,11 +82,13 @@ fn read_table(path: &Path) -> Result<Table, Error> {
 }
 
 fn readme(workbook: &Workbook, lab: &Lab) -> String {
-    let (name, title) = (&lab.name, &lab.title);
+    let name = &lab.name;
+    let title = &lab.title;
     let mut text = format!("# [{title}](../../book/src/{name}/README.md)\n\n");
     for stage in contents::stages_in_order(&workbook.labs, lab) {
         let files: Vec<String> = stage.files.iter().map(|file| format!("`{file}`")).collect();
-        let (number, page) = (stage.number(), standing::page(lab, stage));
+        let number = stage.number();
+        let page = standing::page(lab, stage);
         let files = files.join(", ");
         // Markdown would number the challenges again.
         let bullet = match stage.after {
@@ -92,20 +97,28 @@ fn readme(workbook: &Workbook, lab: &Lab) -> String {
         };
         let _ = writeln!(text, "{bullet} [{}](../../{page}): {files}", stage.title);
     }
-    let first_target = lab.stages.first().map(|stage| stage.target());
-    let first_target = first_target.unwrap_or_default();
+
+    let first_target = lab
+        .stages
+        .first()
+        .map(|stage| stage.target())
+        .unwrap_or_default();
     let has_own_tests = workbook.graded_folder(name).join("mine.rs").is_file()
         || lab.stages.iter().any(|stage| stage.own_tests);
-    let own_tests = match has_own_tests {
-        true => " Your own tests are in `tests/mine.rs`.",
-        false => "",
+    let own_tests = if has_own_tests {
+        " Your own tests are in `tests/mine.rs`."
+    } else {
+        ""
     };
     let _ = write!(
         text,
         "
-To switch to this lab, run `cargo lab goto {name}`. Then run `cargo lab`, which opens the chapter and tests your code whenever you save.
-You can also use `cargo check`, `cargo test --test {first_target}` and your editor in this directory.{own_tests}
-If `Cargo.toml` is broken or missing, run `cd ../..` and then `cargo lab reset {name} --manifest`. Grading never reads that file.
+To switch to this lab, run `cargo lab goto {name}`. Then run `cargo lab`, which opens the chapter \
+and tests your code whenever you save.
+You can also use `cargo check`, `cargo test --test {first_target}` and your editor in this \
+directory.{own_tests}
+If `Cargo.toml` is broken or missing, run `cd ../..` and then `cargo lab reset {name} --manifest`. \
+Grading never reads that file.
 "
     );
     text

@@ -34,14 +34,17 @@ pub fn upstream_commit(root: &Path) -> Option<String> {
     if !is_repository(root) {
         return None;
     }
+
     let branches = run(root, &["rev-parse", "--remotes"]).ok()?;
     let mut args = vec!["merge-base", "--all", "HEAD"];
     args.extend(branches.lines());
+
     // `git pull ADDRESS` moves no remote's branch, and the next fetch overwrites FETCH_HEAD.
     let fetched = run(root, &["rev-parse", "--verify", "FETCH_HEAD"]);
     args.extend(fetched.as_deref());
     let reflog = run(root, &["reflog", "--format=%H %P:%gs"]).unwrap_or_default();
     args.extend(reflog.lines().filter_map(pulled_commit).take(MAX_PULLS));
+
     run(root, &args)
         .ok()
         .filter(|bases| bases.lines().count() == 1)
@@ -64,24 +67,30 @@ pub fn newest_commit_without(root: &Path, path: &str) -> Option<String> {
     if !is_repository(root) {
         return None;
     }
+
     let args = ["log", "-1", "--diff-filter=A", "--format=%H", "--", path];
     let added = run(root, &args).ok().filter(|commit| !commit.is_empty())?;
     let since = format!("{added}..HEAD");
     let descendants = run(root, &["rev-list", "--ancestry-path", &since]).ok()?;
     let after_adding: HashSet<&str> = descendants.lines().chain([added.as_str()]).collect();
+
     let history = run(root, &["rev-list", "--date-order", "HEAD"]).ok()?;
-    let newest = history
+    history
         .lines()
-        .find(|commit| !after_adding.contains(commit));
-    newest.map(str::to_string)
+        .find(|commit| !after_adding.contains(commit))
+        .map(str::to_string)
 }
 
 fn output(root: &Path, args: &[&str]) -> Result<Vec<u8>, Error> {
     let git_error = |reason: &str| Error::Environment(format!("git {}: {reason}", args.join(" ")));
-    let output = Command::new("git").current_dir(root).args(args).output();
-    let output = output.map_err(|error| git_error(&error.to_string()))?;
-    match output.status.success() {
-        true => Ok(output.stdout),
-        false => Err(git_error(String::from_utf8_lossy(&output.stderr).trim())),
+    let output = Command::new("git")
+        .current_dir(root)
+        .args(args)
+        .output()
+        .map_err(|error| git_error(&error.to_string()))?;
+    if output.status.success() {
+        Ok(output.stdout)
+    } else {
+        Err(git_error(String::from_utf8_lossy(&output.stderr).trim()))
     }
 }

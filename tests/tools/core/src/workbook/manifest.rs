@@ -245,9 +245,10 @@ pub const OWN_TESTS_PERCENT: u64 = 15;
 impl Lab {
     /// "Distributed lock (Redis)"
     pub fn long_title(&self) -> String {
-        match self.real.is_empty() {
-            true => self.title.clone(),
-            false => format!("{} ({})", self.title, self.real),
+        if self.real.is_empty() {
+            self.title.clone()
+        } else {
+            format!("{} ({})", self.title, self.real)
         }
     }
 
@@ -312,9 +313,11 @@ impl Stage {
 
     /// If `task` turns no test green, the next task that does.
     pub fn next_green_task(&self, task: &str) -> Option<&String> {
-        let mut from_here = self.tasks.iter().skip_while(|other| *other != task);
-        let next = from_here.find(|other| !self.groundwork.contains(other));
-        next.filter(|next| *next != task)
+        self.tasks
+            .iter()
+            .skip_while(|other| *other != task)
+            .find(|other| !self.groundwork.contains(other))
+            .filter(|next| *next != task)
     }
 
     /// The name of the `[[test]]` target and of its file, without `.rs`.
@@ -323,9 +326,10 @@ impl Stage {
     }
 
     pub fn own_points(&self) -> Points {
-        match self.own_tests {
-            true => self.points().percent(OWN_TESTS_PERCENT),
-            false => Points::default(),
+        if self.own_tests {
+            self.points().percent(OWN_TESTS_PERCENT)
+        } else {
+            Points::default()
         }
     }
 
@@ -365,6 +369,7 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     if costs.is_file() {
         lab.costs = read_toml(&costs)?;
     }
+
     if !file.with_file_name("").ends_with(&lab.name) || lab.title.is_empty() {
         return Err(Error::Manifest {
             file: file.to_path_buf(),

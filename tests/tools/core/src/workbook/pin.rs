@@ -64,6 +64,7 @@ pub fn version_in_reflog(root: &Path) -> Option<Version> {
     if !git::is_repository(root) {
         return None;
     }
+
     let entries = git::run(root, &["reflog"]).ok()?.lines().count();
     // `HEAD@{entries}` is the commit before the oldest entry, which matters once git has expired
     // the entries before a pull.

@@ -38,6 +38,7 @@ impl Points {
         if total == 0 {
             return vec![Points(0); weights.len()];
         }
+
         let mut shares: Vec<u64> = weights
             .iter()
             .map(|weight| self.0 * weight.0 / total)
@@ -75,7 +76,8 @@ impl Sum for Points {
 
 impl fmt::Display for Points {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, thousandths) = (self.0 / 1000, self.0 % 1000);
+        let whole = self.0 / 1000;
+        let thousandths = self.0 % 1000;
         match thousandths {
             0 => write!(f, "{whole}"),
             _ => f.write_str(format!("{whole}.{thousandths:03}").trim_end_matches('0')),

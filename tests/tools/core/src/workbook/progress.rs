@@ -4,6 +4,7 @@
 
 use crate::workbook::Workbook;
 use crate::workbook::durable;
+use crate::workbook::manifest::Stage;
 use crate::workbook::points::Points;
 use crate::workbook::results;
 use crate::workbook::verdict::{StageResult, Verdict, percent_after_hints};
@@ -111,6 +112,7 @@ impl Progress {
         let _lock = durable::lock(&dir)?;
         let mut loaded = load_locked(&dir)?;
         loaded.progress.swap_short_course(workbook);
+
         let before = loaded.progress.clone();
         change(&mut loaded.progress);
         if loaded.progress != before || loaded.warning.is_some() {
@@ -128,7 +130,8 @@ impl Progress {
             for stage in lab.stages.iter().filter(|stage| stage.has_lent_tasks) {
                 let take =
                     |from: &mut ProgressByLab| from.get_mut(&lab.name)?.remove(&stage.number());
-                let (full, short) = (take(&mut self.labs), take(&mut self.short));
+                let full = take(&mut self.labs);
+                let short = take(&mut self.short);
                 for (to, record) in [(&mut self.labs, short), (&mut self.short, full)] {
                     let stages = to.entry(lab.name.clone()).or_default();
                     stages.extend(record.map(|record| (stage.number(), record)));
@@ -139,8 +142,11 @@ impl Progress {
     }
 
     pub fn stage(&self, lab: &str, stage: u32) -> StageProgress {
-        let found = self.labs.get(lab).and_then(|stages| stages.get(&stage));
-        found.cloned().unwrap_or_default()
+        self.labs
+            .get(lab)
+            .and_then(|stages| stages.get(&stage))
+            .cloned()
+            .unwrap_or_default()
     }
 
     /// Whether the learner has tested the stage here, or has taken one of its hints.
@@ -163,13 +169,21 @@ impl Progress {
                     stage.red.remove(&test.name);
                     stage.tests.insert(test.name.clone(), true);
                 }
-                _ if earned => drop(stage.red.insert(test.name.clone())),
-                _ => drop(stage.tests.insert(test.name.clone(), false)),
+                _ if earned => {
+                    stage.red.insert(test.name.clone());
+                }
+                _ => {
+                    stage.tests.insert(test.name.clone(), false);
+                }
             }
         }
+
         if result.earns_stars() {
-            let costs = result.tests.iter().flat_map(|test| &test.costs);
-            let beaten = costs.filter(|cost| cost.beats_all());
+            let beaten = result
+                .tests
+                .iter()
+                .flat_map(|test| &test.costs)
+                .filter(|cost| cost.beats_all());
             stage.honours.extend(beaten.map(|cost| cost.name.clone()));
             let passed = result
                 .stars
@@ -183,13 +197,7 @@ impl Progress {
 
     /// Keeps what was earned when an update changes the stage's tests. In a stage that was done, a new test counts as passed
     /// until it runs.
-    pub fn keep(
-        &mut self,
-        lab: &str,
-        stage: &crate::workbook::manifest::Stage,
-        points: Points,
-        is_done: bool,
-    ) {
+    pub fn keep(&mut self, lab: &str, stage: &Stage, points: Points, is_done: bool) {
         let stages = self.labs.entry(lab.to_string()).or_default();
         let record = stages.entry(stage.number()).or_default();
         record.kept = record.kept.max(points);
@@ -216,12 +224,12 @@ impl Progress {
     }
 
     /// The stage is done, and its graded tests passed when they ran last.
-    pub fn is_green(&self, lab: &str, stage: &crate::workbook::manifest::Stage) -> bool {
+    pub fn is_green(&self, lab: &str, stage: &Stage) -> bool {
         self.is_done(lab, stage) && self.red(lab, stage).is_empty()
     }
 
     /// The graded tests that have passed once, but not when they ran last.
-    pub fn red(&self, lab: &str, stage: &crate::workbook::manifest::Stage) -> Vec<String> {
+    pub fn red(&self, lab: &str, stage: &Stage) -> Vec<String> {
         let mut red = self.stage(lab, stage.number()).red;
         red.retain(|name| stage.tests().iter().any(|test| test.name == *name));
         red.into_iter().collect()
@@ -231,7 +239,7 @@ impl Progress {
     ///
     /// An extra test of the short course counts as passed until it runs, so a step stays done when
     /// a release gives it one.
-    pub fn is_done(&self, lab: &str, stage: &crate::workbook::manifest::Stage) -> bool {
+    pub fn is_done(&self, lab: &str, stage: &Stage) -> bool {
         let record = self.stage(lab, stage.number());
         stage.tests().iter().all(|test| {
             let passed = record.tests.get(&test.name).copied();
@@ -240,53 +248,44 @@ impl Progress {
     }
 
     /// Whether the stage is done, but has an extra test that has never run.
-    pub fn is_unchecked(&self, lab: &str, stage: &crate::workbook::manifest::Stage) -> bool {
-        let (record, mut tests) = (self.stage(lab, stage.number()), stage.tests().iter());
-        self.is_done(lab, stage) && tests.any(|test| !record.tests.contains_key(&test.name))
+    pub fn is_unchecked(&self, lab: &str, stage: &Stage) -> bool {
+        let record = self.stage(lab, stage.number());
+        self.is_done(lab, stage)
+            && stage
+                .tests()
+                .iter()
+                .any(|test| !record.tests.contains_key(&test.name))
     }
 
     /// The points that the learner's own tests can still earn in the stage. `bug_tests` names the tests that stand for its bugs.
-    pub fn open_own_points(
-        &self,
-        lab: &str,
-        stage: &crate::workbook::manifest::Stage,
-        bug_tests: &[String],
-    ) -> Points {
+    pub fn open_own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let hints_used = self.stage(lab, stage.number()).hints_used;
         self.own_points(lab, stage, bug_tests, false)
             .percent(percent_after_hints(hints_used))
     }
 
     /// The points for the bugs that the learner's own tests have caught, or for those that they have not caught.
-    fn own_points(
-        &self,
-        lab: &str,
-        stage: &crate::workbook::manifest::Stage,
-        bug_tests: &[String],
-        caught: bool,
-    ) -> Points {
+    fn own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String], caught: bool) -> Points {
         let record = self.stage(lab, stage.number());
-        let shares = bug_tests
+        bug_tests
             .iter()
-            .zip(crate::report::learner_tests::shares(stage, bug_tests.len()));
-        let chosen = shares.filter(|(name, _)| (record.tests.get(*name) == Some(&true)) == caught);
-        chosen.map(|(_, points)| points).sum()
+            .zip(crate::report::learner_tests::shares(stage, bug_tests.len()))
+            .filter(|(name, _)| (record.tests.get(*name) == Some(&true)) == caught)
+            .map(|(_, points)| points)
+            .sum()
     }
 
-    pub fn points(
-        &self,
-        lab: &str,
-        stage: &crate::workbook::manifest::Stage,
-        bug_tests: &[String],
-    ) -> Points {
+    pub fn points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let record = self.stage(lab, stage.number());
         let passed = |name: &String| record.tests.get(name) == Some(&true);
-        let graded = stage.tests().iter().zip(stage.test_points());
-        let graded = graded
+        let graded = stage
+            .tests()
+            .iter()
+            .zip(stage.test_points())
             .filter(|(test, _)| passed(&test.name))
             .map(|(_, points)| points);
-        let bug_tests = self.own_points(lab, stage, bug_tests, true);
-        (graded.sum::<Points>() + bug_tests)
+        let own = self.own_points(lab, stage, bug_tests, true);
+        (graded.sum::<Points>() + own)
             .max(record.kept.min(stage.points()))
             .percent(percent_after_hints(record.hints_used))
     }
@@ -309,7 +308,8 @@ fn save_locked(dir: &Path, progress: &Progress) -> Result<(), Error> {
 }
 
 fn load_locked(dir: &Path) -> Result<Loaded, Error> {
-    let (path, copy) = (main_path(dir), backup_path(dir));
+    let path = main_path(dir);
+    let backup = backup_path(dir);
     let problem = match read(&path) {
         ReadOutcome::Valid(progress) => {
             return Ok(Loaded {
@@ -317,7 +317,7 @@ fn load_locked(dir: &Path) -> Result<Loaded, Error> {
                 warning: None,
             });
         }
-        ReadOutcome::Missing if !copy.exists() => {
+        ReadOutcome::Missing if !backup.exists() => {
             return Ok(Loaded {
                 progress: Progress::fresh(),
                 warning: None,
@@ -334,35 +334,43 @@ fn load_locked(dir: &Path) -> Result<Loaded, Error> {
             )
         }
     };
-    let (progress, from) = match read(&copy) {
-        ReadOutcome::Valid(progress) => (progress, "from its backup"),
-        ReadOutcome::Newer => return Err(newer_version_error(&copy)),
-        ReadOutcome::Unreadable(error) => return Err(Error::file("read", &copy)(error)),
-        other => {
-            if matches!(other, ReadOutcome::Damaged(_)) {
-                set_aside(&copy)?;
-            }
-            match results::rebuild_progress(dir) {
-                Some(progress) => (
-                    progress,
-                    "from the latest test results; run `cargo lab grade` to fill in the rest",
-                ),
-                None => (
-                    Progress::fresh(),
-                    "from scratch; run `cargo lab grade` to restore your points",
-                ),
-            }
-        }
-    };
+
+    let (progress, source) = recover(dir)?;
     Ok(Loaded {
         progress,
-        warning: Some(format!("{problem} {from}")),
+        warning: Some(format!("{problem} {source}")),
+    })
+}
+
+/// Rebuilds the progress without the main file. Also returns a phrase that says where it came from.
+fn recover(dir: &Path) -> Result<(Progress, &'static str), Error> {
+    let backup = backup_path(dir);
+    match read(&backup) {
+        ReadOutcome::Valid(progress) => return Ok((progress, "from its backup")),
+        ReadOutcome::Newer => return Err(newer_version_error(&backup)),
+        ReadOutcome::Unreadable(error) => return Err(Error::file("read", &backup)(error)),
+        ReadOutcome::Damaged(_) => {
+            set_aside(&backup)?;
+        }
+        ReadOutcome::Missing => {}
+    }
+
+    Ok(match results::rebuild_progress(dir) {
+        Some(progress) => (
+            progress,
+            "from the latest test results; run `cargo lab grade` to fill in the rest",
+        ),
+        None => (
+            Progress::fresh(),
+            "from scratch; run `cargo lab grade` to restore your points",
+        ),
     })
 }
 
 fn newer_version_error(path: &Path) -> Error {
     Error::Environment(format!(
-        "{} was written by a newer workbook: update this one (`git pull`), or move the file somewhere else",
+        "{} was written by a newer workbook: update this one (`git pull`), or move the file \
+         somewhere else",
         path.display()
     ))
 }
@@ -399,6 +407,7 @@ fn set_aside(path: &Path) -> Result<PathBuf, Error> {
         count += 1;
         moved_to = path.with_extension(format!("damaged-{now}-{count}.json"));
     }
+
     lab::portable::rename(path, &moved_to).map_err(Error::file("set aside", path))?;
     Ok(moved_to)
 }

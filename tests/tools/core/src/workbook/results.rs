@@ -17,10 +17,10 @@ use std::path::Path;
 #[derive(Serialize, Deserialize)]
 struct Results {
     version: u32,
-    current: Current,
+    current: StageId,
     /// The stages that are done, whatever their last results say: their hints are free.
     #[serde(default)]
-    done: Vec<Current>,
+    done: Vec<StageId>,
     /// Whether the hints of all stages are free.
     #[serde(default)]
     free_hints: bool,
@@ -30,12 +30,6 @@ struct Results {
     points: Points,
     max: Points,
     labs: Vec<LabResult>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct Current {
-    lab: String,
-    stage: u32,
 }
 
 /// Stores the results in the progress, and shows them in the open pages. `stage` is as in [`publish`].
@@ -59,7 +53,8 @@ pub fn keep(
 
 /// The file is only a copy for the pages, so a damaged one counts as none.
 fn load(workbook: &Workbook) -> Option<Results> {
-    serde_json::from_str(&fs::read_to_string(workbook.own_folder().join("results.json")).ok()?).ok()
+    let text = fs::read_to_string(workbook.own_folder().join("results.json")).ok()?;
+    serde_json::from_str(&text).ok()
 }
 
 /// The last result of a stage.
@@ -75,7 +70,7 @@ pub fn of_stage(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageRe
 
 /// The lab and the stage that were tested last.
 pub fn last_tested(workbook: &Workbook) -> Option<(&Lab, &Stage)> {
-    let Current { lab, stage } = load(workbook)?.current;
+    let StageId { lab, stage } = load(workbook)?.current;
     let lab = workbook.labs.iter().find(|other| other.name == lab)?;
     Some((lab, lab.stage(stage)?))
 }
@@ -91,9 +86,8 @@ pub fn publish(
     let dir = workbook.own_folder();
     let _lock = durable::lock(&dir)?;
     let path = dir.join("results.json");
-    let old = fs::read_to_string(&path).ok();
-    let old: Option<Results> = old.and_then(|text| serde_json::from_str(&text).ok());
-    let (previous, labs) = old.map(|old| (old.current, old.labs)).unzip();
+
+    let (previous, labs) = load(workbook).map(|old| (old.current, old.labs)).unzip();
     let mut labs: Vec<LabResult> = labs.unwrap_or_default();
     labs.retain(|result| workbook.labs.iter().any(|lab| lab.name == result.lab));
     if !labs.iter().any(|result| result.lab == lab.name) {
@@ -108,11 +102,12 @@ pub fn publish(
     for result in labs.iter_mut().filter(|result| result.lab == lab.name) {
         merge(workbook, result, lab, fresh, progress);
     }
+
     let results = Results {
         version: 1,
         current: match (stage, previous) {
             (None, Some(previous)) => previous,
-            (stage, _) => Current {
+            (stage, _) => StageId {
                 lab: lab.name.clone(),
                 stage: stage.map_or(1, Stage::number),
             },
@@ -143,23 +138,26 @@ pub fn start_again(
     publish(workbook, lab, Some(stage), &[], progress)
 }
 
-fn done_stages(workbook: &Workbook, progress: &Progress) -> Vec<Current> {
-    let of_lab = |lab: &Lab| {
-        let stages = lab.stages.iter();
-        let done = stages.filter(|stage| progress.is_done(&lab.name, stage));
-        done.map(|stage| Current {
-            lab: lab.name.clone(),
-            stage: stage.number(),
-        })
-        .collect::<Vec<_>>()
-    };
-    workbook.labs.iter().flat_map(of_lab).collect()
+fn done_stages(workbook: &Workbook, progress: &Progress) -> Vec<StageId> {
+    let mut done = Vec::new();
+    for lab in &workbook.labs {
+        for stage in &lab.stages {
+            if progress.is_done(&lab.name, stage) {
+                done.push(StageId {
+                    lab: lab.name.clone(),
+                    stage: stage.number(),
+                });
+            }
+        }
+    }
+    done
 }
 
 /// Rebuilds a lost progress from the last results.
 pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
     let text = fs::read_to_string(state_dir.join("results.json")).ok()?;
     let results: Results = serde_json::from_str(&text).ok()?;
+
     let mut progress = Progress::fresh();
     progress.current = Some(StageId {
         lab: results.current.lab,
@@ -196,6 +194,7 @@ fn merge(
             None => stored.stages.push(result.clone()),
         }
     }
+
     // The page must know what the next hint costs, also in a stage that was never tested.
     for stage in &lab.stages {
         let number = stage.number();
@@ -212,6 +211,7 @@ fn merge(
             });
         }
     }
+
     stored
         .stages
         .retain(|other| lab.stage(other.stage).is_some());
@@ -229,6 +229,7 @@ fn merge(
         stage.points = standing::stage_points(workbook, progress, lab, manifest);
         stage.max = manifest.points();
     }
+
     stored.points = stored.stages.iter().map(|stage| stage.points).sum();
     stored.max = lab.points();
 }

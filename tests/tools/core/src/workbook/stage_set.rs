@@ -30,8 +30,7 @@ impl StageSet {
             let module = file.file_stem().unwrap_or_default().to_string_lossy();
             has_file(file) || library.contains(&format!("mod {module}"))
         };
-        let stages = lab.stages.iter();
-        let stages = stages.filter(|stage| {
+        let stages = lab.stages.iter().filter(|stage| {
             !stage.added_later || stage.files.iter().map(Path::new).any(is_present)
         });
         StageSet(stages.map(|stage| stage.number()).collect())
@@ -89,6 +88,7 @@ impl FromStr for StageSet {
                 .map(u32::from)
                 .map_err(|_| syntax_error())
         };
+
         let mut stages = BTreeSet::new();
         // A word processor turns the hyphen of a range into a dash.
         for part in text.replace('–', "-").split([',', ';']) {
@@ -105,12 +105,13 @@ impl FromStr for StageSet {
 
 impl fmt::Display for StageSet {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
-        let numbers = Vec::from_iter(&self.0);
-        let runs = numbers.chunk_by(|previous, next| **previous + 1 == **next);
-        let runs = runs.map(|run| match run {
-            [first, .., last] => format!("{first}-{last}"),
-            _ => run[0].to_string(),
-        });
+        let numbers: Vec<_> = self.0.iter().collect();
+        let runs = numbers
+            .chunk_by(|previous, next| **previous + 1 == **next)
+            .map(|run| match run {
+                [first, .., last] => format!("{first}-{last}"),
+                _ => run[0].to_string(),
+            });
         f.write_str(&runs.collect::<Vec<_>>().join(","))
     }
 }

@@ -22,6 +22,7 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     if !workbook.steps.is_empty() {
         return short_course_summary(workbook, progress);
     }
+
     let stages = || {
         workbook
             .labs
@@ -35,16 +36,19 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
         .map(|(lab, stage)| stage_points(workbook, progress, lab, stage))
         .sum();
     let max: Points = workbook.labs.iter().map(Lab::points).sum();
+
     let failing: Vec<String> = stages()
         .filter(|(lab, stage)| {
             progress.is_done(&lab.name, stage) && !progress.is_green(&lab.name, stage)
         })
         .map(|(lab, stage)| format!("{} {}", lab.name, stage.number()))
         .collect();
-    let failing = match failing.is_empty() {
-        true => String::new(),
-        false => format!(" · failing: {}", failing.join(", ")),
+    let failing = if failing.is_empty() {
+        String::new()
+    } else {
+        format!(" · failing: {}", failing.join(", "))
     };
+
     format!(
         "{done} of {} stages done · {}/{max} points{failing}",
         stages().count(),
@@ -54,7 +58,8 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
 
 /// "short course, step 4 of 15". Away from the steps, and at the end, it counts those that are done.
 fn short_course_summary(workbook: &Workbook, progress: &Progress) -> String {
-    let (steps, total) = (short::path(workbook), workbook.steps.len());
+    let steps = short::path(workbook);
+    let total = workbook.steps.len();
     let is_done = |(lab, stage): &&(&Lab, &Stage)| progress.is_done(&lab.name, stage);
     let done = steps.iter().filter(is_done).count();
     let position = current(workbook, progress).ok();
@@ -86,16 +91,22 @@ pub fn current<'w>(
         let lab = workbook.labs.iter().find(|lab| lab.name == id.lab)?;
         Some((lab, lab.stage(id.stage)?))
     });
+
     let mut labs: Vec<&Lab> = workbook.labs.iter().collect();
     if !progress.in_lab_order && !progress.labs.is_empty() {
         let position = |lab: &&Lab| LEGACY_LAB_ORDER.iter().position(|name| *name == lab.name);
         labs.sort_by_key(|lab| position(lab).unwrap_or(usize::MAX));
     }
-    let path = recommended_order(workbook, &labs);
-    let all = || path.iter().copied();
+
+    let stages = recommended_order(workbook, &labs);
     chosen
-        .or_else(|| all().find(|(lab, stage)| !progress.is_done(&lab.name, stage)))
-        .or_else(|| path.last().copied())
+        .or_else(|| {
+            stages
+                .iter()
+                .copied()
+                .find(|(lab, stage)| !progress.is_done(&lab.name, stage))
+        })
+        .or_else(|| stages.last().copied())
         .ok_or_else(|| {
             Error::Environment(
                 "no directory in tests/graded has a lab.toml: restore tests/graded".into(),
@@ -109,6 +120,7 @@ fn recommended_order<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w L
     if !workbook.steps.is_empty() {
         return short::path(workbook);
     }
+
     let position = |name: &String| labs.iter().position(|lab| lab.name == *name);
     let mut stages = Vec::new();
     for lab in labs {
@@ -133,7 +145,7 @@ pub fn following<'w>(
     lab: &Lab,
     stage: &Stage,
 ) -> Option<(&'w Lab, &'w Stage)> {
-    let stages = recommended_order(workbook, &Vec::from_iter(&workbook.labs));
+    let stages = recommended_order(workbook, &workbook.labs.iter().collect::<Vec<_>>());
     let is_unfinished = |(lab, stage): &&(&Lab, &Stage)| !progress.is_done(&lab.name, stage);
     let index = stages.iter().position(|(other_lab, other)| {
         other_lab.name == lab.name && other.number() == stage.number()
@@ -142,22 +154,27 @@ pub fn following<'w>(
         // The stage lies beside the short course.
         return stages.iter().find(is_unfinished).copied();
     };
+
     let ends_the_shop = lab.name == SHOP && lab.stage(stage.number() + 1).is_none();
     let mut elsewhere = stages.iter().filter(|(lab, _)| lab.name != SHOP);
     if ends_the_shop && elsewhere.all(|stage| is_unfinished(&stage)) {
         return stages.iter().find(is_unfinished).copied();
     }
+
     let last_index_of = |name: &String| {
         stages
             .iter()
             .rposition(|(other_lab, other)| other_lab.name == *name && other.before.is_none())
     };
     let is_early = stage.before.is_some() && stages[..index].last().filter(is_unfinished).is_some();
-    let return_to = match progress.is_done(&lab.name, stage) {
-        true if is_early => last_index_of(&lab.name),
-        true => stage.after.as_ref().and_then(last_index_of),
-        false => None,
+    let return_to = if !progress.is_done(&lab.name, stage) {
+        None
+    } else if is_early {
+        last_index_of(&lab.name)
+    } else {
+        stage.after.as_ref().and_then(last_index_of)
     };
+
     let (earlier, later) = stages.split_at(return_to.unwrap_or(index) + 1);
     later.iter().chain(earlier).find(is_unfinished).copied()
 }
@@ -169,16 +186,19 @@ pub fn page(lab: &Lab, stage: &Stage) -> String {
 
 /// The chapter of a stage, followed by the pages that continue it. Any of them can have tasks.
 pub fn pages(lab: &Lab, stage: &Stage) -> Vec<String> {
-    let further = stage.pages.iter();
-    let further = further.map(|file| format!("book/src/{}/{file}", lab.name));
+    let further = stage
+        .pages
+        .iter()
+        .map(|file| format!("book/src/{}/{file}", lab.name));
     [page(lab, stage)].into_iter().chain(further).collect()
 }
 
 /// The files that a stage asks to edit.
 pub fn files(lab: &Lab, stage: &Stage) -> String {
-    let files = match stage.own_files.is_empty() {
-        true => &stage.files,
-        false => &stage.own_files,
+    let files = if stage.own_files.is_empty() {
+        &stage.files
+    } else {
+        &stage.own_files
     };
     let paths: Vec<String> = files
         .iter()

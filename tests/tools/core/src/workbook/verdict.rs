@@ -171,9 +171,10 @@ impl TestResult {
 
     /// The word beside the colour.
     pub fn word(&self) -> &'static str {
-        match self.untried {
-            true => "not tried",
-            false => self.verdict.word(),
+        if self.untried {
+            "not tried"
+        } else {
+            self.verdict.word()
         }
     }
 }
@@ -277,7 +278,9 @@ pub fn percent_after_hints(hints_used: u8) -> u64 {
 /// A title in the form of a test's name, so that it can be typed into a command.
 pub fn as_name(title: &str) -> String {
     let letters = title.replace('\'', "");
-    let words = letters.split(|c: char| !c.is_alphanumeric());
-    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    let words: Vec<&str> = letters
+        .split(|c: char| !c.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .collect();
     words.join("_").to_lowercase()
 }

@@ -67,7 +67,8 @@ fn what_no_test_compares_is_the_learners() {
         "#[derive(Clone, PartialEq, Eq, Hash)]\npub struct Table { leases: Map, pub n: u8 }\n";
     let own = "#[derive(Clone)] pub struct Table { leases: Map }\nimpl Hash for Table { }\n";
     assert_eq!(derived(own, state), None);
-    let more = "impl PartialEq<u64> for LeaseView { }\nstruct Mine;\nimpl PartialEq for Mine { }\nimpl fmt::Debug for LeaseView { }\n";
+    let more = "impl PartialEq<u64> for LeaseView { }\nstruct Mine;\nimpl PartialEq for Mine { }\n\
+                impl fmt::Debug for LeaseView { }\n";
     assert_eq!(derived(&format!("{VIEW}{more}"), VIEW), None);
 }
 

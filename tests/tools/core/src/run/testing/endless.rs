@@ -10,14 +10,16 @@ use lab::error::Error;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc;
+use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 use std::{fs, thread};
 
 /// The file is read this often. If it is the same at `POLLS_UNTIL_STUCK` looks in a row, the handler hangs. After `MAX_POLLS` looks, the test is
 /// taken to be slow in many handlers. None of this changes a verdict.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
 const POLLS_UNTIL_STUCK: usize = 20;
+
 const MAX_POLLS: usize = 300;
 
 impl StageRunner<'_> {
@@ -34,8 +36,10 @@ impl StageRunner<'_> {
         ) {
             return Ok(None);
         }
+
         let dir = PrivateFolder::new()?;
-        let (file, stop) = (&dir.join("handler"), &AtomicBool::new(false));
+        let file = &dir.join("handler");
+        let stop = &AtomicBool::new(false);
         let (sender, rerun) = mpsc::channel();
         let last = thread::scope(|scope| {
             scope.spawn(move || {
@@ -47,28 +51,44 @@ impl StageRunner<'_> {
                     .send(evidence.map(|evidence| evidence.verdict().0))
                     .expect("the receiver outlives this thread");
             });
-            let watch = || {
-                let (mut last, mut since) = (String::new(), 0);
-                for look in (0..MAX_POLLS).take_while(|_| !self.cancel.load(Ordering::Relaxed)) {
-                    let end = rerun.recv_timeout(POLL_INTERVAL).ok().transpose()?;
-                    let now = read_breadcrumb(file)?;
-                    match end {
-                        Some(end) => {
-                            return Ok((end == verdict && end != Verdict::Timeout).then_some(now));
-                        }
-                        None if now != last => (last, since) = (now, look),
-                        None if look - since >= POLLS_UNTIL_STUCK => return Ok(Some(now)),
-                        None => {}
-                    }
-                }
-                Ok::<_, Error>(None)
-            };
-            let last = watch();
+            let last = self.watch_breadcrumb(file, &rerun, verdict);
             stop.store(true, Ordering::Relaxed);
             last
         })?;
+
         let handler = last.as_deref().and_then(|text| text.lines().next());
         Ok(handler.filter(|line| !line.is_empty()).map(channel::short))
+    }
+
+    /// Polls `file`, and returns its contents if the test gets stuck or dies with the `original` verdict. `rerun` delivers the new verdict when the test ends.
+    fn watch_breadcrumb(
+        &self,
+        file: &Path,
+        rerun: &Receiver<Result<Verdict, Error>>,
+        original: Verdict,
+    ) -> Result<Option<String>, Error> {
+        let mut previous = String::new();
+        let mut changed_at = 0;
+        for poll in 0..MAX_POLLS {
+            if self.cancel.load(Ordering::Relaxed) {
+                break;
+            }
+
+            let verdict = rerun.recv_timeout(POLL_INTERVAL).ok().transpose()?;
+            let current = read_breadcrumb(file)?;
+            if let Some(verdict) = verdict {
+                let died_again = verdict == original && verdict != Verdict::Timeout;
+                return Ok(died_again.then_some(current));
+            }
+
+            if current != previous {
+                previous = current;
+                changed_at = poll;
+            } else if poll - changed_at >= POLLS_UNTIL_STUCK {
+                return Ok(Some(current));
+            }
+        }
+        Ok(None)
     }
 }
 

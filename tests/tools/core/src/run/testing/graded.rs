@@ -21,6 +21,7 @@ impl StageRunner<'_> {
         (test, max): (&Test, Points),
     ) -> Result<TestResult, Error> {
         let mut result = self.run_one(program, module, (test, max), Evidence::verdict)?;
+
         let is_random = matches!(test.kind, Kind::Swarm | Kind::Judged) || !result.costs.is_empty();
         let needs_public = self.settings.seed_key.is_some() && !self.settings.skips_public_seeds;
         if needs_public && is_random && result.verdict == Verdict::Passed {
@@ -31,6 +32,7 @@ impl StageRunner<'_> {
             let public = StageRunner { settings, ..*self };
             let secret = result;
             result = public.run_one(program, module, (test, max), Evidence::verdict)?;
+
             result.seconds += secret.seconds;
             result.checks += secret.checks;
             result.runs = result
@@ -39,6 +41,7 @@ impl StageRunner<'_> {
                 .chain(secret.runs)
                 .reduce(|a, b| a + b);
         }
+
         self.lab.costs.add_to(&test.name, &mut result.costs);
         Ok(result)
     }

@@ -17,18 +17,16 @@ pub enum Side {
 }
 
 pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
-    let compiler = lab.compiler_limits();
-    let (features, independent) = (features(lab), Module::for_lab(lab));
-    let lab = lab.name.as_str();
     let (suffix, folder) = match side {
-        Side::Learner => ("lab", workbook.lab_folder(lab)),
-        Side::Reference => ("solution", workbook.solution_folder(lab)),
+        Side::Learner => ("lab", workbook.lab_folder(&lab.name)),
+        Side::Reference => ("solution", workbook.solution_folder(&lab.name)),
     };
-    let name = format!("{lab}-{suffix}");
+
+    let name = format!("{}-{suffix}", lab.name);
     let package = Package {
-        parts: Part::all_of(&workbook.root, lab, &name, &folder),
+        parts: Part::all_of(&workbook.root, &lab.name, &name, &folder),
         name,
-        compiler,
+        compiler: lab.compiler_limits(),
         root: workbook.root.clone(),
         folder,
         workspace: workbook.root.join("Cargo.toml"),
@@ -37,10 +35,11 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
         together: side == Side::Reference,
         quiet: false,
         planted: None,
-        features,
-        independent,
+        features: features(lab),
+        independent: Module::for_lab(lab),
         settings: Vec::new(),
     };
+
     match &workbook.hunt {
         Some(hunt) => for_hunt(hunt, package),
         None => package,
@@ -49,7 +48,8 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
 
 /// A hunt is built like the learner's code, but in a workspace of its own.
 fn for_hunt(hunt: &Hunt, base: Package) -> Package {
-    let (name, folder) = (hunt.package_name(), hunt.package_folder(&base.root));
+    let name = hunt.package_name();
+    let folder = hunt.package_folder(&base.root);
     let mut parts = Part::all_of(&base.root, &hunt.lab, &name, &base.folder);
     parts.retain(|part| !part.is_own_tests);
     Package {
@@ -66,9 +66,11 @@ fn features(lab: &Lab) -> BTreeMap<String, Vec<String>> {
     if lab.stages.iter().all(|stage| stage.features.is_empty()) {
         return BTreeMap::new();
     }
-    let stages = lab.stages.iter();
-    let stages = stages.map(|stage| (stage.target(), stage.features.clone()));
-    stages.chain([("explore".into(), Vec::new())]).collect()
+    lab.stages
+        .iter()
+        .map(|stage| (stage.target(), stage.features.clone()))
+        .chain([("explore".into(), Vec::new())])
+        .collect()
 }
 
 /// The package with the labs' tests that only authors need, to build the programs that concern `lab`.

@@ -23,9 +23,11 @@ impl StageRunner<'_> {
         let (extra, rows): (Vec<Row<'_>>, Vec<Row<'_>>) = rows
             .filter(|(test, _)| self.settings.filter.takes(test))
             .partition(|(test, _)| test.extra.is_some());
+
         let mut tests = self.run_rows(&stage.target(), built, &rows)?;
         let is_star = |test: &mut TestResult| stage.stars.iter().any(|star| star.name == test.name);
         let mut stars: Vec<TestResult> = tests.extract_if(.., is_star).collect();
+
         // A borrowed test needs another program. Only a save that passes the stage's own tests
         // waits for it.
         if tests.iter().all(|test| test.verdict == Verdict::Passed) {
@@ -34,6 +36,7 @@ impl StageRunner<'_> {
         if tests.iter().any(|test| test.verdict != Verdict::Passed) {
             stars.clear();
         }
+
         Ok(StageResult {
             stage: stage.number(),
             title: stage.title.clone(),
@@ -53,7 +56,9 @@ impl StageRunner<'_> {
             ..self.settings.clone()
         };
         let runner = StageRunner { settings, ..*self };
-        let (mut built, mut results) = (Cow::Borrowed(built), Vec::new());
+
+        let mut built = Cow::Borrowed(built);
+        let mut results = Vec::new();
         for row in rows {
             let Some(Extra { target, note }) = &row.0.extra else {
                 continue;
@@ -63,10 +68,10 @@ impl StageRunner<'_> {
                 built = Cow::Owned(cargo::build_tests(self.package, targets, self.cancel)?);
             }
             for mut result in runner.run_rows(target, &built, slice::from_ref(row))? {
-                if !matches!(result.verdict, Verdict::Passed | Verdict::NotBuilt) {
-                    result
-                        .message
-                        .extend(note.iter().map(|it| format!("\n{it}")));
+                if !matches!(result.verdict, Verdict::Passed | Verdict::NotBuilt)
+                    && let Some(note) = note
+                {
+                    result.message += &format!("\n{note}");
                 }
                 results.push(result);
             }
@@ -84,6 +89,7 @@ impl StageRunner<'_> {
         if let Some(program) = built.program(target) {
             return self.run_in_parallel(target, program, rows);
         }
+
         let reason = built.error_of(target);
         let not_built = |(test, max): &Row<'_>| {
             blank_result(
@@ -114,7 +120,9 @@ impl StageRunner<'_> {
                 missing_test_message(&test.name),
             )),
         };
-        let (next_index, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
+
+        let next_index = AtomicUsize::new(0);
+        let failed = AtomicBool::new(false);
         let run_next = || {
             let index = next_index.fetch_add(1, Ordering::Relaxed);
             let (test, max) = rows.get(index)?;
@@ -127,18 +135,30 @@ impl StageRunner<'_> {
             failed.fetch_or(max.is_some() && !has_passed, Ordering::Relaxed);
             Some((index, result))
         };
+
         let (sender, results) = mpsc::channel();
-        let (mut done, mut announce) = (Vec::new(), self.settings.first_failure);
+        let mut done = Vec::new();
+        let mut announce = self.settings.first_failure;
         let workers = thread::available_parallelism().map_or(1, usize::from);
         thread::scope(|scope| {
             for sender in vec![sender; workers] {
-                scope.spawn(move || std::iter::from_fn(run_next).all(|it| sender.send(it).is_ok()));
+                scope.spawn(move || {
+                    while let Some(finished) = run_next() {
+                        if sender.send(finished).is_err() {
+                            break;
+                        }
+                    }
+                });
             }
+
             for (index, result) in results {
                 let (test, max) = rows[index];
+                let others_pending = done.len() + 1 < rows.len();
                 if let Ok(result) = &result
                     && result.verdict == Verdict::Failed
-                    && (test.kind == Kind::Judged && max.is_some() && done.len() + 1 < rows.len())
+                    && test.kind == Kind::Judged
+                    && max.is_some()
+                    && others_pending
                     && let Some(announce) = announce.take()
                 {
                     announce(result);
@@ -146,6 +166,7 @@ impl StageRunner<'_> {
                 done.push((index, result));
             }
         });
+
         done.sort_by_key(|(index, _)| *index);
         done.into_iter().map(|(_, result)| result).collect()
     }
@@ -155,9 +176,11 @@ impl StageRunner<'_> {
 /// has a module for each subject.
 fn module_prefix<'n>(names: &'n BTreeSet<String>, stage: &str, test: &str) -> Option<&'n str> {
     let stage = format!("{stage}::");
-    let paths = names.iter().filter_map(|name| name.strip_suffix(test));
-    let in_stage = paths.filter(|path| path.starts_with(&stage) && path.ends_with("::"));
-    let outermost = in_stage.min_by_key(|path| path.len());
+    let outermost = names
+        .iter()
+        .filter_map(|name| name.strip_suffix(test))
+        .filter(|path| path.starts_with(&stage) && path.ends_with("::"))
+        .min_by_key(|path| path.len());
     outermost.or_else(|| names.contains(test).then_some(""))
 }
 

@@ -27,7 +27,8 @@ fn skeleton() -> String {
 
 /// The learner's file after task 1.1 of `reference` is lent to it.
 fn lent_from(reference: &str, learner: &str) -> String {
-    let (skeleton, reference) = (&file(&skeleton()), &file(reference));
+    let skeleton = &file(&skeleton());
+    let reference = &file(reference);
     let originals = Originals {
         skeleton,
         reference,
@@ -41,7 +42,8 @@ fn lent() -> String {
 }
 
 fn taken_back(learner: &str) -> Result<String, String> {
-    let (skeleton, reference) = (&file(&skeleton()), &file(REFERENCE));
+    let skeleton = &file(&skeleton());
+    let reference = &file(REFERENCE);
     let originals = Originals {
         skeleton,
         reference,
@@ -76,7 +78,8 @@ fn a_mark_from_release_0_6_still_matches_its_code() {
 
 /// The learner's file after a release has made task 1.1 their own, and lends task 1.2.
 fn with_other_steps(learner: &str) -> String {
-    let (skeleton, reference) = (&file(&skeleton()), &file(REFERENCE));
+    let skeleton = &file(&skeleton());
+    let reference = &file(REFERENCE);
     let originals = Originals {
         skeleton,
         reference,
@@ -156,7 +159,8 @@ fn a_brace_without_a_partner_stops_the_taking_back() {
 #[test]
 fn each_lab_gets_all_other_tasks_and_then_its_exact_skeleton_again() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-    let (steps, workbook) = (short::steps(&root).unwrap(), Workbook::at(root).unwrap());
+    let steps = short::steps(&root).unwrap();
+    let workbook = Workbook::at(root).unwrap();
     for lab in &workbook.labs {
         let Some(own) = short::own_tasks(&steps, lab) else {
             continue;
@@ -168,6 +172,7 @@ fn each_lab_gets_all_other_tasks_and_then_its_exact_skeleton_again() {
             skeleton,
             reference,
         };
+
         let mut learner = skeleton.clone();
         learner.extend(lend(skeleton, &originals, &own));
         let lent = tasks(&learner);
@@ -183,9 +188,15 @@ fn each_lab_gets_all_other_tasks_and_then_its_exact_skeleton_again() {
             } else {
                 skeleton
             };
-            let code = |sources| Vec::from_iter(bodies(sources, task).into_iter().map(lent_code));
+            let code = |sources| {
+                bodies(sources, task)
+                    .into_iter()
+                    .map(lent_code)
+                    .collect::<Vec<_>>()
+            };
             assert_eq!(code(&learner), code(source), "{} {task}", lab.name);
         }
+
         let taken = take_back(&learner, &originals).unwrap();
         learner.extend(taken.files);
         assert!(

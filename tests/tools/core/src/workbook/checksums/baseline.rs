@@ -53,10 +53,12 @@ fn upstream(root: &Path) -> Option<Hashes> {
     if is_handed_out(root) {
         return None;
     }
+
     let from_remote = git::upstream_commit(root).and_then(|commit| hashes_if_ours(root, &commit));
     if from_remote.is_some() || !root.join(LIST).is_file() {
         return from_remote;
     }
+
     // An instructor has committed a list, and may have merged our later commits since.
     hashes_if_ours(root, &git::newest_commit_without(root, LIST)?)
 }
@@ -67,6 +69,7 @@ fn hashes_if_ours(root: &Path, commit: &str) -> Option<Hashes> {
     if files.contains_key(LIST) {
         return None;
     }
+
     let fresh = Release::without_list(files.clone()).ok()?;
     let is_untouched = fresh.files.iter().all(|(path, fresh)| {
         files.get(path).is_some_and(|file| {

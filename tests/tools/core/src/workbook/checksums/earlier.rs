@@ -51,10 +51,12 @@ impl Earlier {
     /// Adds what the list needs of a released commit, which has these files.
     pub fn add(&mut self, files: &Files) -> Result<(), Error> {
         let listed = list_in(files, LIST)?;
-        let last_release = match listed.is_empty() {
-            true => list_in(files, LAST_RELEASE)?,
-            false => Hashes::new(),
+        let last_release = if listed.is_empty() {
+            list_in(files, LAST_RELEASE)?
+        } else {
+            Hashes::new()
         };
+
         for (path, file) in files {
             let is_needed = match path.split('/').collect::<Vec<_>>()[..] {
                 ["labs", lab, "Cargo.toml"] if is_lab(files, lab) => true,
@@ -98,8 +100,8 @@ impl Earlier {
 
     /// The content of the list's file.
     pub fn text(&self) -> String {
-        let lines = self.0.iter();
-        lines
+        self.0
+            .iter()
             .map(|(path, hash)| format!("{hash}  {path}\n"))
             .collect()
     }

@@ -9,8 +9,8 @@ pub struct Version(Vec<u64>);
 impl Version {
     /// Ignores a suffix, such as that of `0.2.0-fall` or `0.2.0+course`.
     pub fn parse(text: &str) -> Option<Version> {
-        let parts = text.split(['-', '+']).next()?.split('.');
-        let parts: Option<Vec<u64>> = parts.map(|part| part.parse().ok()).collect();
+        let numbers = text.split(['-', '+']).next()?;
+        let parts: Option<Vec<u64>> = numbers.split('.').map(|part| part.parse().ok()).collect();
         parts.map(Version)
     }
 

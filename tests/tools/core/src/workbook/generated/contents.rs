@@ -25,31 +25,28 @@ pub fn of(workbook: &Workbook) -> Result<Generated, Error> {
 pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<String, Error> {
     let old = read(FILE).unwrap_or_default().replace("\r\n", "\n");
     let has_warm_up = old.contains(WARM_UP_HEADING);
-    let (mut warm_up, mut others) = (Vec::new(), Vec::new());
+    let mut warm_up = Vec::new();
+    let mut others = Vec::new();
     let preface = old
         .split(WARM_UP_HEADING)
         .flat_map(|part| part.split(LABS_HEADING))
-        .next();
-    let preface = preface.unwrap_or_default();
+        .next()
+        .unwrap_or_default();
+
     for lab in labs {
-        let lines = match has_warm_up && lab.name == WARM_UP_LAB {
-            true => &mut warm_up,
-            false => &mut others,
+        let lines = if has_warm_up && lab.name == WARM_UP_LAB {
+            &mut warm_up
+        } else {
+            &mut others
         };
         let name = &lab.name;
-        let page = |file: &String| {
-            let path = format!("book/src/{name}/{file}");
-            let text = read(&path).unwrap_or_default();
-            match text.lines().find_map(|line| line.strip_prefix("# ")) {
-                Some(title) => Ok(format!("  - [{}]({name}/{file})\n", title.trim())),
-                None => Err(Error::Usage(format!(
-                    "tests/graded/{name}/lab.toml lists the page {path}, which is missing or has no title (`# …`)"
-                ))),
-            }
-        };
+        let page = |file: &String| page_entry(name, file, read);
+
         lines.push(format!("- [{}]({name}/README.md)\n", lab.title));
         for stage in stages_in_order(labs, lab) {
-            let (number, title, slug) = (stage.number(), &stage.title, &stage.slug);
+            let number = stage.number();
+            let title = &stage.title;
+            let slug = &stage.slug;
             let link = format!("({name}/{number}-{slug}.md)");
             // A stage may stand before the labs, and mdBook refuses a page that is listed twice.
             if !preface.contains(&link) {
@@ -62,6 +59,7 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
         }
         lines.push(lab.pages.iter().map(page).collect::<Result<_, _>>()?);
     }
+
     let text = replace_part(&old, LABS_HEADING, &others).ok_or_else(|| {
         Error::Usage(format!(
             "{FILE} has no line `# The labs`: add it where the labs belong"
@@ -70,9 +68,26 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
     Ok(replace_part(&text, WARM_UP_HEADING, &warm_up).unwrap_or(text))
 }
 
+/// Returns the entry for one of a lab's extra pages, whose title is the page's first heading.
+fn page_entry(
+    lab: &str,
+    file: &str,
+    read: &dyn Fn(&str) -> Option<String>,
+) -> Result<String, Error> {
+    let path = format!("book/src/{lab}/{file}");
+    let text = read(&path).unwrap_or_default();
+    match text.lines().find_map(|line| line.strip_prefix("# ")) {
+        Some(title) => Ok(format!("  - [{}]({lab}/{file})\n", title.trim())),
+        None => Err(Error::Usage(format!(
+            "tests/graded/{lab}/lab.toml lists the page {path}, which is missing or has no title \
+             (`# …`)"
+        ))),
+    }
+}
+
 /// The stages of `lab` as the book lists them. A challenge stands in the order of the lab that it follows.
 pub fn stages_in_order<'l>(labs: &[Lab], lab: &'l Lab) -> Vec<&'l Stage> {
-    let mut stages = Vec::from_iter(&lab.stages);
+    let mut stages: Vec<_> = lab.stages.iter().collect();
     stages.sort_by_key(|stage| {
         let is_followed = |other: &Lab| stage.after.as_ref() == Some(&other.name);
         labs.iter().position(is_followed).unwrap_or(labs.len())

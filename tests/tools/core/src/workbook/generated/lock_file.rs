@@ -2,7 +2,6 @@
 //!
 //! A release writes it. Between releases it may lag behind: grading does not read it, and cargo adapts it to a changed manifest.
 
-use crate::build::cargo;
 use crate::workbook::{Workbook, durable};
 use lab::error::Error;
 use std::collections::BTreeSet;
@@ -20,7 +19,9 @@ pub fn write(workbook: &Workbook, lab: &str) -> Result<(), Error> {
     if !has_external_crates(&workbook.root) {
         return Ok(());
     }
-    let (root_lock, dir) = (workbook.root.join("Cargo.lock"), workbook.lab_folder(lab));
+
+    let root_lock = workbook.root.join("Cargo.lock");
+    let dir = workbook.lab_folder(lab);
     let contents = fs::read(&root_lock).map_err(Error::file("read", &root_lock))?;
     durable::replace(&dir.join("Cargo.lock"), &contents)?;
     resolve(&dir)
@@ -28,17 +29,19 @@ pub fn write(workbook: &Workbook, lab: &str) -> Result<(), Error> {
 
 /// Has cargo adapt the lock file to the folder's workspace. It raises no dependency, and needs no network.
 pub fn resolve(dir: &Path) -> Result<(), Error> {
-    let mut cargo = cargo::cargo();
-    cargo.args(["update", "--workspace", "--offline", "--manifest-path"]);
-    let output = cargo.arg(dir.join("Cargo.toml")).output();
-    let output = output.map_err(Error::file("start", Path::new("cargo")))?;
-    match output.status.success() {
-        true => Ok(()),
-        false => Err(Error::Environment(format!(
+    let output = lab::cargo::command()
+        .args(["update", "--workspace", "--offline", "--manifest-path"])
+        .arg(dir.join("Cargo.toml"))
+        .output()
+        .map_err(Error::file("start", Path::new("cargo")))?;
+    if output.status.success() {
+        Ok(())
+    } else {
+        Err(Error::Environment(format!(
             "cargo cannot write {}: {}",
             dir.join("Cargo.lock").display(),
             String::from_utf8_lossy(&output.stderr).trim()
-        ))),
+        )))
     }
 }
 
@@ -58,6 +61,8 @@ pub fn names(dir: &Path) -> BTreeSet<String> {
 fn packages(dir: &Path) -> Vec<Value> {
     let text = fs::read_to_string(dir.join("Cargo.lock")).unwrap_or_default();
     let lock: Table = text.parse().unwrap_or_default();
-    let packages = lock.get("package").and_then(Value::as_array);
-    packages.cloned().unwrap_or_default()
+    lock.get("package")
+        .and_then(Value::as_array)
+        .cloned()
+        .unwrap_or_default()
 }

@@ -61,11 +61,17 @@ impl<'l> Package<'l> {
 
     fn from_manifest(lab: &'l Lab, graded: &Path, manifest: &Table, dir: &str) -> Self {
         let from_root = |path: &str| join_path(dir, path);
-        let bins = manifest.get("bin").and_then(Value::as_array);
-        let bins = bins.into_iter().flatten().filter_map(Value::as_table);
+        let bins = manifest
+            .get("bin")
+            .and_then(Value::as_array)
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_table);
+
         let mut package = table(manifest, "package");
         let shared = ["version", "edition", "rust-version", "license", "publish"];
         package.retain(|key, _| shared.contains(&key));
+
         let mut lib = table(manifest, "lib");
         lib.insert(
             "path".into(),
@@ -76,6 +82,7 @@ impl<'l> Package<'l> {
         lib.retain(|key, _| !["test", "doctest", "doc"].contains(&key));
         let library = lab.name.replace('-', "_") + "_solution";
         lib.entry("name").or_insert(library.into());
+
         let own_tests = [
             "mine.rs".to_string(),
             format!("../../../labs/{}/tests/mine.rs", lab.name),
@@ -101,6 +108,7 @@ impl<'l> Package<'l> {
 # from lab.toml and solutions/{name}/Cargo.toml: edit those.
 "
         );
+
         let relativize = |path: &str| relative_path(&format!("tests/graded/{name}"), path);
         let mut lib = self.lib.clone();
         // In this workspace, the solution's documentation has the same name.
@@ -118,25 +126,30 @@ impl<'l> Package<'l> {
     pub fn for_learner(&self, root: &Table) -> String {
         let name = &self.lab.name;
         let mut text = format!(
-            "# This file is for cargo and your editor. Grading doesn't read it, so the graded tests can't use any crate that you add here.
+            "# This file is for cargo and your editor. Grading doesn't read it, so the graded \
+tests can't use any crate that you add here.
 # `cargo lab reset {name} --manifest` restores it.
 "
         );
+
         let relativize = |path: &str| relative_path(&format!("labs/{name}"), path);
         self.write_targets(&mut text, &self.lib, &relativize);
         let (features, dependencies) = self.without_servers();
         write_section(&mut text, "[features]", &features);
         self.write_dependencies(&mut text, &dependencies, &relativize);
+
         let _ = write!(
             text,
             "{LINTS}
-# This lab is its own workspace, so a mistake in this file can't break anything outside this directory.
+# This lab is its own workspace, so a mistake in this file can't break anything outside this \
+directory.
 [workspace]
 resolver = \"3\"
 # This member makes `cargo lab` work in this directory.
 members = [\"../../tests/graded/{name}/cargo-lab\"]
 "
         );
+
         let workspace = table(root, "workspace");
         write_section(
             &mut text,
@@ -149,23 +162,8 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
         });
         let inherited = with_paths(&inherited, &relativize);
         write_section(&mut text, "[workspace.dependencies]", &inherited);
-        // The workbook's settings, so that a crate that is compiled there is not compiled again.
-        for name in ["dev", "runner"] {
-            let mut profile = table(&table(root, "profile"), name);
-            let others = table(&table(&profile, "package"), "*");
-            profile.remove("package");
-            // Here `cargo test` runs a learner's code.
-            let runner = table(&table(root, "profile"), "runner");
-            profile.extend(runner.into_iter().filter(|(key, _)| key == "debug"));
-            write_section(&mut text, &format!("[profile.{name}]"), &profile);
-            write_section(
-                &mut text,
-                &format!("[profile.{name}.package.\"*\"]"),
-                &others,
-            );
-        }
-        let debugger = table(&table(root, "profile"), "debugger");
-        write_section(&mut text, "[profile.debugger]", &debugger);
+
+        write_profiles(&mut text, &table(root, "profile"));
         text
     }
 
@@ -177,6 +175,7 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
         package.insert("autobins".into(), false.into());
         write_section(text, "[package]", &package);
         write_section(text, "[lib]", &with_paths(lib, relativize));
+
         let graded = |file: &str| format!("tests/graded/{name}/{file}");
         let mut write_test = |target: &str, path: String, features: &[String]| {
             let mut test = Table::new();
@@ -187,6 +186,7 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
             }
             write_section(text, "[[test]]", &test);
         };
+
         for stage in &self.lab.stages {
             write_test(
                 &stage.target(),
@@ -221,10 +221,12 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
             default.retain(|item| item.as_str() != Some(SERVER_FEATURE));
         }
         features.retain(|_, feature| !feature_items(feature).any(|item| item == SERVER_FEATURE));
-        let enabled = features.values().flat_map(feature_items);
-        let enabled =
-            enabled.filter_map(|item| item.trim_start_matches("dep:").split(['/', '?']).next());
-        let enabled: BTreeSet<&str> = enabled.collect();
+
+        let enabled: BTreeSet<&str> = features
+            .values()
+            .flat_map(feature_items)
+            .filter_map(|item| item.trim_start_matches("dep:").split(['/', '?']).next())
+            .collect();
         let mut dependencies = self.dependencies.clone();
         dependencies.retain(|name, dependency| {
             dependency.get("optional").and_then(Value::as_bool) != Some(true)
@@ -234,10 +236,31 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
     }
 }
 
+/// Writes the workbook's `profiles`, so that crates compiled there don't have to be compiled again.
+fn write_profiles(text: &mut String, profiles: &Table) {
+    for name in ["dev", "runner"] {
+        let mut profile = table(profiles, name);
+        let for_dependencies = table(&table(&profile, "package"), "*");
+        profile.remove("package");
+        // Here even a plain `cargo test` runs a learner's code, so use the runner's debug setting.
+        let runner = table(profiles, "runner");
+        profile.extend(runner.into_iter().filter(|(key, _)| key == "debug"));
+
+        write_section(text, &format!("[profile.{name}]"), &profile);
+        write_section(
+            text,
+            &format!("[profile.{name}.package.\"*\"]"),
+            &for_dependencies,
+        );
+    }
+    write_section(text, "[profile.debugger]", &table(profiles, "debugger"));
+}
+
 /// `tests/graded/<lab>/cargo-lab/Cargo.toml`
 pub fn alias_target(lab: &Lab) -> String {
     format!(
-        "# The package that the alias `cargo lab` finds in labs/{0}. Generated by `cargo lab check generated --write`.
+        "# The package that the alias `cargo lab` finds in labs/{0}. Generated by `cargo lab check \
+generated --write`.
 
 [package]
 name = \"lab\"
@@ -258,13 +281,19 @@ doc = false
 }
 
 fn feature_items(feature: &Value) -> impl Iterator<Item = &str> {
-    let feature_items = feature.as_array().into_iter().flatten();
-    feature_items.filter_map(Value::as_str)
+    feature
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
 }
 
 pub fn table(parent: &Table, name: &str) -> Table {
-    let found = parent.get(name).and_then(Value::as_table);
-    found.cloned().unwrap_or_default()
+    parent
+        .get(name)
+        .and_then(Value::as_table)
+        .cloned()
+        .unwrap_or_default()
 }
 
 /// The names of the dependencies that a package takes from `[workspace.dependencies]`. Cargo warns
@@ -301,6 +330,7 @@ fn write_section(text: &mut String, header: &str, table: &Table) {
     if table.is_empty() {
         return;
     }
+
     // Writing to a string cannot fail.
     let _ = writeln!(text, "\n{header}");
     let mut rows: Vec<(&String, &Value)> = table.iter().collect();
@@ -312,15 +342,17 @@ fn write_section(text: &mut String, header: &str, table: &Table) {
 
 /// The table with each `path` changed, also in the tables in it.
 pub fn with_paths(table: &Table, change: &dyn Fn(&str) -> String) -> Table {
-    let changed = table.iter().map(|(key, value)| {
-        let value = match value {
-            Value::String(path) if key == "path" => change(path).into(),
-            Value::Table(inner) => with_paths(inner, change).into(),
-            other => other.clone(),
-        };
-        (key.clone(), value)
-    });
-    changed.collect()
+    table
+        .iter()
+        .map(|(key, value)| {
+            let value = match value {
+                Value::String(path) if key == "path" => change(path).into(),
+                Value::Table(inner) => with_paths(inner, change).into(),
+                other => other.clone(),
+            };
+            (key.clone(), value)
+        })
+        .collect()
 }
 
 /// `a/b` and `../c` are `a/c`.

@@ -23,37 +23,35 @@ pub fn root_of(stage: &Stage) -> String {
 
 /// Each root file by its name. `graded` is the lab's graded folder.
 pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
-    let modules = lab.stages.iter().filter(|stage| stage.support.is_some());
-    let alone = |stage: &Stage| {
+    let mut files = Vec::new();
+    for stage in lab.stages.iter().filter(|stage| stage.support.is_some()) {
         let header = format!("//! Stage {} as a program of its own.", stage.number());
         let modules = stage_module(stage, false) + &support_module(&[stage], graded);
-        (
+        files.push((
             root_of(stage),
             format!("{header}\n{GENERATED_NOTICE}\n\n{modules}"),
-        )
-    };
-    let mut files: Vec<_> = modules.map(alone).collect();
-    if graded
-        .join("support")
-        .join(COMMON)
-        .with_extension("rs")
-        .is_file()
-        && !files.is_empty()
-    {
+        ));
+    }
+    let stages_are_modules = !files.is_empty();
+
+    let common = graded.join("support").join(COMMON).with_extension("rs");
+    if common.is_file() && stages_are_modules {
         files.push(("support.rs".into(), shared_support_file(graded)));
     }
-    // The scenes of a lab with modules are a program of `tests/proofs/labs`.
-    let others = match files.is_empty() {
-        true => &["explore", "own_tests"][..],
-        false => &["own_tests"],
+
+    // If the stages are modules, the explorer's scenes are a program in `tests/proofs/labs`.
+    let candidates: &[&str] = if stages_are_modules {
+        &["own_tests"]
+    } else {
+        &["explore", "own_tests"]
     };
-    let others = others
+    let others: String = candidates
         .iter()
-        .filter(|name| graded.join(format!("{name}.rs")).is_file());
-    let others: String = others
-        .map(|name| declare_module(name, files.is_empty()))
+        .filter(|name| graded.join(format!("{name}.rs")).is_file())
+        .map(|name| declare_module(name, !stages_are_modules))
         .collect();
-    let header = "//! All stages as one program, so that the reference and its changed copies compile the simulator once.";
+    let header = "//! All stages as one program, so that the reference and its changed copies \
+                  compile the simulator once.";
     let modules = together(lab.stages.iter().collect(), graded, &others);
     files.push((
         "stages.rs".into(),
@@ -66,9 +64,11 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
 pub fn together(mut stages: Vec<&Stage>, graded: &Path, others: &str) -> String {
     // rustfmt puts `s10` before `s1_`.
     stages.sort_by_key(|stage| stage.target());
+
     let mut text = String::new();
     if stages.iter().any(|stage| stage.support.is_none()) {
-        text += "// Each stage brings its own copy of the shared modules, as it does in its own program.\n";
+        text += "// Each stage brings its own copy of the shared modules, as it does in its own \
+                 program.\n";
         text += "#![allow(clippy::duplicate_mod)]\n\n";
     }
     text += others;
@@ -77,8 +77,12 @@ pub fn together(mut stages: Vec<&Stage>, graded: &Path, others: &str) -> String 
 }
 
 fn stage_module(stage: &Stage, is_combined: bool) -> String {
-    let features = stage.features.iter().filter(|_| is_combined);
-    let gates: String = features.map(|feature| feature_gate(feature)).collect();
+    let gates: String = stage
+        .features
+        .iter()
+        .filter(|_| is_combined)
+        .map(|feature| feature_gate(feature))
+        .collect();
     gates + &declare_module(&stage.target(), stage.support.is_none())
 }
 
@@ -88,18 +92,21 @@ fn feature_gate(feature: &str) -> String {
 
 /// A file that `is_program` looks for its modules beside itself, and `#[path]` keeps that so.
 fn declare_module(name: &str, is_program: bool) -> String {
-    match is_program {
-        true => format!("#[path = \"{name}.rs\"]\nmod {name};\n"),
-        false => format!("mod {name};\n"),
+    if is_program {
+        format!("#[path = \"{name}.rs\"]\nmod {name};\n")
+    } else {
+        format!("mod {name};\n")
     }
 }
 
 /// The module `support_module` with the parts that these stages use.
 fn support_module(stages: &[&Stage], graded: &Path) -> String {
-    let names = stages
+    let names: BTreeSet<&str> = stages
         .iter()
-        .flat_map(|stage| stage.support.iter().flatten());
-    let names: BTreeSet<&str> = names.map(String::as_str).collect();
+        .flat_map(|stage| stage.support.iter().flatten())
+        .map(String::as_str)
+        .collect();
+
     // A part that only a stage with features uses may need these features too.
     let gates = |name: &str| {
         let uses = |stage: &&&Stage| stage.support.iter().flatten().any(|used| used == name);
@@ -123,11 +130,13 @@ fn declare_support(
     if names.is_empty() {
         return String::new();
     }
+
     let mut text = String::from("\n");
     let has_common = names.contains(COMMON);
     if has_common && graded.join("invariants").is_dir() {
         text += "mod invariants;\n";
     }
+
     text += "mod support {\n";
     for name in names {
         let visibility = if *name == COMMON { "" } else { "pub " };
@@ -146,7 +155,8 @@ fn declare_support(
 fn shared_support_file(graded: &Path) -> String {
     let modules = declare_support(&BTreeSet::from([COMMON]), graded, |_| String::new());
     format!(
-        "//! What the graded tests share, for your own tests and for hidden tests. They include this file by its path.\n{GENERATED_NOTICE}\n\n\
+        "//! What the graded tests share, for your own tests and for hidden tests. They include \
+this file by its path.\n{GENERATED_NOTICE}\n\n\
          #![allow(clippy::module_inception, unused_imports)]\n{modules}\npub use support::*;\n"
     )
 }

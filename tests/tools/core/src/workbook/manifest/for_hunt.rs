@@ -10,10 +10,12 @@ impl Lab {
         self.original = Some(mem::replace(&mut self.name, hunt.name.clone()));
         self.stages
             .retain(|stage| stage.number() <= hunt.last_stage);
+
         let mut numbers = 1..;
         for stage in &mut self.stages {
             stage.tasks.clear();
             stage.stars.clear();
+
             // Of equally simple failures, the window shows the first. That should be the one that the report is about.
             let tests = stage.tests.get_mut();
             tests.sort_by_key(|test| hunt.bug.test.as_ref() != Some(&test.name));

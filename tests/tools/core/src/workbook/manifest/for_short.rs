@@ -22,7 +22,7 @@ impl Lab {
     pub(crate) fn hide_lent_tasks(&mut self, sources: &Sources, steps: &[Step]) {
         let lent = lending::tasks(sources);
         let own = short::own_tasks(steps, self);
-        let steps = Vec::from_iter(steps.iter().filter(|step| step.lab == self.name));
+        let steps: Vec<_> = steps.iter().filter(|step| step.lab == self.name).collect();
         for step in &steps {
             // Extra tests run our code for later stages. If the learner has started one of those
             // tasks, a failure might not be the step's fault.
@@ -37,13 +37,16 @@ impl Lab {
                 self.add_extra_tests(step);
             }
         }
+
         self.stages.retain_mut(|stage| {
             if stage.tasks.iter().all(|task| !lent.contains(task)) {
                 return true;
             }
-            let step = steps.iter().find(|step| step.stage == stage.number());
-            step.map(|step| stage.hide_lent_tasks(&lent, step, sources))
-                .is_some()
+            let Some(step) = steps.iter().find(|step| step.stage == stage.number()) else {
+                return false;
+            };
+            stage.hide_lent_tasks(&lent, step, sources);
+            true
         });
         self.lent = lent;
     }
@@ -54,6 +57,7 @@ impl Lab {
         let Some(index) = self.stages.iter().position(|stage| step.is(self, stage)) else {
             return;
         };
+
         let own_target = || self.stages[index].target();
         let mut tests = Vec::new();
         for name in &step.extra {
@@ -83,11 +87,12 @@ impl Lab {
 
     /// The end of a message that a stage or a task is missing. It is empty in the full course.
     pub fn why_missing(&self) -> String {
-        match self.lent.is_empty() {
-            true => String::new(),
-            false => format!(
+        if self.lent.is_empty() {
+            String::new()
+        } else {
+            format!(
                 ". In the short course, we fill in the others. To write them yourself, run {LEAVE}"
-            ),
+            )
         }
     }
 }
@@ -110,26 +115,31 @@ impl Stage {
             let tasks = skeleton::tasks(text).unwrap_or_default();
             tasks.iter().any(|task| self.tasks.contains(&task.label))
         };
-        let files = self.files.iter().cloned();
-        self.own_files = files
+        self.own_files = self
+            .files
+            .iter()
             .filter(|file| sources.get(Path::new(file)).is_some_and(has_own_task))
+            .cloned()
             .collect();
+
         self.groundwork.clear();
         self.own_tests = false;
         *self.points.get_mut() = Points::default();
+
         let hints = self.hints.get_mut();
         for (hint, replacement) in hints.iter_mut().zip([&step.question, &step.idea]) {
             if let Some(replacement) = replacement {
                 hint.clone_from(replacement);
             }
         }
+
         // Each line of the third hint begins with its task.
         let is_lent = |line: &&str| {
             line.split(':')
                 .next()
                 .is_some_and(|task| lent.contains(task))
         };
-        let own_lines = Vec::from_iter(hints[2].lines().filter(|line| !is_lent(line)));
+        let own_lines: Vec<_> = hints[2].lines().filter(|line| !is_lent(line)).collect();
         hints[2] = own_lines.join("\n");
     }
 }

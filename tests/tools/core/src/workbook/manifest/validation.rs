@@ -19,14 +19,17 @@ pub(super) fn validate_points(lab: &Lab) -> Result<(), ValidationError> {
         let allowed = [stage.points(), stage.points() - stage.own_points()];
         if !allowed.contains(&weights) {
             let message = format!(
-                "the tests of stage {} add up to {weights} points, but the stage says {}: make them equal",
+                "the tests of stage {} add up to {weights} points, but the stage says {}: make \
+                 them equal",
                 stage.number(),
                 stage.points()
             );
             return Err((stage.points.span(), message));
         }
     }
-    let (total, stated) = (lab.points(), lab.stated_points.get_ref());
+
+    let total = lab.points();
+    let stated = lab.stated_points.get_ref();
     if total != *stated {
         let message = format!(
             "the stages add up to {total} points, but the lab says {stated}: make them equal"
@@ -44,20 +47,24 @@ fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ValidationError> {
         );
         return Err((stage.number.span(), message));
     }
+
     if stage.hints().len() != 3 {
         let message = format!(
-            "stage {expected} has {} hints, but it needs three, going from the idea to a sketch of the code",
+            "stage {expected} has {} hints, but it needs three, going from the idea to a sketch of \
+             the code",
             stage.hints().len()
         );
         return Err((stage.hints.span(), message));
     }
+
     for (index, test) in stage.all_tests().enumerate() {
-        let (name, is_star) = (&test.name, index >= stage.tests().len());
-        let message = if stage
+        let name = &test.name;
+        let is_star = index >= stage.tests().len();
+        let is_duplicate = stage
             .all_tests()
             .take(index)
-            .any(|other| other.name == *name)
-        {
+            .any(|other| other.name == *name);
+        let message = if is_duplicate {
             format!("stage {expected} names the test `{name}` twice: keep one")
         } else if is_star && test.points.is_some() {
             format!("`{name}` earns a star instead of points: remove its `points`")
