@@ -1,4 +1,8 @@
-//! Compiles a lab: how cargo is started, where it builds, and what it reports.
+//! Compiles a lab's tests with cargo, and interprets what the compiler reports.
+//!
+//! [`cargo::build_tests`] is the entry point. It runs the compiler through [`rustc_wrapper`], which
+//! enforces our limits. To build a reference solution with bugs in it, see [`scratch`] and
+//! [`schemata`].
 
 pub mod cargo;
 pub mod crates;
@@ -9,5 +13,5 @@ pub mod own_traits;
 pub mod paths;
 pub mod rustc_wrapper;
 
-// The front door builds in the same folder, by the same rules.
+// The `lab` package builds in the same directory, so both have to follow the same rules.
 pub use lab::{build_folder, freshness};

@@ -1,4 +1,4 @@
-//! What each system's terminal needs: its size, single keys and escape codes.
+//! A small portable interface to the terminal: its size, single key presses and escape codes.
 
 #[cfg(unix)]
 mod unix;
@@ -10,7 +10,7 @@ pub use unix::{InputMode, enable_escape_codes, more_input_follows, size};
 #[cfg(windows)]
 pub use windows::{InputMode, enable_escape_codes, more_input_follows, size};
 
-/// The visible part of a terminal, in characters. A terminal that does not know its size reports 0.
+/// The visible part of a terminal, in characters. A terminal that doesn't know its size reports 0.
 #[derive(Clone, Copy, Debug)]
 pub struct Size {
     pub columns: u16,

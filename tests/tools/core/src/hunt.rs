@@ -1,8 +1,10 @@
-//! Hunts: the reference of a lab up to some stage, with one of its bugs, for the learner to find.
+//! Bug hunts, in which the learner gets our solution up to some stage and has to find a bug in it.
 //!
-//! A hunt is a block in a bug's page. [`sources`] derives its code, and [`folder`] writes that code where the learner edits it.
-//! [`Hunt::enter`] then gives a [`Workbook`] whose only lab is that copy, and which has a `.lab` folder of its own. So the window,
-//! `test` and `replay` work on a hunt as on a lab, and store nothing among the learner's own work.
+//! A hunt is declared on its bug's page, as TOML between `<!-- hunt` and `-->`. [`sources`] derives
+//! the hunt's code, and [`folder`] writes it to where the learner can edit it. [`Hunt::enter`] then
+//! returns a [`Workbook`] whose only lab is that copy, with its own `.lab` directory. That way
+//! `cargo lab`, `test` and `replay` treat a hunt like any lab, and its results stay separate from
+//! the learner's own work.
 
 pub mod folder;
 mod manifests;
@@ -18,29 +20,33 @@ use serde::Deserialize;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The folder in which each started hunt has its code.
+/// The directory that holds the code of each hunt that the learner has started.
 pub const CODE: &str = ".lab/hunts";
 
-/// The folder with all else. It lies outside of the code's folder, so that a search in the editor finds only code.
+/// The directory for the hunts' other files. It's separate so that a search in the editor only
+/// finds code.
 const RUNS_DIR: &str = ".lab/hunt-runs";
 
-/// The block is a comment, so that a preview of the page does not show it. `lab-figures` keeps it out of the book.
+/// Opens a hunt's block. It's an HTML comment so that a preview of the page doesn't show it, and
+/// `lab-figures` keeps it out of the book.
 pub const BEGIN: &str = "<!-- hunt";
 const END: &str = "-->";
 
 pub struct Hunt {
-    /// What commands take in the place of a lab. It names the symptom, and not the cause.
+    /// The name that commands accept in place of a lab. It describes the symptom, not the cause.
     pub name: String,
     pub lab: String,
     /// The code is complete up to this stage.
     pub last_stage: u32,
+    /// Roughly how long the hunt takes.
     pub minutes: u32,
-    /// What the system's users have noticed.
+    /// The bug report, which says what the system's users noticed.
     pub report: String,
     pub hints: [String; 3],
     pub bug: Bug,
 }
 
+/// The TOML in a hunt's block. `last_stage` defaults to the bug's stage.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Block {
@@ -51,7 +57,7 @@ struct Block {
     hints: [String; 3],
 }
 
-/// The hunts of all labs, in the order of the curriculum.
+/// Returns the hunts of all labs, in curriculum order.
 pub fn all(workbook: &Workbook) -> Result<Vec<Hunt>, Error> {
     let mut hunts = Vec::new();
     for lab in &workbook.labs {
@@ -60,7 +66,7 @@ pub fn all(workbook: &Workbook) -> Result<Vec<Hunt>, Error> {
     Ok(hunts)
 }
 
-/// The hunts of one lab, the shortest first.
+/// Returns the hunts of one lab, shortest first.
 pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Hunt>, Error> {
     let mut hunts = Vec::new();
     for file in bugs::pages(&workbook.graded_folder(&lab.name).join("bugs"))? {
@@ -71,7 +77,7 @@ pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Hunt>, Error> {
     Ok(hunts)
 }
 
-/// A bug's page without its hunt.
+/// Removes the hunt's block from a bug's page, if it has one.
 pub fn without_block(page: &str) -> String {
     match split_block(page) {
         Some((before, _, after)) => format!("{}{after}", before.trim_end()),
@@ -79,26 +85,27 @@ pub fn without_block(page: &str) -> String {
     }
 }
 
-/// The text before the block, in it, and after it.
+/// Returns the text before, inside and after the hunt's block.
 fn split_block(page: &str) -> Option<(&str, &str, &str)> {
     let (before, rest) = page.split_once(BEGIN)?;
     let (block, after) = rest.split_once(END).unwrap_or((rest, "\n"));
     Some((before, block, after))
 }
 
-/// Whether a hunt can have this name, which also names a folder and a package.
+/// Returns true if `word` is a valid name for a hunt, which also names a directory and a package.
 pub fn is_name(word: &str) -> bool {
     let is_word = |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase());
     word.split('-').all(is_word)
 }
 
 impl Hunt {
+    /// Parses the hunt on a bug's page, or returns `None` if the page doesn't declare one.
     fn parse(file: &Path, page: &str, lab: &Lab) -> Result<Option<Hunt>, Error> {
         let Some((before, block, _)) = split_block(page) else {
             return Ok(None);
         };
 
-        // With as many lines in front, an error names the line of the page.
+        // Pad the block with blank lines, so that a parse error has the page's line number.
         let lines_above = before.lines().count();
         let block: Block = manifest::parse(file, &("\n".repeat(lines_above) + block))?;
         let bug = bugs::parse_bug(file, page, lab)?;
@@ -131,33 +138,35 @@ impl Hunt {
         }))
     }
 
-    /// The folder that the learner edits, below the workbook's folder.
+    /// Returns the directory that the learner edits, relative to the workbook's root.
     pub fn code_folder(&self) -> String {
         format!("{CODE}/{}", self.name)
     }
 
-    /// The folder that stands for the workbook while the hunt's tests run. The simulator finds the recorded failures from the
-    /// package's folder, so this one has `labs`, `tests/graded` and `.lab` in their usual places.
+    /// Returns the directory that acts as the workbook's root while the hunt's tests run. The
+    /// simulator looks for recorded failures relative to the package, so this directory has `labs`,
+    /// `tests/graded` and `.lab` in their usual places.
     pub fn runs_folder(&self, root: &Path) -> PathBuf {
         root.join(RUNS_DIR).join(&self.name)
     }
 
-    /// The folder of the package that joins the code with the graded tests.
+    /// Returns the directory of the package that combines the hunt's code with the graded tests.
     pub(crate) fn package_folder(&self, root: &Path) -> PathBuf {
         self.runs_folder(root).join("labs").join(&self.lab)
     }
 
-    /// The lab's name and one more word, as for each package of a lab.
+    /// Returns that package's name. As with all of a lab's packages, the part before the last
+    /// hyphen is the name of the lab.
     pub(crate) fn package_name(&self) -> String {
         format!("{}-hunt_{}", self.lab, self.name.replace('-', "_"))
     }
 
-    /// "lock up to stage 3"
+    /// Returns a phrase such as "lock up to stage 3".
     pub fn scope(&self) -> String {
         format!("{} up to stage {}", self.lab, self.last_stage)
     }
 
-    /// Whether the learner has done each stage whose solution the hunt shows.
+    /// Returns true if the learner has finished every stage whose solution the hunt reveals.
     pub fn is_ready(&self, lab: &Lab, progress: &Progress) -> bool {
         lab.stages
             .iter()
@@ -177,7 +186,7 @@ impl Hunt {
         durable::replace(&self.runs_folder(root).join("solved"), b"")
     }
 
-    /// Makes the learner's copy if there is none, and returns the workbook that has this copy as its only lab.
+    /// Creates the learner's copy if necessary, and returns a workbook whose only lab is that copy.
     pub fn enter(self, workbook: &Workbook) -> Result<Workbook, Error> {
         let lab = manifest::read_lab(&workbook.graded_folder(&self.lab).join("lab.toml"))?;
         let lab = lab.for_hunt(&self);

@@ -1,7 +1,9 @@
-//! Finds the lab or the stage that a user means by a word, such as `Raft`, `labs/lock/`, `2pc`, `vouchers` or `1.2`.
+//! Works out which lab or stage a user means by a word such as `Raft`, `labs/lock/`, `2pc`,
+//! `vouchers` or `1.2`.
 //!
-//! Only command lines are read this way. The code behind them, and every file, uses the exact names of [`Workbook::lab`]. A typing
-//! mistake gets a suggestion and is never corrected, because commands such as `reset` change files.
+//! Only command lines are this lenient. All other code, and every file, uses the exact names that
+//! [`Workbook::lab`] accepts. We suggest a correction for a typo but never apply it, because
+//! commands such as `reset` change files.
 
 use crate::hunt;
 use crate::workbook::manifest::{Lab, Stage};
@@ -13,7 +15,7 @@ use lab::notes;
 use lab::spelling::{normalized, suggestion};
 use std::path::Path;
 
-/// What one word names: a lab, or one of its stages.
+/// What a word refers to: a lab, or one of its stages.
 #[derive(Clone, Copy)]
 pub struct Named<'w> {
     pub lab: &'w Lab,
@@ -21,7 +23,8 @@ pub struct Named<'w> {
 }
 
 impl<'w> Named<'w> {
-    /// The lab, for a command that takes no stage. A note says so if the user has named one.
+    /// Returns the lab, for a command that doesn't take a stage. Prints a note if the user named
+    /// one anyway.
     pub fn whole_lab(self) -> &'w Lab {
         if let Some(stage) = self.stage {
             notes::say(&format!(
@@ -32,7 +35,8 @@ impl<'w> Named<'w> {
         self.lab
     }
 
-    /// The named stage, or the stages in `option`, which is the value of `--stages`.
+    /// Returns the named stage, or the stages in `option`, which is the value of `--stages`. It's
+    /// an error to give both.
     pub fn stages(self, option: Option<&str>) -> Result<Option<StageSet>, Error> {
         match (self.stage, option) {
             (None, None) => Ok(None),
@@ -46,7 +50,8 @@ impl<'w> Named<'w> {
     }
 }
 
-/// The lab that `word` names, or else the only stage of that name.
+/// Looks `word` up as the name of a lab, then as a path, and finally as a stage of any lab. Fails
+/// unless there's exactly one match.
 pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> {
     let no_such_lab = match workbook.lab(word) {
         Ok(lab) => return Ok(Named { lab, stage: None }),
@@ -83,14 +88,14 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
     }
 }
 
-/// The lab of the hunt with this name, if there is such a hunt.
+/// Returns the lab of the hunt called `name`, if there is such a hunt.
 fn lab_of_hunt(workbook: &Workbook, name: &str) -> Result<Option<String>, Error> {
-    // The pages of the bugs need all stages, which the short course does not have.
+    // Parsing the bugs' pages takes every stage, but the short course hides some. Reload them.
     let mut hunts = hunt::all(&Workbook::at(workbook.root.clone())?)?.into_iter();
     Ok(hunts.find(|hunt| hunt.name == name).map(|hunt| hunt.lab))
 }
 
-/// As [`find`], but the number of a stage or of a task belongs to the learner's current lab.
+/// Like [`find`], but also accepts the number of a stage or task in the learner's current lab.
 pub fn find_for_learner<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> {
     if extract_number(word).is_none() || workbook.lab(word).is_ok() {
         return find(workbook, word);
@@ -101,7 +106,7 @@ pub fn find_for_learner<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<
     Ok(Named { lab, stage })
 }
 
-/// The stage of this lab that `word` names.
+/// Like [`find_stage`], but fails with a message that lists the lab's stages.
 pub fn stage<'l>(lab: &'l Lab, word: &str) -> Result<&'l Stage, Error> {
     find_stage(lab, word).ok_or_else(|| {
         let slugs: Vec<&str> = lab.stages.iter().map(|stage| stage.slug.as_str()).collect();
@@ -118,7 +123,8 @@ pub fn stage<'l>(lab: &'l Lab, word: &str) -> Result<&'l Stage, Error> {
     })
 }
 
-/// The stage with this number, task, slug or title, or with this chapter, test file or source file.
+/// Finds a stage by its number, slug or title, one of its tasks, or the name of its chapter, test
+/// file or source file.
 pub fn find_stage<'l>(lab: &'l Lab, word: &str) -> Option<&'l Stage> {
     if let Some(stage) = lab.find_stage(word) {
         return Some(stage);
@@ -129,11 +135,11 @@ pub fn find_stage<'l>(lab: &'l Lab, word: &str) -> Option<&'l Stage> {
         Some(number) => number.parse() == Ok(stage.number()) || stage.tasks.contains(number),
         None => matches_stage(stage, word),
     });
-    // Several stages may share a file.
+    // Several stages may share a file, which then doesn't identify any of them.
     found.next().filter(|_| found.next().is_none())
 }
 
-/// The task that `word` names, and its stage.
+/// Returns the task that `word` names, along with its stage.
 pub fn find_task<'l>(lab: &'l Lab, word: &str) -> Option<(&'l Stage, &'l String)> {
     let number = extract_number(word).unwrap_or_else(|| word.to_string());
     lab.stages.iter().find_map(|stage| {
@@ -142,7 +148,7 @@ pub fn find_task<'l>(lab: &'l Lab, word: &str) -> Option<(&'l Stage, &'l String)
     })
 }
 
-/// The number in `3`, `s3`, `stage-3`, `3.2` or `Task 3.2`.
+/// Returns the number in `3`, `s3`, `stage-3`, `3.2` or `Task 3.2`.
 fn extract_number(word: &str) -> Option<String> {
     let (label, number) = word.split_at(word.find(|c: char| c.is_ascii_digit())?);
     let has_label =
@@ -169,7 +175,8 @@ fn matches_stage(stage: &Stage, word: &str) -> bool {
         || matches_any(&word.replace('\\', "/"), &stage.files)
 }
 
-/// A lab's folder, or a stage's file in it. The path begins in the current folder, at the workbook's top, or in `labs`.
+/// Interprets `word` as a lab's directory or a stage's file. The path can be relative to the
+/// current directory, the workbook's root, or `labs`.
 fn find_by_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'w>>, Error> {
     let word = word.replace('\\', "/");
     if !word.contains(['/', '.']) {
@@ -208,7 +215,7 @@ fn lab_and_file<'w, 'p>(workbook: &'w Workbook, path: &'p Path) -> Option<(&'w L
     lab.zip(parts.as_path().to_str())
 }
 
-/// Reads a list such as `1-3,5`, in which each stage may have any of its names.
+/// Parses a list such as `1-3,5`, in which a stage can also be given by any of its names.
 fn parse_stage_set(lab: &Lab, text: &str) -> Result<StageSet, Error> {
     let numbers = text
         .split([',', ';'])
@@ -221,14 +228,14 @@ fn parse_stage_set(lab: &Lab, text: &str) -> Result<StageSet, Error> {
     stages.within(lab)
 }
 
-/// One stage or one range of stages, with numbers in the place of names.
+/// Replaces the names in a single stage or a range of stages with numbers.
 fn resolve_to_numbers(lab: &Lab, part: &str) -> Result<String, Error> {
     if !part.contains(|c: char| c.is_alphabetic() || c == '.') {
         return Ok(part.to_string());
     }
 
     let number = |word: &str| find_stage(lab, word.trim()).map(Stage::number);
-    // Names have hyphens too, so each hyphen is tried as the middle of a range.
+    // Names can contain hyphens too, so try each hyphen as the middle of a range.
     let mut ranges = part
         .match_indices(['-', '–'])
         .filter_map(|(at, hyphen)| number(&part[..at]).zip(number(&part[at + hyphen.len()..])));
@@ -238,7 +245,8 @@ fn resolve_to_numbers(lab: &Lab, part: &str) -> Result<String, Error> {
     }
 }
 
-/// Suggests the labs and the stages whose names are close to `word`, or to the end of this path.
+/// Suggests labs and stages whose names are close to `word`, or to its last component if it's a
+/// path.
 fn suggest_similar(workbook: &Workbook, word: &str) -> String {
     let last = word.rsplit(['/', '\\']).find(|part| !part.is_empty());
     let mut names = Vec::new();

@@ -1,4 +1,4 @@
-//! The `main` of each of the runner's programs.
+//! The `main` function that all the runner's programs share.
 
 use crate::build::rustc_wrapper;
 use crate::console;
@@ -8,7 +8,10 @@ use lab::error::{self, Error};
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// Calls `run` with the command line, unless the program has started itself as a [`launcher`] or as the [`rustc_wrapper`].
+/// Parses the command line and calls `run`, which returns the exit code.
+///
+/// Each program also doubles as its own [`launcher`] and [`rustc_wrapper`]. If it was started in
+/// one of those roles, `run` isn't called.
 pub fn main(run: fn(&CommandLine) -> Result<u8, Error>) -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
     error::exit_code(match arguments.split_first() {

@@ -1,4 +1,4 @@
-//! Turns results into points and reports: text, JSON and JUnit.
+//! Grades labs, and presents the results as text, JSON or JUnit XML.
 
 pub mod costs;
 pub mod grade;

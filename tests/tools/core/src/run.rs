@@ -1,4 +1,7 @@
-//! Runs graded tests, each in a process of its own with limits, and collects their verdicts.
+//! Runs graded tests, each in its own process, and decides their verdicts.
+//!
+//! Start with [`testing`], which builds and runs whole stages. It runs each test through
+//! [`evidence`], and [`channel`] turns the outcome into a verdict.
 
 pub mod channel;
 pub mod evidence;
@@ -13,6 +16,6 @@ pub mod temporary;
 pub mod testing;
 pub mod trace;
 mod usage;
-// What the simulator and the runner exchange. Both compile this one file.
+// The simulator compiles this same file.
 #[path = "../../../sim/src/protocol.rs"]
 pub mod protocol;

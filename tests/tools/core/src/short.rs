@@ -1,13 +1,12 @@
-//! The short course: the same labs, in which we lend our code for all tasks but a few.
+//! The short course, which uses the same labs but fills in our code for all except a few tasks.
 //!
-//! | file | its job |
-//! |---|---|
-//! | `tests/graded/short-course.toml` | lists the steps. Each is a stage, with the tasks that the learner writes |
-//! | `short/lending.rs` | puts our code into the learner's files, and takes it back |
-//! | `workbook/manifest/for_short.rs` | takes our tasks out of a lab's stages, and gives each step its extra tests |
-//! | this one | cuts the workbook down to the learner's tasks, so that most commands need not know the short course |
+//! The tasks that we fill in are called *lent*, and the rest are the learner's *own*. [`FILE`]
+//! lists the course's steps, each of which is a stage plus the tasks that the learner writes in it.
 //!
-//! A comment in each lent body is the only state, so the course travels with the learner's code.
+//! [`lending`] puts our code into the learner's files, and takes it out again. A comment in each
+//! lent function is the only state, so the course travels with the learner's code. [`view`] finds
+//! those comments and hides the lent tasks from the workbook, which means that most commands don't
+//! need to know about the short course.
 
 pub mod lending;
 
@@ -20,13 +19,13 @@ use serde::de::IgnoredAny;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// No handout has this file.
+/// The file that defines the steps. Handouts don't include it.
 pub const FILE: &str = "tests/graded/short-course.toml";
 
-/// The book's page about the course. No handout has it either.
+/// The book's page about the course. Handouts don't include it.
 pub const PAGE: &str = "book/src/short-course.md";
 
-/// The command that ends the short course, as a message names it.
+/// The command that ends the short course, quoted for use in a message.
 pub const LEAVE: &str = "`cargo lab short --leave`";
 
 #[derive(Deserialize)]
@@ -35,7 +34,7 @@ struct Course {
     step: Vec<Step>,
 }
 
-/// One sitting.
+/// One stage as the short course presents it, meant to be done in one sitting.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
@@ -43,25 +42,26 @@ pub struct Step {
     pub stage: u32,
     /// The tasks that the learner writes.
     pub tasks: Vec<String>,
-    /// For a task, how to write the tempting version that the learner tries first. It's Markdown.
+    /// By task, how to write the tempting version that the learner tries first, in Markdown.
     #[serde(default)]
     pub obvious: BTreeMap<String, String>,
-    /// For a test that an obvious version fails, the cause. It continues the words "In the obvious version,".
+    /// By test, why the tempting version fails. It continues the words "In the obvious version,".
     #[serde(default)]
     pub why: BTreeMap<String, String>,
-    /// For a task, the given and lent code that its correct version needs.
+    /// By task, the provided and lent code that a correct solution needs.
     #[serde(default)]
     pub given: BTreeMap<String, String>,
-    /// The tests of later stages that the step runs too.
+    /// Tests from later stages that this step also runs.
     #[serde(default)]
     pub borrows: BTreeMap<String, Borrowed>,
     /// The tests in the stage's own program that no `lab.toml` lists, and that only this step runs.
     #[serde(default)]
     pub extra: Vec<String>,
-    /// The first and the second hint, where those of the stage speak of lent tasks.
+    /// Replaces the stage's first hint, if that mentions lent tasks.
     pub question: Option<String>,
+    /// Replaces the stage's second hint.
     pub idea: Option<String>,
-    /// The address in the book of a picture that runs the learner's functions.
+    /// The address in the book of an interactive diagram that runs the learner's functions.
     pub ending: Option<String>,
     /// The keys that only the book reads and checks.
     pub book: Option<IgnoredAny>,
@@ -73,7 +73,7 @@ pub struct Step {
 pub struct Borrowed {
     /// What the test checks, in terms of the step's tasks.
     pub title: String,
-    /// Follows the message of a failure. It explains the situation, and names the task.
+    /// Text to append to a failure's message. It explains the situation and names the task.
     pub note: String,
 }
 
@@ -83,7 +83,7 @@ impl Step {
     }
 }
 
-/// The steps of the workbook at `root`. A handout has none.
+/// Reads the steps of the workbook at `root`. A handout has none.
 pub fn steps(root: &Path) -> Result<Vec<Step>, Error> {
     let file = root.join(FILE);
     if file.is_file() {
@@ -93,13 +93,14 @@ pub fn steps(root: &Path) -> Result<Vec<Step>, Error> {
     }
 }
 
-/// The steps in the text of [`FILE`].
+/// Parses the contents of [`FILE`].
 pub fn parse(text: &str) -> Result<Vec<Step>, Error> {
     Ok(manifest::parse::<Course>(Path::new(FILE), text)?.step)
 }
 
-/// The tasks that the learner writes in this lab. `None` if the course lends nothing there: it
-/// leaves the lab out, takes only its first stage, whole, or the stages don't need each other.
+/// Returns the tasks that the learner writes in `lab`, or `None` if we don't lend any code there.
+/// That happens if the course skips the lab, if it covers exactly the first stage, or if the stages
+/// are independent.
 pub fn own_tasks(steps: &[Step], lab: &Lab) -> Option<Vec<String>> {
     let own: Vec<String> = steps
         .iter()
@@ -111,12 +112,13 @@ pub fn own_tasks(steps: &[Step], lab: &Lab) -> Option<Vec<String>> {
     (!own.is_empty() && !is_first_stage && !lab.independent).then_some(own)
 }
 
-/// The tasks that have our code in the learner's lab now.
+/// Returns the tasks that currently have our code in the learner's lab.
 pub fn lent(workbook: &Workbook, lab: &Lab) -> BTreeSet<String> {
     lending::tasks(&learner_sources::texts(&workbook.lab_folder(&lab.name)))
 }
 
-/// The workbook without the lent tasks. If it has any, the learner is on the short course, and the result has its steps.
+/// Hides the lent tasks from `workbook`. If there are any, the learner is on the short course, and
+/// this also loads [`Workbook::steps`].
 pub fn view(mut workbook: Workbook) -> Result<Workbook, Error> {
     let texts = |lab: &Lab| learner_sources::texts(&workbook.lab_folder(&lab.name));
     let sources: Vec<_> = workbook.labs.iter().map(texts).collect();
@@ -131,7 +133,7 @@ pub fn view(mut workbook: Workbook) -> Result<Workbook, Error> {
     Ok(workbook)
 }
 
-/// The stages of the steps, in order. Empty in the full course.
+/// Returns the stage of each short course step, in order. It's empty in the full course.
 pub fn path(workbook: &Workbook) -> Vec<(&Lab, &Stage)> {
     let stage_of = |step: &Step| {
         let lab = workbook.labs.iter().find(|lab| lab.name == step.lab)?;
@@ -140,7 +142,7 @@ pub fn path(workbook: &Workbook) -> Vec<(&Lab, &Stage)> {
     workbook.steps.iter().filter_map(stage_of).collect()
 }
 
-/// The step of this stage, and its number from 1.
+/// Returns the short course step for `stage`, along with its 1-based number.
 pub fn step<'w>(workbook: &'w Workbook, lab: &Lab, stage: &Stage) -> Option<(usize, &'w Step)> {
     (1..)
         .zip(&workbook.steps)

@@ -1,4 +1,5 @@
-//! Reads and changes source text: bugs, copies of a lab, backups, diffs.
+//! Works with a lab's source files as a whole: reads, replaces and backs up a learner's code,
+//! searches it for real clocks, and cuts a reference solution back to a stage.
 
 pub mod backup;
 pub mod bugs;

@@ -1,4 +1,8 @@
-//! Where things are: the workbook's folders, its labs, and what belongs to the learner.
+//! The workbook's data: its directory layout, its labs, and the learner's progress.
+//!
+//! Commands start by opening a [`Workbook`], which reads each lab's [`manifest`]. Test results are
+//! defined in [`verdict`] and accumulate in [`progress`]. [`standing`] uses them to work out where
+//! the learner is.
 
 pub mod assignments;
 pub mod checksums;
@@ -27,7 +31,7 @@ use manifest::{Catalogue, Lab, Stage};
 use stage_set::StageSet;
 use std::path::{Path, PathBuf};
 
-/// The folders in which each lab has one of its own.
+/// The directories that have a subdirectory for each lab.
 pub const LAB_PLACES: [&str; 8] = [
     "labs",
     "labs/servers",
@@ -39,13 +43,16 @@ pub const LAB_PLACES: [&str; 8] = [
     "book/src/assets/traces",
 ];
 
-/// The folder of all that only authors need. It gives answers away, so no handout has it, and no submission can read it.
+/// The directory for everything that only authors need. It gives away solutions, so handouts don't
+/// include it and submissions can't read it.
 pub const PROOFS: &str = "tests/proofs";
 
-/// What a lab has in `tests/proofs/labs`. An instructor's lab may have these files among its graded tests instead.
+/// The files that a lab can have in `tests/proofs/labs`. An instructor's lab may keep them with its
+/// graded tests instead.
 pub const LAB_PROOFS: [&str; 4] = ["variants", "further.md", "survivors.md", "puzzles"];
 
-/// The trace whose list a page means if it includes this file. The book's build makes the list, so the file does not exist.
+/// Maps an included `assets/traces/…/NAME.md` to its trace, `NAME.json`. The Markdown file doesn't
+/// exist, because the book's build generates that listing from the trace.
 pub fn trace_of(included: &Path) -> Option<PathBuf> {
     let is_list = included
         .extension()
@@ -56,19 +63,20 @@ pub fn trace_of(included: &Path) -> Option<PathBuf> {
     is_list.then(|| included.with_extension("json"))
 }
 
-/// A workbook on this disk.
+/// A copy of the workbook on disk, with its manifests loaded.
 pub struct Workbook {
     pub root: PathBuf,
     pub catalogue: Catalogue,
-    /// In the order of the curriculum.
+    /// The labs, in curriculum order.
     pub labs: Vec<Lab>,
-    /// The hunt whose copy is the only lab, after [`Hunt::enter`].
+    /// Set by [`Hunt::enter`], after which the hunt's copy is the only lab.
     pub hunt: Option<Hunt>,
-    /// The steps of the short course, after [`crate::short::view`] and only while the learner is on it.
+    /// The steps of the short course. [`crate::short::view`] sets them if the learner is on it.
     pub steps: Vec<Step>,
 }
 
 impl Workbook {
+    /// Finds and reads the user's workbook, and applies its hint rules to this process.
     pub fn open() -> Result<Workbook, Error> {
         let workbook = Workbook::at(root::find()?)?;
         let usual = HintRules::usual(root::is_handed_out(&workbook.root));
@@ -76,12 +84,13 @@ impl Workbook {
         Ok(workbook)
     }
 
-    /// Whether the lab's code is async Rust on `labs/services`, which its tests run in a simulated world of their own.
+    /// Returns true if the lab is async Rust on top of `labs/services`, and so has its own
+    /// simulated world for its tests.
     pub fn has_world(&self, lab: &str) -> bool {
         self.graded_folder(lab).join("world").is_dir()
     }
 
-    /// Reads the workbook in this folder.
+    /// Reads the workbook at `root`.
     pub fn at(root: PathBuf) -> Result<Workbook, Error> {
         let graded = root.join("tests/graded");
         let catalogue: Catalogue = manifest::read_toml(&graded.join("catalogue.toml"))?;
@@ -101,7 +110,7 @@ impl Workbook {
         })
     }
 
-    /// The lab with exactly this name. [`crate::names`] finds what a user has typed.
+    /// Returns the lab with exactly this name. For what a user typed, use [`crate::names`].
     pub fn lab(&self, name: &str) -> Result<&Lab, Error> {
         if let Some(lab) = self.labs.iter().find(|lab| lab.name == name) {
             return Ok(lab);
@@ -124,7 +133,7 @@ impl Workbook {
         })
     }
 
-    /// The stages whose points count: those of the handout's assignment, or else all.
+    /// Returns the stages whose points count: those that the course assigned, or else all of them.
     pub fn assigned(&self, lab: &Lab) -> StageSet {
         self.catalogue
             .assignments
@@ -134,19 +143,20 @@ impl Workbook {
             .unwrap_or_else(|| StageSet::all(lab))
     }
 
-    /// As [`Workbook::assigned`], but a lab's folder from an earlier release has only the stages of that release.
+    /// Like [`Workbook::assigned`], but without an assignment, a lab that was started in an earlier
+    /// release only has the stages of that release.
     pub fn graded(&self, lab: &Lab) -> StageSet {
         let dir = self.lab_folder(&lab.name);
         match std::fs::read_to_string(dir.join("src/lib.rs")) {
             Ok(library) if !self.catalogue.assignments.current.contains_key(&lab.name) => {
                 StageSet::handed_out(lab, &library, |file| dir.join(file).exists())
             }
-            // The build reports a library that cannot be read.
+            // If `lib.rs` is unreadable, the build will report it.
             _ => self.assigned(lab),
         }
     }
 
-    /// What the learner edits.
+    /// Returns the directory that the learner edits.
     pub fn lab_folder(&self, lab: &str) -> PathBuf {
         match &self.hunt {
             Some(hunt) => self.root.join(hunt.code_folder()),
@@ -154,12 +164,13 @@ impl Workbook {
         }
     }
 
-    /// A path in the workbook, as a message names it.
+    /// Formats `path` for a message: relative to the root, with forward slashes.
     pub fn shown(&self, path: &Path) -> String {
         lab::portable::slashed(path.strip_prefix(&self.root).unwrap_or(path))
     }
 
-    /// Returns an error with advice if the lab's `lib.rs` is missing. Cargo's own message does not say how to restore it.
+    /// Fails with advice if the lab's `lib.rs` is missing. Cargo's own error doesn't say how to
+    /// restore it.
     pub fn require_lib(&self, lab: &str) -> Result<(), Error> {
         if self.lab_folder(lab).join("src/lib.rs").is_file() {
             return Ok(());
@@ -181,7 +192,7 @@ impl Workbook {
         self.root.join("solutions").join(lab)
     }
 
-    /// Whether the reference is here: students may have got the workbook without it.
+    /// Returns true if the lab's reference solution is present. A handout may not include it.
     pub fn has_reference(&self, lab: &str) -> bool {
         self.solution_folder(lab).join("Cargo.toml").is_file()
     }
@@ -194,7 +205,7 @@ impl Workbook {
         self.root.join(PROOFS).join("labs").join(lab)
     }
 
-    /// The places at which the lab has this one of the [`LAB_PROOFS`].
+    /// Returns the paths at which `name`, one of the [`LAB_PROOFS`], exists for this lab.
     pub fn proofs(&self, lab: &str, name: &str) -> Vec<PathBuf> {
         [self.proofs_folder(lab), self.graded_folder(lab)]
             .into_iter()
@@ -203,7 +214,8 @@ impl Workbook {
             .collect()
     }
 
-    /// Progress, backups, traces: the learner's, never in git.
+    /// Returns the `.lab` directory, which has the learner's progress, backups and traces. It's
+    /// never in git.
     pub fn own_folder(&self) -> PathBuf {
         match &self.hunt {
             Some(hunt) => hunt.runs_folder(&self.root).join(".lab"),
@@ -211,7 +223,7 @@ impl Workbook {
         }
     }
 
-    /// The version in the root manifest; it names the kit that a seed was recorded with.
+    /// Returns the version in the root `Cargo.toml`, or "unknown".
     pub fn version(&self) -> String {
         let manifest = std::fs::read(self.root.join("Cargo.toml")).unwrap_or_default();
         checksums::version::as_written(&manifest).unwrap_or_else(|| "unknown".into())

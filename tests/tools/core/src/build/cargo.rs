@@ -1,4 +1,7 @@
-//! Asks cargo for test programs. What the compiler says passes through untouched.
+//! Runs cargo to build a package's test programs.
+//!
+//! A compile error isn't an `Err` here. It's part of the resulting [`Built`], so that the stages
+//! that do compile can still be tested.
 
 use crate::build::build_folder;
 use crate::build::crates;
@@ -22,57 +25,61 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
-/// Stands for the library's unit tests where a test target is expected. They are built without other targets.
+/// A pseudo test target that selects the library's unit tests. It can't be combined with others.
 pub const UNIT_TESTS: &str = "lib";
 
-/// A cargo for the programs that link a learner's lab, such as its server. A half-finished lab has warnings, and must run even if the
-/// user's settings deny them.
+/// Returns a cargo command for a program that links a learner's lab, such as its server. A
+/// half-finished lab has warnings, and has to run even if the user's settings deny them.
 pub fn allowing_warnings() -> Command {
     let mut command = cargo();
     rustc_wrapper::install_wrapper(&mut command, None);
     command
 }
 
-/// A package whose tests can be built: the learner's, the reference, or a changed copy of it.
+/// A package whose tests we can build: the learner's lab, the reference solution, or a modified
+/// copy of the reference.
 #[derive(Clone, Debug)]
 pub struct Package {
+    /// The lab's name plus a suffix, such as `lock-lab` or `lock-solution`.
     pub name: String,
-    /// The workbook that it belongs to.
+    /// The root of the workbook.
     pub root: PathBuf,
-    /// Tests run here.
+    /// The directory that the tests treat as their package's.
     pub folder: PathBuf,
-    /// The workspace's manifest.
+    /// The path of the workspace's `Cargo.toml`.
     pub workspace: PathBuf,
     /// The compiler's limits for one target of the package.
     pub compiler: Limits,
-    /// The build folder, if it is the runner's own.
+    /// The runner's own build directory, or `None` to use cargo's default.
     pub target: Option<PathBuf>,
-    /// The sources, whose content decides whether cargo compiles them again.
+    /// The sources whose contents decide whether cargo has to recompile.
     pub parts: Vec<Part>,
-    /// Whether all stages are one program, `stages`, with a module for each. A learner has one program per stage, so that a save
-    /// builds only one. One program for all stages is faster when all are needed.
+    /// Whether all stages are built as one program, with a module for each. That's faster when we
+    /// need all of them. A learner has one program per stage, so that a save only builds one.
     pub together: bool,
-    /// Whether the compiler's output is hidden.
+    /// Whether to hide the compiler's output.
     pub quiet: bool,
-    /// The number of the changed copy to run, if the program contains several. See `schemata`.
+    /// Which modified copy to run, if the program contains several (see [`super::schemata`]).
     pub planted: Option<u32>,
-    /// Test target → the features that it needs. A build of other targets has the default features.
+    /// The features that each test target needs. A build that includes an unlisted target uses the
+    /// default features.
     pub features: BTreeMap<String, Vec<String>>,
-    /// The modules of the stages that count even if another stage does not compile. See `independent`.
+    /// The modules of the stages that count even if another stage doesn't compile (see
+    /// [`super::independent`]).
     pub independent: Vec<Module>,
-    /// Settings of cargo for this build, as `--config` takes them.
+    /// Values for cargo's `--config` option.
     pub settings: Vec<&'static str>,
 }
 
 impl Package {
-    /// The name of the lab.
+    /// Returns the name of the lab.
     pub fn lab(&self) -> &str {
         self.name
             .rsplit_once('-')
             .map_or(&self.name, |(lab, _)| lab)
     }
 
-    /// Tells a test program which copy it is.
+    /// Tells the test program that `command` starts which of its modified copies to run.
     pub fn set_copy(&self, command: &mut Command) {
         if let Some(number) = self.planted {
             command.env("LAB_PLANTED", number.to_string());
@@ -83,24 +90,25 @@ impl Package {
 /// The result of a build.
 #[derive(Clone, Default)]
 pub struct Built {
-    /// Test target → program. A target that did not compile is missing.
+    /// The executable of each test target that compiled.
     pub programs: BTreeMap<String, PathBuf>,
-    /// Links to the same programs, which the next build does not overwrite.
+    /// Hard links to those executables, which the next build won't overwrite.
     pinned: BTreeMap<String, Arc<PinnedProgram>>,
-    /// Everything the compiler said, without colours.
+    /// All the output of the compiler and cargo, without colors.
     pub said: String,
     pub(super) errors: Vec<CompileError>,
-    /// The test target of each independent stage that does not compile → its error. The programs have the skeleton in its place.
+    /// The error of each independent stage that doesn't compile, by test target. The other programs
+    /// were built with the skeleton in place of that stage.
     pub left_out: BTreeMap<String, String>,
-    /// The hint about a crate that the lab does not have.
+    /// Advice for a learner who seems to be using a crate that the lab doesn't depend on.
     pub(super) crates_hint: Option<String>,
     pub cancelled: bool,
-    /// How cargo ended, in words.
+    /// Cargo's exit status, formatted for a message.
     exit_status: String,
 }
 
 impl Built {
-    /// The program that a build made of this target, if it did.
+    /// Returns the executable of `target`, or `None` if it wasn't built.
     pub fn program(&self, target: &str) -> Option<&Path> {
         match self.pinned.get(target) {
             Some(pinned) => Some(pinned.path()),
@@ -108,7 +116,8 @@ impl Built {
         }
     }
 
-    /// Why a test target is missing: the error of its independent stage, else the first error in its own file, else the first of all.
+    /// Explains why `target` wasn't built. We prefer the error of its independent stage, then the
+    /// first error in its own file, and then the first error overall.
     pub fn error_of(&self, target: &str) -> String {
         let file = format!("{target}.rs:");
         let is_in_file = |error: &&CompileError| {
@@ -128,7 +137,7 @@ impl Built {
         }
     }
 
-    /// The compiler's first error and where it is, for a report. A second line may have a hint.
+    /// Returns the compiler's first error and its location. A second line may hold a hint.
     pub fn first_error(&self) -> String {
         let Some(error) = self.errors.first() else {
             let last = self.said.lines().last().unwrap_or("nothing").trim();
@@ -140,7 +149,7 @@ impl Built {
         self.with_hint(error.describe())
     }
 
-    /// The compiler's whole text for the error that `reason` names. `reason` comes from [`Built::error_of`].
+    /// Returns the compiler's full text for `reason`, which came from [`Built::error_of`].
     pub fn rendered_error(&self, reason: &str) -> Option<&str> {
         let error = self
             .errors
@@ -156,12 +165,12 @@ impl Built {
         }
     }
 
-    /// Everything the compiler said, and the hint about it.
+    /// Returns all the compiler's output, followed by our hint if there is one.
     pub fn explained(&self) -> String {
         self.with_hint(self.said.clone())
     }
 
-    /// Adds to what the compiler said, and prints it unless `quiet` is set.
+    /// Adds `text` to the build's output, and prints it unless `quiet` is set.
     pub(super) fn append_output(&mut self, text: &str, quiet: bool) {
         if !quiet {
             eprint!("{text}");
@@ -169,7 +178,7 @@ impl Built {
         self.said.push_str(text);
     }
 
-    /// Each of the compiler's errors, and its place if it has one: `src/lib.rs:7:9`.
+    /// Returns the first line of each error, along with its location (`src/lib.rs:7:9`).
     pub fn errors(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
         self.errors
             .iter()
@@ -193,8 +202,8 @@ impl Built {
     }
 }
 
-/// Builds the named test targets, and continues after a target that does not compile. Returns an error only if the machine is the
-/// cause.
+/// Builds the test `targets`, and keeps going if one of them doesn't compile. Returns an error only
+/// if the machine is at fault, rather than the code.
 pub fn build_tests(
     package: &Package,
     targets: &[String],
@@ -202,14 +211,14 @@ pub fn build_tests(
 ) -> Result<Built, Error> {
     temporary::has_room(temporary::FOR_A_BUILD)?;
     let Some(dir) = &package.target else {
-        // The reference: its files are written by who builds it.
+        // This is the reference solution, which is built in cargo's default directory.
         return build(package, targets, None, cancel);
     };
 
     with_lock(package, dir, cancel, || {
         let mut built = build(package, targets, None, cancel)?;
 
-        // One program for all stages could not tell a stage that is left out from one that is to do.
+        // If all stages were one program, a skipped stage would look like one that's still to do.
         let can_skip_stages =
             !package.independent.is_empty() && !package.together && targets != [UNIT_TESTS];
         if can_skip_stages && !built.cancelled && !built.errors.is_empty() {
@@ -232,8 +241,10 @@ pub fn build_tests(
     .map(|done| done.unwrap_or_else(|not_tried| not_tried))
 }
 
-/// Calls `build` while it holds the lock of the runner's build folder, after telling cargo which sources have changed. The inner
-/// error says why `build` was not called.
+/// Locks the build directory `dir`, tells cargo which sources have changed, and calls `build`.
+///
+/// If the build is canceled or the sources are rejected before that, `build` isn't called, and the
+/// inner error holds a failed [`Built`].
 pub fn with_lock<T>(
     package: &Package,
     dir: &Path,
@@ -253,7 +264,7 @@ pub fn with_lock<T>(
     Ok(Ok(built))
 }
 
-/// Runs cargo once. With `copy`, these sources are compiled in the place of the learner's.
+/// Runs cargo once. If there's a `copy`, it's compiled instead of the learner's sources.
 fn build(
     package: &Package,
     targets: &[String],
@@ -264,7 +275,7 @@ fn build(
     if targets == [UNIT_TESTS] {
         command.args(["test", "--no-run", "--lib"]);
     } else {
-        // What `cargo test --no-run` builds; that one stops at the first target that does not compile.
+        // `cargo test --no-run` builds the same programs, but stops at the first compile error.
         command.args(["build", "--keep-going"]);
         command.args(targets.iter().flat_map(|target| ["--test", target]));
     }
@@ -312,9 +323,10 @@ fn build(
     Ok(built)
 }
 
-/// The command that builds the book's program.
+/// Returns the command that builds the `lab-book` program.
 pub fn build_book(root: &Path) -> Command {
-    // The settings of the profile `book` under the name of the runner's profile, so that the live programs can use its crates.
+    // Use the `book` profile's settings under the name of the runner's profile, so that the live
+    // programs can reuse the compiled crates.
     const SETTINGS: &str = "profile.runner.inherits='book'";
     let mut command = cargo();
     command.args(["build", "--package", "lab-book", "--config", SETTINGS]);
@@ -322,7 +334,7 @@ pub fn build_book(root: &Path) -> Command {
     command
 }
 
-/// The command that downloads the crates that the labs' tests need, if any are missing.
+/// Returns a command that downloads any missing crates that the labs' tests need.
 pub fn download_for_labs() -> Command {
     // `cargo fetch` can't select packages, and the whole workspace has ten times as many crates.
     let mut command = cargo();
@@ -332,13 +344,15 @@ pub fn download_for_labs() -> Command {
     command
 }
 
-/// The programs of a kind (`bin`, `test`) of cargo's messages, by target.
+/// Reads cargo's JSON messages, and returns the executables of one `kind` (`bin` or `test`) by
+/// target name.
 pub fn executables(pipe: impl Read, kind: &str) -> BTreeMap<String, PathBuf> {
     Messages::read(Some(pipe), true).programs(kind)
 }
 
+/// Runs a cargo command until it finishes or `cancel` is set, and collects its output.
 fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Error> {
-    // A compiler whose result is no longer wanted would keep the next one out.
+    // Run it under a guard so that we can stop it. An obsolete build would block the next one.
     let mut command = launcher::child(command)?;
     command
         .stdin(Stdio::piped())
@@ -362,7 +376,7 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
         .wait()
         .map_err(Error::file("wait for", Path::new("cargo")))?;
 
-    // Cargo's closing words stand below what the compiler said, as cargo would have them.
+    // Cargo's summary belongs below the compiler's output.
     stderr.print_deferred(quiet);
     if status.code() == Some(launcher::NOT_STARTED.into()) && messages.is_empty() {
         let stderr = stderr.text.trim();

@@ -1,4 +1,7 @@
-//! Explains a crate that the lab does not have. The compiler recommends `cargo add`, which changes nothing for grading.
+//! Tells a learner that they can't add crates to a lab.
+//!
+//! When an import fails, the compiler suggests `cargo add`. That doesn't help, because grading
+//! always uses the original manifest.
 
 use crate::build::cargo::Package;
 use crate::build::diagnostics::CompileError;
@@ -11,11 +14,11 @@ use std::collections::BTreeSet;
 use std::fs;
 use toml::{Table, Value};
 
-/// How the compiler says that it knows no crate of some name.
+/// Phrases in the compiler's errors about an unknown crate.
 const UNKNOWN_CRATE_PHRASES: [&str; 3] =
     ["unlinked crate", "no external crate", "can't find crate"];
 
-/// The compiler's text without its advice to add a crate.
+/// Removes the compiler's suggestion to add a crate, which a learner can't follow.
 pub fn strip_advice(rendered: &str) -> String {
     rendered
         .split_inclusive('\n')
@@ -23,7 +26,7 @@ pub fn strip_advice(rendered: &str) -> String {
         .collect()
 }
 
-/// A line that names the lab's crates, if one of the errors may be about another crate.
+/// Returns a hint that lists the lab's crates, if one of the `errors` is about an unknown crate.
 pub fn hint(package: &Package, errors: &[CompileError]) -> Result<Option<String>, Error> {
     let is_unknown = |error: &CompileError| {
         UNKNOWN_CRATE_PHRASES
@@ -53,7 +56,8 @@ pub fn hint(package: &Package, errors: &[CompileError]) -> Result<Option<String>
     )))
 }
 
-/// A warning if the graded manifest has a new crate, as after `cargo add -p`. The tests pass here, but not in a course's grading.
+/// Returns a warning if a crate was added to the graded manifest, for example by `cargo add -p`.
+/// The tests would pass on this machine, but fail when a course grades them.
 pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> {
     if workbook.hunt.is_some() {
         return Ok(None);
@@ -61,7 +65,7 @@ pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> 
     let path = format!("tests/graded/{}/Cargo.toml", lab.name);
     let file = workbook.root.join(&path);
 
-    // Without the reference, only the hash of the original is known.
+    // Without the reference we can't regenerate the original, so we can only compare hashes.
     if !workbook.has_reference(&lab.name) {
         let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
         let listed = checksums::listed(&workbook.root)?.remove(&path);
@@ -89,7 +93,7 @@ pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> 
     }))
 }
 
-/// The section and the name of each dependency, also of those for one platform.
+/// Returns the section and name of each dependency, including platform-specific ones.
 fn dependencies(manifest: &Table) -> BTreeSet<(&'static str, String)> {
     let mut all = BTreeSet::new();
     for section in ["dependencies", "dev-dependencies", "build-dependencies"] {

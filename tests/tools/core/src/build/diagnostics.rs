@@ -1,5 +1,7 @@
-//! Reads the output of cargo and the compiler: as data, as text for the user, and to find out whether the machine caused an
-//! error.
+//! Reads cargo's output during a build, and shows it to the user.
+//!
+//! With `--message-format=json`, standard output carries the compiler's diagnostics and the paths
+//! of the executables ([`Messages`]). Standard error carries cargo's own text ([`CargoStderr`]).
 
 use crate::build::paths::tidy;
 use crate::build::{crates, linker, rustc_wrapper};
@@ -13,25 +15,24 @@ use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 
-/// An error of the compiler.
 #[derive(Clone, Debug)]
 pub struct CompileError {
-    /// Its first line, without colours: `error[E0425]: cannot find value …`.
+    /// The first line, without colors: `error[E0425]: cannot find value …`.
     pub summary: String,
-    /// `src/lib.rs:7:9`.
+    /// For example, `src/lib.rs:7:9`.
     pub location: Option<String>,
-    /// The file and line of the code that has caused it. For an error in a macro, that is the call of the macro.
+    /// The file and line that caused the error. For an error inside a macro, that's the call site.
     pub(super) origin: Option<(String, usize)>,
-    /// All of it, without colours.
+    /// The full text, without colors.
     pub(super) plain: String,
-    /// All of it, as it was printed.
+    /// The full text, as it was printed.
     pub(super) rendered: String,
-    /// Whether the code caused this error, although the error names no location.
+    /// Whether we know that the code is at fault, even though the error has no location.
     caused_by_code: bool,
 }
 
 impl CompileError {
-    /// An error that the runner itself has found in the learner's files.
+    /// Creates an error that the runner found in the learner's files, rather than the compiler.
     pub fn from_runner(reason: String) -> CompileError {
         CompileError {
             summary: reason.clone(),
@@ -43,7 +44,7 @@ impl CompileError {
         }
     }
 
-    /// The error and its place, in one line.
+    /// Returns the summary and the location on one line.
     pub fn describe(&self) -> String {
         match &self.location {
             Some(location) => format!("{} ({location})", self.summary),
@@ -89,26 +90,26 @@ struct Span {
     expansion: Option<Box<Expansion>>,
 }
 
-/// The call of the macro that has written a span's code.
+/// The macro call that generated a span's code.
 #[derive(Deserialize)]
 struct Expansion {
     span: Span,
 }
 
-/// The most compiler output that is kept and shown, in bytes.
+/// We drop any further diagnostics once we have this much output.
 const MAX_OUTPUT_BYTES: usize = 1 << 20;
 
-/// All that cargo wrote to its standard output.
+/// Everything that cargo wrote to standard output.
 #[derive(Default)]
 pub struct Messages {
     programs: Vec<(Target, PathBuf)>,
     pub errors: Vec<CompileError>,
-    /// The compiler's output, without colours.
+    /// The compiler's diagnostics, without colors.
     pub output: String,
 }
 
 impl Messages {
-    /// Reads to the end. Unless `quiet` is set, it prints the compiler's output as it arrives.
+    /// Reads `pipe` to the end. Unless `quiet` is set, prints each diagnostic as it arrives.
     pub fn read(pipe: Option<impl Read>, quiet: bool) -> Messages {
         let mut messages = Messages::default();
         let lines = pipe
@@ -132,7 +133,7 @@ impl Messages {
         let rendered = tidy(message.rendered.as_deref().unwrap_or_default());
         let rendered = crates::strip_advice(&rendered);
         if self.output.len() >= MAX_OUTPUT_BYTES {
-            // A macro can make more errors than there is room for.
+            // A macro can generate more errors than we have room for.
             return;
         }
         if !quiet {
@@ -163,7 +164,7 @@ impl Messages {
         self.programs.is_empty() && self.output.is_empty()
     }
 
-    /// The programs of a kind (`bin`, `test`), by target.
+    /// Returns the executables of one `kind` (`bin` or `test`), by target name.
     pub fn programs(&self, kind: &str) -> BTreeMap<String, PathBuf> {
         self.programs
             .iter()
@@ -174,7 +175,7 @@ impl Messages {
 }
 
 impl Span {
-    /// Whether the span points at code. An error about the whole crate has an empty span.
+    /// Returns false for a secondary span, and for the empty span of an error about a whole crate.
     fn points_at_code(&self) -> bool {
         self.is_primary && self.byte_end > 0
     }
@@ -183,6 +184,7 @@ impl Span {
         tidy(&self.file_name.replace('\\', "/"))
     }
 
+    /// Returns the file and line, following macro expansions back to the outermost call.
     fn origin(&self) -> (String, usize) {
         match &self.expansion {
             Some(call) if call.span.byte_end > 0 => call.span.origin(),
@@ -198,9 +200,9 @@ impl Span {
 /// What cargo itself wrote to standard error.
 #[derive(Default)]
 pub struct CargoStderr {
-    /// Without colours.
+    /// All the lines, without colors.
     pub text: String,
-    /// The lines that are shown after the compiler's output.
+    /// The lines that we hold back until after the compiler's output.
     deferred: Vec<u8>,
 }
 
@@ -212,8 +214,8 @@ impl CargoStderr {
     }
 }
 
-/// Copies cargo's standard error to ours, except for its last line. Status lines (`   Compiling …`) are shown at once, and the
-/// others are kept for the end.
+/// Reads cargo's standard error to the end. Unless `quiet` is set, status lines (`Compiling …`) are
+/// shown immediately. The other lines wait for [`CargoStderr::print_deferred`].
 pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
     let mut stderr = CargoStderr::default();
     let Some(pipe) = pipe else {
@@ -229,7 +231,7 @@ pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
             .iter()
             .any(|prefix| plain.trim_start().starts_with(prefix))
         {
-            // The verdicts say more.
+            // The test results make these lines redundant.
         } else if !is_status(&plain) {
             stderr.deferred.extend(&line);
         } else if !quiet {
@@ -241,18 +243,19 @@ pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
     stderr
 }
 
-/// Writes to standard error, in the place of the last status line.
+/// Writes `text` to standard error, overwriting the last status line.
 fn show(text: &str) {
     let erase = if style::can_redraw_errors() {
         "\x1b[K"
     } else {
         ""
     };
-    // The terminal may be gone; the verdicts are not.
+    // The results still matter if the terminal is gone.
     let _ = std::io::stderr().write_all(format!("{erase}{text}").as_bytes());
 }
 
-/// In a terminal, each status line replaces the one before it, so that a long build pushes nothing off the screen.
+/// Shows a status line. In a terminal it replaces the previous one, so that a long build doesn't
+/// push anything off the screen.
 fn show_status(line: &str) {
     if !style::can_redraw_errors() {
         return show(line);
@@ -261,7 +264,7 @@ fn show_status(line: &str) {
     show(&(readable::cut(without_path.trim_end(), readable::width()) + "\r"));
 }
 
-/// Whether a line says what cargo is doing: its verb ends in the twelfth column.
+/// Recognizes cargo's status lines by their verb, which is right-aligned to column 12.
 fn is_status(line: &str) -> bool {
     line.split_at_checked(12).is_some_and(|(verb, rest)| {
         let verb = verb.trim_start();
@@ -293,7 +296,7 @@ pub fn check_environment(
     )))
 }
 
-/// For a build in which cargo gave up, although the compiler reported no error.
+/// Describes a build in which cargo gave up even though the compiler didn't report an error.
 fn unknown_fault(output: &str) -> Fault {
     let cause = output
         .lines()
@@ -306,7 +309,7 @@ fn unknown_fault(output: &str) -> Fault {
     }
 }
 
-/// Looks for the machine's fault in those of the compiler's errors that aren't about the code.
+/// Looks for a problem with the machine among the errors that aren't about the code.
 fn fault_behind(
     errors: &[CompileError],
     directory: &Path,

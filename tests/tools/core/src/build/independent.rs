@@ -1,11 +1,15 @@
-//! In a lab with `independent = true`, a stage that does not compile costs only its own points.
+//! Keeps a compile error in one stage from costing the points of the others, in a lab that has
+//! `independent = true`.
 //!
-//! The lab is one library, and is first compiled as it is. If that fails, it is compiled again from a copy without the code that
-//! the errors point to, until the remaining tests compile. The line numbers stay, and the learner's files are only read.
+//! The lab is a single library, which we first compile as it is. If that fails, we make a copy,
+//! remove the code that the errors point to, and try again until the remaining tests compile. Line
+//! numbers are preserved, and the learner's files are never modified.
 //!
-//! A stage owns each file that has the name of its module in its path: `src/vouchers.rs`, `src/vouchers/ledger.rs`,
-//! `src/given/vouchers.rs`. After an error there, the stage counts as not built. The copy gets the skeleton of these files, so that
-//! a program with all stages, such as `explore`, still compiles. Any other module only loses the item that has the error.
+//! A stage owns every file that has the name of its module in its path, such as `src/vouchers.rs`,
+//! `src/vouchers/ledger.rs` and `src/given/vouchers.rs`. An error in one of them marks the stage as
+//! not built. The copy gets the skeleton's version of those files, so that a program that uses
+//! every stage, such as `explore`, still compiles. In any other module, we only remove the item
+//! that has the error.
 
 use crate::build::cargo::{Built, Package};
 use crate::build::diagnostics::CompileError;
@@ -20,14 +24,14 @@ use std::path::{Path, PathBuf};
 
 const LIB_RS: &str = "src/lib.rs";
 
-/// The most builds after the first. Each removes the code of all errors that the one before has found.
+/// Each rebuild removes the code behind all the errors that the previous build found.
 const MAX_REBUILDS: usize = 20;
 
-/// How the compiler says that something is missing.
+/// Phrases in the compiler's errors about a missing item.
 const MISSING_ITEM_PHRASES: [&str; 4] =
     ["unresolved", "cannot find", "failed to resolve", "]: no "];
 
-/// A module that belongs to one stage.
+/// A source module that belongs to one independent stage.
 #[derive(Clone, Debug)]
 pub struct Module {
     name: String,
@@ -36,7 +40,7 @@ pub struct Module {
 }
 
 impl Module {
-    /// The modules of all stages; none if the stages build on each other.
+    /// Returns the modules of all the lab's stages, or nothing if the stages build on each other.
     pub fn for_lab(lab: &Lab) -> Vec<Module> {
         lab.stages
             .iter()
@@ -50,19 +54,21 @@ impl Module {
             .collect()
     }
 
-    /// Whether `file` is the one that the stage lists, where the learner designs the types.
+    /// Returns true if `file` is the one that the stage lists, where the learner designs the types.
     pub fn is_in(&self, file: &Path) -> bool {
         file.with_extension("") == Path::new("src").join(&self.name)
     }
 
-    /// `file` is below the folder of the lab, or below that of its graded tests.
+    /// Returns true if `file` belongs to this module or is the stage's test file. The path is
+    /// relative to the lab's directory, or to the directory of its graded tests.
     fn owns(&self, file: &Path) -> bool {
         let file = file.with_extension("");
         file == Path::new(&self.target) || file.iter().any(|part| *part == *self.name)
     }
 }
 
-/// Adds to the failed build `combined` the targets that compile without the faulty code. `build` compiles targets from a copy.
+/// Takes the failed build `combined`, and adds the targets that compile without the faulty code.
+/// `build` compiles the given targets from the given sources.
 pub fn build_remaining(
     package: &Package,
     targets: &[String],
@@ -132,12 +138,13 @@ struct PrunedSources<'p> {
     package: &'p Package,
     sources: Sources,
     skeleton: Sources,
-    /// A module that has lost code → the error in the learner's files that is the reason.
+    /// For each module that we removed code from, the learner's error that made us do so.
     causes: BTreeMap<String, String>,
 }
 
 impl PrunedSources<'_> {
-    /// The file of an error, below the folder of the lab or of its graded tests, and the item there.
+    /// Returns the file that `error` is in, relative to the directory of the lab or of its graded
+    /// tests. If that's one of the lab's sources, also returns the byte range of the faulty item.
     fn locate(&self, error: &CompileError) -> Option<(PathBuf, Option<Range<usize>>)> {
         let (file, line) = error.origin.as_ref()?;
         let file = file.replace('\\', "/");
@@ -152,12 +159,13 @@ impl PrunedSources<'_> {
         Some((file, item))
     }
 
-    /// The learner's own error, if `error` only says that something is missing which this copy has left out.
+    /// If `error` only complains about something that we removed, returns the learner's original
+    /// error.
     fn cause_of(&self, error: &CompileError) -> Option<String> {
         let (file, item) = self.locate(error)?;
         let text = self.sources.get(&file)?;
 
-        // The library names all modules.
+        // `lib.rs` mentions every module, so there we only look at the faulty item.
         let words = words(if file == Path::new(LIB_RS) {
             &text[item?]
         } else {
@@ -171,7 +179,8 @@ impl PrunedSources<'_> {
         is_missing.then(|| cause.clone())
     }
 
-    /// Removes the code that has caused `error` when `before` was compiled.
+    /// Removes the code that caused `error` when `before` was compiled, and records the affected
+    /// stages in `combined`. `cause` is the result of [`Self::cause_of`].
     fn remove_faulty_code(
         &mut self,
         before: &PrunedSources<'_>,
@@ -184,7 +193,7 @@ impl PrunedSources<'_> {
         };
 
         let code = item.clone().map(|item| words(&before.sources[&file][item]));
-        // The error about a file that is missing, or is not UTF-8, points to its declaration.
+        // If a file is missing or isn't UTF-8, the error points to its `mod` declaration.
         let declared = match code.as_deref() {
             Some([.., "mod", name, ";"]) => Some(name.to_string()),
             _ => None,
@@ -197,7 +206,7 @@ impl PrunedSources<'_> {
         let modules = self.package.independent.iter();
         let mut owners: Vec<&Module> = modules.clone().filter(is_owner).collect();
         if owners.is_empty() && item.is_none() {
-            // A test of several stages misses something.
+            // The error is in a test of several stages, so go by the modules that it mentions.
             let is_named = |module: &&Module| error.summary.contains(&format!("::{}", module.name));
             owners.extend(modules.filter(is_named));
             owners.retain(|module| !combined.programs.contains_key(&module.target));
@@ -218,6 +227,7 @@ impl PrunedSources<'_> {
             self.restore_skeleton(module);
         }
 
+        // If no stage owns the code, blank out the item but keep its line breaks.
         if let (Some(item), Some(text)) = (item, self.sources.get_mut(&file))
             && owners.is_empty()
             && !affects_all_stages
@@ -235,7 +245,7 @@ impl PrunedSources<'_> {
         }
     }
 
-    /// Puts the skeleton in the place of a stage's files.
+    /// Replaces a stage's files with the skeleton's, and declares its module again if necessary.
     fn restore_skeleton(&mut self, module: &Module) {
         self.sources.retain(|file, _| !module.owns(file));
         let stage_files = self.skeleton.iter().filter(|(file, _)| module.owns(file));
@@ -256,14 +266,15 @@ impl PrunedSources<'_> {
     }
 }
 
-/// `queue` of `src/queue.rs` and of `src/queue/mod.rs`.
+/// Returns `queue` for both `src/queue.rs` and `src/queue/mod.rs`.
 pub fn module_of(file: &Path) -> String {
     let file = file.with_extension("");
     let name = file.iter().rfind(|part| *part != "mod");
     name.unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// The outermost items that touch a line, with their comments. The whole text if there is none.
+/// Returns the byte range of the top-level items that overlap `line` (1-based), including their
+/// comments. If there are none, returns the whole text.
 fn items_at(text: &str, line: usize) -> Range<usize> {
     let lines = text.split_inclusive('\n');
     let line_start: usize = lines.clone().take(line - 1).map(str::len).sum();

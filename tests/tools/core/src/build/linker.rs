@@ -1,6 +1,6 @@
-//! Tries the linker on an empty program, with the user's cargo settings and our limits.
+//! Tries to link an empty program, with the user's cargo settings and our limits.
 //!
-//! If even that program doesn't link, a lab that doesn't link isn't the learner's fault.
+//! If even that fails, it isn't the learner's fault that their lab doesn't link.
 
 use crate::build::cargo;
 use crate::build::diagnostics::Messages;
@@ -47,7 +47,7 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
     Ok(Some(fault))
 }
 
-/// The first line that the linker printed, or else the first error.
+/// Returns the first line that the linker printed, or else the first error.
 fn cause(errors: &str) -> &str {
     // rustc's first notes are the linker's command line and a remark that it was shortened.
     let from_linker = errors

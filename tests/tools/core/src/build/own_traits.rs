@@ -1,10 +1,15 @@
-//! A learner's own `PartialEq`, `Hash` or `Ord` decides no verdict.
+//! Keeps a hand-written `PartialEq`, `Hash` or `Ord` from affecting test results.
 //!
-//! The tests compare the messages and views of nodes, and a learner may edit the files with these types. If the learner has
-//! replaced a `derive` of the reference by an `impl`, the lab is compiled from a copy that derives the trait again. Everything
-//! else in the copy is unchanged, including the line numbers.
+//! The tests compare the nodes' messages and views, but a learner can edit the files that define
+//! those types. If they've replaced one of our `derive`s with an `impl`, we compile a copy of the
+//! lab that derives the trait again. We only insert attributes, so line numbers don't change:
 //!
-//! A node's state is the learner's: no test compares it, and the explorer does not trust its `Hash`.
+//! ```text
+//! #[derive(::core::cmp::PartialEq)] pub struct LeaseView { … }
+//! #[cfg(any())] impl PartialEq for LeaseView { … }
+//! ```
+//!
+//! A node's state is left alone. No test compares it, and the explorer doesn't trust its `Hash`.
 
 use crate::build::build_folder::PROFILE;
 use crate::build::cargo::Package;
@@ -36,7 +41,8 @@ const SOURCES_VAR: &str = "LAB_SOURCES";
 /// The environment variable that tells it which copy to compile instead.
 const COPY_VAR: &str = "LAB_INSTEAD";
 
-/// Makes cargo compile a copy of the sources, if one is needed or `copy` is given. `dir` is the build folder.
+/// Makes `cargo` compile a copy of the learner's sources, if a `derive` has to be restored or the
+/// caller passes a `copy`. The files are written to the build directory `dir`.
 pub fn substitute_sources(
     cargo: &mut Command,
     package: &Package,
@@ -47,8 +53,8 @@ pub fn substitute_sources(
         return Ok(());
     };
 
-    // Only the given types count: the learner's own types may have any `impl`.
-    // A handout has the same skeleton as the instructor's workbook, so student and grader compile the same code.
+    // Only the provided types matter, so the learner's own types can have any `impl`. A handout has
+    // the same skeleton as the instructor's workbook, so both compile the same code.
     let mut reference = match skeleton::derive(&package.root.join("solutions").join(lab)) {
         Ok(reference) => reference,
         Err(error) => {
@@ -77,7 +83,8 @@ pub fn substitute_sources(
         let copy_dir = dir.join("derived").join(&package.name);
         skeleton::lay(&copy_dir, &sources)?;
 
-        // With another setting, cargo keeps the programs of the copy apart from those of the learner's files.
+        // A different profile setting makes cargo keep the copy's artifacts separate from those of
+        // the learner's real files.
         let setting = format!(
             "profile.{PROFILE}.package.{}.codegen-units=255",
             package.name
@@ -89,7 +96,8 @@ pub fn substitute_sources(
     Ok(())
 }
 
-/// The compiler's arguments, with the copy in the place of the learner's sources.
+/// Rewrites the compiler's arguments to use the copy that [`substitute_sources`] made, if any.
+/// Errors still show the learner's paths. This runs in the rustc wrapper.
 pub fn redirect_arguments(mut arguments: Vec<OsString>) -> Vec<OsString> {
     let [Some(sources), Some(copy)] =
         [SOURCES_VAR, COPY_VAR].map(|name| std::env::var_os(name).map(PathBuf::from))
@@ -118,7 +126,8 @@ pub fn redirect_arguments(mut arguments: Vec<OsString>) -> Vec<OsString> {
     arguments
 }
 
-/// Returns `sources` with the reference's derives in the place of the learner's `impl`s, or `None` if there is no such `impl`.
+/// Returns `sources` with the reference's derives in place of the learner's `impl`s, or `None` if
+/// there's nothing to replace.
 fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
     let provided_types = all_types(reference);
     let mut learner_types = all_types(sources);
@@ -169,7 +178,7 @@ fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
         return None;
     }
 
-    // From the end, so that what is before stays where it is.
+    // Insert from the end, so that the earlier offsets stay valid.
     inserts.sort_by_key(|(_, offset, _)| std::cmp::Reverse(*offset));
     let mut derived = sources.clone();
     for (path, offset, text) in inserts {
@@ -178,7 +187,8 @@ fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
     Some(derived)
 }
 
-/// The trait or type that `name` means in `file`. An alias from `use … as` or `type` may stand in any of the `files`.
+/// Returns the trait or type that `name` refers to in `file`, by following `use … as` and `type`
+/// aliases in any of the `files`.
 fn resolve_alias(name: &str, file: &File, files: &[File], types: &[(&PathBuf, TypeDef)]) -> String {
     let mut name = name;
     for _ in 0..paths::MAX_ALIAS_DEPTH {
@@ -197,12 +207,13 @@ fn resolve_alias(name: &str, file: &File, files: &[File], types: &[(&PathBuf, Ty
 
 /// A struct or an enum.
 struct TypeDef {
-    /// A type whose name comes from a macro is identified by its file.
+    /// The name as [`type_key`] returns it.
     name: String,
     derives: Vec<String>,
-    /// Where its attributes begin.
+    /// The byte offset where its attributes start.
     start: usize,
-    /// False for the state of a node, which has private fields and derives `Hash` only for the explorer.
+    /// False for the state of a node, which has private fields and derives `Hash` only for the
+    /// explorer.
     is_data: bool,
 }
 
@@ -242,7 +253,8 @@ fn types(path: &Path, code: &str) -> Vec<TypeDef> {
     types
 }
 
-/// Where the attributes in front of the item at `offset` begin, and what they derive.
+/// Scans backward from the keyword at `offset`, past the item's visibility and attributes. Returns
+/// where they start, and the traits that they derive.
 fn attributes(code: &str, offset: usize) -> (usize, Vec<String>) {
     let mut start = offset;
     let mut derives = Vec::new();
@@ -271,7 +283,7 @@ fn attributes(code: &str, offset: usize) -> (usize, Vec<String>) {
     }
 }
 
-/// Whether all fields of the struct whose body begins here are public.
+/// Returns true if every field of a struct is `pub`. `body` starts right after the struct's name.
 fn all_fields_public(body: &str) -> bool {
     let Some(open) = body
         .find(['{', '(', ';'])
@@ -290,7 +302,7 @@ fn all_fields_public(body: &str) -> bool {
             '}' | ')' | ']' | '>' => depth -= 1,
             ',' if depth == 1 => at_field_start = true,
             '#' if depth == 1 && at_field_start => {
-                // An attribute: up to its end.
+                // Skip the attribute.
                 let _ = rest.by_ref().find(|(_, c)| *c == ']');
             }
             c if depth == 1 && at_field_start && !c.is_whitespace() => {
@@ -306,7 +318,8 @@ fn all_fields_public(body: &str) -> bool {
     all_public
 }
 
-/// Each `impl Trait for Type`: where it stands, the trait, and the type. Not `impl PartialEq<Other> for Type`.
+/// Returns the offset, trait and type of each `impl Trait for Type`. Comparisons with another type
+/// (`impl PartialEq<Other> for Type`) are skipped.
 fn impls(
     path: &Path,
     code: &str,
@@ -334,7 +347,7 @@ fn impls(
     impls
 }
 
-/// `<'a> PartialEq for Keys<'a>` without the first `<'a>`.
+/// Turns `<'a> PartialEq for Keys<'a>` into `PartialEq for Keys<'a>`.
 fn without_generics(head: &str) -> &str {
     let head = head.trim();
     let mut depth = 0;
@@ -349,7 +362,7 @@ fn without_generics(head: &str) -> &str {
     head
 }
 
-/// `Hash` of `std::hash::Hash`, `Keys` of `Keys<'_>`.
+/// Returns `Hash` for `std::hash::Hash`, and `Keys` for `Keys<'_>`.
 fn last_segment(path: &str) -> String {
     let path = path.split('<').next().unwrap_or_default().trim();
     path.rsplit("::")
@@ -359,6 +372,7 @@ fn last_segment(path: &str) -> String {
         .to_string()
 }
 
+/// Identifies a type by its name, and also by its file if the name is a macro variable (`$name`).
 fn type_key(path: &Path, name: &str) -> String {
     if name.starts_with('$') {
         format!("{} {name}", path.display())
@@ -371,7 +385,7 @@ fn is_ident_char(c: char) -> bool {
     c.is_alphanumeric() || c == '_' || c == '$'
 }
 
-/// Where `word` stands as a whole word.
+/// Returns the offsets where `word` occurs as a whole word, followed by whitespace or `<`.
 fn keyword_offsets(code: &str, word: &str) -> Vec<usize> {
     let is_whole = |offset: &usize| {
         let before = code[..*offset].chars().next_back();

@@ -1,13 +1,16 @@
-//! Names a learner's file as the learner knows it, on every system: `labs/rpc/src/client.rs`.
+//! Rewrites the compiler's paths into the ones that a learner knows.
 //!
-//! The compiler reaches these files from the package of the graded tests, and on Windows it mixes both separators.
+//! The compiler reaches a lab from the package of its graded tests, so it reports
+//! `labs/rpc/src/client.rs` as `tests/graded/rpc/../../../labs/rpc/src/client.rs`. On Windows it
+//! also mixes both kinds of separator.
 
 use crate::hunt;
 
-/// The way from `tests/graded/LAB` to the labs.
+/// The relative path from `tests/graded/LAB` to `labs`.
 const GRADED_TO_LABS: &str = "/../../../labs/";
 
-/// Shortens each path of a learner's file in the compiler's `text`. Other backslashes stay, because the text quotes code.
+/// Shortens every path to a learner's file in `text`. Backslashes elsewhere are left alone, because
+/// the compiler's output also quotes code.
 pub fn tidy(text: &str) -> String {
     text.split_inclusive(char::is_whitespace)
         .map(tidy_word)
@@ -27,8 +30,9 @@ fn tidy_word(word: &str) -> String {
     format!("{}labs/{file}", &word[..start])
 }
 
-/// Shortens the location that `dbg!` prints before a value, from `[tests/graded/…/src/server.rs:33:9]` to `[server.rs:33]`.
-/// Returns `None` if the line doesn't have one.
+/// Shortens the location that `dbg!` prints before a value, from
+/// `[tests/graded/…/src/server.rs:33:9]` to `[server.rs:33]`. Returns `None` if the line doesn't
+/// have one.
 pub fn with_short_dbg(line: &str) -> Option<String> {
     let (before, after) = line.split_once(".rs:")?;
     let (prefix, path) = before.rsplit_once('[')?;
@@ -40,7 +44,8 @@ pub fn with_short_dbg(line: &str) -> Option<String> {
     is_position.then(|| format!("{prefix}[{name}.rs:{row}]{value}"))
 }
 
-/// `location` below the workbook's folder, if it is in a file that the learner of `lab` edits.
+/// Returns `location` relative to the workbook's root, or `None` if it isn't in one of the files
+/// that a learner edits in `lab`.
 pub fn in_lab(location: &str, lab: &str) -> Option<String> {
     let location = location.replace('\\', "/");
     let start = [

@@ -1,7 +1,8 @@
-//! The wrapper between cargo and the compiler. It limits the compiler's time and memory, because some code never finishes
-//! compiling. It also removes flags that turn warnings into errors, because warnings cost no points.
+//! Wraps the compiler to limit its time and memory, because some code never finishes compiling. The
+//! wrapper also removes flags that turn warnings into errors, since warnings don't cost points.
 //!
-//! Cargo starts the runner in the compiler's place (`RUSTC_WRAPPER`), with the compiler's command line.
+//! [`install_wrapper`] points `RUSTC_WRAPPER` at our own executable. Cargo then starts us with the
+//! compiler's command line, and `main` calls [`run`].
 
 use crate::build::own_traits;
 use crate::run::guard::Guard;
@@ -14,18 +15,19 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// The environment variable with the compiler's limits. It is set only for a build, so it also marks a start as the wrapper.
+/// The environment variable that holds the compiler's limits, as JSON. It's only set in a build.
 const LIMITS_VAR: &str = "LAB_COMPILER";
 
-/// The code of the error that says that a limit was reached.
+/// The error code that we report when the compiler hits a limit.
 pub const LIMIT_ERROR_CODE: &str = "limit";
 
 /// The lints that stay errors.
 const ALWAYS_FORBIDDEN: [&str; 2] = ["unsafe_code", "unsafe-code"];
 
-/// Makes cargo start the compiler through this program. The `limits` are for the package that cargo is asked for.
+/// Makes `cargo` start the compiler through this program. The `limits` only apply to the package
+/// being built, and not to its dependencies.
 pub fn install_wrapper(cargo: &mut Command, limits: Option<&Limits>) {
-    // A runner whose file cargo has replaced is still to be had by its process.
+    // If cargo has replaced our executable, we can still reach it through `/proc`.
     let executable = std::env::current_exe()
         .ok()
         .filter(|path| path.is_file())
@@ -36,11 +38,12 @@ pub fn install_wrapper(cargo: &mut Command, limits: Option<&Limits>) {
         .env(LIMITS_VAR, limits);
 }
 
+/// Returns true if cargo started this process as its rustc wrapper.
 pub fn is_active() -> bool {
     std::env::var_os(LIMITS_VAR).is_some()
 }
 
-/// Runs the compiler; returns its exit code.
+/// Runs the compiler, whose path is the first argument, and returns its exit code.
 pub fn run(arguments: &[OsString]) -> u8 {
     let Some((compiler, rest)) = arguments.split_first() else {
         return launcher::NOT_STARTED;
@@ -49,7 +52,7 @@ pub fn run(arguments: &[OsString]) -> u8 {
     let arguments = own_traits::redirect_arguments(without_denials(rest));
     command.args(arguments).env_remove(LIMITS_VAR);
 
-    // Cargo says so of the package that was asked for: the lab's. The others are the workbook's and the registry's.
+    // Cargo only sets this for the lab's package. Dependencies are compiled without limits.
     if std::env::var_os("CARGO_PRIMARY_PACKAGE").is_none() {
         return launcher::exec_or_report(&mut command);
     }
@@ -88,7 +91,7 @@ pub fn run(arguments: &[OsString]) -> u8 {
     }
 }
 
-/// Why the compiler was stopped, if it was.
+/// Explains why the compiler was stopped, or returns `None` if it exited or was canceled.
 fn stop_reason(end: End, limits: &Limits) -> Option<String> {
     let seconds = limits.cpu_seconds;
     let memory_mib = limits.memory_bytes >> 20;
@@ -118,7 +121,7 @@ fn stop_reason(end: End, limits: &Limits) -> Option<String> {
     ))
 }
 
-/// An error as the compiler writes them for cargo.
+/// Formats an error in the JSON that cargo expects from the compiler.
 fn error_json(text: &str) -> String {
     json!({
         "$message_type": "diagnostic",
@@ -132,7 +135,8 @@ fn error_json(text: &str) -> String {
     .to_string()
 }
 
-/// The compiler's arguments without those that turn warnings into errors (`-D warnings`, `--forbid=unused`).
+/// Removes the arguments that turn warnings into errors, such as `-D warnings` and
+/// `--forbid=unused`.
 fn without_denials(arguments: &[OsString]) -> Vec<OsString> {
     let mut kept = Vec::new();
     let mut arguments = arguments.iter();

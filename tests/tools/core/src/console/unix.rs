@@ -1,4 +1,4 @@
-//! The terminal of Linux and macOS.
+//! Terminal support for Linux and macOS, built on termios.
 
 use super::Size;
 use rustix::termios::{self, InputModes, LocalModes, OptionalActions, Termios};
@@ -8,7 +8,7 @@ use std::{io, thread};
 /// Longer than the gaps within a paste, but shorter than those between the repeats of a held key.
 const PASTE_GAP: Duration = Duration::from_millis(10);
 
-/// The size of standard output, if that is a terminal.
+/// Returns the terminal's size, or `None` if standard output isn't a terminal.
 pub fn size() -> Option<Size> {
     let size = termios::tcgetwinsize(io::stdout()).ok()?;
     Some(Size {
@@ -17,7 +17,7 @@ pub fn size() -> Option<Size> {
     })
 }
 
-/// These terminals need no switch.
+/// Does nothing, because escape codes are always enabled on these systems.
 pub fn enable_escape_codes() -> io::Result<()> {
     Ok(())
 }
@@ -28,7 +28,7 @@ pub fn more_input_follows() -> bool {
     rustix::io::ioctl_fionread(io::stdin()).is_ok_and(|bytes| bytes > 0)
 }
 
-/// How the terminal treats what the user types.
+/// A snapshot of the terminal's input settings. It takes effect when you call [`Self::apply`].
 pub struct InputMode(Termios);
 
 impl InputMode {
@@ -36,12 +36,12 @@ impl InputMode {
         Ok(InputMode(termios::tcgetattr(io::stdin())?))
     }
 
-    /// In this mode each key arrives at once and without an echo, also Ctrl-C.
+    /// Returns a mode in which every key, including Ctrl-C, arrives immediately and isn't echoed.
     pub fn with_single_keys(&self) -> InputMode {
         let mut mode = self.0.clone();
         mode.local_modes
             .remove(LocalModes::ICANON | LocalModes::ECHO | LocalModes::ISIG);
-        // With flow control Ctrl-S would freeze the screen until Ctrl-Q.
+        // With flow control on, Ctrl-S would freeze the screen until Ctrl-Q.
         mode.input_modes.remove(InputModes::IXON);
         InputMode(mode)
     }

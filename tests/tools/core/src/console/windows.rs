@@ -1,4 +1,4 @@
-//! The console of Windows. The flags are those of `SetConsoleMode`.
+//! Terminal support for Windows. The constants are flags for `SetConsoleMode`.
 
 use super::Size;
 use crossterm_winapi::{ConsoleMode, Handle, ScreenBuffer};
@@ -11,7 +11,7 @@ const ENABLE_ECHO_INPUT: u32 = 0x4;
 const ENABLE_PROCESSED_OUTPUT: u32 = 0x1;
 const ENABLE_VIRTUAL_TERMINAL_PROCESSING: u32 = 0x4;
 
-/// The size of standard output, if that is a console.
+/// Returns the window's size, or `None` if standard output isn't a console.
 pub fn size() -> Option<Size> {
     let screen = ScreenBuffer::from(Handle::output_handle().ok()?);
     let window = screen.info().ok()?.terminal_window();
@@ -21,7 +21,7 @@ pub fn size() -> Option<Size> {
     })
 }
 
-/// Makes the console carry out escape codes. It is an error if the console can only print them as text.
+/// Makes the console interpret escape codes. Fails if it can only print them as text.
 pub fn enable_escape_codes() -> io::Result<()> {
     let Ok(screen) = Handle::current_out_handle() else {
         // This process has no console.
@@ -31,12 +31,13 @@ pub fn enable_escape_codes() -> io::Result<()> {
     console.set_mode(console.mode()? | ENABLE_PROCESSED_OUTPUT | ENABLE_VIRTUAL_TERMINAL_PROCESSING)
 }
 
-/// Always false, so a burst is whatever one read returns. We can't go by the console's queue, because releasing a key adds to it too.
+/// Always returns false, so a burst of input is whatever one read returns. We can't go by the
+/// console's queue, because releasing a key adds to it too.
 pub fn more_input_follows() -> bool {
     false
 }
 
-/// How the console treats what the user types.
+/// A snapshot of the console's input settings. It takes effect when you call [`Self::apply`].
 pub struct InputMode(u32);
 
 impl InputMode {
@@ -44,7 +45,7 @@ impl InputMode {
         input()?.mode().map(InputMode)
     }
 
-    /// In this mode each key arrives at once and without an echo, also Ctrl-C.
+    /// Returns a mode in which every key, including Ctrl-C, arrives immediately and isn't echoed.
     pub fn with_single_keys(&self) -> InputMode {
         InputMode(self.0 & !(ENABLE_LINE_INPUT | ENABLE_ECHO_INPUT | ENABLE_PROCESSED_INPUT))
     }

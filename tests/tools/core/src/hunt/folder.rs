@@ -1,4 +1,7 @@
-//! The files of a started hunt. `src` and the README are the learner's. The other files are derived, so they follow an update.
+//! Writes a hunt's files to disk.
+//!
+//! `src` and the README belong to the learner, so they're only created if they're missing. The
+//! other files are regenerated every time, which keeps them current after an update.
 
 use super::{Hunt, manifests, sources};
 use crate::run::protocol::Regressions;
@@ -11,10 +14,10 @@ use lab::{notes, portable, sha256};
 use std::fs;
 use std::path::Path;
 
-/// The file with the hash of the code that the learner was given.
+/// The file that holds a hash of the code that the learner started with.
 const STAMP_FILE: &str = "given";
 
-/// Writes the code unless the learner has it already, and all that its build needs. `lab` is the lab as the hunt has it.
+/// Writes everything that's needed to build the hunt. `lab` comes from [`Lab::for_hunt`].
 pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     let root = &workbook.root;
     let code_dir = root.join(hunt.code_folder());
@@ -38,14 +41,15 @@ fn write_code(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let buggy = sources::with_bug(workbook, hunt)?;
     generated::write(&runs_dir, &stamp(&buggy))?;
 
-    // The files are written in the order of their names, so their times say nothing. They appear together or not at all.
+    // The files are written in order of their names, so their timestamps don't give the bug away.
+    // The rename makes them appear all at once.
     skeleton::lay(&runs_dir, &sources::formatted(root, buggy)?)?;
     fs::create_dir_all(&code_dir).map_err(Error::file("create", &code_dir))?;
     portable::rename(&runs_dir.join("src"), &code_dir.join("src"))
         .map_err(Error::file("write", &code_dir))
 }
 
-/// Puts the code back as it was given, after a backup.
+/// Backs up the learner's changes, and restores the code with the bug in it.
 pub fn reset(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
     let buggy = sources::with_bug(workbook, hunt)?;
@@ -58,7 +62,8 @@ pub fn reset(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     generated::write(&hunt.runs_folder(root), &stamp)
 }
 
-/// Prints a note if the hunt's code has changed since the learner got it. The new tests may not fit the old code.
+/// Prints a note if an update has changed the hunt since the learner started it, because the new
+/// tests may not work with the old code.
 pub fn note_if_outdated(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let stamp = stamp(&sources::with_bug(workbook, hunt)?);
     if !generated::is_current(&hunt.runs_folder(&workbook.root), &stamp) {
@@ -93,7 +98,8 @@ save.
     )
 }
 
-/// The authors' recorded runs belong to the tests, so a hunt has them too, under the tests' numbers.
+/// Copies the lab's recorded failures, which are part of its tests. Each entry gets the numbered
+/// name that its test has in the hunt.
 fn copy_regressions(root: &Path, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     let path = format!("tests/graded/{}/regressions.json", hunt.lab);
     let file = root.join(&path);

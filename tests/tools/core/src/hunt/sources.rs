@@ -1,4 +1,8 @@
-//! The code of a hunt. Every file is treated alike, so that the changed lines do not stand out.
+//! Derives a hunt's code from the reference solution.
+//!
+//! We apply the bug, turn the later stages back into `todo!`s, and remove the comments, debug
+//! assertions and task numbers that could give the bug away. Every file gets the same treatment, so
+//! that the changed lines don't stand out.
 
 use super::{Hunt, task_labels};
 use crate::source::later_stages;
@@ -12,7 +16,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// The code that the learner gets, before it is [`formatted`].
+/// Returns the code that the learner gets, before it's [`formatted`].
 pub fn with_bug(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
     let mut sources = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
     hunt.bug
@@ -22,7 +26,7 @@ pub fn with_bug(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
     remove_spoilers(workbook, hunt, &sources)
 }
 
-/// The same code with our fix.
+/// Returns the hunt's code without the bug.
 pub fn fixed(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
     let reference = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
     remove_spoilers(workbook, hunt, &reference)
@@ -38,7 +42,7 @@ fn remove_spoilers(workbook: &Workbook, hunt: &Hunt, solution: &Sources) -> Resu
 
     let mut sources = later_stages::remove(solution, lab, hunt.last_stage);
     for text in rust_files(&mut sources) {
-        // A patch changes the line ends of its file.
+        // Patching a file changes its line endings, so normalize them in every file.
         *text = without_remarks(&markers::strip(&text.replace("\r\n", "\n")));
         *text = task_labels::remove(text);
     }
@@ -60,8 +64,8 @@ fn rust_files(sources: &mut Sources) -> impl Iterator<Item = &mut String> {
         .filter_map(move |(path, text)| is_rust(path).then_some(text))
 }
 
-/// Removes plain comments and debug assertions, because they can describe a line that the bug has changed. Doc comments stay,
-/// unless they are inside of a function.
+/// Removes plain comments and debug assertions. Doc comments stay, unless they're inside a
+/// function.
 pub(crate) fn without_remarks(text: &str) -> String {
     let functions = functions(text);
     let remarks = comments(text).filter(|comment| {
@@ -82,7 +86,7 @@ pub(crate) fn without_remarks(text: &str) -> String {
     text
 }
 
-/// The first statement that is a debug assertion, in `code` without comments and strings.
+/// Finds the first debug assertion statement. `code` must have its comments and strings blanked.
 fn first_assertion(code: &str) -> Option<Range<usize>> {
     let begins_statement = |offset: &usize| code[..*offset].trim_end().ends_with(['{', '}', ';']);
     let start = code
@@ -99,7 +103,8 @@ fn first_assertion(code: &str) -> Option<Range<usize>> {
     Some(start..end + usize::from(code[end..].starts_with(';')))
 }
 
-/// Removes each part together with the white space before it, so that no empty line marks its place.
+/// Removes each range along with the indentation and line break before it, so that no blank line
+/// shows where it was. The ranges must be in order.
 fn remove_ranges(text: &str, ranges: impl IntoIterator<Item = Range<usize>>) -> String {
     let mut kept = String::new();
     let mut copied_to = 0;
@@ -115,7 +120,8 @@ fn remove_ranges(text: &str, ranges: impl IntoIterator<Item = Range<usize>>) -> 
 pub const GET_RUSTFMT: &str =
     "run `rustup component add rustfmt`, or install your distribution's rustfmt package";
 
-/// The sources as rustfmt lays them out. A bug's diff is written to be short, and need not have that layout.
+/// Runs rustfmt on the sources. A bug's diff is written to be short, so its formatting might stand
+/// out otherwise.
 pub fn formatted(root: &Path, mut sources: Sources) -> Result<Sources, Error> {
     for text in rust_files(&mut sources) {
         *text = rustfmt(root, text).map_err(|reason| {
@@ -135,7 +141,7 @@ fn rustfmt(root: &Path, text: &str) -> io::Result<String> {
         .stdout(Stdio::piped())
         .spawn()?;
 
-    // It reads all of its input before it writes.
+    // rustfmt reads all of its input before it writes anything, so this can't deadlock.
     let input = child.stdin.as_mut().expect("the input is a pipe");
     input.write_all(text.as_bytes())?;
 

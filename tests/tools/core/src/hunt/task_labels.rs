@@ -1,7 +1,8 @@
-//! Removes the tasks' numbers from a hunt's code, where they would lead straight to the bug.
+//! Removes task numbers from a hunt's code, where they would lead straight to the bug.
 
 use lab::rust_text::tokens;
 
+/// Removes the task labels from doc comments, and the references to tasks from string literals.
 pub fn remove(source: &str) -> String {
     let mut source: String = source.split_inclusive('\n').map(strip_label).collect();
     for token in tokens(&source).into_iter().rev() {
@@ -31,7 +32,10 @@ fn strip_label(line: &str) -> String {
     format!("{indent}/// {contract}")
 }
 
-/// Keeps the symptom in a panic's string literal. It loses "(task 3.2)", or else its end from the clause that names a task.
+/// Removes the references to tasks from a string literal, but keeps the symptom that it describes.
+///
+/// A "(task 3.2)" is cut out. Otherwise we drop everything from the clause that mentions the task,
+/// so `"it ends early: see task 3.1"` becomes `"it ends early"`.
 fn strip_advice(literal: &str) -> String {
     let Some(task) = find_task_number(literal) else {
         return literal.to_string();
@@ -45,12 +49,13 @@ fn strip_advice(literal: &str) -> String {
     let clause_ends = [". ", ": ", "; "].map(|end| before.rfind(end));
     match clause_ends.into_iter().flatten().max() {
         Some(end) => format!("{}\"", &before[..end]),
-        // The `todo!` of a later stage.
+        // This is the `todo!` of a later stage.
         None => literal.to_string(),
     }
 }
 
-/// Where "task" or "tasks" stands before a number. The literal may continue on the next line between the two.
+/// Returns the offset of the first "task" or "tasks" that's followed by a number, possibly after a
+/// line continuation.
 fn find_task_number(literal: &str) -> Option<usize> {
     let lower = literal.to_ascii_lowercase();
     lower

@@ -1,17 +1,25 @@
-//! The costs of a challenge's solution, beside those of the authors' designs.
+//! Formats a table that compares the costs of a learner's solution with those of our designs:
+//!
+//! ```text
+//!           yours  escrow  majority  budget
+//! messages    1.2     2.0       6.5     120  ★
+//! syncs       2.0     2.0       6.5     120
+//! ```
 
 use crate::run::protocol::Cost;
 use lab::style::visible;
 
 impl Cost {
-    /// Whether the solution costs less than every design of the authors, by more than their rounding.
+    /// Returns true if the solution is more than 5% cheaper than each of our designs. The margin
+    /// allows for rounding in their figures.
     pub fn beats_all(&self) -> bool {
         let is_beaten = |(_, cost): &(String, f64)| self.seen < 0.95 * cost;
         !self.designs.is_empty() && self.designs.iter().all(is_beaten)
     }
 }
 
-/// One row for each cost. With `show_stars`, a star marks a cost that is below those of all designs.
+/// Returns a table with one row per cost. With `show_stars`, a cost that beats all of our designs
+/// gets a star.
 pub fn table(costs: &[Cost], show_stars: bool) -> String {
     let Some(first) = costs.first() else {
         return String::new();

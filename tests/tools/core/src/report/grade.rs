@@ -1,4 +1,5 @@
-//! `cargo lab grade`: every stage from the start, and the report that machines read.
+//! Implements `cargo lab grade`, which runs all the tests of the chosen stages and prints a
+//! [`Report`]. Its points come from this run, not from the learner's saved progress.
 
 use crate::build::cargo::{Built, Package};
 use crate::names;
@@ -28,17 +29,16 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
-/// Set by `cargo lab course`: the test target that holds all stages.
+/// The environment variable in which `cargo lab course` names a test target that has all stages.
 pub const TOGETHER: &str = "LAB_TOGETHER";
 
-/// Why a stage is not graded.
+/// The reason that we give for not grading a stage.
 const LENT_MESSAGE: &str =
     "the short course filled in some tasks. To remove our code, run `cargo lab short --leave`";
 
-/// The most changed files that the text report names.
+/// How many changed files the text report lists.
 const MAX_CHANGES_SHOWN: usize = 10;
 
-/// What `cargo lab grade` reads from its command line.
 struct Args {
     lab: Option<String>,
     format: Format,
@@ -65,7 +65,7 @@ impl Args {
     }
 }
 
-/// `cargo lab grade`. Returns whether all points were earned.
+/// Runs the command, and returns true if every point was earned.
 pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let args = line.read(Args::parse)?;
     let named = args
@@ -93,7 +93,6 @@ pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     grade(workbook, &labs, args.format, &key)
 }
 
-/// How the report is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     Text,
@@ -102,7 +101,7 @@ pub enum Format {
 }
 
 impl Format {
-    /// The value of `--format`.
+    /// Parses the `--format` option.
     pub fn of(line: &CommandLine) -> Result<Format, Error> {
         match line.text("format").as_deref() {
             None | Some("text") => Ok(Format::Text),
@@ -115,7 +114,7 @@ impl Format {
     }
 }
 
-/// The whole report. Readers ignore fields that they do not know.
+/// The output of `cargo lab grade --format json`. Readers ignore fields that they don't know.
 #[derive(Serialize, Deserialize)]
 pub struct Report {
     version: u32,
@@ -124,8 +123,9 @@ pub struct Report {
     seed_key_id: String,
     pub points: Points,
     pub max: Points,
+    /// The provided files that were changed and that could affect a result.
     changed: Vec<String>,
-    /// What `changed` compares with.
+    /// What the files were compared with to find `changed`.
     #[serde(default)]
     baseline: Source,
     limits: Enforced,
@@ -138,7 +138,7 @@ struct Release {
     commit: Option<String>,
 }
 
-/// Grades and prints; true if every point was reached.
+/// Grades the `chosen` stages and prints the report. Returns true if every point was earned.
 fn grade(
     workbook: &Workbook,
     chosen: &[(&Lab, StageSet)],
@@ -182,6 +182,7 @@ fn grade(
     Ok(report.points == report.max)
 }
 
+/// Tests the `chosen` stages of one lab, saves the learner's progress, and deducts for hints.
 fn grade_lab(
     workbook: &Workbook,
     lab: &Lab,
@@ -221,7 +222,7 @@ fn grade_lab(
         results = testing::run_built(&package, lab, &stages, &built, &settings, &no_cancel, show)?;
     }
 
-    // Judging the learner's own tests takes minutes: Ctrl-C then takes nothing away.
+    // Save now. Checking the learner's own tests takes minutes, and Ctrl-C shouldn't lose results.
     results::keep(workbook, lab, None, &results)?;
     learner_tests::grade(workbook, lab, &mut results)?;
     let progress = results::keep(workbook, lab, None, &results)?;
@@ -250,7 +251,8 @@ fn grade_lab(
     })
 }
 
-/// The result of a stage that has lent code. Its tests do not run, so that no reader of a report counts them as passed.
+/// Returns the result for a stage in which the short course filled in our code. Its tests don't
+/// run, so that nobody who reads the report counts them as passed.
 fn ungraded_result(stage: &Stage) -> StageResult {
     let to_do = |(test, max): (&Test, Points)| TestResult {
         title: test.title.clone(),
@@ -274,8 +276,10 @@ fn ungraded_result(stage: &Stage) -> StageResult {
     }
 }
 
-/// Builds the stages, and returns the package as it was built. Where one program can hold all of them, that is tried first. If it does
-/// not compile, each stage gets its own, so that the stages that compile still count.
+/// Builds the stages, and returns the package as it was configured for that build.
+///
+/// If [`TOGETHER`] names a program with all stages, we try that first. If it doesn't compile, we
+/// build one program per stage, so that the stages that do compile still count.
 fn build(
     package: Package,
     stages: &[&Stage],
@@ -287,7 +291,7 @@ fn build(
             quiet: true,
             ..package.clone()
         };
-        // What is wrong with the machine, the second build says too.
+        // We can ignore an `Err`, because the second build will hit the same problem.
         if let Ok(built) = testing::build_together(&together, &target, stages, no_cancel)
             && !built.programs.is_empty()
         {
@@ -301,7 +305,7 @@ fn build(
 }
 
 impl Report {
-    /// Removes these files from the list of files that differ from the release.
+    /// Removes `files` from the list of changed files.
     pub fn overlook(&mut self, files: &[String]) {
         self.changed.retain(|file| !files.contains(file));
     }
@@ -369,13 +373,13 @@ fn clock_notes(report: &Report) -> String {
         .collect()
 }
 
-/// The compiler and its version.
+/// Returns the output of `rustc --version`, or "unknown".
 pub fn toolchain() -> String {
     let rustc = std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     first_line(Command::new(rustc).arg("--version")).unwrap_or_else(|| "unknown".into())
 }
 
-/// The commit that is checked out, if this is a clone and git is there.
+/// Returns the checked-out commit, if the workbook is a clone and git is installed.
 pub fn commit(workbook: &Workbook) -> Option<String> {
     if !git::is_repository(&workbook.root) {
         return None;

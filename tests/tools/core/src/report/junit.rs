@@ -1,4 +1,4 @@
-//! The report as JUnit XML: a suite per stage, a case per test.
+//! Formats a report as JUnit XML, with a `<testsuite>` per stage and a `<testcase>` per test.
 
 use crate::report::grade::Report;
 use crate::workbook::verdict::{LabResult, StageResult, TestResult, Verdict};
@@ -8,13 +8,14 @@ pub fn report(report: &Report) -> String {
     render(report, None)
 }
 
-/// The report on one student of a class. GitLab shows a test's `classname`, so that names the student. For a failure, GitLab
-/// shows the element's text.
+/// Formats the report for one student in a course. GitLab displays a test's `classname` and the
+/// text of a failure element, so that's where the student's name and the message go.
 pub fn of_student(report: &Report, student: &str) -> String {
     render(report, Some(student))
 }
 
-/// The report on a student without a test run: one case gives the reason. It is an error if the instructor has to look.
+/// Formats a report for a student whose tests didn't run, with a single test case that gives the
+/// `reason`. Set `is_error` if the instructor needs to take a look. Otherwise it counts as skipped.
 pub fn without_tests(lab: &str, student: &str, is_error: bool, reason: &str) -> String {
     let errors = u8::from(is_error);
     let skipped = u8::from(!is_error);
@@ -41,7 +42,7 @@ fn render(report: &Report, student: Option<&str>) -> String {
         |wanted: Outcome| -> usize { stages().map(|stage| count(stage, wanted)).sum() };
 
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-    // Writing to a String does not fail.
+    // Writing to a `String` can't fail.
     let _ = writeln!(
         xml,
         "<testsuites name=\"workbook\" tests=\"{total}\" failures=\"{}\" errors=\"{}\" \
@@ -59,7 +60,7 @@ fn render(report: &Report, student: Option<&str>) -> String {
     xml
 }
 
-/// JUnit's three outcomes other than a pass: failure, error and skipped.
+/// The outcomes that JUnit distinguishes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Outcome {
     Passed,
@@ -164,7 +165,7 @@ fn write_case(
     xml.push_str("</testcase>\n");
 }
 
-/// Escapes markup, and replaces the characters that XML 1.0 does not allow.
+/// Escapes markup, and replaces the characters that XML 1.0 doesn't allow.
 fn escape(text: &str) -> String {
     let is_illegal = |c| matches!(c, '\u{0}'..='\u{1f}' | '\u{fffe}' | '\u{ffff}');
     lab::html::escape(text)

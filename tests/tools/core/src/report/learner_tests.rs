@@ -1,6 +1,7 @@
-//! The learner's own tests, judged on the reference and on the bugs of the ✎ stages.
+//! Grades the tests that a learner writes in `tests/mine.rs`, for the stages that ask for them.
 //!
-//! The tests must pass on the reference. Then a bug is caught if one test fails with it in each of several runs.
+//! First, the tests have to pass on the reference solution. Then we run them against each of the
+//! stage's bugs. A bug counts as caught if one test fails every time, over several runs.
 
 use crate::build::cargo::{self, Built, Package};
 use crate::report::screen;
@@ -25,15 +26,15 @@ use std::time::Instant;
 
 static NO_CANCEL: AtomicBool = AtomicBool::new(false);
 
-/// What each bug of a ✎ stage is worth.
+/// Splits the points for the learner's own tests evenly among the stage's `bugs`.
 pub fn shares(stage: &Stage, bugs: usize) -> Vec<Points> {
     stage
         .own_points()
         .split(&vec![Points::from_thousandths(1); bugs])
 }
 
-/// The names under which the bugs of a ✎ stage appear in the results. A bug whose page cannot be read is left out; `grade` and
-/// `check` report that page.
+/// Returns the names under which the stage's assigned bugs appear in the results. The list is empty
+/// if any of the lab's bug pages can't be read, which `grade` and `check` report.
 pub fn names(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Vec<String> {
     if !stage.own_tests {
         return Vec::new();
@@ -45,6 +46,7 @@ pub fn names(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Vec<String> {
         .collect()
 }
 
+/// Returns true if the learner's own tests are supposed to catch `bug` in `stage`.
 fn is_asked(bug: &Bug, stage: &Stage) -> bool {
     stage.own_tests && bug.mine && bug.stage == stage.number()
 }
@@ -53,7 +55,7 @@ fn test_name(bug: &Bug) -> String {
     format!("mine::{}", bug.id)
 }
 
-/// Adds the bugs of each ✎ stage to its result.
+/// Adds a test result for each assigned bug to the `results` of its stage.
 pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Result<(), Error> {
     if !workbook.has_reference(&lab.name) {
         leave_to_the_instructor(lab, results);
@@ -92,7 +94,7 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
     Ok(())
 }
 
-/// A handout has no reference, so the instructor's grading gives these points.
+/// Marks the points as unknown, because a handout has no reference solution to run the tests on.
 fn leave_to_the_instructor(lab: &Lab, results: &mut [StageResult]) {
     let reason = "your instructor will grade your own tests, because this handout doesn't include \
                   the reference solution";
@@ -107,21 +109,24 @@ fn leave_to_the_instructor(lab: &Lab, results: &mut [StageResult]) {
     }
 }
 
-/// The results of the learner's tests on the reference, and the copies with one bug each.
+/// Runs the learner's tests against one bug at a time.
 struct Grader<'a> {
-    /// The reference itself, then the bugs; nothing if there are no tests to run on them.
+    /// The reference at index 0, followed by one copy per bug. `None` if `mine.rs` is missing.
     copies: Option<Copies<'a>>,
+    /// How the tests did on the unmodified reference.
     reference: Outcome,
     progress: ProgressPrinter,
 }
 
-/// Prints a line for each compilation and its result, because all of them together take minutes.
+/// Prints a line for each copy that we test, because together they take minutes.
 struct ProgressPrinter {
     total: usize,
     done: Cell<usize>,
 }
 
 impl ProgressPrinter {
+    /// Announces `subject`, calls `work`, and prints the outcome. The first step must be the
+    /// reference.
     fn step(
         &self,
         subject: &str,
@@ -131,7 +136,7 @@ impl ProgressPrinter {
         self.done.set(number);
         let start = Instant::now();
 
-        // Standard output is the report's.
+        // Standard output is reserved for the report.
         let label = format!("  {number} of {}  your tests on {subject} … ", self.total);
         eprint!("{}", style::paint_error(style::Color::Dim, &label));
 
@@ -151,7 +156,7 @@ impl ProgressPrinter {
     }
 }
 
-/// How all of the learner's tests ended on one piece of code.
+/// How the learner's tests did on one copy of the code.
 enum Outcome {
     AllPass {
         tests: usize,
@@ -160,7 +165,7 @@ enum Outcome {
         test: String,
         failure: Failure,
     },
-    /// It fails in some runs and passes in others.
+    /// The test fails in some runs and passes in others.
     Flaky {
         test: String,
         failure: Failure,
@@ -168,14 +173,14 @@ enum Outcome {
     NotBuilt(String),
 }
 
-/// The message of a failed test.
 struct Failure {
     message: String,
-    /// The file below the workbook, and the line.
+    /// The file and line, relative to the workbook's root.
     location: Option<String>,
 }
 
 impl<'a> Grader<'a> {
+    /// Prepares the copies, and runs the learner's tests on the reference.
     fn new(
         workbook: &Workbook,
         lab: &Lab,
@@ -217,6 +222,8 @@ impl<'a> Grader<'a> {
         })
     }
 
+    /// Returns the result for `bug`, whose code is at index `copy`. The bug is only tried if the
+    /// tests pass on the reference.
     fn grade_bug(&self, bug: &Bug, copy: usize, max: Points) -> Result<TestResult, Error> {
         let (verdict, message) = match &self.reference {
             Outcome::NotBuilt(reason) => (Verdict::NotBuilt, reason.clone()),
@@ -288,6 +295,7 @@ fn build(package: &Package) -> Result<Built, Error> {
     cargo::build_tests(package, &["mine".to_string()], &NO_CANCEL)
 }
 
+/// Runs the tests of `program` until one of them decides the outcome.
 fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outcome, Error> {
     let (package, built) = match program {
         Ok(program) => program,
@@ -303,7 +311,7 @@ fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outco
         let run_one = || run_one(&package, program, test, has_bug);
         match repeat(test, has_bug, run_one)? {
             Outcome::AllPass { .. } => {}
-            // Another test may catch the bug each time.
+            // Another test may still catch the bug every time.
             outcome @ Outcome::Flaky { .. } if has_bug => flaky = flaky.or(Some(outcome)),
             outcome => return Ok(outcome),
         }
@@ -311,10 +319,11 @@ fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outco
     Ok(flaky.unwrap_or(Outcome::AllPass { tests: names.len() }))
 }
 
-/// How often each test runs, so that a flaky test neither earns nor costs points.
+/// Each test is repeated, so that luck doesn't decide the points.
 const RUNS_PER_TEST: usize = 5;
 
-/// One test, several times. With a bug, one pass is enough to know that the test does not catch it.
+/// Runs one test up to [`RUNS_PER_TEST`] times. On a bug, a single pass is enough to show that the
+/// test doesn't catch it.
 fn repeat(
     test: &str,
     has_bug: bool,
@@ -326,7 +335,7 @@ fn repeat(
         match run_one()? {
             None if has_bug && first_failure.is_none() => break,
             None => passed = true,
-            // Each of these takes as long as a test may: two are enough.
+            // A timeout uses up the whole time limit, so don't keep repeating it.
             Some((Verdict::Timeout, _)) if first_failure.is_some() => break,
             Some((_, failure)) => {
                 first_failure.get_or_insert(failure);
@@ -345,7 +354,7 @@ fn repeat(
     })
 }
 
-/// How the test failed, if it did.
+/// Runs a test once, and returns `None` unless it failed.
 fn run_one(
     package: &Package,
     program: &Path,
@@ -376,12 +385,12 @@ fn run_one(
         location: evidence.place().map(relative_to_root),
     };
 
-    // A search that gives up has found nothing.
+    // A search that ran out of budget hasn't caught the bug.
     let is_inconclusive = has_bug && verdict == Verdict::Unknown;
     Ok((verdict != Verdict::Passed && !is_inconclusive).then_some((verdict, failure)))
 }
 
-/// `cargo lab test LAB --mine`; true if every bug is caught.
+/// Runs `cargo lab test LAB --mine`, and returns true if every bug was caught.
 pub fn command(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let stages: Vec<&Stage> = lab.stages.iter().filter(|stage| stage.own_tests).collect();
     if stages.is_empty() {

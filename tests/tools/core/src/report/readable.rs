@@ -1,9 +1,10 @@
-//! Makes text readable at a terminal: lines that fit, and invariants by their names.
+//! Helpers that make text easier to read in a terminal, by wrapping its lines and removing the
+//! codes of invariants.
 
 use crate::console;
 use lab::{style, wrap};
 
-/// The width of the terminal. A pipe or a file has no limit.
+/// Returns the terminal's width, or `usize::MAX` if it's unknown or the output is redirected.
 pub fn width() -> usize {
     match console::size() {
         Some(size) if size.columns > 0 => size.columns.into(),
@@ -11,12 +12,13 @@ pub fn width() -> usize {
     }
 }
 
-/// Breaks the lines between words, at the width of the terminal.
+/// Wraps `text` at word boundaries to fit the terminal.
 pub fn fit(text: &str) -> String {
     wrap::lines(text, width())
 }
 
-/// Cuts a line that would take more than `width` columns. A tab becomes four spaces.
+/// Truncates `line` to `width` columns, ending it with `…`. Tabs become four spaces, and a
+/// truncated line loses its colors.
 pub fn cut(line: &str, width: usize) -> String {
     let line = line.replace('\t', "    ");
     let plain = style::without_colors(&line);
@@ -30,15 +32,16 @@ pub fn cut(line: &str, width: usize) -> String {
         .collect()
 }
 
-/// Prints prose.
+/// Prints `text`, wrapped to fit the terminal.
 pub fn say(text: &str) {
     style::put(&fit(text));
 }
 
-/// What stands before the name of a rule that the simulator checks for every node, in the place of a code.
+/// The prefix that takes the place of a code for the rules that the simulator checks on every node.
 pub const BUILT_IN_PREFIX: &str = "the kit: ";
 
-/// Removes the code in front of an invariant's name: "D-I2 Fencing" becomes "Fencing". Reports and stored files keep the code.
+/// Removes the code in front of an invariant's name: "D-I2 Fencing" becomes "Fencing". Reports and
+/// stored files keep the code.
 pub fn without_codes(text: &str) -> String {
     let mut words = text
         .trim_start_matches(BUILT_IN_PREFIX)
@@ -55,7 +58,7 @@ pub fn without_codes(text: &str) -> String {
     kept.join(" ")
 }
 
-/// Whether the word has the form of `D-I2`.
+/// Returns true if `word` looks like an invariant's code, such as `D-I2`.
 pub fn is_code(word: &str) -> bool {
     word.split_once("-I").is_some_and(|(lab, number)| {
         let is_lab = !lab.is_empty() && lab.bytes().all(|letter| letter.is_ascii_uppercase());

@@ -1,4 +1,7 @@
-//! A stage's result as a person reads it.
+//! Formats test results for the terminal.
+//!
+//! A stage gets a [`heading`], followed by one row per test with its verdict, its name and a short
+//! note. Below a failed test come the message, the command that replays it, and what it printed.
 
 use crate::report::costs;
 use crate::report::readable::{self, fit, is_code, without_codes};
@@ -7,52 +10,52 @@ use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
 use lab::wrap::{self, indented};
 
-/// Lines of a failed test's output that are shown.
+/// How much of a failed test's output we show.
 const MAX_OUTPUT_LINES: usize = 200;
 
-/// How much output we show for a test that didn't fail, and for all such tests in a stage. Any more would push the results off the screen.
+/// How much output we show for a test that didn't fail, and for all such tests in a stage. Any more
+/// would push the results off the screen.
 const MAX_BRIEF_LINES_PER_TEST: usize = 10;
 const MAX_BRIEF_LINES_PER_STAGE: usize = 40;
 
-/// The most characters that are shown of a remark's line.
 const MAX_REMARK_CHARS: usize = 400;
 
-/// The same for a printed line. Anything longer is a flood, which would fill more than two screens.
+/// A printed line that's longer than this would fill more than two screens.
 const MAX_PRINTED_CHARS: usize = 4_000;
 
-/// Where the text below a test's name begins.
+/// The indentation of the text below a test's name.
 pub const MARGIN: &str = "                ";
 
-/// The steps to look at need more room.
+/// The debugger's steps are indented less, because they need more room.
 const STEPS_MARGIN: &str = "    ";
 
-/// What stands between a test's name and the note beside it.
+/// Separates a test's name from the note next to it.
 const GAP: &str = "   ";
 
-/// The most frames of a backtrace that are shown.
 const MAX_FRAMES: usize = 10;
 
-/// The words with which a node stops at a file that it cannot trust. The rest of such a message is for an operator.
+/// The phrase that a node panics with when it can't trust a file. The rest of that message is meant
+/// for an operator.
 const BROKEN_DISK: &str = "broken disk:";
 
-/// `  rpc 1   3 tests: 3 to do`
+/// Returns a line such as `  rpc 1   3 tests: 3 to do`.
 pub fn heading(lab: &str, result: &StageResult) -> String {
     let stage = paint(Color::Bold, &format!("{lab} {}", result.stage));
     format!("  {stage}   {}", summary(result))
 }
 
-/// The width of the column of names. It leaves room for the task beside a to-do.
+/// Returns the width of the name column, leaving room for the task number next to a to-do.
 fn name_width(result: &StageResult) -> usize {
     let longest = result.all().map(|test| test.shown().len()).max();
     longest.unwrap_or(0).min(max_name_width("task 1.1"))
 }
 
-/// The columns that a test's name can have in a line with this note.
+/// Returns how many columns are left for a test's name in a row that has this `note`.
 fn max_name_width(note: &str) -> usize {
     readable::width().saturating_sub(MARGIN.len() + GAP.len() + note.chars().count())
 }
 
-/// The stars and the tests of a stage without a failure, and nothing that the code has printed.
+/// Formats a stage that has no failures, without anything that the learner's code printed.
 pub fn overview(result: &StageResult) -> String {
     let width = name_width(result);
     let mut text = stars(result, width);
@@ -64,7 +67,7 @@ pub fn overview(result: &StageResult) -> String {
     text
 }
 
-/// Every test of a stage in full.
+/// Formats every test of a stage in full.
 pub fn stage(lab: &str, result: &StageResult) -> String {
     let mut text = heading(lab, result) + "\n";
     if let [first, others @ ..] = &result.tests[..]
@@ -135,14 +138,14 @@ fn entry_without_repeats(tests: &[TestResult], index: usize, width: usize) -> St
     }
 }
 
-/// Whether two tests have failed for one reason. A panic is known by its line.
+/// Returns true if two tests failed with the same message, or panicked on the same line.
 fn is_same_failure(a: &TestResult, b: &TestResult) -> bool {
     let is_same_panic =
         a.verdict == Verdict::Panicked && a.location.is_some() && a.location == b.location;
     a.verdict == b.verdict && (is_same_panic || a.message == b.message)
 }
 
-/// The steps for stars.
+/// Formats the stage's star tests.
 fn stars(result: &StageResult, width: usize) -> String {
     let mut text = String::new();
     for test in &result.stars {
@@ -163,7 +166,7 @@ fn stars(result: &StageResult, width: usize) -> String {
     text
 }
 
-/// Says at once that a test has failed, while the others of its stage still run.
+/// Prints a failure immediately, while the stage's other tests are still running.
 pub fn first_failure(test: &TestResult) {
     let message = what_broke(test);
     let line = message.lines().next().unwrap_or_default();
@@ -174,7 +177,7 @@ pub fn has_failed(test: &TestResult) -> bool {
     !matches!(test.verdict, Verdict::Passed | Verdict::Todo)
 }
 
-/// `4 tests: 3 passed, 1 failed`
+/// Returns a line such as `4 tests: 3 passed, 1 failed`.
 pub fn summary(result: &StageResult) -> String {
     let total = result.tests.len();
     if total == 0 && !result.stars.is_empty() {
@@ -203,7 +206,7 @@ pub fn summary(result: &StageResult) -> String {
     format!("{total} {noun}: {}", parts.join(", "))
 }
 
-/// One test alone.
+/// Formats a single test, without its stage.
 pub fn one(result: &TestResult) -> String {
     row_with_details(result, 0) + &costs::table(&result.costs, false)
 }
@@ -222,7 +225,7 @@ fn format_row(test: &TestResult, (color, word): (Color, &str), width: usize, not
     let word = paint(color, &format!("{word:<10}"));
     let room = max_name_width(note);
     let name = match test.verdict {
-        // A to-do is one line, unless its note leaves no room to recognise the name.
+        // Keep a to-do on one line, unless too little of the name would be left to recognize it.
         Verdict::Todo if room >= MARGIN.len() => readable::cut(&test.shown(), room),
         _ => test.shown(),
     };
@@ -261,7 +264,7 @@ fn failure_details(test: &TestResult) -> String {
     text
 }
 
-/// The name of the broken invariant, which is empty if the test knows only its code.
+/// Returns the name of the violated invariant, or an empty string if we only know its code.
 pub fn invariant(test: &TestResult) -> String {
     let stated = test
         .message
@@ -272,7 +275,7 @@ pub fn invariant(test: &TestResult) -> String {
     if is_code(&name) { String::new() } else { name }
 }
 
-/// The message of a failure, after the name of its invariant.
+/// Returns a failure's message, prefixed with the name of its invariant.
 pub fn what_broke(test: &TestResult) -> String {
     if test.verdict != Verdict::Failed || test.untried {
         return without_codes(&test.message);
@@ -289,7 +292,7 @@ pub fn what_broke(test: &TestResult) -> String {
     }
 }
 
-/// As [`what_broke`], without the lines that the test's explanation replaces.
+/// Like [`what_broke`], but without the lines that the debugger's explanation replaces.
 pub fn verdict(test: &TestResult) -> String {
     let message = what_broke(test);
     let message = match &test.explanation {
@@ -301,7 +304,8 @@ pub fn verdict(test: &TestResult) -> String {
         _ => message,
     };
 
-    // A test that damages a file expects this stop, and passes.
+    // A test that corrupts a file on purpose expects this panic and passes, so the code is the
+    // likely cause here.
     if test.verdict == Verdict::Panicked && message.contains(BROKEN_DISK) {
         return format!(
             "The disk is probably fine. Check the code that writes or reads this file.\n{message}"
@@ -312,10 +316,10 @@ pub fn verdict(test: &TestResult) -> String {
 
 fn how_to_replay(test: &TestResult) -> Option<String> {
     let mut parts = Vec::new();
-    // A message of several lines lists its faults, and for nondeterminism they do not matter.
+    // A multiline message already lists its faults, and they don't matter for nondeterminism.
     let omit_seed = test.message.contains('\n') || test.invariant.ends_with("determinism");
     if let Some(seed) = test.seed.filter(|_| !omit_seed) {
-        // These kinds only say what the clients ask, and when.
+        // These keys only say what the clients request, and when.
         let is_fault =
             |key: &&String| !matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));
         let remaining = test.kept.iter().filter(is_fault);
@@ -331,14 +335,15 @@ fn how_to_replay(test: &TestResult) -> Option<String> {
         });
     }
 
-    // By the name that the reader sees in the line above; `replay` takes both.
+    // Use the name that the reader sees in the row above. `replay` accepts both.
     if let Some(command) = &test.replay {
         parts.push(command.replace(&test.name, &test.shown()));
     }
     (!parts.is_empty()).then(|| parts.join(" · "))
 }
 
-/// What the test adds to its verdict. The way to a `todo!` shows no bug, so it is left out.
+/// Returns the extra output from the test itself. It's omitted for a to-do, because the steps that
+/// lead to a `todo!` don't show a bug.
 pub fn remarks(test: &TestResult) -> String {
     if test.verdict == Verdict::Todo {
         return String::new();
@@ -351,7 +356,7 @@ pub fn remarks(test: &TestResult) -> String {
         .collect()
 }
 
-/// The learner's functions that were running when the code panicked, a line for each.
+/// Lists the learner's functions that were running when the code panicked, one per line.
 pub fn backtrace(test: &TestResult) -> String {
     let labels = std::iter::once("in").chain(std::iter::repeat("called by"));
     labels
@@ -361,10 +366,10 @@ pub fn backtrace(test: &TestResult) -> String {
         .collect()
 }
 
-/// The test's remarks, and the last lines of what the code printed.
+/// Returns the test's remarks, followed by the last lines that the code printed.
 pub fn printed(test: &TestResult) -> String {
     let max_lines = match test.verdict {
-        // A test that has hit a limit may have printed a flood.
+        // A test that hit a limit may have flooded its output.
         Verdict::Resource | Verdict::Timeout => MAX_BRIEF_LINES_PER_TEST,
         _ => MAX_OUTPUT_LINES,
     };
@@ -389,7 +394,7 @@ fn last_lines(test: &TestResult, max_lines: usize) -> String {
     text
 }
 
-/// A line that the learner's code printed, in as many rows as it needs.
+/// Wraps a line that the learner's code printed, and truncates it if it's extremely long.
 pub fn quoted(margin: &str, line: &str, width: usize) -> String {
     let shown = match line.char_indices().nth(MAX_PRINTED_CHARS) {
         Some((end, _)) => format!("{} … ({} bytes)", &line[..end], line.len()),
@@ -398,7 +403,7 @@ pub fn quoted(margin: &str, line: &str, width: usize) -> String {
     wrap::quoted(margin, &shown, width)
 }
 
-/// A note about the limits that this system cannot enforce.
+/// Returns a note about the limits that this system can't enforce, or an empty string.
 pub fn limits() -> String {
     match Enforced::here().complaint() {
         Some(warning) => fit(&format!("  note: {warning}\n")),

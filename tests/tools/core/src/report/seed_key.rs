@@ -1,5 +1,6 @@
-//! An instructor's secret key, from which the seeds for grading are derived. Reports name the key by an id that does not reveal
-//! it.
+//! An instructor's secret key, from which the seeds for grading are derived.
+//!
+//! A report identifies the key by an ID that doesn't reveal it.
 
 use lab::error::Error;
 use lab::style;
@@ -13,7 +14,7 @@ pub struct SeedKey {
 }
 
 impl SeedKey {
-    /// The public seeds, which need no key.
+    /// Selects the public seeds, which don't need a secret.
     pub fn public() -> SeedKey {
         SeedKey {
             id: "public".into(),
@@ -21,7 +22,7 @@ impl SeedKey {
         }
     }
 
-    /// Any file will do; what counts is its content, as `normalize` returns it.
+    /// Derives a key from any file that has at least 8 bytes after normalization.
     pub fn read(path: &Path) -> Result<SeedKey, Error> {
         let bytes = fs::read(path).map_err(Error::file("read", path))?;
         let content = normalize(&bytes);
@@ -36,7 +37,7 @@ impl SeedKey {
     }
 
     fn from_content(content: &[u8]) -> SeedKey {
-        // Two separate hashes: nobody gets the key from the id.
+        // The hashes are separate, so that nobody can derive the key from the ID.
         SeedKey {
             id: digest(b"id", content)[..12].to_string(),
             value: Some(digest(b"key", content)[..16].to_string()),
@@ -47,18 +48,18 @@ impl SeedKey {
         &self.id
     }
 
-    /// Sixteen hexadecimal digits for `LAB_SEED_KEY`.
+    /// Returns the 16 hex digits for `LAB_SEED_KEY`, or `None` for the public seeds.
     pub fn value(&self) -> Option<&str> {
         self.value.as_deref()
     }
 }
 
-/// The bytes without white space at either end. A text also loses what editors add unasked: a byte order mark, UTF-16, carriage
-/// returns, blank lines and spaces at the end of a line.
+/// Trims whitespace from both ends. For text, it also undoes what editors change on their own: a
+/// byte order mark, UTF-16, carriage returns, blank lines and trailing spaces.
 fn normalize(bytes: &[u8]) -> Vec<u8> {
     let decode_utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         let units: Vec<u16> = rest.as_chunks().0.iter().copied().map(unit).collect();
-        // Random bytes can begin like UTF-16.
+        // Random bytes can happen to start with a byte order mark.
         String::from_utf16(&units)
             .ok()
             .filter(|text| text.is_ascii())
@@ -81,6 +82,7 @@ fn normalize(bytes: &[u8]) -> Vec<u8> {
     lines.join("\n").into_bytes()
 }
 
+/// Hashes `content` with SHA-256. Each `purpose` gives an unrelated hash.
 fn digest(purpose: &[u8], content: &[u8]) -> String {
     let mut hash = hmac_sha256::Hash::new();
     hash.update(b"workbook seed key ");
@@ -92,7 +94,7 @@ fn digest(purpose: &[u8], content: &[u8]) -> String {
 
 pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut text, byte| {
-        // Writing to a String does not fail.
+        // Writing to a `String` can't fail.
         let _ = write!(text, "{byte:02x}");
         text
     })

@@ -1,7 +1,9 @@
-//! The report channel: a graded test reports its result in a file of its own, never in its output.
+//! The channel through which a graded test reports its result.
 //!
-//! The runner writes a nonce into the file. The test removes it at its start, and puts it into its report, a line of JSON
-//! ([`Record`]). The runner never interprets what the code under test prints.
+//! The code under test can print anything, so its output can never make a test pass. Instead, the
+//! runner writes a nonce to a file. The test removes the nonce when it starts, and later writes a
+//! line of JSON (a [`Record`]) that includes it. [`judge`] combines that record with the way the
+//! process ended.
 
 use crate::run::process::{self, End, ProcessOutput};
 use crate::run::protocol::{self, Record};
@@ -11,12 +13,12 @@ use lab::style;
 use std::fs;
 use std::path::Path;
 
-/// Writes the nonce for one test.
+/// Writes the nonce to `file`, before the test starts.
 pub fn prepare(file: &Path, nonce: &str) -> Result<(), Error> {
     fs::write(file, format!("{nonce}\n")).map_err(Error::file("write", file))
 }
 
-/// The test's record, if it has the right nonce and the right test name.
+/// Returns the record in `file`, unless it's missing or has the wrong nonce or test name.
 pub fn read(file: &Path, nonce: &str, test: &str) -> Option<Record> {
     let text = fs::read_to_string(file).ok()?;
     let mut record: Record = serde_json::from_str(text.lines().next()?).ok()?;
@@ -25,11 +27,12 @@ pub fn read(file: &Path, nonce: &str, test: &str) -> Option<Record> {
     (record.nonce == nonce && record.test == test).then_some(record)
 }
 
-/// The longest message that is kept, so that a report on a hundred tests stays small.
+/// Messages are limited so that a report on a hundred tests stays small.
 const MAX_MESSAGE_BYTES: usize = 8_000;
 const MAX_MESSAGE_LINES: usize = 100;
 
-/// Prepares a message from the code under test for display: escape sequences become text, and a long message is cut.
+/// Makes a message from the code under test safe to display, by showing escape sequences as text
+/// and truncating it if it's long.
 pub fn short(message: &str) -> String {
     let last_newline = message.match_indices('\n').nth(MAX_MESSAGE_LINES - 1);
     let mut end = last_newline
@@ -47,7 +50,8 @@ pub fn short(message: &str) -> String {
     }
 }
 
-/// The verdict, and a sentence where the record has none.
+/// Returns a test's verdict and message. To pass, the test has to exit with code 0 and leave a
+/// passing record with at least one check.
 pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) {
     match (process.end, record) {
         (End::WallLimit, _) => (Verdict::Timeout, timeout_message(process.seconds)),
@@ -66,7 +70,7 @@ pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, Stri
         (End::Signalled(9), _) => (Verdict::Crashed, machine::KILLED.into()),
         (End::Signalled(signal), _) => judge_signal(signal, &process.output),
         (End::Exited(code), Some(record)) => judge_record(record, code),
-        // Rust's own test harness says so after a panic. A call of `exit` leaves it no time.
+        // Rust's test harness prints this after a panic, but not if the code calls `exit(101)`.
         (End::Exited(101), None) if process.output.contains("test result: FAILED") => {
             (Verdict::Panicked, panic_message(&process.output))
         }
@@ -117,7 +121,8 @@ fn timeout_message(seconds: f64) -> String {
 }
 
 fn judge_signal(signal: i32, output: &str) -> (Verdict, String) {
-    // Rust's allocator says this, then aborts; the words only choose between two names of a failure.
+    // Rust's allocator prints this before it aborts. It's safe to go by the output here, because
+    // the test fails either way.
     if output.contains("memory allocation of ") {
         return (
             Verdict::Resource,
@@ -203,7 +208,7 @@ mod tests {
         let judged = |output: &str| judge(&process_output(End::Exited(101), output), None).0;
         let panicked = "thread 't' panicked at src/lib.rs:1:1:\nno\n";
         assert_eq!(judged("hello\n"), Verdict::EarlyExit);
-        // It was caught, and then the code left.
+        // The code caught the panic, and then called `exit`.
         assert_eq!(judged(panicked), Verdict::EarlyExit);
         let failed = format!("{panicked}\ntest result: FAILED. 0 passed; 1 failed\n");
         assert_eq!(judged(&failed), Verdict::Panicked);

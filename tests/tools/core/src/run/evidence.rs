@@ -1,4 +1,5 @@
-//! Runs one test in its own process and folder, and collects how the process ended, what it printed, and the test's record.
+//! Runs a single test in its own process and temporary directory, and collects the [`Evidence`]
+//! that its verdict is based on.
 
 use crate::run::channel;
 use crate::run::launcher::Limits;
@@ -13,7 +14,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
-/// The environment variables that the test harness reads. The runner removes them, and sets only those that it needs.
+/// The environment variables that control the test harness. We clear them all, so that a test only
+/// sees the ones that the runner sets.
 const HARNESS_VARS: [&str; 16] = [
     "LAB_SEEDS",
     "LAB_SEED",
@@ -33,28 +35,30 @@ const HARNESS_VARS: [&str; 16] = [
     "LAB_TITLE",
 ];
 
-/// One test of a program.
+/// Identifies one test in a test program.
 pub struct TestProcess<'a> {
     pub program: &'a Path,
-    /// Its package.
+    /// The directory of the test's package.
     pub folder: &'a Path,
     pub lab: &'a str,
-    /// The test's function in the program, with its modules.
+    /// The path of the test function, including its modules.
     pub path: &'a str,
     /// The test's name in its record and its traces.
     pub test: &'a str,
 }
 
+/// Everything that we know about a finished test.
 pub struct Evidence {
     pub ran: ProcessOutput,
+    /// What the test reported through the [`channel`], if anything.
     pub record: Option<Record>,
-    /// Its name in the program.
+    /// The path of the test function, including its modules.
     name: String,
     lab: String,
     limits: Limits,
 }
 
-/// A temporary folder for one run of a program, so that no run sees the files of another.
+/// A temporary directory for one run of a program, so that runs can't see each other's files.
 pub struct TestFolder {
     private: PrivateFolder,
 }
@@ -67,12 +71,13 @@ impl TestFolder {
         Ok(TestFolder { private })
     }
 
-    /// A path next to the program's working directory.
+    /// Returns a path next to the program's working directory.
     pub fn join(&self, name: &str) -> PathBuf {
         self.private.join(name)
     }
 
-    /// Makes this the working directory of `command`, and tells the simulator where the package is.
+    /// Sets the working and temporary directories of `command`, and tells the simulator where the
+    /// package is.
     pub fn give_to(&self, command: &mut Command, package: &Path) {
         let work = self.private.join("work");
         command.current_dir(&work).env("LAB_FOLDER", package);
@@ -83,6 +88,7 @@ impl TestFolder {
 }
 
 impl TestProcess<'_> {
+    /// Runs the test. `set_environment` is called last, so it can override our defaults.
     pub fn run(
         &self,
         limits: &Limits,
@@ -105,7 +111,7 @@ impl TestProcess<'_> {
             for name in HARNESS_VARS {
                 command.env_remove(name);
             }
-            // The runner decides whether a backtrace is worth its time.
+            // Backtraces take time, so they're off unless `set_environment` asks for them.
             command
                 .env("RUST_BACKTRACE", "0")
                 .env_remove("RUST_LIB_BACKTRACE");
@@ -124,10 +130,10 @@ impl TestProcess<'_> {
 }
 
 impl Evidence {
-    /// The verdict of a graded test, which cannot pass without its record.
+    /// Returns the verdict and message for a graded test, which can't pass without a record.
     pub fn verdict(&self) -> (Verdict, String) {
         let max_bytes = self.limits.output_bytes;
-        // The system's limit is one for each file, what is printed being one of them.
+        // The size limit applies to every file. If the output is below it, another file hit it.
         if self.ran.end == End::OutputLimit && (self.ran.output.len() as u64) < max_bytes {
             let message = format!(
                 "wrote a file of more than {} MiB, the limit for a test: is something writing in \
@@ -141,7 +147,8 @@ impl Evidence {
         (verdict, channel::short(&message))
     }
 
-    /// The verdict of one of the learner's own tests. For a plain `#[test]`, the exit code decides.
+    /// Returns the verdict and message for one of the learner's own tests. A plain `#[test]`
+    /// doesn't write a record, so its exit code decides.
     pub fn own_verdict(&self) -> (Verdict, String) {
         match (self.ran.end, &self.record) {
             (End::Exited(0), None) => (Verdict::Passed, String::new()),
@@ -149,7 +156,7 @@ impl Evidence {
         }
     }
 
-    /// Where it failed: the file and the line, as the test's record or the panic says.
+    /// Returns the file and line of the failure, from the record or else from the panic message.
     pub fn place(&self) -> Option<&str> {
         if let Some(record) = &self.record {
             return record.location.as_deref();
@@ -162,12 +169,12 @@ impl Evidence {
         Some(location.trim_end_matches(':'))
     }
 
-    /// What the process has written, fit for a terminal.
+    /// Returns the process's output, made safe for a terminal and sorted by who wrote it.
     pub fn output(&self) -> Output {
         Output::parse(&style::visible(&self.ran.output), &self.name, &self.lab)
     }
 
-    /// What the code printed, and no more.
+    /// Returns only what the learner's code printed.
     pub fn printed(&self) -> String {
         self.output().printed
     }

@@ -1,8 +1,9 @@
-//! The guard: a process that supervises each program that the runner starts, and cleans up after it.
+//! Supervises a program that the runner started: enforces its limits, and cleans up after it.
 //!
-//! A killed runner cannot clean up, so the guard does. When the runner is gone, the guard kills the program and its descendants,
-//! and removes the temporary folders. On Linux this includes processes in another session, because orphans become children of the
-//! guard.
+//! The guard runs in a separate process, because a runner that gets killed can't clean up. When the
+//! runner disappears, the guard kills the program and its descendants, and removes the temporary
+//! files. On Linux that includes processes that started a new session, because orphans are
+//! reparented to the guard.
 
 use crate::run::launcher::Limits;
 use crate::run::process::{self, End, classify_exit, kill_group_by_id, own_group};
@@ -23,13 +24,13 @@ pub struct Ended {
     pub seconds: f64,
 }
 
-/// What the runner writes to the guard's input to stop the program. If the input ends without it, the runner is gone.
+/// The runner writes this to the guard's standard input to stop the program. If the input closes
+/// without it, the runner is gone.
 pub const STOP: [u8; 1] = *b"s";
 
-/// How often the limits are looked at.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// How often the memory is measured, which means reading a file for each process on the machine.
+/// Memory is checked less often, because that reads a file for every process on the machine.
 const MEMORY_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What the guard watches and cleans up.
@@ -38,7 +39,7 @@ pub struct Guard<'a> {
     pub limits: Option<&'a Limits>,
     /// The memory that the program and its descendants may use together. Only Linux enforces it.
     pub max_memory_bytes: Option<u64>,
-    /// Where the program writes its output to, if that is a file.
+    /// The file that the program's output goes to, if any.
     pub output: Option<&'a Path>,
     /// Whether the runner can send [`STOP`] on standard input.
     pub stops_on_request: bool,
@@ -46,7 +47,7 @@ pub struct Guard<'a> {
     pub leftovers: &'a [PathBuf],
 }
 
-/// Why a program was ended.
+/// Why the guard killed its program.
 #[derive(Clone, Copy)]
 enum StopReason {
     Limit(End),
@@ -55,8 +56,8 @@ enum StopReason {
 }
 
 impl Guard<'_> {
-    /// Runs `program` to its end, to a limit, or until the runner no longer wants it. The status is that of a program that ended
-    /// by itself.
+    /// Runs `program` until it exits, hits a limit or is canceled. The exit status is `None` if the
+    /// guard killed it.
     pub fn run(&self, mut program: Command) -> io::Result<(Ended, Option<ExitStatus>)> {
         adopt_orphans();
         own_group(&mut program);
@@ -73,7 +74,7 @@ impl Guard<'_> {
         });
         let seconds = start.elapsed().as_secs_f64();
 
-        // Windows finds descendants only through a process that still runs.
+        // Windows can only find the descendants of a process that's still running.
         if cfg!(unix) {
             kill_group_by_id(pid);
         }
@@ -91,7 +92,8 @@ impl Guard<'_> {
         Ok((Ended { end, seconds }, stop.is_none().then_some(status)))
     }
 
-    /// Waits for the program, and returns the reason if it had to be killed.
+    /// Polls until `has_ended` disconnects. If the program has to stop before that, kills it and
+    /// returns the reason.
     fn watch(&self, pid: u32, start: Instant, has_ended: &Receiver<()>) -> Option<StopReason> {
         let requests = self.stops_on_request.then(listen_for_stop);
         let mut deadline = self.limits.map(Deadline::new);
@@ -149,7 +151,7 @@ impl Guard<'_> {
                     .to_string_lossy()
                     .starts_with(&*name.to_string_lossy())
                 {
-                    // It is a file or a folder; another guard may have been faster.
+                    // It could be a file or a directory, and another guard may have removed it.
                     let _ = fs::remove_file(entry.path());
                     let _ = fs::remove_dir_all(entry.path());
                 }
@@ -158,7 +160,7 @@ impl Guard<'_> {
     }
 }
 
-/// Reads the runner's orders in a thread that lives as long as the process.
+/// Spawns a thread that waits for [`STOP`] or the end of standard input.
 fn listen_for_stop() -> Receiver<StopReason> {
     let (sender, requests) = mpsc::channel();
     thread::spawn(move || {
@@ -167,7 +169,7 @@ fn listen_for_stop() -> Receiver<StopReason> {
             Ok(1) if request == STOP => StopReason::Requested,
             _ => StopReason::RunnerGone,
         };
-        // The program may have ended meanwhile.
+        // The program may have exited in the meantime.
         let _ = sender.send(reason);
     });
     requests
@@ -176,21 +178,21 @@ fn listen_for_stop() -> Receiver<StopReason> {
 #[cfg(target_os = "linux")]
 fn adopt_orphans() {
     use rustix::process::{getpid, set_child_subreaper};
-    // Where that is refused, the process group is what can be ended.
+    // If this fails, we can still kill the process group.
     let _ = set_child_subreaper(Some(getpid()));
 }
 
 #[cfg(not(target_os = "linux"))]
 fn adopt_orphans() {}
 
-/// Ends every process that the program has left, wherever it moved to.
+/// Kills and reaps every process that the program left behind, even outside its process group.
 #[cfg(target_os = "linux")]
 fn kill_descendants() {
     use rustix::io::Errno;
     use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 
     let start = Instant::now();
-    // One that the system cannot end, because its disk does not answer, is left to the system.
+    // Give up eventually, because a process that's stuck on an unresponsive disk can't be killed.
     while start.elapsed() < Duration::from_secs(5) {
         match wait(WaitOptions::NOHANG) {
             Ok(Some(_)) | Err(Errno::INTR) => {}
@@ -208,14 +210,14 @@ fn kill_descendants() {
 #[cfg(not(target_os = "linux"))]
 fn kill_descendants() {}
 
-/// The processes whose parent this one is.
+/// Returns the IDs of this process's children.
 #[cfg(target_os = "linux")]
 fn children() -> Vec<i32> {
     let our_pid = std::process::id().to_string();
     let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
     let is_child = |pid: &i32| {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        // After the name, which may hold anything, come the state and the parent.
+        // The name can contain anything. It's followed by the state and the parent's ID.
         let fields = stat.rsplit(") ").next().unwrap_or_default();
         fields.split(' ').nth(1) == Some(&our_pid)
     };
@@ -225,15 +227,18 @@ fn children() -> Vec<i32> {
         .collect()
 }
 
-/// The wall-clock deadline of a process. The deadline is extended while the process uses processor time, up to its limit of
-/// processor time. So a busy machine causes no timeout, but a blocked process does.
+/// A wall-clock deadline that's extended as long as the process keeps using CPU time, which has a
+/// limit of its own. That way a blocked process times out, but one on a busy machine doesn't.
 struct Deadline {
+    /// The wall-clock limit, which is also the length of each extension.
     wall: Duration,
+    /// The current deadline, measured from the start of the process.
     until: Duration,
+    /// The CPU time that the process had used at the previous deadline.
     cpu_time: Duration,
 }
 
-/// The deadline is at most this multiple of the limit.
+/// Extensions stop at this multiple of the wall-clock limit.
 const MAX_WALL_FACTOR: u32 = 10;
 
 impl Deadline {
@@ -254,7 +259,7 @@ impl Deadline {
         self.cpu_time = usage::cpu_time(pid).unwrap_or(before);
         self.until += self.wall;
 
-        // A fiftieth of the time is what a computing process gets among a hundred others on two processors.
+        // A busy process still gets 1/50 of the time if it shares two CPUs with a hundred others.
         let is_computing = self.cpu_time > before + self.wall / 50;
         !is_computing || elapsed > self.wall * MAX_WALL_FACTOR
     }

@@ -1,8 +1,14 @@
-//! The launcher: the hidden command `__launch`, through which the runner starts other programs. It sets its own limits, runs the
-//! program, and acts as its [`guard`].
+//! The hidden subcommand `__launch`, through which the runner starts other programs.
 //!
-//! Limits must be set between fork and exec, and a process of its own is the way to do that without `unsafe`. The report names
-//! each limit that the system does not support: see [`Enforced`].
+//! Resource limits have to be set between fork and exec. To do that without `unsafe`, the runner
+//! starts a second copy of itself, which sets its own limits and then runs the program. In the
+//! first two of these modes, that copy stays around as the program's [`guard`]:
+//!
+//! ```text
+//! __launch test LIMITS OUTPUT_FILE LEFTOVERS… -- PROGRAM ARGS…
+//! __launch child LEFTOVERS… -- PROGRAM ARGS…
+//! __launch background PROGRAM ARGS…
+//! ```
 
 use crate::run::guard::{self, Guard};
 use crate::run::process;
@@ -20,23 +26,24 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
-/// The word that makes the runner a launcher.
 pub const SUBCOMMAND: &str = "__launch";
 
-/// The launcher's exit code if the program cannot be started. A shell uses the same code for a missing command.
+/// The launcher's exit code if the program can't be started. Shells use it for a missing command.
 pub const NOT_STARTED: u8 = 127;
 
-/// What one test may use.
+/// The resources that one test, or one run of the compiler, may use.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Limits {
     pub wall: Duration,
     pub cpu_seconds: u64,
     pub memory_bytes: u64,
+    /// The maximum size of the output, and on Unix of any file that the process writes.
     pub output_bytes: u64,
 }
 
 impl Default for Limits {
-    /// Far above what a graded test needs (a whole lab's suite takes 5 s), so that a busy machine causes no timeout.
+    /// Returns limits far above what a graded test needs (a whole lab's suite takes 5 s), so that a
+    /// busy machine doesn't cause timeouts.
     fn default() -> Limits {
         Limits {
             wall: Duration::from_secs(30),
@@ -48,7 +55,7 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// For runs over many seeds, which the caller asked for by number.
+    /// Raises the time limits, for a run in which the user chose the number of seeds.
     pub fn for_many_seeds(self) -> Limits {
         Limits {
             wall: Duration::from_secs(900),
@@ -68,7 +75,7 @@ impl Limits {
     }
 }
 
-/// Which limits hold on this system.
+/// Which of the [`Limits`] this operating system can enforce.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Enforced {
     pub wall: bool,
@@ -87,7 +94,7 @@ impl Enforced {
         }
     }
 
-    /// A sentence for the report, if something is missing.
+    /// Returns a warning for the report if any limit isn't enforced.
     pub fn complaint(self) -> Option<String> {
         let missing: Vec<&str> = [
             (self.cpu, "CPU time"),
@@ -108,8 +115,8 @@ impl Enforced {
     }
 }
 
-/// The command line that runs `program` under `limits`; it prints how the program ended. The program's own output goes to
-/// standard error, which is the file `output`.
+/// Returns a command that runs `program` under `limits`, and prints how it ended as JSON. All of
+/// the program's own output goes to standard error, which the caller must redirect to `output`.
 pub fn command(program: &Path, limits: &Limits, output: &Path) -> Result<Command, Error> {
     let limits = serde_json::to_string(limits)
         .map_err(|error| Error::Environment(format!("cannot write the limits: {error}")))?;
@@ -122,12 +129,12 @@ pub fn command(program: &Path, limits: &Limits, output: &Path) -> Result<Command
     Ok(command)
 }
 
-/// Wraps `program` so that it runs at low priority, and ends when its parent ends.
+/// Wraps `program` so that it runs at low priority (on Unix) and dies with its parent (on Linux).
 pub fn background(program: &Command) -> Result<Command, Error> {
     wrap(program, BACKGROUND_MODE)
 }
 
-/// Wraps `program` in a guard, which stops it and its descendants when [`while_wanted`] says so.
+/// Wraps `program` in a guard, so that [`while_wanted`] can stop it and its descendants.
 pub fn child(program: &Command) -> Result<Command, Error> {
     wrap(program, CHILD_MODE)
 }
@@ -157,8 +164,8 @@ const CHILD_MODE: &str = "child";
 /// Separates the guard's arguments from the program's.
 const SEPARATOR: &str = "--";
 
-/// Calls `work`, which must return when the guard ends. Meanwhile, it tells the guard to stop its program as soon as `cancel` is
-/// set.
+/// Calls `work`, and meanwhile tells `guard` to stop its program as soon as `cancel` is set. The
+/// guard's standard input must be a pipe, and `work` must return when the guard exits.
 pub fn while_wanted<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce() -> T) -> T {
     let mut stdin = guard.stdin.take();
     let (working, is_done) = mpsc::channel::<()>();
@@ -169,7 +176,7 @@ pub fn while_wanted<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce
                 if cancel.load(Ordering::Relaxed)
                     && let Some(mut stdin) = stdin.take()
                 {
-                    // A guard that has ended needs no order.
+                    // This fails if the guard has already exited.
                     let _ = stdin.write_all(&guard::STOP);
                 }
             }
@@ -181,7 +188,8 @@ pub fn while_wanted<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce
     })
 }
 
-/// The path of this program. On Linux it is the link under /proc, which still works after cargo has replaced the file.
+/// Returns the path of this executable. On Linux that's the link in `/proc`, which still works
+/// after cargo has replaced the file.
 pub fn own_program() -> Result<OsString, Error> {
     if cfg!(target_os = "linux") {
         return Ok("/proc/self/exe".into());
@@ -195,7 +203,7 @@ pub fn own_program() -> Result<OsString, Error> {
         })
 }
 
-/// What the launched process does; returns its exit code.
+/// Runs the launcher with the arguments after [`SUBCOMMAND`], and returns its exit code.
 pub fn main(arguments: &[OsString]) -> u8 {
     let result = match arguments.split_first() {
         Some((mode, rest)) if mode == BACKGROUND_MODE => Err(exec_in_background(rest)),
@@ -220,7 +228,7 @@ fn exec_in_background(program: &[OsString]) -> String {
     }
 }
 
-/// What to remove if the runner is gone, and the program.
+/// Parses `LEFTOVERS… -- PROGRAM ARGS…`. For the first part, see [`Guard::leftovers`].
 fn parse_guard_args(arguments: &[OsString]) -> Option<(Vec<PathBuf>, Command)> {
     let end = arguments.iter().position(|word| word == SEPARATOR)?;
     let (name, rest) = arguments[end + 1..].split_first()?;
@@ -276,13 +284,13 @@ fn run(guard: &Guard<'_>, program: Command) -> Result<(guard::Ended, Option<Exit
         .map_err(|error| format!("cannot start {name:?}: {error}; run the command again"))
 }
 
-/// Becomes the program; returns only if it cannot be started.
+/// Replaces this process with `program`. If that fails, prints the error and returns an exit code.
 pub fn exec_or_report(program: &mut Command) -> u8 {
     eprintln!("error: {}", exec(program));
     NOT_STARTED
 }
 
-/// The exit code as a shell reports it: 128 plus the signal's number if a signal ended the program.
+/// Returns the exit code as a shell would report it, which is 128 + N for signal N.
 pub fn exit_code(status: ExitStatus) -> u8 {
     let code = match process::classify_exit(status) {
         process::End::Exited(code) => code,
@@ -292,10 +300,10 @@ pub fn exit_code(status: ExitStatus) -> u8 {
     u8::try_from(code).unwrap_or(1)
 }
 
-/// Limits the CPU time and the file size of this process and of all that it starts.
+/// Limits the CPU time and file size of this process and its future children.
 #[cfg(unix)]
 pub fn limit_self(limits: &Limits) {
-    // Soft below hard: the first signal is the one that names its cause.
+    // The soft limit comes first, because its signal (SIGXCPU) tells us the cause.
     set_limit(Resource::Cpu, limits.cpu_seconds, limits.cpu_seconds + 2);
     set_limit(Resource::Fsize, limits.output_bytes, limits.output_bytes);
     set_limit(Resource::Core, 0, 0);
@@ -318,13 +326,13 @@ fn set_limit(resource: Resource, soft: u64, hard: u64) {
         current: Some(soft),
         maximum: Some(hard),
     };
-    // Fails only above an inherited hard limit, and then a tighter one holds already.
+    // This only fails if we inherited a lower hard limit, which then applies anyway.
     let _ = setrlimit(resource, limit);
 }
 
 #[cfg(unix)]
 fn lower_priority() {
-    // What is built in the background must not slow the stage that is built in front.
+    // A background build shouldn't slow down the one that the learner is waiting for.
     let _ = rustix::process::nice(10);
 }
 
@@ -341,6 +349,7 @@ fn die_with_parent() {
 #[cfg(not(target_os = "linux"))]
 fn die_with_parent() {}
 
+/// Replaces this process with `command`, and only returns (with a message) if that fails.
 #[cfg(unix)]
 fn exec(command: &mut Command) -> String {
     use std::os::unix::process::CommandExt;

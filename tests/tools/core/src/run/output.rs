@@ -1,21 +1,24 @@
-//! Sorts the output of a test's process by its authors: the learner's code, the test, and Rust. No verdict depends on it.
+//! Sorts a test's output by who wrote it: the learner's code, the test, or Rust itself.
+//!
+//! This only affects what we display. No verdict depends on it.
 
 use crate::build::paths;
 use crate::run::protocol::{BACKTRACE, REMARK};
 
-/// What a test's process has written, without the lines of Rust's test harness.
+/// The output of a test's process, without the lines from Rust's test harness.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Output {
-    /// What the learner's code has printed.
+    /// What the learner's code printed.
     pub printed: String,
-    /// What the test adds to its verdict, such as a chart, the explorer's schedule, or the values of an `assert_eq!`.
+    /// Details from the test itself, such as a chart, the explorer's schedule, or the values in an
+    /// `assert_eq!`.
     pub remarks: String,
-    /// The learner's functions in the last backtrace, the innermost first, each with its file and line.
+    /// The learner's functions in the last backtrace, innermost first, each with its file and line.
     pub frames: Vec<String>,
 }
 
 impl Output {
-    /// `test` is the test's name in its program.
+    /// Parses everything that a process wrote. `test` is the test's full path in its program.
     pub fn parse(text: &str, test: &str, lab: &str) -> Output {
         let mut output = Output::default();
         let mut lines = without_harness(text, test).lines().peekable();
@@ -29,7 +32,7 @@ impl Output {
                 let backtrace = std::iter::from_fn(|| lines.next_if(|next| next.starts_with(' ')));
                 output.frames = learners_frames(backtrace, lab);
             } else if line.starts_with("thread '") && line.contains(" panicked at ") {
-                // The first line of the panic's message is the verdict's message.
+                // Skip the first line of the panic's message, which is shown with the verdict.
                 lines.next();
                 while let Some(more) =
                     lines.next_if(|next| *next != BACKTRACE && !is_runtime_noise(next))
@@ -47,7 +50,8 @@ impl Output {
     }
 }
 
-/// What stands between the harness's `test NAME ... ` and its `ok` or `FAILED`. A process that was stopped has no such end.
+/// Returns the text between the harness's `test NAME ... ` and its `ok` or `FAILED`. If the process
+/// was killed before that, returns all the rest.
 fn without_harness<'t>(text: &'t str, test: &str) -> &'t str {
     let opening = format!("test {test} ... ");
     let text = text.split_once(&opening).map_or(text, |(_, rest)| rest);
@@ -56,7 +60,7 @@ fn without_harness<'t>(text: &'t str, test: &str) -> &'t str {
     &text[..end.unwrap_or(text.len())]
 }
 
-/// Whether Rust's runtime has written the line, about something that the verdict says better.
+/// Returns true for a line from Rust's runtime about something that our message explains better.
 fn is_runtime_noise(line: &str) -> bool {
     line.starts_with("fatal runtime error: ")
         || line.starts_with("memory allocation of ")
@@ -64,7 +68,8 @@ fn is_runtime_noise(line: &str) -> bool {
         || (line.starts_with("thread '") && line.ends_with(" has overflowed its stack"))
 }
 
-/// A frame has a line with its function, and then one with `at FILE:LINE:COLUMN`. A recursion appears once.
+/// Picks the learner's frames out of a backtrace, in which each function's line is followed by
+/// `at FILE:LINE:COLUMN`. Repeated frames from a recursion are listed once.
 fn learners_frames<'t>(backtrace: impl Iterator<Item = &'t str>, lab: &str) -> Vec<String> {
     let mut frames = Vec::new();
     let mut function = String::new();
@@ -83,7 +88,7 @@ fn learners_frames<'t>(backtrace: impl Iterator<Item = &'t str>, lab: &str) -> V
     frames
 }
 
-/// `on_timer` for `7: on_timer<u8>`, and for `7: <dist_rpc::Client as node::Node>::on_timer`.
+/// Returns `on_timer` for `7: on_timer<u8>` and `7: <dist_rpc::Client as node::Node>::on_timer`.
 fn function_name(frame: &str) -> String {
     let path = frame.split_once(": ").map_or(frame, |(_, path)| path);
     let path = path.rsplit_once(">::").map_or(path, |(_, name)| name);

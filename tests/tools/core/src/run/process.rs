@@ -1,4 +1,4 @@
-//! Runs one program under limits, in a process group of its own, and tells how it ended and what it printed.
+//! Portable helpers for killing a process and its group, and for telling how a process ended.
 
 use crate::run::guard::Ended;
 use crate::run::launcher::{self, Limits};
@@ -23,32 +23,31 @@ pub enum End {
     CpuLimit,
     MemoryLimit,
     OutputLimit,
-    /// The caller has cancelled the run.
+    /// The caller canceled the run.
     Cancelled,
 }
 
 pub struct ProcessOutput {
     pub end: End,
-    /// The output up to its limit, with invalid UTF-8 replaced.
+    /// Standard output and standard error, up to the limit, with invalid UTF-8 replaced.
     pub output: String,
     pub seconds: f64,
 }
 
-/// The folders in which this process has temporary files.
+/// The directories in which this process has created temporary files.
 static USED_DIRS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
-/// The prefix of the names of this process's temporary files.
 fn name_prefix() -> String {
     format!("lab-{}-", std::process::id())
 }
 
-/// The prefixes of the paths that a guard must remove if the runner is killed.
+/// Returns the path prefixes that a guard has to remove if the runner is killed.
 pub fn leftovers() -> Vec<PathBuf> {
     let dirs = USED_DIRS.lock().unwrap_or_else(PoisonError::into_inner);
     dirs.iter().map(|dir| dir.join(name_prefix())).collect()
 }
 
-/// A path in `dir` that no other process uses.
+/// Returns a new path in `dir` that no other process uses, and registers it with [`leftovers`].
 pub fn unique_path(dir: &Path) -> PathBuf {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     let mut dirs = USED_DIRS.lock().unwrap_or_else(PoisonError::into_inner);
@@ -57,7 +56,7 @@ pub fn unique_path(dir: &Path) -> PathBuf {
     dir.join(format!("{}{count}-{}", name_prefix(), random_hex()))
 }
 
-/// A folder that only this user may enter, removed when dropped.
+/// A temporary directory that only this user can access. It's removed on drop.
 pub struct PrivateFolder {
     path: PathBuf,
 }
@@ -78,7 +77,7 @@ impl PrivateFolder {
 
 impl Drop for PrivateFolder {
     fn drop(&mut self) {
-        // A leftover in the system's temporary folder does no harm.
+        // A leftover in the system's temporary directory is harmless.
         let _ = fs::remove_dir_all(&self.path);
     }
 }
@@ -90,20 +89,20 @@ fn private_dir_builder() -> fs::DirBuilder {
     builder
 }
 
-/// A user's temporary folder is private on Windows.
+/// On Windows, a user's temporary directory is already private.
 #[cfg(not(unix))]
 fn private_dir_builder() -> fs::DirBuilder {
     fs::DirBuilder::new()
 }
 
-/// A hard link to a program, so that the next build cannot replace the program while its tests run.
+/// A hard link to a program, so that the next build can't replace it while its tests are running.
 pub struct PinnedProgram {
     program: PathBuf,
     is_link: bool,
 }
 
 impl PinnedProgram {
-    /// Uses the program's own path if the file system has no hard links.
+    /// Creates the link, or falls back to the original path if the file system doesn't allow it.
     pub fn new(program: &Path) -> PinnedProgram {
         let link = unique_path(program.parent().unwrap_or(program))
             .with_extension(std::env::consts::EXE_EXTENSION);
@@ -122,19 +121,21 @@ impl PinnedProgram {
 impl Drop for PinnedProgram {
     fn drop(&mut self) {
         if self.is_link {
-            // A leftover costs space until the next `cargo clean`.
+            // A leftover only takes up space until the next `cargo clean`.
             let _ = fs::remove_file(&self.program);
         }
     }
 }
 
-/// 64 bits that another process cannot guess: the standard library seeds its hash maps from the system.
+/// Returns 64 bits that another process can't guess. They come from a `RandomState`, which the
+/// standard library seeds from the operating system.
 pub fn random_hex() -> String {
     use std::hash::{BuildHasher, Hasher, RandomState};
     format!("{:016x}", RandomState::new().build_hasher().finish())
 }
 
-/// Runs `program` to its end or to a limit. `configure` adds arguments, folder and environment.
+/// Runs `program` until it exits, hits a limit or is canceled. `configure` sets its arguments,
+/// working directory and environment.
 pub fn run(
     program: &Path,
     limits: &Limits,
@@ -143,8 +144,9 @@ pub fn run(
 ) -> Result<ProcessOutput, Error> {
     let dir = PrivateFolder::new()?;
     let path = dir.join("output");
-    // One file for both streams keeps their order; a file, unlike a pipe, is not held open by a grandchild. The simulator reads and
-    // shortens it, so that only a failing run's lines stay.
+    // Both streams share a file, which keeps them in order. Unlike with a pipe, we don't have to
+    // wait for a grandchild to close it. It's readable because the simulator reads and truncates it
+    // to keep only a failing run's lines.
     let output = OpenOptions::new()
         .create_new(true)
         .read(true)
@@ -158,14 +160,14 @@ pub fn run(
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(output);
-    // Ctrl-C is for the runner: the guard has to outlive it.
+    // Keep Ctrl-C from reaching the guard, which has to outlive the runner.
     own_group(&mut command);
     let mut guard = command.spawn().map_err(Error::file("start", program))?;
 
     let mut stdout = guard.stdout.take();
     let report = launcher::while_wanted(&mut guard, cancel, || {
         let mut text = String::new();
-        // An answer that is cut off is none.
+        // A truncated report won't parse, so it's treated as missing below.
         let _ = stdout.as_mut().map(|pipe| pipe.read_to_string(&mut text));
         text
     });
@@ -176,12 +178,12 @@ pub fn run(
         return Err(Error::Environment(output.trim().to_string()));
     }
     let ended = serde_json::from_str(&report).unwrap_or(Ended {
-        // The program has ended its own guard.
+        // Without a report, the program must have killed its own guard.
         end: classify_exit(status),
         seconds: 0.0,
     });
 
-    // What could not be written down is no evidence against the program.
+    // Don't blame the program if the disk was too full for it to write its results.
     if ended.end != End::Cancelled {
         temporary::has_room(temporary::MIN_FREE_BYTES_FOR_TEST)?;
     }
@@ -192,16 +194,17 @@ pub fn run(
     })
 }
 
+/// Makes `command` start in a new process group.
 #[cfg(unix)]
 pub fn own_group(command: &mut std::process::Command) {
     std::os::unix::process::CommandExt::process_group(command, 0);
 }
 
-/// On Windows, Ctrl-C reaches every process of the console, so each one ends by itself.
+/// Does nothing. On Windows, Ctrl-C reaches every process in the console, so each exits by itself.
 #[cfg(not(unix))]
 pub fn own_group(_command: &mut std::process::Command) {}
 
-/// A sentence about the load, if it is far above the number of processors. Only available on Linux.
+/// Describes the load average if it's far above the number of CPUs. This only works on Linux.
 pub fn overload() -> Option<String> {
     let load = fs::read_to_string("/proc/loadavg").ok()?;
     let load: f64 = load.split(' ').next()?.parse().ok()?;
@@ -222,7 +225,8 @@ pub fn kill_group_by_id(id: u32) {
     }
 }
 
-/// Kills a process that has not been waited for, and its group, even if the process has left that group.
+/// Kills a process and its group, even if the process has left that group. The process must not
+/// have been waited for yet.
 pub fn kill(id: u32) {
     kill_group_by_id(id);
     #[cfg(unix)]
@@ -236,7 +240,7 @@ pub fn kill(id: u32) {
 
 #[cfg(not(unix))]
 pub fn kill_group_by_id(id: u32) {
-    // With the processes that it has started.
+    // `/T` includes its descendants.
     let mut kill = std::process::Command::new("taskkill");
     let _ = kill.args(["/F", "/T", "/PID", &id.to_string()]).output();
 }
@@ -255,7 +259,7 @@ pub fn classify_exit(status: ExitStatus) -> End {
 
 #[cfg(not(unix))]
 pub fn classify_exit(status: ExitStatus) -> End {
-    // 101 is what a Rust panic leaves; an abort has a status code of the system's own.
+    // A Rust panic exits with 101, while an abort has a system status code outside this range.
     match status.code() {
         Some(code) if (0..=255).contains(&code) => End::Exited(code),
         code => End::Signalled(code.unwrap_or(0)),
@@ -265,7 +269,7 @@ pub fn classify_exit(status: ExitStatus) -> End {
 fn read_capped(path: &Path, max_bytes: u64) -> String {
     let mut bytes = Vec::new();
     if let Ok(file) = File::open(path) {
-        // What cannot be read is not shown; the verdict does not depend on it.
+        // If reading fails, we make do with what we have.
         let _ = file.take(max_bytes).read_to_end(&mut bytes);
     }
     String::from_utf8_lossy(&bytes).into_owned()

@@ -1,5 +1,8 @@
-//! `.lab/regressions/<lab>.json` and `.lab/last_failure.json`: failures that were seen once are tried first next time.
-//! The simulator reads the first.
+//! Remembers a learner's failures between runs.
+//!
+//! - `.lab/regressions/<lab>.json` has the seeds that failed, which the simulator tries first next
+//!   time. It also has the paths that the learner saved in `cargo lab explore`.
+//! - `.lab/last_failure.json` has the failure that `cargo lab replay` shows by default.
 
 use crate::run::protocol::{Regression, Regressions};
 use crate::workbook::Workbook;
@@ -13,27 +16,29 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-/// What `cargo lab replay` shows.
+/// The contents of `last_failure.json`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Failure {
     pub lab: String,
     pub stage: u32,
     pub test: String,
     pub seed: Option<u64>,
+    /// The keys of the faults and operations that the failure needs, for `--keep`.
     pub keep: Vec<String>,
-    /// What the test said, to show it without another run. Earlier releases kept none.
+    /// The test's result, so that we can show it without another run. Files from earlier releases
+    /// don't have it.
     #[serde(default)]
     pub result: Option<TestResult>,
-    /// The code that failed, as `freshness::content_hash` has it.
+    /// The `freshness::content_hash` of the code that failed.
     #[serde(default)]
     pub code: Option<u64>,
 }
 
-/// The most seeds that are kept for one test, because each of them runs again on every save.
+/// This is small because every stored seed runs again on every save.
 const MAX_SEEDS_PER_TEST: usize = 3;
 
 fn regressions_path(workbook: &Workbook, lab: &str) -> PathBuf {
-    // The simulator knows a hunt by its lab.
+    // The simulator only knows a hunt by the name of its original lab.
     let lab = workbook.hunt.as_ref().map_or(lab, |hunt| &hunt.lab);
     workbook
         .own_folder()
@@ -45,7 +50,7 @@ fn last_failure_path(workbook: &Workbook) -> PathBuf {
     workbook.own_folder().join("last_failure.json")
 }
 
-/// The content of a file, or why it cannot be used. `None` if the file is missing.
+/// Parses a JSON file, or returns `None` if it's missing. An error is a warning for the user.
 fn read<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Result<Option<T>, String> {
     let shown = workbook.shown(path);
     match fs::read(path) {
@@ -56,14 +61,14 @@ fn read<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Result<Option<
     }
 }
 
-/// As [`read`]. A file that cannot be used counts as missing, after a note that says why.
+/// Like [`read`], but prints the warning and treats an unusable file as missing.
 fn read_or_warn<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Option<T> {
     read(workbook, path)
         .inspect_err(|reason| notes::say(reason))
         .ok()?
 }
 
-/// The stored seeds, or the reason why this simulator cannot use them.
+/// Returns the stored failures, or the reason why this version of the simulator can't use them.
 fn load(workbook: &Workbook, lab: &str, sim_version: u32) -> Result<Regressions, String> {
     let path = regressions_path(workbook, lab);
     let shown = workbook.shown(&path);
@@ -81,15 +86,16 @@ fn load(workbook: &Workbook, lab: &str, sim_version: u32) -> Result<Regressions,
     }
 }
 
-/// A failure of the code itself: its seed is worth another try.
+/// Returns true if a check failed or the code panicked, which makes the seed worth trying again.
 fn found_a_bug(test: &TestResult) -> bool {
     matches!(test.verdict, Verdict::Failed | Verdict::Panicked)
 }
 
-/// A run with more events would keep the verdict waiting. Only its replay has the steps to look at.
+/// Explaining a longer run would delay the result, so we only do that in a replay.
 pub const MAX_EVENTS: usize = 15_000;
 
-/// The failed test to replay, and its stage. A test that has a trace is preferred, then an early stage, then a simple run.
+/// Picks the best failure to replay, and returns it with its stage. We prefer a failed check or a
+/// panic, then a test that has a trace, then an earlier stage, and then a simpler run.
 pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     let tests = results
         .iter()
@@ -112,18 +118,21 @@ pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
         })
 }
 
-/// A budget comes last, because a broken promise often causes it. Before it comes a run that is too long for steps to look at.
-/// A script has neither listed faults nor a count of its events.
+/// Returns a sort key that puts simpler failures first.
+///
+/// An exceeded budget comes last, because it's often caused by a broken invariant. Runs that are
+/// too long to explain come just before that. A script lists no faults or events, so it's first.
 fn complexity(test: &TestResult) -> (bool, bool, usize, Option<usize>) {
     let is_long = test.events.is_some_and(|events| events > MAX_EVENTS);
-    // Of the runs without a fault, the first test's is best: a later test's title would blame faults.
+    // Let runs without faults tie, so that the first test wins. A later test's title would suggest
+    // that faults are to blame.
     let events = test
         .events
         .map(|events| if faults(test) == 0 { 0 } else { events });
     (!test.costs.is_empty(), is_long, faults(test), events)
 }
 
-/// The number of the faults that a failure needs. Its other keys say which operations the run has.
+/// Counts the faults that a failure needs, ignoring the keys that only select operations.
 pub fn faults(test: &TestResult) -> usize {
     test.kept
         .iter()
@@ -132,7 +141,8 @@ pub fn faults(test: &TestResult) -> usize {
         .count()
 }
 
-/// Keeps what failed with a seed, and the last failure of all.
+/// Saves the best failure to replay, and the seed of each test that found a bug. `code` is the hash
+/// of the code that was tested.
 pub fn record(
     workbook: &Workbook,
     lab: &str,
@@ -181,7 +191,7 @@ pub fn record(
     Ok(())
 }
 
-/// Adds a seed at the front, and removes an older entry with the same seed.
+/// Puts the test's seed first, and drops its oldest seeds beyond [`MAX_SEEDS_PER_TEST`].
 fn add_seed(stored: &mut Vec<Regression>, test: &TestResult) {
     let Some(seed) = test.seed else {
         return;
@@ -203,7 +213,8 @@ fn add_seed(stored: &mut Vec<Regression>, test: &TestResult) {
     });
 }
 
-/// Saves a path of an interactive run. Returns its name, or why it was not saved.
+/// Saves a path through an interactive run, unless it's already saved. The inner result is the
+/// path's name (`path-3`), or the reason why the file can't be used.
 pub fn keep_path(
     workbook: &Workbook,
     lab: &str,
@@ -239,7 +250,7 @@ pub fn keep_path(
     Ok(Ok(name))
 }
 
-/// The names of the paths that were kept.
+/// Returns the names of the saved paths.
 pub fn paths(workbook: &Workbook, lab: &str) -> Vec<String> {
     let stored: Regressions =
         read_or_warn(workbook, &regressions_path(workbook, lab)).unwrap_or_default();
@@ -251,7 +262,7 @@ pub fn paths(workbook: &Workbook, lab: &str) -> Vec<String> {
         .collect()
 }
 
-/// The value of `--keep` for these faults, also if there are none.
+/// Formats fault keys as a value for `--keep`.
 pub fn keep_of(kept: &[String]) -> String {
     if kept.is_empty() {
         "none".to_string()

@@ -1,8 +1,9 @@
-//! Keeps a student's code away from everything that is not its own: other files, the network, other processes.
+//! Isolates a student's code from other files, the network and other processes during grading.
 //!
-//! Two kinds of process touch that code: the compiler and the test programs. While [`VARIABLE`] describes a sandbox, the runner
-//! starts both through bubblewrap. Cargo and the runner stay outside. Of the files that a test can write, only its own report
-//! affects its verdict.
+//! Two kinds of process handle that code: the compiler and the test programs. If the environment
+//! variable [`VARIABLE`] describes a sandbox, we start both through bubblewrap. Cargo and the
+//! runner stay outside. Of the files that a test can write, only its own report affects its
+//! verdict.
 
 use crate::build::build_folder;
 use crate::run::process::End;
@@ -14,10 +15,10 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Holds the sandbox, as JSON, for the processes that the runner starts.
+/// The environment variable that passes the [`Sandbox`] to child processes, as JSON.
 pub const VARIABLE: &str = "LAB_SANDBOX";
 
-/// What every program needs of the system. It is read-only, and what is missing is left out.
+/// The system paths that every program needs. Those that exist are mounted read-only.
 pub const SYSTEM: [&str; 13] = [
     "/usr",
     "/bin",
@@ -34,7 +35,8 @@ pub const SYSTEM: [&str; 13] = [
     "/etc/ld.so.conf.d",
 ];
 
-/// The environment variables that the compiler gets. Any other variable may be a secret, which `env!` could read.
+/// The environment variables that the compiler gets. Any other could hold a secret, which `env!`
+/// would be able to read.
 const COMPILER_ENV_PREFIXES: [&str; 11] = [
     "CARGO_BIN_",
     "CARGO_CRATE_NAME",
@@ -56,7 +58,7 @@ const TEST_ENV_PREFIXES: [&str; 5] = ["LAB_", "RUST_BACKTRACE", "RUST_MIN_STACK"
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Sandbox {
     bubblewrap: PathBuf,
-    /// The folder of the toolchain.
+    /// The toolchain's directory.
     sysroot: PathBuf,
     /// The clean copy of the workbook.
     pub workbook: PathBuf,
@@ -66,7 +68,9 @@ pub struct Sandbox {
 }
 
 impl Sandbox {
-    /// The sandbox of this machine, for `lab` in a copy of the workbook that the caller names later; or why there is none.
+    /// Finds bubblewrap and checks that it works. If it doesn't, the inner error says why.
+    ///
+    /// `workbook` and `target` start out as `root`. The caller has to point them at its clean copy.
     pub fn find(root: &Path, lab: &str) -> Result<Result<Sandbox, String>, Error> {
         let search_path = env::var_os("PATH").unwrap_or_default();
         let mut programs = env::split_paths(&search_path).map(|dir| dir.join("bwrap"));
@@ -97,7 +101,7 @@ impl Sandbox {
         })
     }
 
-    /// The sandbox as the value of [`VARIABLE`].
+    /// Serializes the sandbox for [`VARIABLE`].
     pub fn text(&self) -> Result<String, Error> {
         serde_json::to_string(self).map_err(|error| {
             Error::Environment(format!(
@@ -107,7 +111,8 @@ impl Sandbox {
         })
     }
 
-    /// The sandbox that this process was given. If the variable cannot be read, the error prevents every start.
+    /// Reads the sandbox from [`VARIABLE`]. An invalid value is an error, so that nothing runs
+    /// unprotected by accident.
     fn from_env() -> Result<Option<Sandbox>, String> {
         let Some(text) = env::var_os(VARIABLE) else {
             return Ok(None);
@@ -117,7 +122,8 @@ impl Sandbox {
             .map_err(|error| format!("{VARIABLE} cannot be read: {error}"))
     }
 
-    /// Bubblewrap with the system's programs, no network, no other process, and an empty environment.
+    /// Returns a bubblewrap command that exposes the [`SYSTEM`] paths, but no network, other
+    /// processes or environment variables.
     fn command(&self) -> Command {
         let mut command = Command::new(&self.bubblewrap);
         command.args(["--unshare-all", "--die-with-parent", "--new-session"]);
@@ -145,7 +151,7 @@ impl Sandbox {
     }
 }
 
-/// The folder of the toolchain that the workbook at `root` is compiled with.
+/// Returns the directory of the toolchain that compiles the workbook at `root`.
 pub fn sysroot(root: &Path) -> Result<PathBuf, Error> {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let output = Command::new(rustc)
@@ -163,12 +169,12 @@ pub fn sysroot(root: &Path) -> Result<PathBuf, Error> {
     }
 }
 
-/// Mounts a file or folder at the same path in the sandbox.
+/// Mounts a file or directory at the same path inside the sandbox.
 fn mount(command: &mut Command, option: &str, path: &Path) {
     command.arg(option).args([path, path]);
 }
 
-/// Passes on the variables whose names have one of these prefixes.
+/// Passes on the variables whose names start with one of the `prefixes`, except for [`VARIABLE`].
 fn forward_env(
     command: &mut Command,
     vars: impl Iterator<Item = (OsString, OsString)>,
@@ -182,8 +188,8 @@ fn forward_env(
     }
 }
 
-/// The test program as it runs in the sandbox, if there is one. It sees the system's programs, itself, and its own folder, which
-/// is all that it may write to.
+/// Wraps a test program in the sandbox, if there is one. The program sees the system paths, itself
+/// and its own directory, which is the only place that it can write to.
 pub fn wrap_test(program: Command) -> Result<Command, String> {
     let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(program);
@@ -197,7 +203,7 @@ pub fn wrap_test(program: Command) -> Result<Command, String> {
         mount(&mut command, "--bind", test_dir);
     }
 
-    // The simulator begins with the failures that the authors have recorded.
+    // The simulator starts with the failures that we recorded for the lab.
     if let Some(package) = env::var_os("LAB_FOLDER") {
         command.arg("--dir").arg(package);
     }
@@ -221,8 +227,8 @@ pub fn wrap_test(program: Command) -> Result<Command, String> {
     Ok(command)
 }
 
-/// The compiler as it runs in the sandbox, if there is one. It sees the toolchain and the workbook, without the reference, and
-/// writes to the build folder.
+/// Wraps the compiler in the sandbox, if there is one. The compiler can read the toolchain and the
+/// workbook, except for the reference solution, and can write to the build directory.
 pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(compiler);
@@ -236,6 +242,7 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     mount(&mut command, "--ro-bind", &sandbox.workbook);
     mount(&mut command, "--bind", &sandbox.target);
 
+    // Hide the reference solution whenever a student's code is being compiled.
     let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
     let crate_name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
     // A student's own tests are compiled in a copy of the reference's package.
@@ -251,7 +258,7 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
 
     let is_library = compiler.get_args().all(|arg| arg != "--test");
     if package.ends_with("-lab") && is_library {
-        // What the compiler has kept of the reference.
+        // The incremental cache can contain parts of the reference.
         let caches = compiler
             .get_args()
             .filter_map(|arg| arg.to_str()?.strip_prefix("incremental="));
@@ -260,7 +267,8 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
         }
     }
 
-    // Only the two test programs that contain the hidden tests may read them. The student's code could `include_str!` them.
+    // Only the two test programs that contain the hidden tests may read them. The student's code
+    // could `include_str!` them.
     let graded = sandbox.workbook.join("tests/graded");
     let read_error = |error| {
         format!(
@@ -284,7 +292,8 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     Ok(command)
 }
 
-/// How the program in the sandbox ended. Bubblewrap tells a signal as a shell does, by 128 and its number.
+/// Works out how the program inside the sandbox ended. Like a shell, bubblewrap reports signal N as
+/// exit code 128 + N.
 pub fn translate_end(end: End) -> End {
     match end {
         End::Exited(code @ 129..=192) if env::var_os(VARIABLE).is_some() => match code - 128 {

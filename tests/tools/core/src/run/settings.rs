@@ -1,4 +1,4 @@
-//! How much of a stage runs, and with which choices.
+//! Options for a test run. Most of them reach the simulator as `LAB_*` environment variables.
 
 use crate::run::protocol::DEFAULT_SEEDS;
 use crate::workbook::manifest::{Kind, Test};
@@ -6,44 +6,51 @@ use crate::workbook::verdict::TestResult;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// How the tests run.
+/// How to run the tests. The default runs every test with the public seeds.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
+    /// How many seeds a random test tries.
     pub seeds: Option<u64>,
+    /// Run only this seed.
     pub seed: Option<u64>,
+    /// The faults to keep in that run, in the format of `--keep`.
     pub keep: Option<String>,
+    /// A file with a schedule to replay.
     pub schedule: Option<PathBuf>,
+    /// The instructor's key, from which secret seeds are derived.
     pub seed_key: Option<String>,
-    /// With a seed key, do not repeat a passed test with the public seeds.
+    /// With a seed key, don't repeat a passing test with the public seeds.
     pub skips_public_seeds: bool,
+    /// The file to write the run's trace to.
     pub trace: Option<PathBuf>,
-    /// The folder that keeps the trace of each failure.
+    /// The directory in which to keep the trace of each failure.
     pub failures: Option<PathBuf>,
-    /// The bug that was put in, for the trace's title.
+    /// The bug that was applied to the code, for the trace's title.
     pub bug: Option<String>,
-    /// Run on after a failure and count the seeds that hit.
+    /// Keep going after a failure, and count the seeds that fail.
     pub count: bool,
-    /// Record every event of the trace, with the nodes' fields and the lines of their code.
+    /// Record every event in the trace, along with the nodes' fields and source lines.
     pub detailed: bool,
-    /// Of the test's scripts and swarms, the one whose run is wanted, from 1.
+    /// Which of the test's scripts and swarms to record, starting at 1.
     pub part: Option<usize>,
-    /// The number of the events after which a reader takes over, and then the reader's choices.
+    /// The number of events after which the user takes over, followed by the user's choices.
     pub takeover: Vec<usize>,
-    /// Spend time on finding the learner's code at fault: take the backtrace of a panic, and repeat a test that has hit a limit, to
-    /// name the handler that has not returned.
+    /// Spend extra time to locate the faulty code: capture a panic's backtrace, and rerun a test
+    /// that hit a limit to find the handler that never returned.
     pub locates_fault: bool,
-    /// Begin no test of a stage after one that did not pass.
+    /// Don't start any more of a stage's tests once one hasn't passed.
     pub until_one_fails: bool,
     /// Run a test even if it has `#[ignore]`.
     pub includes_ignored: bool,
-    /// Receives a judge's first failure in a stage at once, if other tests of the stage still run.
+    /// Called right away with a judge's first failure, if other tests in the stage haven't
+    /// finished.
     pub first_failure: Option<fn(&TestResult)>,
     pub filter: Filter,
 }
 
 impl Settings {
-    /// Whether only a part of the runs is made: one seed, one schedule or a few seeds. A pass then does not count for the whole
-    /// test.
+    /// Returns true if we only run one seed, one schedule, or fewer seeds than usual. Passing those
+    /// doesn't count as passing the test.
     pub fn is_partial(&self) -> bool {
         self.seed.is_some()
             || self.schedule.is_some()
@@ -58,9 +65,10 @@ pub enum Filter {
     All,
     Named(String),
     Among(BTreeSet<String>),
-    /// The fault-free run that every bug must leave green.
+    /// The tests without faults, which have to pass even with a bug applied.
     FaultFree,
-    /// The simulated tests whose failure counts as a kill: scripts, explorations and a judge's runs. A swarm may only be lucky.
+    /// The simulated tests that count as catching a bug: scripts, explorations and a judge's runs.
+    /// A swarm might only catch it by luck.
     CountsAsKill,
     Unit,
     Swarm,
@@ -73,7 +81,7 @@ impl Filter {
             Filter::Named(name) => test.name == *name,
             Filter::Among(names) => names.contains(&test.name),
             Filter::FaultFree => test.fault_free,
-            // A mistake must cost points.
+            // A bug only counts as caught if it costs points.
             Filter::CountsAsKill | Filter::Unit if test.has_zero_points() => false,
             Filter::CountsAsKill => {
                 matches!(test.kind, Kind::Scripted | Kind::Explored | Kind::Judged)

@@ -1,15 +1,19 @@
-//! The system's temporary folder, which the compiler, the tests and the runner need. If it is unusable, no test is judged.
+//! Temporary files and directories.
+//!
+//! Their names start with `lab-PID-`, so that a guard can remove them if the runner is killed. The
+//! compiler, the tests and the runner all need the system's temporary directory. If it's unusable,
+//! we report that as an error instead of failing a test.
 
 use lab::error::Error;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The free bytes that a build and a test need there.
+/// How many bytes have to be free for a build, and for a test.
 pub const FOR_A_BUILD: usize = 1 << 20;
 pub const MIN_FREE_BYTES_FOR_TEST: usize = 1 << 16;
 
-/// The folder, or an error if its path is relative or missing.
+/// Returns the system's temporary directory, or an error if it's relative or doesn't exist.
 pub fn dir() -> Result<PathBuf, Error> {
     let dir = std::env::temp_dir();
     if dir.is_absolute() && dir.is_dir() {
@@ -27,16 +31,16 @@ pub fn dir() -> Result<PathBuf, Error> {
     )))
 }
 
-/// Returns an error unless `bytes` bytes can be written there.
+/// Checks that we can write a file of this size to the temporary directory.
 pub fn has_room(bytes: usize) -> Result<(), Error> {
     let probe = crate::run::process::unique_path(&dir()?);
     let written = fs::write(&probe, vec![1; bytes]);
-    // A failed write leaves a part of the file.
+    // Even a failed write can leave a partial file.
     let _ = fs::remove_file(&probe);
     written.map_err(|error| write_error(&probe, error))
 }
 
-/// The error for a file or folder in it that could not be written.
+/// Explains a failure to write `path`, which is in the temporary directory.
 pub fn write_error(path: &Path, error: io::Error) -> Error {
     let dir = std::env::temp_dir();
     let dir = dir.display();

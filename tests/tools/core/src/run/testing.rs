@@ -1,4 +1,7 @@
-//! Builds a stage and runs its tests, each in a process of its own.
+//! Builds a lab's stages and runs their tests, each in its own process.
+//!
+//! Choose whose code to test with [`package`], and pass the result to [`run_stages`]. To run the
+//! same build more than once, call [`build`] and [`run_built`] separately.
 
 mod endless;
 mod graded;
@@ -23,7 +26,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Builds once, and runs the stages in order. `on_result` receives each result when its stage ends.
+/// Builds the stages and runs them in order, calling `on_result` as each one finishes.
 pub fn run_stages(
     package: &Package,
     lab: &Lab,
@@ -41,7 +44,6 @@ pub fn run_stages(
     Ok((results, built))
 }
 
-/// The target that holds all stages, where they are one program.
 const ALL_STAGES_TARGET: &str = "stages";
 
 /// Builds the test programs of the stages.
@@ -51,7 +53,7 @@ pub fn build(package: &Package, stages: &[&Stage], cancel: &AtomicBool) -> Resul
         return cargo::build_tests(package, &targets, cancel);
     }
 
-    // All stages at once, and in a check many copies of a lab with them.
+    // This one program has every stage, and in `cargo lab check` many copies of the lab too.
     let package = Package {
         compiler: package.compiler.times(10),
         ..package.clone()
@@ -59,7 +61,7 @@ pub fn build(package: &Package, stages: &[&Stage], cancel: &AtomicBool) -> Resul
     build_together(&package, ALL_STAGES_TARGET, stages, cancel)
 }
 
-/// Builds the test target that holds all stages.
+/// Builds `target`, which contains all the stages, and lists it as the program of each stage.
 pub fn build_together(
     package: &Package,
     target: &str,
@@ -74,7 +76,7 @@ pub fn build_together(
     Ok(built)
 }
 
-/// Runs what is built.
+/// Runs stages that are already built, calling `on_result` as each one finishes.
 pub fn run_built(
     package: &Package,
     lab: &Lab,
@@ -99,7 +101,8 @@ pub fn run_built(
     Ok(results)
 }
 
-/// Builds the learner's own tests and runs the one of this name; `None` if there is none.
+/// Builds the learner's own tests and runs the one called `name`. Returns `None` if there's no such
+/// test.
 pub fn run_own(
     package: &Package,
     lab: &Lab,
@@ -138,7 +141,7 @@ pub fn run_own(
         .map(Some)
 }
 
-/// Runs the library's unit tests, which are built as `program`, apart from those with `#[ignore]`.
+/// Runs the unit tests in `program`, the library's test executable, except those with `#[ignore]`.
 pub fn run_unit_tests(
     package: &Package,
     lab: &Lab,
@@ -157,7 +160,7 @@ pub fn run_unit_tests(
     for name in names(program, &package.folder, cancel)?.difference(&ignored) {
         let test = (&Test::own(name), Points::default());
         let mut result = runner.run_one(program, "", test, Evidence::own_verdict)?;
-        // `replay` does not look into the library.
+        // `cargo lab replay` can't find a library's unit tests.
         result.replay = None;
         results.push(result);
     }
@@ -172,6 +175,8 @@ struct StageRunner<'a> {
 }
 
 impl StageRunner<'_> {
+    /// Runs `test` once, and awards `max` points if `judge` says that it passed. `module` is the
+    /// prefix of its path in `program`, which is either empty or ends in `::`.
     fn run_one(
         &self,
         program: &Path,
@@ -226,7 +231,7 @@ impl StageRunner<'_> {
         Ok(result)
     }
 
-    /// In a hunt, a result names the hunt in the place of its lab, and points to no test's source.
+    /// In a hunt, makes the replay command name the hunt, and hides a location in a test's source.
     fn adapt_to_hunt(&self, result: &mut TestResult) {
         let Some(original) = &self.lab.original else {
             return;
@@ -302,7 +307,8 @@ fn copy_record(record: Record, result: &mut TestResult) {
     result.location = record.location;
     result.replay = record.replay.as_deref().map(quote_keep_option);
 
-    // A failure has the invariant's full name (`D-I2 Fencing`), and it may not be the invariant that the test is about.
+    // A failure has the invariant's full name (`D-I2 Fencing`), and it may not be the invariant
+    // that the test is about.
     if result.verdict != Verdict::Passed && !record.invariant.is_empty() {
         result.invariant = record.invariant;
     }
@@ -315,7 +321,7 @@ fn blank_result(test: &Test, max: Points, verdict: Verdict, message: String) -> 
     }
 }
 
-/// The tests that a program has, by its own list.
+/// Asks a test program for the names of its tests.
 pub fn names(program: &Path, dir: &Path, cancel: &AtomicBool) -> Result<BTreeSet<String>, Error> {
     list_tests(program, &[], dir, cancel)
 }
@@ -348,7 +354,8 @@ fn list_tests(
         .collect())
 }
 
-/// Faults are written `drop:1>2#3`, and a shell would take the `>` for a file.
+/// Quotes the value of `--keep` in a replay command. Faults look like `drop:1>2#3`, and a shell
+/// would treat the `>` as a redirection.
 fn quote_keep_option(replay: &str) -> String {
     match replay.split_once(" --keep ") {
         Some((before, keep)) if !keep.contains(['"', '\'', ' ']) => {

@@ -1,11 +1,14 @@
-//! The files in which tests leave their traces.
+//! Manages the files that tests write their traces to.
+//!
+//! A running test writes the trace of its failure to `TEST.part.json`. Once it has finished, we
+//! rename that to `TEST.json`.
 
 use crate::workbook::Workbook;
 use lab::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Removes the trace of an earlier run, so that it cannot be mistaken for that of the next run.
+/// Removes the trace of an earlier run, so that it can't be mistaken for the next run's.
 pub fn forget(trace: &Path) -> Result<(), Error> {
     match fs::remove_file(trace) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
@@ -15,23 +18,22 @@ pub fn forget(trace: &Path) -> Result<(), Error> {
     }
 }
 
-/// Where the trace of each failed test of a lab is kept.
+/// Creates and returns the directory for the traces of a lab's failed tests.
 pub fn folder_of_failures(workbook: &Workbook, lab: &str) -> Result<PathBuf, Error> {
     let dir = workbook.own_folder().join("traces/failures").join(lab);
     fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
     Ok(dir)
 }
 
-/// Where a test that is running writes the trace of its failure.
 pub fn partial_failure_path(dir: &Path, test: &str) -> PathBuf {
     dir.join(format!("{test}.part.json"))
 }
 
-/// Makes the trace that a failed test has just written its last failure. A unit test writes no trace.
+/// Keeps the trace that `test` just wrote as its latest failure.
 pub fn keep_failure(dir: &Path, test: &str) {
     let kept = dir.join(format!("{test}.json"));
     if lab::portable::rename(&partial_failure_path(dir, test), &kept).is_err() {
-        // A trace of another failure would tell the wrong story.
+        // Unit tests, for example, don't write a trace. An older one would be misleading.
         let _ = fs::remove_file(&kept);
     }
 }

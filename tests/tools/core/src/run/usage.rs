@@ -4,24 +4,24 @@
 use std::fs;
 use std::time::Duration;
 
-/// The CPU time so far, or `None` if we can't find the process.
+/// Returns the CPU time used so far, or `None` if we can't find the process.
 pub fn cpu_time(root: u32) -> Option<Duration> {
     let ticks: u64 = process_tree(root)?
         .iter()
         .map(|process| process.ticks)
         .sum();
-    // Linux has shown hundredths of a second here since 2.6.
+    // Since Linux 2.6, a tick in `/proc` is a hundredth of a second.
     Some(Duration::from_millis(ticks * 10))
 }
 
-/// The memory that the processes have written to, whether it's in RAM or swapped out. Address space
-/// that's only reserved doesn't count, and neither do mapped files.
+/// Returns how much memory the processes have written to, whether it's in RAM or swapped out.
+/// Address space that's only reserved doesn't count, and neither do mapped files.
 pub fn memory_bytes(root: u32) -> Option<u64> {
     let processes = process_tree(root)?;
     Some(processes.iter().map(Process::memory_kib).sum::<u64>() << 10)
 }
 
-/// The process `root` and all its descendants.
+/// Returns the process `root` and all its descendants.
 fn process_tree(root: u32) -> Option<Vec<Process>> {
     let all: Vec<Process> = fs::read_dir("/proc")
         .ok()?
@@ -42,6 +42,7 @@ fn process_tree(root: u32) -> Option<Vec<Process>> {
 struct Process {
     id: u32,
     parent: u32,
+    /// CPU time in user mode plus kernel mode (`utime` and `stime` in `/proc/PID/stat`).
     ticks: u64,
 }
 

@@ -1,7 +1,9 @@
-//! Puts our code into the open tasks of a learner's lab, and takes it back. No line of the learner's is lost on either way.
+//! Fills in a learner's unstarted tasks with our code, and takes that code out again. Neither
+//! direction loses a line that the learner wrote.
 //!
-//! A lent body begins with a mark such as `// Lent for the short course: task 1.1 (3fa9c1)`. The hash is that of our code, so it
-//! tells whether the learner has changed the body. Our comments are left out, so every other comment in the body is the learner's.
+//! A lent body starts with a mark such as `// Lent for the short course: task 1.1 (3fa9c1)`. The
+//! hash covers our code, so it tells us whether the learner has edited the body since. We strip our
+//! own comments, which means that any other comment in the body is the learner's.
 
 use crate::hunt::sources::without_remarks;
 use lab::portable::slashed;
@@ -17,25 +19,25 @@ const HASH_DIGITS: usize = 6;
 /// The tokens that rustfmt adds or removes. An editor may run it on each save, with any settings.
 const LAYOUT_TOKENS: [&str; 4] = ["{", "}", ",", ";"];
 
-/// The tokens that the hash in a mark from release 0.6 or earlier leaves out.
+/// The tokens that release 0.6 and earlier ignored when they hashed a body.
 const LEGACY_LAYOUT_TOKENS: [&str; 3] = ["{", "}", ","];
 
-/// What a lab is lent from.
+/// Our two versions of a lab.
 pub struct Originals<'s> {
     pub skeleton: &'s Sources,
-    /// With its markers.
+    /// The reference solution, with its markers still in it.
     pub reference: &'s Sources,
 }
 
 struct Mark<'t> {
-    /// Where it begins in its text.
+    /// The byte offset at which the comment starts.
     offset: usize,
     task: &'t str,
     hash: &'t str,
 }
 
 impl Mark<'_> {
-    /// Whether `body` has the code that this mark was written for.
+    /// Returns true if `body` has the code that this mark was written for.
     fn matches(&self, body: &str) -> bool {
         self.hash == hash(body) || self.hash == hash_without(body, &LEGACY_LAYOUT_TOKENS)
     }
@@ -50,7 +52,7 @@ fn marks(text: &str) -> impl Iterator<Item = Mark<'_>> {
     })
 }
 
-/// The lent tasks in these files.
+/// Returns the labels of the lent tasks, such as `1.1`.
 pub fn tasks(sources: &Sources) -> BTreeSet<String> {
     sources
         .values()
@@ -59,7 +61,7 @@ pub fn tasks(sources: &Sources) -> BTreeSet<String> {
         .collect()
 }
 
-/// The tasks whose body is nothing but the skeleton's `todo!`.
+/// Returns the tasks whose body is still only the skeleton's `todo!`.
 pub fn untouched(sources: &Sources) -> Vec<String> {
     const TODO: &str = "todo!(\"task ";
     let mut tasks = Vec::new();
@@ -74,9 +76,11 @@ pub fn untouched(sources: &Sources) -> Vec<String> {
     tasks
 }
 
-/// The changed files, with today's code in each untouched task that is not among `own`. A lent body that the learner has changed stays.
+/// Fills in every untouched task that isn't in `own`, and returns the files that changed. Code that
+/// we lent earlier is brought up to date, unless the learner has edited it.
 ///
-/// A task among `own` can have our code from a release with other steps. It becomes the learner's.
+/// A task in `own` may have been lent by a release that had different steps. If so, it's handed
+/// over to the learner.
 pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sources {
     let mut changed = Sources::new();
     for (path, text) in sources {
@@ -88,7 +92,7 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
 
         let reference = markers::strip(reference);
         let mut updated = text.clone();
-        // From the end, so that the places of the earlier tasks stay valid.
+        // Work backward, so that the offsets of the earlier tasks stay valid.
         for task in skeleton::tasks(text).unwrap_or_default().iter().rev() {
             let range = task.body.0..task.body.1;
             let body = &text[range.clone()];
@@ -124,8 +128,8 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
     changed
 }
 
-/// A lent `body` in `file` as the learner's own: open again, or without its mark if they've edited
-/// our code.
+/// Turns a lent `body` into the learner's own task. It goes back to the starter code, unless
+/// they've edited it, in which case it only loses its mark.
 fn hand_over(body: &str, mark: &Mark<'_>, originals: &Originals<'_>, file: &str) -> String {
     if mark.matches(body) {
         let starter = starter_body(originals.skeleton, mark.task, body);
@@ -137,7 +141,7 @@ fn hand_over(body: &str, mark: &Mark<'_>, originals: &Originals<'_>, file: &str)
     format!("{}{}", before.trim_end(), &rest[line_end..])
 }
 
-/// What [`take_back`] has made of a lab.
+/// The result of [`take_back`].
 #[derive(Default)]
 pub struct TakenBack {
     /// The changed files.
@@ -146,7 +150,7 @@ pub struct TakenBack {
     pub edited: BTreeSet<String>,
 }
 
-/// Gives each lent task its `todo!` again. The learner's lines in its body stay there, as comments.
+/// Restores the `todo!` in each lent task. Any lines that the learner added stay, as comments.
 pub fn take_back(sources: &Sources, originals: &Originals<'_>) -> Result<TakenBack, String> {
     let mut taken = TakenBack::default();
     for (path, text) in sources.iter().filter(|(_, text)| text.contains(MARK)) {
@@ -172,8 +176,8 @@ pub fn take_back(sources: &Sources, originals: &Originals<'_>) -> Result<TakenBa
     Ok(taken)
 }
 
-/// The body in `other` of the function that is `task` in `text`. Our body needs our names of the parameters, so the signatures must
-/// be equal.
+/// Finds the function in `other` that corresponds to `task` in `text`, and returns its body. The
+/// signatures have to match, because our body uses our parameter names.
 fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str> {
     fn signature<'t>(text: &'t str, task: &Task) -> Vec<&'t str> {
         let before = &text[..task.body.0];
@@ -189,7 +193,7 @@ fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str>
     Some(&other[matching.body.0..matching.body.1])
 }
 
-/// The bodies of a task's functions.
+/// Returns the body of each function that belongs to `task`.
 fn bodies<'s>(sources: &'s Sources, task: &str) -> Vec<&'s str> {
     let mut bodies = Vec::new();
     for text in sources.values() {
@@ -204,14 +208,15 @@ fn bodies<'s>(sources: &'s Sources, task: &str) -> Vec<&'s str> {
     bodies
 }
 
-/// A reference's body without its comments, which would explain the learner's own tasks.
+/// Strips a reference body of its comments and debug assertions, which would explain the learner's
+/// own tasks.
 fn lent_code(body: &str) -> String {
     const FUNCTION: &str = "fn lent() ";
     let code = without_remarks(&format!("{FUNCTION}{}", body.replace("\r\n", "\n")));
     code[FUNCTION.len()..].to_string()
 }
 
-/// The hash of the code in `body`, without the [`LAYOUT_TOKENS`].
+/// Hashes the code in `body`, ignoring comments and formatting.
 fn hash(body: &str) -> String {
     hash_without(body, &LAYOUT_TOKENS)
 }
@@ -222,7 +227,8 @@ fn hash_without(body: &str, ignored: &[&str]) -> String {
     sha256::hex(words.join(" ").as_bytes())[..HASH_DIGITS].to_string()
 }
 
-/// The innermost block around this place, with its braces.
+/// Returns the innermost block around `offset`, including its braces. Returns `None` if the braces
+/// in `text` are unbalanced.
 fn block_around(text: &str, offset: usize) -> Option<Range<usize>> {
     let mut open = Vec::new();
     let mut found = None;
@@ -237,7 +243,8 @@ fn block_around(text: &str, offset: usize) -> Option<Range<usize>> {
     found.filter(|_| open.is_empty())
 }
 
-/// The task's body in the skeleton, for the place of `body`.
+/// Returns the starter code that should replace `body`. That's the skeleton's body if it has more
+/// than a `todo!`, or else a `todo!` with matching indentation.
 fn starter_body(skeleton: &Sources, task: &str, body: &str) -> String {
     let indent = indent_of(body);
     let bare = format!("{{\n{indent}    todo!(\"task {task}\")\n{indent}}}");
@@ -247,13 +254,13 @@ fn starter_body(skeleton: &Sources, task: &str, body: &str) -> String {
         .map_or(bare, str::to_string)
 }
 
-/// The white space before a block's closing brace.
+/// Returns the indentation of a block's closing brace.
 fn indent_of(block: &str) -> &str {
     let last_line = block.lines().last().unwrap_or_default();
     &last_line[..last_line.len() - last_line.trim_start().len()]
 }
 
-/// The comments in `body` that are neither a mark nor the skeleton's.
+/// Returns the comments in `body`, except for the mark and those that `starter` has too.
 fn learner_comments(body: &str, starter: &str) -> Vec<String> {
     let comments_in = |text: &str| {
         comments(text)
@@ -266,7 +273,7 @@ fn learner_comments(body: &str, starter: &str) -> Vec<String> {
     own
 }
 
-/// The lines of `body` that our code for the task does not have, as comments.
+/// Returns the lines of `body` that aren't in our code for `task`, commented out.
 fn learner_lines(body: &str, reference: &Sources, task: &str) -> Vec<String> {
     let ours: String = bodies(reference, task).into_iter().map(lent_code).collect();
     let ours: BTreeSet<&str> = ours.lines().map(str::trim).collect();
@@ -278,7 +285,7 @@ fn learner_lines(body: &str, reference: &Sources, task: &str) -> Vec<String> {
         .collect()
 }
 
-/// `block` with these lines after its opening brace, and with the line ends of `file`.
+/// Inserts `lines` after the opening brace of `block`, and matches the line endings of `file`.
 fn with_first_lines(block: &str, lines: &[String], file: &str) -> String {
     let indent = indent_of(block);
     let mut text = String::from("{");

@@ -1,4 +1,4 @@
-//! `.lab/backup/`: what a learner wrote is copied here before a command replaces it.
+//! Backs up a learner's code to `.lab/backup/<lab>/<timestamp>` before a command overwrites it.
 
 use crate::source::learner_sources::{self, Files};
 use crate::workbook::Workbook;
@@ -9,7 +9,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Backs up the lab's `src`, prints where the backup is, and writes `files`. With `remove_others`, all other files in `src` are removed.
+/// Backs up the lab's `src`, and then writes `files` to it. With `remove_others`, every other file
+/// in `src` is deleted.
 pub fn replace(
     workbook: &Workbook,
     lab: &str,
@@ -17,12 +18,12 @@ pub fn replace(
     remove_others: bool,
 ) -> Result<(), Error> {
     let package = workbook.lab_folder(lab);
-    // Said first: should the disk be full, the copy is what there is.
+    // Print the backup's location first. If the disk fills up, the backup is all that's left.
     keep_and_tell(workbook, lab, &package)?;
     learner_sources::put(&package, files, remove_others)
 }
 
-/// Backs up the package's `src` under this name, and prints where the backup is.
+/// Backs up the package's `src` under `name`, and prints where the backup is.
 pub fn keep_and_tell(workbook: &Workbook, name: &str, package: &Path) -> Result<(), Error> {
     if let Some(backup) = create_backup(workbook, name, package)? {
         let shown = workbook.shown(&backup);
@@ -31,18 +32,19 @@ pub fn keep_and_tell(workbook: &Workbook, name: &str, package: &Path) -> Result<
     Ok(())
 }
 
-/// Copies the lab's sources; `None` if there are none.
+/// Returns the new backup's directory, or `None` if there was nothing to copy.
 fn create_backup(workbook: &Workbook, lab: &str, package: &Path) -> Result<Option<PathBuf>, Error> {
     let backup = new_folder(&workbook.own_folder().join("backup").join(lab))?;
     let copied = learner_sources::copy(package, &backup);
     if !matches!(copied, Ok(true)) {
-        // Nothing, or half of it: the work itself is still where it was.
+        // Remove the empty or partial backup. The original is still intact.
         let _ = fs::remove_dir_all(&backup);
     }
     Ok(copied?.then_some(backup))
 }
 
-/// Creates a folder that is named after the time in UTC. A second folder in the same second gets a number.
+/// Creates a directory in `backups` that's named after the current time in UTC. If that name is
+/// taken, it gets a suffix such as `-2`.
 pub fn new_folder(backups: &Path) -> Result<PathBuf, Error> {
     fs::create_dir_all(backups).map_err(Error::file("create", backups))?;
     let seconds = SystemTime::now()
@@ -64,12 +66,13 @@ pub fn new_folder(backups: &Path) -> Result<PathBuf, Error> {
     }
 }
 
-/// `2026-03-01T08-05-09`: a date that every file system takes.
+/// Formats a Unix time as `2026-03-01T08-05-09`, which is a valid file name on every system.
 fn timestamp(seconds: u64) -> String {
     let days = seconds / 86_400;
     let second_of_day = seconds % 86_400;
 
-    // Days since the first of March of the year 0, in cycles of 400 years (Howard Hinnant's `civil_from_days`).
+    // This is Howard Hinnant's `civil_from_days`. It counts from March 1 of the year 0, in eras of
+    // 400 years.
     let days = days + 719_468;
     let era = days / 146_097;
     let day_of_era = days % 146_097;

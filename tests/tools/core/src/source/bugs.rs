@@ -1,4 +1,8 @@
-//! Bug pages: front matter, the story, and a diff against the reference that is what is run.
+//! Parses the pages that describe a lab's bugs and its alternative solutions.
+//!
+//! A bug's page is a Markdown file in `tests/graded/<lab>/bugs`. It has front matter (`key: value`
+//! lines between two `---` lines), a story, and exactly one `diff` block against the reference
+//! solution. The diff that a reader sees is the one that we run.
 
 use crate::source::patch::Patch;
 use crate::workbook::Workbook;
@@ -9,33 +13,34 @@ use std::cmp::Ordering;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The largest diff of a bug, in changed lines. A larger change is too obvious to teach anything.
+/// A bug with a larger diff would be too obvious to teach anything.
 const MAX_CHANGED_LINES: usize = 15;
 
 pub struct Bug {
+    /// The code that commands use, such as `D2`.
     pub id: String,
-    /// What prose and pictures call it, such as "the late vote".
+    /// What the book calls it, such as "the late vote".
     pub name: Option<String>,
     pub stage: u32,
     pub invariant: String,
     pub title: String,
     /// The Markdown between the front matter and the diff.
     pub story: String,
-    /// Whether the learner's own tests are asked for it.
+    /// Whether the learner's own tests are supposed to catch it.
     pub mine: bool,
-    /// The test whose schedule the page tells, where several tests catch the bug.
+    /// The test whose run the page describes, if several tests catch the bug.
     pub test: Option<String>,
     pub file: PathBuf,
     pub patch: Patch,
 }
 
-/// Another right solution: every stage must stay green with it.
+/// A different correct solution, which the tests have to accept.
 pub struct Variant {
     pub id: String,
-    /// Its page, or its folder.
+    /// Its page or its directory.
     pub file: PathBuf,
     pub change: Change,
-    /// The last stage that it solves, if it does not solve all.
+    /// The last stage that it solves, or `None` if it solves them all.
     pub last_stage: Option<u32>,
 }
 
@@ -43,12 +48,13 @@ pub struct Variant {
 pub enum Change {
     /// The diff in `variants/NAME.md`.
     Diff(Patch),
-    /// The files in `variants/NAME/`. Each replaces the file with the same path under `src`, or is added there.
+    /// The files in `variants/NAME/`. Each replaces the file with the same path under `src`, or is
+    /// added there.
     Files(Sources),
 }
 
 impl Variant {
-    /// The variant's files, or why its diff does not apply.
+    /// Returns the variant's complete sources, or the reason why its diff doesn't apply.
     pub fn sources(&self, reference: &Sources) -> Result<Sources, String> {
         let mut sources = reference.clone();
         match &self.change {
@@ -62,12 +68,14 @@ impl Variant {
 struct Page<'t> {
     file: &'t Path,
     text: &'t str,
+    /// The line number, key and value of each entry.
     front_matter: Vec<(usize, &'t str, &'t str)>,
     diff: String,
+    /// The line number of the diff's opening fence.
     diff_line: usize,
 }
 
-/// All bugs of a lab, D2 before D10.
+/// Reads all of a lab's bugs in natural order. `graded` is the directory of its graded tests.
 pub fn read_bugs(graded: &Path, lab: &Lab) -> Result<Vec<Bug>, Error> {
     let mut bugs = Vec::new();
     for file in pages(&graded.join("bugs"))? {
@@ -123,7 +131,8 @@ fn read_variant_dir(dir: PathBuf, lab: &Lab) -> Result<Variant, Error> {
     let readme = files.remove(Path::new("src/README.md")).unwrap_or_default();
     let last_stage = Page::parse_front_matter(&dir.join("README.md"), &readme)?.last_stage(lab)?;
 
-    // Files that replace nothing are not compiled, so the reference would pass in the variant's name.
+    // If the files didn't replace anything, they wouldn't be compiled, and we'd be testing the
+    // reference under the variant's name.
     let replaces =
         |path: &PathBuf| path == Path::new("src/lib.rs") || !lab.stages_of(path).is_empty();
     if !files.keys().any(replaces) {
@@ -143,6 +152,7 @@ fn read_variant_dir(dir: PathBuf, lab: &Lab) -> Result<Variant, Error> {
     })
 }
 
+/// Lists the Markdown files in `dir`, except for its README.
 pub(crate) fn pages(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut files = entries(dir)?;
     files.retain(|path| {
@@ -153,7 +163,7 @@ pub(crate) fn pages(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     Ok(files)
 }
 
-/// What is in a folder, sorted. A folder that is missing is empty.
+/// Lists a directory in sorted order. A missing directory counts as empty.
 fn entries(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut paths = Vec::new();
     if dir.try_exists().map_err(Error::file("read", dir))? {
@@ -257,7 +267,7 @@ impl<'t> Page<'t> {
         lines.join("\n").trim().to_string()
     }
 
-    /// The line of `key`, and the stage that it names.
+    /// Parses the value of `key` as a stage. Returns its line number and the stage's number.
     fn stage(&self, key: &str, lab: &Lab) -> Result<(usize, u32), Error> {
         let (line, stage) = self.required(key)?;
         match stage.parse() {
@@ -285,6 +295,7 @@ impl<'t> Page<'t> {
             .map(|(_, _, value)| *value)
     }
 
+    /// Returns the line number and value of `key`, which must be present and not empty.
     fn required(&self, key: &str) -> Result<(usize, &'t str), Error> {
         self.front_matter
             .iter()
@@ -302,7 +313,7 @@ impl<'t> Page<'t> {
     }
 }
 
-/// D2 before D10, G8a before G8b.
+/// Orders IDs by their number first, so that D2 comes before D10, and G8a before G8b.
 fn natural_order(a: &str, b: &str) -> Ordering {
     let key = |id: &str| {
         let digits: String = id

@@ -1,6 +1,6 @@
-//! The difference of two texts.
+//! Creates unified diffs. To apply one, see [`super::patch`].
 
-/// The hunks of a unified diff with three lines of context. Line ends are not compared.
+/// Returns the hunks of a unified diff, with three lines of context. Line endings are ignored.
 pub fn unified(old: &str, new: &str) -> String {
     let [old, new] = [old, new].map(|text| {
         text.lines()
@@ -9,11 +9,11 @@ pub fn unified(old: &str, new: &str) -> String {
     });
 
     let patch = diffy::create_patch(&old, &new);
-    // As git writes it: an empty line of context begins with a space.
+    // Like git, start an empty context line with a space.
     let formatter = diffy::PatchFormatter::new().suppress_blank_empty(false);
     let text = formatter.fmt_patch(&patch).to_string();
 
-    // The caller writes the two lines with the files' names.
+    // Drop the `---` and `+++` lines, which the caller writes.
     text.split_inclusive('\n').skip(2).collect()
 }
 

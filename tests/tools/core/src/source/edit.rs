@@ -1,9 +1,13 @@
-//! A change of a few lines of Rust, found in a source by its code: comments and white space do not count.
+//! Applies a few lines of a diff to Rust source by matching tokens, so that comments and formatting
+//! don't matter.
+//!
+//! For example, an edit that removes `send(a, b);` still applies after the call has been split
+//! across several lines. Find the matches with [`Edit::places`], and pass one to [`Edit::apply`].
 
 use lab::rust_text::{tokens, words};
 use std::ops::Range;
 
-/// What a line of a diff says about its code, by its first character.
+/// The kind of a line in a diff, as given by its first character.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mark {
     Kept,
@@ -12,13 +16,13 @@ pub enum Mark {
 }
 
 impl Mark {
-    /// The mark and the code of a line of a diff; `None` if the line has no mark.
+    /// Splits a line of a diff into its mark and its code, or returns `None` if it has no mark.
     pub fn split(line: &str) -> Option<(Mark, &str)> {
         let (mark, code) = match line.split_at_checked(1) {
             Some((" ", code)) => (Mark::Kept, code),
             Some(("-", code)) => (Mark::Removed, code),
             Some(("+", code)) => (Mark::Added, code),
-            // Editors remove the one space of an empty line.
+            // Editors strip the single space from an empty context line.
             None => (Mark::Kept, ""),
             Some(_) => return None,
         };
@@ -26,25 +30,26 @@ impl Mark {
     }
 }
 
-/// Neighbouring lines of a diff.
+/// A run of consecutive lines from a diff.
 #[derive(Debug, Default)]
 pub struct Edit {
-    /// The tokens of the kept and the removed lines, which must follow each other in the source.
+    /// The tokens of the kept and removed lines, which must be consecutive in the source.
     old: Vec<String>,
     changes: Vec<Change>,
-    /// The kept and the removed lines, to say which one is missing.
+    /// The text of those lines, so that we can report which one is missing.
     lines: Vec<String>,
 }
 
-/// Added lines that take the place of removed ones; either may be absent.
+/// Added lines that replace removed ones. Either side can be empty.
 #[derive(Debug, Default)]
 struct Change {
-    /// Index into the tokens of the edit.
+    /// The index in [`Edit::old`] at which the change starts.
     first: usize,
+    /// How many tokens it removes.
     removed: usize,
-    /// Lines without code between this change and the code above it, if the edit has any.
+    /// How many blank or comment lines separate it from the code above, if the edit has any.
     gap_above: Option<usize>,
-    /// Lines without code between the start of this change and the code that follows.
+    /// How many blank or comment lines come between its start and the next existing code.
     gap_below: usize,
     added: Vec<String>,
 }
@@ -54,6 +59,7 @@ impl Edit {
         let lines: Vec<(Mark, &str)> = lines.into_iter().collect();
         let mut edit = Edit::default();
         let mut start = 0;
+        // Each run is either all context, or one change.
         for run in lines.chunk_by(|a, b| (a.0 == Mark::Kept) == (b.0 == Mark::Kept)) {
             let marked = |mark: Mark| -> Vec<&str> {
                 run.iter()
@@ -92,22 +98,22 @@ impl Edit {
         edit
     }
 
-    /// Appends lines that the source must have next.
     fn push_old_lines(&mut self, lines: &[&str]) {
-        // Together, since a string can be longer than a line.
+        // Tokenize the lines together, because a string literal can span several.
         let text = lines.join("\n");
         self.old.extend(words(&text).into_iter().map(String::from));
         self.lines.extend(lines.iter().map(ToString::to_string));
     }
 
-    /// Whether the edit has no code to search for, and so would match anywhere.
+    /// Returns true if the edit has no code to search for, and so would match anywhere.
     pub fn has_no_place(&self) -> bool {
         self.old.is_empty()
     }
 
-    /// The places in `source` where all kept and removed code stands: each by the index of its first token.
+    /// Finds the edit's kept and removed code in the byte range `within`. Returns the index of the
+    /// first token of each match.
     pub fn places(&self, source: &Tokens<'_>, within: &Range<usize>) -> Vec<usize> {
-        // A string that goes on in the next line may be indented differently.
+        // A string that continues on the next line may be indented differently.
         let is_same = |(found, old): (&Range<usize>, &String)| {
             let found = &source.text[found.clone()];
             found == *old || found.split_whitespace().eq(old.split_whitespace())
@@ -129,7 +135,8 @@ impl Edit {
             .collect()
     }
 
-    /// The source with this edit at one of its [`places`](Edit::places).
+    /// Applies the edit at `position`, which must come from [`Edit::places`], and returns the new
+    /// text.
     pub fn apply(&self, source: &Tokens<'_>, position: usize) -> String {
         let mut text = String::with_capacity(source.text.len());
         let mut copied_to = 0;
@@ -152,7 +159,8 @@ impl Edit {
         text
     }
 
-    /// The first line whose code is nowhere in `source`, which is nearly always the one that was edited since.
+    /// Returns the first line whose code can't be found. When an edit stops matching, that's nearly
+    /// always the line that changed.
     pub fn missing_line(&self, source: &Tokens<'_>, within: &[Range<usize>]) -> Option<&str> {
         let is_missing = |line: &&String| {
             let alone = Edit::new([(Mark::Kept, line.as_str())]);
@@ -163,17 +171,18 @@ impl Edit {
     }
 }
 
-/// Whether a line has more than white space and a comment.
+/// Returns true unless the line is blank or a comment.
 fn has_code(line: &str) -> bool {
     let line = line.trim_start();
     !line.is_empty() && !line.starts_with("//")
 }
 
-/// A source with the places of its tokens.
+/// Source text, indexed by token and by line.
 pub struct Tokens<'s> {
     text: &'s str,
+    /// The byte range of each token.
     ranges: Vec<Range<usize>>,
-    /// Where each line begins, and the end of the text.
+    /// The offset of each line, followed by the length of the text.
     line_starts: Vec<usize>,
 }
 
@@ -190,7 +199,8 @@ impl<'s> Tokens<'s> {
         }
     }
 
-    /// The line, counted from 0, in which a token begins; behind the last token, the end of the text.
+    /// Returns the 0-based line that `token` starts on. Past the last token, that's the end of the
+    /// text.
     fn line(&self, token: usize) -> usize {
         let start = self
             .ranges
@@ -201,7 +211,7 @@ impl<'s> Tokens<'s> {
             .saturating_sub(1)
     }
 
-    /// The line after the one in which the previous token ends.
+    /// Returns the first line after the end of the token before `token`.
     fn line_after_previous(&self, token: usize) -> usize {
         let end = token
             .checked_sub(1)
@@ -209,7 +219,8 @@ impl<'s> Tokens<'s> {
         self.line_starts.partition_point(|line| *line < end)
     }
 
-    /// The text of the given number of tokens, from this token on.
+    /// Returns the bytes covered by `count` tokens from `first`. An empty range is placed right
+    /// after the previous token.
     fn byte_range(&self, first: usize, count: usize) -> Range<usize> {
         match self.ranges.get(first..first + count) {
             Some([only]) => only.clone(),
@@ -223,10 +234,12 @@ impl<'s> Tokens<'s> {
         }
     }
 
-    /// The lines whose place a change takes; `None` if other code shares them.
+    /// Returns the byte range of the whole lines that `change` replaces, or `None` if there's other
+    /// code on them.
     fn whole_lines(&self, first: usize, change: &Change) -> Option<Range<usize>> {
         let earliest = self.line_after_previous(first);
         let latest = self.line(first);
+        // Among the blank and comment lines between two tokens, start where the diff does.
         let start = match change.gap_above {
             _ if change.removed > 0 && change.gap_below == 0 => latest,
             Some(comments) => (earliest + comments).min(latest),

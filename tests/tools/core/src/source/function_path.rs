@@ -1,10 +1,11 @@
-//! Finds a function by its path in a file: `LockTable::renew`, or `first_line` outside of a type.
+//! Finds functions in a source file by path, such as `LockTable::renew` for a method or
+//! `first_line` for a free function. Modules aren't part of the path.
 
 use lab::rust_text::{functions, tokens};
 use std::ops::Range;
 
-/// Where the functions with this path stand, from `fn` to the end of the body. There can be several, such as the `from` of two
-/// conversions.
+/// Returns the byte range of each function called `path`, from `fn` to the end of its body. There
+/// can be several, for example if a type has two `From` implementations.
 pub fn named(source: &str, path: &str) -> Vec<Range<usize>> {
     all(source)
         .into_iter()
@@ -12,7 +13,7 @@ pub fn named(source: &str, path: &str) -> Vec<Range<usize>> {
         .collect()
 }
 
-/// The path and the place of each function that does not stand inside of another one.
+/// Returns the path and byte range of every function that isn't nested in another.
 pub fn all(source: &str) -> Vec<(String, Range<usize>)> {
     let mut scanner = BlockScanner::default();
     let mut paths = Vec::new();
@@ -34,15 +35,16 @@ pub fn all(source: &str) -> Vec<(String, Range<usize>)> {
     paths
 }
 
-/// The blocks that are open at `offset`, each with the type or trait to which it belongs.
+/// Tracks which blocks are open at `offset`.
 #[derive(Default)]
 struct BlockScanner {
     offset: usize,
+    /// For each block, outermost first, its type or trait if it's an `impl` or a `trait`.
     open_blocks: Vec<Option<String>>,
 }
 
 impl BlockScanner {
-    /// Reads on to `end`; between `offset` and `end` there is no function.
+    /// Scans up to `end`. There must not be a function in between.
     fn advance_to(&mut self, source: &str, end: usize) {
         let between = &source[self.offset..end];
         let mut head: Vec<&str> = Vec::new();
@@ -64,7 +66,8 @@ impl BlockScanner {
     }
 }
 
-/// `impl<T> Iterator for Walk<'_, T>` belongs to `Walk`.
+/// Returns the type or trait that a block belongs to, given the tokens before its brace. For
+/// `impl<T> Iterator for Walk<'_, T>`, that's `Walk`.
 fn owner(head: &[&str]) -> Option<String> {
     if let Some(keyword) = head.iter().position(|word| *word == "trait") {
         return head.get(keyword + 1).map(|name| (*name).to_string());
@@ -76,7 +79,7 @@ fn owner(head: &[&str]) -> Option<String> {
     for pair in head[keyword..].windows(2) {
         match pair[1] {
             "<" => depth += 1,
-            // Not the one of an arrow.
+            // The `>` in `->` doesn't close anything.
             ">" if pair[0] != "-" => depth -= 1,
             "where" if depth == 0 => break,
             word if depth == 0 && word.starts_with(|c: char| c.is_alphabetic() || c == '_') => {

@@ -1,11 +1,11 @@
-//! Cuts a reference back to one of its stages.
+//! Cuts a reference solution back to one of its stages, so that it doesn't reveal the later ones.
 
 use crate::workbook::manifest::Lab;
 use lab::markers;
 use lab::skeleton::{self, Sources};
 use std::path::Path;
 
-/// The reference with the tasks after `stage` still to do, except in files that are [`inseparable`].
+/// Returns `reference` with the tasks after `stage` unsolved, except in [`inseparable`] files.
 pub fn remove(reference: &Sources, lab: &Lab, stage: u32) -> Sources {
     reference
         .iter()
@@ -16,7 +16,8 @@ pub fn remove(reference: &Sources, lab: &Lab, stage: u32) -> Sources {
         .collect()
 }
 
-/// Returns the file's new text, or `None` to leave it as it is. That includes a file that we can't parse, which `cargo lab check` reports.
+/// Returns the file's new text, or `None` to leave it as it is. That includes a file that we can't
+/// parse, which `cargo lab check` reports.
 fn remove_from_file(path: &Path, text: &str, lab: &Lab, stage: u32) -> Option<String> {
     if !markers::any(text) {
         let is_later = |label: &String| {
@@ -28,7 +29,8 @@ fn remove_from_file(path: &Path, text: &str, lab: &Lab, stage: u32) -> Option<St
         return Some(skeleton::empty(text, &tasks, |task| is_later(&task.label)));
     }
 
-    // Markers don't say which stage an item belongs to, so the file is complete from its first stage on.
+    // Markers don't say which stage an item belongs to, so the file is complete from its first
+    // stage on.
     let first_stage = lab.stages_of(path).into_iter().min()?;
     if first_stage <= stage {
         return None;
@@ -38,7 +40,7 @@ fn remove_from_file(path: &Path, text: &str, lab: &Lab, stage: u32) -> Option<St
     Some(skeleton::derive_file(text).ok()?.unwrap_or_default())
 }
 
-/// A file that [`remove`] leaves whole although it may solve a later stage.
+/// Finds a file that [`remove`] leaves complete even though it may solve a later stage.
 pub fn inseparable<'s>(reference: &'s Sources, lab: &Lab, stage: u32) -> Option<&'s Path> {
     let is_shared = |path: &&Path| match lab.stages_of(path)[..] {
         [] => lab.stage(stage + 1).is_some(),

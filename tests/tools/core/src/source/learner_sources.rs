@@ -1,5 +1,8 @@
-//! A learner's `labs/<lab>/src` as it is on disk. Files are bytes, whatever their encoding. Links are kept as links: what
-//! they lead to is neither copied nor changed. Hidden names belong to editors and version control and are left alone.
+//! Reads, copies and overwrites a learner's `labs/<lab>/src`.
+//!
+//! Files are copied as bytes, whatever their encoding. Symlinks are copied as links, and their
+//! targets are never modified. Hidden files belong to editors and version control, so we leave them
+//! alone.
 
 use crate::workbook::durable;
 use lab::error::Error;
@@ -10,10 +13,10 @@ use std::fs::{self, FileType};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-/// Path under the package → content.
+/// File contents by path, relative to the package.
 pub type Files = BTreeMap<PathBuf, Vec<u8>>;
 
-/// The same sources as bytes.
+/// Converts text sources to bytes.
 pub fn files(sources: &Sources) -> Files {
     sources
         .iter()
@@ -21,7 +24,7 @@ pub fn files(sources: &Sources) -> Files {
         .collect()
 }
 
-/// Everything under `src`, a folder before what is in it.
+/// Lists everything under `src`, with each directory before its contents.
 fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
     let mut found = Vec::new();
     let mut unvisited = vec![PathBuf::from("src")];
@@ -46,12 +49,14 @@ fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
     Ok(found)
 }
 
-/// The files that the compiler reads, to compare and to search. Invalid UTF-8 is replaced, and unreadable files are left out.
+/// Returns the files that the compiler reads, for comparing and searching. Invalid UTF-8 is
+/// replaced, and unreadable files are skipped.
 pub fn texts(package: &Path) -> Sources {
     modules::compiled(with_unused_texts(package))
 }
 
-/// Like [`texts`], but with the files that no `mod` reaches. Use this to copy a lab, and never to search it.
+/// Like [`texts`], but with the files that no `mod` reaches. Use this to copy a lab, and never to
+/// search it.
 pub fn with_unused_texts(package: &Path) -> Sources {
     read(package)
         .unwrap_or_default()
@@ -92,7 +97,7 @@ fn read(package: &Path) -> Result<BTreeMap<PathBuf, Result<String, Error>>, Erro
     Ok(texts)
 }
 
-/// Copies `src` to the folder `to`; false if there is nothing in it.
+/// Copies the package's `src` to `to/src`. Returns false if there was nothing to copy.
 pub fn copy(package: &Path, to: &Path) -> Result<bool, Error> {
     if !package.join("src").is_dir() {
         return Ok(false);
@@ -109,7 +114,7 @@ pub fn copy(package: &Path, to: &Path) -> Result<bool, Error> {
             kind if kind.is_dir() => fs::create_dir_all(&to),
             kind if kind.is_symlink() => copy_link(&from, &to),
             kind if kind.is_file() => fs::copy(&from, &to).map(|_bytes| ()),
-            // A pipe or a socket holds nothing.
+            // Pipes and sockets have no contents.
             _ => Ok(()),
         };
         copied.map_err(Error::file("copy", &from))?;
@@ -122,7 +127,7 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
     std::os::unix::fs::symlink(fs::read_link(from)?, to)
 }
 
-/// Links need a right of their own on Windows: a file behind one is copied.
+/// Creating a symlink takes a special privilege on Windows, so we copy a linked file instead.
 #[cfg(not(unix))]
 fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
     if from.is_file() {
@@ -132,15 +137,15 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
     }
 }
 
-/// Writes `files` into `src`. With `remove_others`, all other files there are removed. An unchanged file is not written, so that cargo
-/// does not compile it again.
+/// Writes `files` to the package. With `remove_others`, every other file in `src` is deleted.
+/// Unchanged files aren't touched, so that cargo doesn't recompile them.
 pub fn put(package: &Path, files: &Files, remove_others: bool) -> Result<(), Error> {
     let src = package.join("src");
     ensure_real_dir(&src)?;
 
     if remove_others {
         let mut entries = entries(package)?;
-        // What is in a folder goes before the folder.
+        // Remove a directory's contents before the directory.
         entries.reverse();
         for (path, kind) in entries {
             if !(kind.is_file() && files.contains_key(&path)) {
@@ -158,13 +163,13 @@ pub fn put(package: &Path, files: &Files, remove_others: bool) -> Result<(), Err
         if let Some(dir) = path.parent() {
             fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         }
-        // Renamed into its place: a link's other end, and another name of the same file, stay as they are.
+        // This renames a new file into place, so it never writes through a symlink or hard link.
         durable::replace(&path, bytes)?;
     }
     Ok(())
 }
 
-/// Makes `src` a real folder. If it was a link, the linked files are copied, and the originals stay unchanged.
+/// Makes `src` a real directory. If it's a symlink, it's replaced with a copy of its target.
 fn ensure_real_dir(src: &Path) -> Result<(), Error> {
     if !src.is_symlink() {
         return fs::create_dir_all(src).map_err(Error::file("create", src));
@@ -195,7 +200,7 @@ fn remove(path: &Path, kind: FileType) -> Result<(), Error> {
         _ => fs::remove_file(path),
     };
     match removed {
-        // There is something hidden in it.
+        // The directory still has files that we keep, such as hidden ones.
         Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(()),
         removed => removed.map_err(Error::file("remove", path)),
     }
@@ -211,7 +216,7 @@ fn remove_link(path: &Path) -> io::Result<()> {
     fs::remove_dir(path).or_else(|_| fs::remove_file(path))
 }
 
-/// Whether the file stands in `src` without a link on the way to it.
+/// Returns true if `path` is a file, and none of the directories between it and `src` is a symlink.
 pub fn is_own(package: &Path, path: &Path) -> bool {
     let mut below_src = path
         .ancestors()

@@ -1,8 +1,9 @@
-//! Applies a unified diff: all code of its context and of its removed lines must be there, once.
+//! Parses and applies unified diffs.
 //!
-//! A reference changes over time, and a bug's diff should still apply. So a hunk is found by its text, and its line number only
-//! decides between several matches. If the text is not found, the hunk's code without comments must match exactly once.
-//! [`Patch::is_true`] says whether the diff still shows the reference's lines.
+//! A bug's diff should keep working as the reference solution changes. We therefore find a hunk by
+//! its text, and only use its line number to choose among several matches. If the text isn't there,
+//! we ignore comments and formatting, and then the code has to match exactly once.
+//! [`Patch::is_true`] tells whether a diff still matches without that fallback.
 
 use crate::source::edit::{Edit, Mark, Tokens};
 use lab::skeleton::Sources;
@@ -18,7 +19,7 @@ struct FilePatch {
 }
 
 struct Hunk {
-    /// From the header, counted from 0.
+    /// The 0-based start line, according to the header.
     line: usize,
     /// Context and removed lines.
     old: Vec<String>,
@@ -29,8 +30,8 @@ struct Hunk {
 }
 
 impl Patch {
-    /// Reads a diff whose paths begin with `prefix` (`solutions/lock`); paths are kept relative to it.
-    /// An error has the line, counted from 1 in `text`.
+    /// Parses a diff whose paths start with `prefix`, such as `solutions/lock`, and makes them
+    /// relative to it. An error has a 1-based line number in `text` and a message.
     pub fn parse(text: &str, prefix: &str) -> Result<Patch, (usize, String)> {
         let mut files: Vec<FilePatch> = Vec::new();
         let lines: Vec<&str> = text.lines().collect();
@@ -69,7 +70,7 @@ impl Patch {
         Ok(Patch { files })
     }
 
-    /// The number of changed lines. A removed line and its replacement count as one.
+    /// Counts the changed lines. A removed line and its replacement count as one.
     pub fn changed_lines(&self) -> usize {
         self.files
             .iter()
@@ -78,7 +79,8 @@ impl Patch {
             .sum()
     }
 
-    /// Applies to texts by path; `Err` says what did not match.
+    /// Applies the patch in place. An error says what didn't match, and may leave `sources` partly
+    /// patched.
     pub fn apply(&self, sources: &mut Sources) -> Result<(), String> {
         for file in &self.files {
             let Some(text) = sources.get_mut(&file.path) else {
@@ -91,7 +93,7 @@ impl Patch {
         Ok(())
     }
 
-    /// Whether `sources` have each context line and each removed line as the diff shows it, comments included.
+    /// Returns true if every hunk matches `sources` exactly, including comments.
     pub fn is_true(&self, sources: &Sources) -> bool {
         self.files.iter().all(|file| {
             let text = sources.get(&file.path).map_or("", String::as_str);
@@ -104,12 +106,13 @@ impl Patch {
         })
     }
 
-    /// The files that it changes.
+    /// Returns the files that the patch changes.
     pub fn paths(&self) -> impl Iterator<Item = &Path> {
         self.files.iter().map(|file| file.path.as_path())
     }
 }
 
+/// Returns the path that both file headers name, relative to `prefix`.
 fn parse_path(old: &str, new: &str, prefix: &str) -> Option<PathBuf> {
     let path = old.trim_end().strip_prefix("a/")?;
     if new.trim_end().strip_prefix("b/")? != path {
@@ -119,6 +122,7 @@ fn parse_path(old: &str, new: &str, prefix: &str) -> Option<PathBuf> {
     Some(PathBuf::from(inside))
 }
 
+/// Parses the hunk whose `@@` line is at index `header`. Also returns the index after its end.
 fn parse_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, String)> {
     let Some(line) = parse_start_line(lines[header]) else {
         return Err((
@@ -199,7 +203,7 @@ impl Hunk {
         Ok(all.join("\n") + "\n")
     }
 
-    /// Applies the hunk by its code alone, because the comments have changed. The line number is not used.
+    /// Applies the hunk by matching only its code, for when comments or formatting have changed.
     fn apply_by_tokens(&self, text: &str, path: &Path) -> Result<String, String> {
         let source = Tokens::of(text);
         let everywhere = 0..text.len();

@@ -1,19 +1,23 @@
-//! The paths in a Rust file, and what they can mean with its imports. It knows no scopes and expands no macros.
+//! Finds the paths in a Rust file, and works out what they might refer to.
+//!
+//! For example, after `use std::time::Instant as Clock`, the path `Clock::now` may mean
+//! `std::time::Instant::now`. This is an approximation that ignores scopes and macros.
 
 use lab::rust_text::tokens;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Peekable;
 
-/// The most imports and aliases that are followed from one path.
+/// How many imports and aliases we follow from one path.
 pub const MAX_ALIAS_DEPTH: usize = 4;
 
 #[derive(Default)]
 pub struct File {
-    /// Each path of several parts outside of an import, with its line. A method is a part too, as in `UNIX_EPOCH.elapsed`.
+    /// The line and text of each multi-segment path outside an import. A method counts as a
+    /// segment, as in `UNIX_EPOCH.elapsed`.
     pub paths: Vec<(usize, String)>,
-    /// The path behind each imported name and each type alias.
+    /// The path that each imported name or type alias stands for.
     names: BTreeMap<String, String>,
-    /// The modules that are imported with `*`, each with its last `::`.
+    /// The prefix of each glob import, such as `std::time::`.
     globs: BTreeSet<String>,
 }
 
@@ -43,7 +47,7 @@ impl File {
         file
     }
 
-    /// Reads from behind `use` to the semicolon.
+    /// Reads an import, from after `use` up to the semicolon.
     fn read_import(&mut self, words: &mut Peekable<impl Iterator<Item = (usize, String)>>) {
         let mut open_braces: Vec<String> = Vec::new();
         let mut prefix = String::new();
@@ -70,7 +74,7 @@ impl File {
         }
     }
 
-    /// The path itself, and what the imports can make of it. `crate_files` are the files of the crate.
+    /// Returns `path` itself, and everything that it could expand to through imports and aliases.
     pub fn meanings(&self, path: &str, crate_files: &[&File]) -> BTreeSet<String> {
         let mut meanings = BTreeSet::from([path.to_string()]);
         if self.expand(path).is_none() {
@@ -89,20 +93,20 @@ impl File {
         meanings
     }
 
-    /// The name that `alias` stands for, if this file gives an item another name.
+    /// Returns the item's original name, if this file renames it to `alias`.
     pub fn resolve_alias(&self, alias: &str) -> Option<&str> {
         let name = self.names.get(alias)?.rsplit("::").next()?;
         (name != alias).then_some(name)
     }
 
-    /// Replaces the first part of the path, if that is an imported name.
+    /// Expands the first segment of `path`, if that's an imported name.
     fn expand(&self, path: &str) -> Option<String> {
         let (first, rest) = path.split_at(path.find([':', '.'])?);
         Some(format!("{}{rest}", self.names.get(first)?))
     }
 }
 
-/// The tokens with their lines, where a whole path is one token.
+/// Returns the tokens with their line numbers, joining each path into a single token.
 fn words(code: &str) -> Vec<(usize, String)> {
     let is_ident_char = |c: char| c.is_alphanumeric() || c == '_';
     let mut words: Vec<(usize, String)> = Vec::new();
@@ -130,7 +134,7 @@ fn words(code: &str) -> Vec<(usize, String)> {
         };
         match words.last_mut() {
             Some((_, path)) if continues(path) => path.push_str(token),
-            // The one in front of `::std`.
+            // Drop the leading separator of `::std`.
             _ if token == "::" => {}
             _ => words.push((line, token.to_string())),
         }

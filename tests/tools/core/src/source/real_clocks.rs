@@ -1,4 +1,7 @@
-//! Finds the lines of a lab that read one of std's clocks. The simulator does not move these, so no run can show what such code does.
+//! Finds the lines in a lab that read a real clock, such as `Instant::now()`.
+//!
+//! The simulator doesn't control those clocks, so no simulated run can show what such code really
+//! does. We follow imports and aliases, and ignore tests and binaries.
 
 use super::{learner_sources, paths};
 use crate::workbook::Workbook;
@@ -16,13 +19,12 @@ const STD_CLOCK_READS: [&str; 4] = [
     "std::time::UNIX_EPOCH.elapsed",
 ];
 
-/// Only the tests of async code pause this clock. In a node it is a real one.
+/// Only the tests of async code pause this clock. In a node, it's a real one.
 const TOKIO_CLOCK_READ: &str = "tokio::time::Instant::now";
 
-/// The most places that a sentence names.
 const MAX_LOCATIONS_SHOWN: usize = 3;
 
-/// The places that can affect these stages, each as `labs/lock/src/table.rs:12`.
+/// Returns the clock reads that can affect `stages`, as locations like `labs/lock/src/table.rs:12`.
 pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> {
     let owns = |stage: &Stage, path: &Path| {
         stage.files.iter().any(|file| {
@@ -45,7 +47,7 @@ pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> 
         .collect()
 }
 
-/// What these places mean for a result. `None` if there are none.
+/// Returns a warning to show with a passing result, or `None` if there are no `locations`.
 pub fn note(locations: &[String]) -> Option<String> {
     let shown = locations.chunks(MAX_LOCATIONS_SHOWN).next()?.join(", ");
     let more = match locations.len().saturating_sub(MAX_LOCATIONS_SHOWN) {
@@ -57,7 +59,7 @@ pub fn note(locations: &[String]) -> Option<String> {
     ))
 }
 
-/// The [`note`], with the reason and the remedy.
+/// Like [`note`], but also explains the problem and how to fix it.
 pub fn advice(locations: &[String]) -> Option<String> {
     Some(
         note(locations)?
@@ -66,7 +68,7 @@ pub fn advice(locations: &[String]) -> Option<String> {
     )
 }
 
-/// Each file and line that reads a clock.
+/// Returns the file and line of each clock read.
 fn find_clock_reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
     let may_read = |text: &String| {
         ["Instant", "SystemTime", "UNIX_EPOCH"]
@@ -111,7 +113,7 @@ fn is_library_file(path: &Path) -> bool {
         && !path.ends_with("tests.rs")
 }
 
-/// The code without comments, strings and the bodies of tests. Each line keeps its number.
+/// Removes comments, strings and tests, without changing any line numbers.
 fn without_tests(source: &str) -> String {
     let mut code = code_only(source);
     for attribute in ["#[cfg(test)]", "#[test]", "#[tokio::test"] {
@@ -124,7 +126,7 @@ fn without_tests(source: &str) -> String {
     code
 }
 
-/// The bytes of the item or the field with which `code` begins.
+/// Returns the length in bytes of the item or field at the start of `code`.
 fn item_length(code: &str) -> usize {
     let mut depth = 0;
     for (offset, character) in code.char_indices() {
@@ -143,7 +145,7 @@ fn item_length(code: &str) -> usize {
 mod tests {
     use super::*;
 
-    /// The lines that are found in a file, beside this `lib.rs`.
+    /// Returns the lines of `source` that read a clock, in a crate that exports one as `Shared`.
     fn lines(source: &str) -> Vec<usize> {
         let library = "pub use std::time::Instant as Shared;";
         let sources = Sources::from([

@@ -1,8 +1,14 @@
-//! Many changed copies of the reference as one program, so that the compiler runs once for all of them.
+//! Combines many modified copies of the reference solution into one program, so that we only have
+//! to compile once.
 //!
-//! Each changed function contains its own body and the body of each copy. It runs the one whose number is in `LAB_PLANTED`
-//! ("mutant schemata": Untch, Offutt and Harrold, ISSTA 1993). A copy that changes more than function bodies is compiled
-//! separately.
+//! Each modified function gets all of its bodies, and picks one by the number in `LAB_PLANTED`:
+//!
+//! ```text
+//! fn f() -> u8 { match crate::planted::number() { 4 => { 2 } 9 => { 3 } _ => { 1 } } }
+//! ```
+//!
+//! This technique is called "mutant schemata" (Untch, Offutt and Harrold, ISSTA 1993). A copy that
+//! changes more than function bodies is compiled separately.
 
 use crate::build::cargo::{Built, Package};
 use crate::source::scratch::Scratch;
@@ -15,7 +21,8 @@ use std::fs;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
-/// The code that tells a program which copy it is. It reads the variable once, because every call of a changed function asks.
+/// The module that tells a program which copy to run. It caches the variable, because every call to
+/// a modified function needs it.
 const ENV_SELECTOR: &str = r#"
 mod planted {
     pub(crate) fn number() -> u32 {
@@ -26,7 +33,7 @@ mod planted {
 }
 "#;
 
-/// The same for a program that changes its copy while it runs.
+/// A version of that module for a program that switches between copies while it runs.
 const SETTABLE_SELECTOR: &str = r#"
 pub mod planted {
     use std::sync::atomic::{AtomicU32, Ordering};
@@ -43,29 +50,31 @@ pub mod planted {
 /// Builds the test programs that the caller needs from a package.
 type BuildFn<'a> = Box<dyn Fn(&Package) -> Result<Built, Error> + 'a>;
 
-/// A copy's files, or why there are none.
+/// A copy's files, or the reason why it can't be used.
 type CopyResult = Result<Sources, String>;
 
-/// Changed copies of a reference, ready to be built and run.
+/// Modified copies of a reference solution. A copy's number is its index plus one.
 pub struct Copies<'a> {
     scratch: &'a Scratch,
     build: BuildFn<'a>,
     copies: Vec<CopyResult>,
-    /// The numbers of the copies that change only bodies, and their program.
+    /// The numbers of the copies in the combined program, along with its package and build.
     combined: Option<(BTreeSet<u32>, Package, Built)>,
-    /// Why the combined program did not compile, if it did not.
+    /// The combined program's compile error, if we couldn't attribute it to a copy.
     pub spoiled: Option<String>,
 }
 
 /// The location of one copy's body in the combined source.
 struct BodyLocation {
     file: PathBuf,
-    /// From its first line to its last, counted from 1.
+    /// The body's line numbers, starting at 1.
     lines: RangeInclusive<usize>,
     number: u32,
 }
 
 impl<'a> Copies<'a> {
+    /// Builds the combined program, if at least two of the `copies` only differ in function bodies.
+    /// The others are built on demand by [`Self::program`].
     pub fn new(
         scratch: &'a Scratch,
         copies: impl Iterator<Item = CopyResult>,
@@ -94,7 +103,7 @@ impl<'a> Copies<'a> {
                 );
             }
 
-            // Who does not compile keeps the others from it: the rest is tried without them.
+            // One broken copy breaks the whole program, so try again without the broken ones.
             let blamed = blame_copies(&locations, built.errors());
             if blamed.is_empty() {
                 break (None, Some(built.first_error()));
@@ -113,7 +122,8 @@ impl<'a> Copies<'a> {
         })
     }
 
-    /// The programs of the copy at `index`, or why there are none.
+    /// Returns the package and build that run the copy at `index`. The inner error says why that
+    /// copy can't be built.
     pub fn program(&self, index: usize) -> Result<Result<(Package, Built), String>, Error> {
         let copy = match &self.copies[index] {
             Ok(copy) => copy,
@@ -139,7 +149,7 @@ impl<'a> Copies<'a> {
     }
 }
 
-/// Moves the programs to where the next build does not write.
+/// Copies the programs to `dir`, where the next build won't overwrite them, and updates `built`.
 fn preserve_programs(built: &mut Built, dir: &Path) -> Result<(), Error> {
     fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     let mut kept: BTreeMap<PathBuf, PathBuf> = BTreeMap::new();
@@ -158,7 +168,7 @@ fn preserve_programs(built: &mut Built, dir: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Whether `copy` differs from the reference only in bodies that can be switched at run time.
+/// Returns true if `copy` only differs from `reference` in bodies that we can switch at run time.
 pub fn differs_in_bodies(reference: &Sources, copy: &Sources) -> bool {
     let same_files = reference.keys().eq(copy.keys());
     same_files
@@ -167,7 +177,8 @@ pub fn differs_in_bodies(reference: &Sources, copy: &Sources) -> bool {
             .all(|(path, text)| text == &copy[path] || changed_bodies(text, &copy[path]).is_some())
 }
 
-/// Function of `reference` → its other body in `copy`; `None` if anything else differs.
+/// Returns the bodies that differ in `copy`, by the function's index in the file. Returns `None` if
+/// anything else differs, or if one of them can't be switched.
 fn changed_bodies<'c>(reference: &str, copy: &'c str) -> Option<BTreeMap<usize, &'c str>> {
     let old_functions = functions(reference);
     let new_functions = functions(copy);
@@ -201,8 +212,8 @@ fn changed_bodies<'c>(reference: &str, copy: &'c str) -> Option<BTreeMap<usize, 
     (reference[old_offset..] == copy[new_offset..]).then_some(changed)
 }
 
-/// Whether the body can be switched at run time. A `const fn` cannot read the environment, and two bodies of an `impl Trait`
-/// function have different types.
+/// Returns false for a `const fn`, which can't read the environment, and for a function that
+/// returns `impl Trait`, whose bodies would have different types.
 fn can_switch_body(source: &str, function: &Function) -> bool {
     let Some((body, _)) = function.body else {
         return false;
@@ -212,14 +223,14 @@ fn can_switch_body(source: &str, function: &Function) -> bool {
     !is_const && !return_type.is_some_and(|(_, return_type)| return_type.contains("impl "))
 }
 
-/// The copies in whose bodies the compiler has found errors, each with its first one.
+/// Attributes compile errors to copies, and returns the first error for each copy's number.
 fn blame_copies<'a>(
     bodies: &[BodyLocation],
     errors: impl Iterator<Item = (&'a str, Option<&'a str>)>,
 ) -> BTreeMap<u32, String> {
     let mut blamed = BTreeMap::new();
     for (error, location) in errors {
-        // `src/lib.rs:7:9`
+        // A location looks like `src/lib.rs:7:9`.
         let mut parts = location.unwrap_or_default().rsplitn(3, ':').skip(1);
         let line = parts.next().and_then(|line| line.parse().ok());
         let (Some(line), Some(file)) = (line, parts.next().map(Path::new)) else {
@@ -229,7 +240,7 @@ fn blame_copies<'a>(
         let contains_error =
             |body: &&BodyLocation| file.ends_with(&body.file) && body.lines.contains(&line);
         if let Some(body) = bodies.iter().find(contains_error) {
-            // The compiler's line is one of the program of all, which nobody has written.
+            // Leave out the line number, which refers to the generated source.
             let reason = || format!("{error} ({}, in the changed code)", body.file.display());
             blamed.entry(body.number).or_insert_with(reason);
         }
@@ -237,12 +248,14 @@ fn blame_copies<'a>(
     blamed
 }
 
-/// The reference with the bodies of `copies`, which differ only in bodies. `planted::set` chooses one, counted from 1.
+/// Combines `copies`, which must only differ in bodies, into one set of sources. The program
+/// selects a copy by calling `planted::set` with its 1-based number.
 pub fn switchable(reference: &Sources, copies: &[Sources]) -> Sources {
     weave(reference, &(1..).zip(copies).collect(), SETTABLE_SELECTOR).0
 }
 
-/// The reference with the bodies of all copies, and where each stands. `planted` is the module that chooses among them.
+/// Returns the combined sources, and the location of each copy's bodies in them. `selector` is the
+/// source of the `planted` module.
 fn weave(
     reference: &Sources,
     copies: &BTreeMap<u32, &Sources>,

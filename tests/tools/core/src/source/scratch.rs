@@ -1,7 +1,8 @@
-//! Changed copies of a reference, built in a folder of their own under the target folder.
+//! A scratch workspace for building modified copies of a reference solution.
 //!
-//! One workspace per lab, built beside the learner's code, whose crates it uses. From one bug to the next only the files that differ are
-//! written, so that cargo compiles the lab's crate and its tests again and nothing else.
+//! Each lab gets one in `mutants/<lab>` under the runner's build directory, so it shares compiled
+//! dependencies with the learner's code. From one bug to the next we only rewrite the files that
+//! differ, and cargo only recompiles the lab's crate and its tests.
 
 use crate::build::build_folder;
 use crate::build::cargo::Package;
@@ -20,24 +21,25 @@ use toml::{Table, Value};
 
 pub struct Scratch {
     workspace: PathBuf,
-    /// The copied package.
+    /// The directory of the copied package.
     package: PathBuf,
     target: PathBuf,
     is_new: bool,
     name: String,
     lab: String,
-    /// The workbook's folder.
+    /// The root of the workbook.
     root: PathBuf,
     compiler: Limits,
-    /// The folder in which the tests run: that of the unchanged reference.
+    /// The unmodified reference's directory, which the tests treat as their package's.
     solution_dir: PathBuf,
     sources: Sources,
-    /// One user at a time.
+    /// Keeps other processes out of all the scratch workspaces.
     _lock: File,
 }
 
 impl Scratch {
-    /// A copy of the reference of `lab` with its graded tests, and with the learner's own as the target `mine`.
+    /// Sets up the workspace for `lab`, with its graded tests and the learner's own tests (as the
+    /// target `mine`). Blocks while another process is using a scratch workspace.
     pub fn of(workbook: &Workbook, lab: &str) -> Result<Scratch, Error> {
         let target = build_folder::of(&workbook.root);
         let lock = durable::lock_for_long(&target.join("mutants"))?;
@@ -68,7 +70,7 @@ impl Scratch {
         Ok(scratch)
     }
 
-    /// Whether this is the first build of the copy, which takes minutes on a busy machine.
+    /// Returns true if this will be the first build, which takes minutes on a busy machine.
     pub fn is_new(&self) -> bool {
         self.is_new
     }
@@ -77,24 +79,24 @@ impl Scratch {
         &self.sources
     }
 
-    /// With another solution in the reference's place: these files replace the reference's.
+    /// Overlays `files` on the reference, so that another solution takes its place.
     pub fn replacing(mut self, files: Sources) -> Scratch {
         self.sources.extend(files);
         self
     }
 
-    /// The reference with `patch`, or why it does not fit.
+    /// Returns the reference with `patch` applied, or the reason why it doesn't apply.
     pub fn patched(&self, patch: &Patch) -> Result<Sources, String> {
         let mut sources = self.sources.clone();
         patch.apply(&mut sources).map(|()| sources)
     }
 
-    /// The folder for programs that the next build must not overwrite.
+    /// Returns a directory for programs that the next build must not overwrite.
     pub fn kept(&self) -> PathBuf {
         self.workspace.join("kept")
     }
 
-    /// Lays `sources` out, ready to build.
+    /// Writes `sources` to the workspace, and returns the package to build.
     pub fn lay(&self, sources: &Sources) -> Result<Package, Error> {
         skeleton::lay(&self.package, sources)?;
         Ok(Package {
@@ -115,6 +117,7 @@ impl Scratch {
     }
 }
 
+/// Writes the file, unless it already has this content.
 pub fn write_if_new(path: &Path, text: &str) -> Result<(), Error> {
     if fs::read(path).is_ok_and(|old| old == text.as_bytes()) {
         return Ok(());
@@ -122,7 +125,8 @@ pub fn write_if_new(path: &Path, text: &str) -> Result<(), Error> {
     fs::write(path, text).map_err(Error::file("write", path))
 }
 
-/// The same crate versions as everywhere; cargo drops what the copy does not need.
+/// Copies the workbook's lock file to `workspace` if it's newer, so that both use the same crate
+/// versions. Cargo drops the entries that the workspace doesn't need.
 pub(crate) fn copy_lock(root: &Path, workspace: &Path) -> Result<(), Error> {
     let from = root.join("Cargo.lock");
     let to = workspace.join("Cargo.lock");
@@ -145,6 +149,7 @@ pub fn read_table(path: &Path) -> Result<Table, Error> {
     })
 }
 
+/// Adapts the workbook's root manifest so that the copy is its only member.
 fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
     let mut table = read_table(&root.join("Cargo.toml"))?;
     if let Some(Value::Table(workspace)) = table.get_mut("workspace") {
@@ -157,21 +162,24 @@ fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
         make_paths_absolute(workspace, root);
     }
 
-    // Nobody debugs a mutant, and linking is most of what one costs.
+    // Nobody debugs a mutant, and linking takes most of its build time.
     set(&mut table, &["profile", build_folder::PROFILE, "debug"], 0);
 
-    // A learner's code lacks the reference's assertions, so the tests must catch each mistake without them.
-    // This also replaces `incremental = false`, because here the reference changes from build to build.
+    // A learner's code doesn't have the reference's assertions, so the tests have to catch each bug
+    // without them. This also replaces `incremental = false`, because here the reference changes
+    // from build to build.
     let package = format!("{lab}-solution");
     let key = ["profile", build_folder::PROFILE, "package", &package];
     set(&mut table, &key, toml::toml! { debug-assertions = false });
     Ok(table.to_string())
 }
 
+/// Adapts the solution's manifest so that it only builds the library and the tests.
 fn package_manifest(solution: &Path, graded: &Path, own_tests: &Path) -> Result<String, Error> {
     let mut table = read_table(&solution.join("Cargo.toml"))?;
 
-    // What the graded tests need is what the lab has; a learner's machine may know no other crates, and no network.
+    // Only use the dev-dependencies of the graded tests. A learner's machine may not have any other
+    // crates, or a network connection.
     if let Some(mut needed) = read_table(&graded.join("Cargo.toml"))?.remove("dev-dependencies") {
         if let Value::Table(needed) = &mut needed {
             make_paths_absolute(needed, graded);

@@ -1,18 +1,20 @@
-//! What a course has assigned so far. A handout records it in `catalogue.toml`, and each update adds to it.
+//! Tracks which stages a course has assigned so far.
+//!
+//! A handout records its assignment in `catalogue.toml`, and each update adds to that.
 
 use super::stage_set::StageSet;
 use lab::error::Error;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// It is empty outside of a course.
+/// A course's assignments, by lab. Outside a course, this is empty.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Assignments {
-    /// The stages of each lab's latest assignment. All stages of another lab count.
+    /// The stages in each lab's latest assignment. If a lab isn't listed, all its stages count.
     #[serde(rename = "assignment")]
     pub current: BTreeMap<String, StageSet>,
-    /// The stages of each lab's assignments before that one.
+    /// The stages in all of each lab's previous assignments.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub earlier: BTreeMap<String, StageSet>,
     pub due: Option<Due>,
@@ -56,7 +58,7 @@ impl Assignments {
         self.due = next.due;
     }
 
-    /// What the list of stages says about this one.
+    /// Returns the label to show next to a stage in the list of stages, if it needs one.
     pub fn remark(&self, lab: &str, stage: u32) -> Option<&'static str> {
         if self.current.get(lab)?.has(stage) {
             return self
@@ -73,7 +75,7 @@ impl Assignments {
         (!was_assigned).then_some("not assigned")
     }
 
-    /// For example: "Due now: week-2, stages 1-4 of `lock`, by 16 October".
+    /// Returns a line such as "Due now: week-2, stages 1-4 of `lock`, by 16 October".
     pub fn due_in_words(&self) -> Option<String> {
         let Due { name, lab, date } = self.due.as_ref()?;
         let stages = self.current.get(lab)?;
@@ -92,7 +94,7 @@ impl Assignments {
         )))
     }
 
-    /// The tables of `catalogue.toml`.
+    /// Serializes the assignments for `catalogue.toml`.
     pub fn to_table(&self) -> Result<toml::Table, Error> {
         toml::Table::try_from(self)
             .map_err(|error| Error::Environment(format!("cannot write the assignments: {error}")))

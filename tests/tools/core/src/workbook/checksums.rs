@@ -1,7 +1,8 @@
-//! Which files the user has changed: their hashes, compared with those of the [`baseline`].
+//! Finds the files that the user has changed, by comparing their hashes with a [`baseline`].
 //!
-//! This detects accidents, not cheating, because a student who changes a test can also change the list. An instructor's
-//! grading uses the instructor's own copy.
+//! A release lists its hashes in [`LIST`], with a `HASH  PATH` line for each file. This detects
+//! accidents rather than cheating, because a student who edits a test can edit the list too. An
+//! instructor grades with their own copy.
 
 pub mod baseline;
 pub mod earlier;
@@ -21,7 +22,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What a learner is not asked to edit.
+/// The directories that a learner isn't asked to edit.
 const PROVIDED_DIRS: [&str; 5] = [
     "tests",
     "solutions",
@@ -30,7 +31,8 @@ const PROVIDED_DIRS: [&str; 5] = [
     "labs/services",
 ];
 
-/// The files that configure cargo. Each of them could replace the tests or the simulator with other code.
+/// The files that configure cargo. Each of them could replace the tests or the simulator with other
+/// code.
 const CARGO_CONFIG_FILES: [&str; 4] = [
     "Cargo.toml",
     "build.rs",
@@ -38,13 +40,14 @@ const CARGO_CONFIG_FILES: [&str; 4] = [
     ".cargo/config.toml",
 ];
 
-/// The list of the release before this commit. A file that differs from it may have been changed by us.
+/// The previous release's list. If a file differs from it, we may have changed the file ourselves.
 pub const LAST_RELEASE: &str = "tests/last-release.sha256";
 
-/// Releases up to 0.2.0 have this file, and do not list it.
+/// Releases up to 0.2.0 include this file, but don't list it.
 const UNLISTED_LEGACY_FILE: &str = "tests/proofs/labs/recorded.toml";
 
-/// Whether the file can affect a verdict. The others are listed only so that an update can see whether the learner has changed them.
+/// Returns true if the file can affect a test result. Other files are only listed so that an update
+/// can tell whether the learner changed them.
 fn affects_results(path: &str) -> bool {
     let in_labs = path.strip_prefix("labs/");
     let in_lab = in_labs.and_then(|path| Some(path.split_once('/')?.1));
@@ -52,29 +55,30 @@ fn affects_results(path: &str) -> bool {
     is_given(path) || names.any(|name| CARGO_CONFIG_FILES.contains(&name))
 }
 
-/// Whether the file is in a folder that a learner is not asked to edit.
+/// Returns true if the file is in a directory that a learner isn't asked to edit.
 pub fn is_given(path: &str) -> bool {
     PROVIDED_DIRS
         .iter()
         .any(|dir| Path::new(path).starts_with(dir))
 }
 
-/// The list of the workbook at `root`; empty if it has none.
+/// Reads the list of the workbook at `root`. A missing list counts as empty.
 pub fn listed(root: &Path) -> Result<Hashes, Error> {
     read_list(&root.join(LIST))
 }
 
-/// The list in this file; empty if the file does not exist.
+/// Reads the list at `path`. A missing list counts as empty.
 pub fn read_list(path: &Path) -> Result<Hashes, Error> {
     parse(path, &read_if_there(path)?)
 }
 
-/// Whether a list's hash is that of these bytes. Lists up to release 0.2.0 have [`hash_of`] for binary files too.
+/// Returns true if the `listed` hash matches `bytes`. Up to release 0.2.0, lists used [`hash_of`]
+/// even for binary files.
 pub fn is_hash_of(listed: &str, bytes: &[u8]) -> bool {
     listed == hash_of(bytes) || listed == file_list::hash(bytes)
 }
 
-/// The text of a file; empty if the file does not exist.
+/// Reads a text file, or returns an empty string if it doesn't exist.
 pub fn read_if_there(path: &Path) -> Result<String, Error> {
     if path.is_file() {
         fs::read_to_string(path).map_err(Error::file("read", path))
@@ -83,15 +87,16 @@ pub fn read_if_there(path: &Path) -> Result<String, Error> {
     }
 }
 
-/// The files that can affect a verdict and that the user is known to have changed, added or removed, in order.
+/// Returns the sorted paths that can affect a test result, and that we know the user has changed,
+/// added or removed.
 pub fn changed(workbook: &Workbook) -> Result<Vec<String>, Error> {
     changed_since(workbook, Baseline::of(&workbook.root)?)
 }
 
-/// As [`changed`], for a caller that has the baseline.
+/// Like [`changed`], for a caller that already has the baseline.
 pub fn changed_since(workbook: &Workbook, mut baseline: Baseline) -> Result<Vec<String>, Error> {
     match baseline.source {
-        // Every handout came with a list.
+        // Every handout comes with a list, so someone must have removed it.
         Source::Unknown if is_handed_out(&workbook.root) => Ok(vec![LIST.to_string()]),
         Source::Unknown => Ok(Vec::new()),
         Source::List | Source::Upstream => {
@@ -105,7 +110,7 @@ pub fn changed_since(workbook: &Workbook, mut baseline: Baseline) -> Result<Vec<
     }
 }
 
-/// All files that are not as the list says, the book's too.
+/// Returns every file that differs from the list, even if it can't affect a test result.
 pub fn differing_from_list(workbook: &Workbook) -> Result<Vec<String>, Error> {
     differing(
         workbook,
@@ -116,7 +121,7 @@ pub fn differing_from_list(workbook: &Workbook) -> Result<Vec<String>, Error> {
 
 fn differing(workbook: &Workbook, before: &Hashes, current: &Hashes) -> Result<Vec<String>, Error> {
     let earlier = Earlier::read(&workbook.root)?;
-    // A lab's folder from an earlier release has another manifest, or none.
+    // A lab's directory from an earlier release has a different manifest, or none at all.
     let is_old_lab_manifest = |path: &str| match path.split('/').collect::<Vec<_>>()[..] {
         ["labs", lab, "Cargo.toml"] if workbook.lab(lab).is_ok() => {
             current.get(path).is_none_or(|hash| earlier.has(path, hash))
@@ -137,7 +142,7 @@ fn differing(workbook: &Workbook, before: &Hashes, current: &Hashes) -> Result<V
     Ok(paths.into_iter().cloned().collect())
 }
 
-/// Lists the files as they are now.
+/// Regenerates the list from the current files.
 pub fn write(workbook: &Workbook) -> Result<(), Error> {
     write_list(&workbook.root, &all_hashes(&workbook.root)?)
 }
@@ -146,7 +151,7 @@ pub fn write_list(root: &Path, hashes: &Hashes) -> Result<(), Error> {
     durable::replace(&root.join(LIST), file_list::text(hashes).as_bytes())
 }
 
-/// The lines of a list, as pairs of a path and a hash.
+/// Parses a list into `(path, hash)` pairs. `path` is only used in errors.
 fn parse<T: FromIterator<(String, String)>>(path: &Path, text: &str) -> Result<T, Error> {
     let mut entries = Vec::new();
     for (index, line) in text.lines().enumerate() {
@@ -198,7 +203,8 @@ fn hashes_affecting_results(root: &Path) -> Result<Hashes, Error> {
     Ok(hashes)
 }
 
-/// Every file at these places that could be part of a release: what tools leave behind is not.
+/// Recursively lists the files at `paths` that could be part of a release, which excludes what
+/// tools leave behind.
 pub fn files_below(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
     for path in paths {
@@ -238,18 +244,18 @@ fn collect_files(dir: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
     Ok(())
 }
 
-/// The hash of a file's content. An unreadable file gets a word that differs from every hash.
+/// Hashes a file. If it's unreadable, returns a placeholder that can't match any hash.
 fn hash(file: &Path) -> String {
     read_regular_file(file)
         .map_or_else(|| "unreadable".to_string(), |bytes| file_list::hash(&bytes))
 }
 
 fn read_regular_file(file: &Path) -> Option<Vec<u8>> {
-    // Reading a pipe would not end.
+    // Reading a named pipe could block forever.
     file.is_file().then(|| fs::read(file).ok())?
 }
 
-/// Hashes the bytes with Unix line ends, because git may have converted them.
+/// Hashes `bytes` with CRLF replaced by LF, because git may have converted the line endings.
 pub fn hash_of(bytes: &[u8]) -> String {
     let mut hash = hmac_sha256::Hash::new();
     if bytes.windows(2).any(|pair| pair == b"\r\n") {

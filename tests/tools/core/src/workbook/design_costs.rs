@@ -1,10 +1,12 @@
-//! `tests/graded/<lab>/costs.toml`: what the reference and the right variants cost. A learner's costs are shown beside them.
+//! Reads `tests/graded/<lab>/costs.toml`, which records the costs of our designs, such as messages
+//! per operation. A design is the reference solution or a correct variant. We show their costs next
+//! to the learner's.
 
 use crate::run::protocol::Cost;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The file's name in a lab's graded folder. `cargo lab check --write` writes it.
+/// The file's name. `cargo lab check --write` generates it.
 pub const FILE: &str = "costs.toml";
 
 /// The name of the reference among the designs.
@@ -19,7 +21,8 @@ pub type Figures = BTreeMap<String, f64>;
 pub struct DesignCosts(pub BTreeMap<String, BTreeMap<String, Figures>>);
 
 impl DesignCosts {
-    /// Adds the designs' figures to the costs that `test` has reported, unless the test has brought its own.
+    /// Adds our designs' figures to the `costs` that `test` reported, with the reference first. A
+    /// cost that already has figures to compare with is left alone.
     pub fn add_to(&self, test: &str, costs: &mut [Cost]) {
         for cost in costs.iter_mut().filter(|cost| cost.designs.is_empty()) {
             for (design, figures) in self.0.get(test).into_iter().flatten() {

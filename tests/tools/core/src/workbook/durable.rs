@@ -1,4 +1,5 @@
-//! Files that survive `kill -9` and a full disk: written aside, synced, renamed.
+//! Atomic file replacement and locks between processes, so that a learner's files survive
+//! `kill -9`, a full disk, or two commands running at once.
 
 use lab::error::Error;
 use lab::notes;
@@ -7,13 +8,14 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Replaces `path` by `bytes`: afterwards the file is the old one or the new one, whole, whatever happens meanwhile.
+/// Atomically replaces the contents of `path`, by writing a temporary file, syncing it and renaming
+/// it. Whatever happens, the file ends up with either its old contents or all of `bytes`.
 pub fn replace(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let temp = temp_path(path);
     let written = write_and_sync(&temp, bytes)
         .and_then(|()| lab::portable::rename(&temp, path).map_err(Error::file("replace", path)));
     if written.is_err() {
-        // Half a file would keep the space that is missing.
+        // A partial file would take up space on a disk that may be full.
         let _ = fs::remove_file(&temp);
     }
     written?;
@@ -41,14 +43,15 @@ fn temp_path(path: &Path) -> PathBuf {
     name.into()
 }
 
-/// Syncs the folder, which makes a rename in it durable. Windows cannot open a folder, so there it does nothing.
+/// Syncs the directory that contains `path`, which makes a rename durable. This does nothing on
+/// Windows, where opening a directory fails.
 fn sync_parent(path: &Path) {
     if let Some(Ok(dir)) = path.parent().map(File::open) {
         let _ = dir.sync_all();
     }
 }
 
-/// Locks the folder against other processes, until the returned file is dropped or the process ends.
+/// Locks `dir` against other processes, until the returned file is dropped or the process exits.
 pub fn lock(dir: &Path) -> Result<File, Error> {
     lock_with_notice(dir, || ())
 }
@@ -60,11 +63,11 @@ pub fn lock_for_long(dir: &Path) -> Result<File, Error> {
     })
 }
 
-/// Whether this file system has refused a lock, and so has none.
+/// Set once the file system has rejected a lock.
 static LOCKS_UNSUPPORTED: AtomicBool = AtomicBool::new(false);
 
-/// Calls `on_wait` if another process has the lock. On a file system without locks, the work continues without one, because files
-/// are replaced atomically anyway.
+/// Takes the lock, and calls `on_wait` first if another process holds it. If the file system
+/// doesn't support locks, we carry on without one, because files are replaced atomically anyway.
 fn lock_with_notice(dir: &Path, on_wait: impl FnOnce()) -> Result<File, Error> {
     fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     let file = open_lock_file(dir)?;
@@ -79,7 +82,7 @@ fn lock_with_notice(dir: &Path, on_wait: impl FnOnce()) -> Result<File, Error> {
 
     if let Err(error) = locked {
         LOCKS_UNSUPPORTED.store(true, Ordering::Relaxed);
-        // Said once, and not by each command.
+        // The marker file keeps later commands from repeating the warning.
         if File::create_new(dir.join(".without-locks")).is_ok() {
             notes::say(&format!(
                 "can't lock {} ({error}): everything still works, as long as you run only one \
@@ -91,19 +94,19 @@ fn lock_with_notice(dir: &Path, on_wait: impl FnOnce()) -> Result<File, Error> {
     Ok(file)
 }
 
-/// The name begins with a dot, because the lab `lock` can have a folder in the same place.
 fn open_lock_file(dir: &Path) -> Result<File, Error> {
+    // The dot avoids a clash with the directory of the lab called `lock`.
     let path = dir.join(".lock");
     File::create(&path).map_err(Error::file("open", &path))
 }
 
-/// Whether files in this folder can be locked.
+/// Returns false if the file system at `dir` doesn't support locks.
 pub fn has_locks(dir: &Path) -> bool {
     let locked = open_lock_file(dir).map(|file| file.try_lock());
     !matches!(locked, Ok(Err(TryLockError::Error(_))))
 }
 
-/// Takes the lock without waiting. The lock is held until the returned file is dropped.
+/// Tries to lock the file at `path`, without waiting.
 pub fn claim(path: &Path) -> Claim {
     let claimed = File::create(path).map(|file| (file.try_lock(), file));
     match claimed {
@@ -115,8 +118,10 @@ pub fn claim(path: &Path) -> Claim {
 
 /// The result of [`claim`].
 pub enum Claim {
+    /// We hold the lock until this file is dropped.
     Mine(File),
+    /// Someone else holds the lock.
     Taken,
-    /// There are no locks here.
+    /// The file couldn't be created, or the file system doesn't support locks.
     Unknown,
 }

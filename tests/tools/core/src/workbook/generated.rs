@@ -1,8 +1,10 @@
-//! The files that follow from a lab's `lab.toml` and from its solution's manifest. `cargo lab check generated --write` writes them.
+//! Generates the files that are derived from a lab's `lab.toml` and its solution's manifest.
+//! `cargo lab check generated --write` writes them.
 //!
-//! The learner's code belongs to two packages. The one in `tests/graded/<lab>` is a member of the workbook's workspace, and only this
-//! one is graded. The one in `labs/<lab>` serves cargo and the editor in that folder. It is a workspace of its own, so a manifest that
-//! is broken or handed in can neither stop the runner nor change a verdict.
+//! The learner's code belongs to two packages. The one in `tests/graded/<lab>` is a member of the
+//! workbook's workspace, and it's the only one that we grade. The one in `labs/<lab>` is for cargo
+//! and the editor in that directory. It's a separate workspace, so a broken or submitted manifest
+//! can't stop the runner or change a test result.
 
 pub mod contents;
 pub mod lock_file;
@@ -17,10 +19,11 @@ use std::fs;
 use std::path::Path;
 use toml::Table;
 
-/// The path below the workbook's folder, and the content.
+/// A file's relative path and its contents.
 pub type Generated = (String, String);
 
-/// All generated files of a lab, apart from its [`lock_file`] and its entries in the book's [`contents`].
+/// Generates all of a lab's files, except for its [`lock_file`] and its entries in the book's
+/// [`contents`].
 pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
     let dir = workbook.graded_folder(&lab.name);
     let solution = read_table(&workbook.solution_folder(&lab.name).join("Cargo.toml"))?;
@@ -37,7 +40,8 @@ pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
     Ok(files)
 }
 
-/// The manifest and the README in `labs/<lab>`. They need no reference, so a handout can restore them too.
+/// Generates the manifest and the README in `labs/<lab>`. This doesn't need the reference solution,
+/// so a handout can restore them too.
 pub fn of_learner(workbook: &Workbook, lab: &Lab) -> Result<[Generated; 2], Error> {
     let dir = workbook.graded_folder(&lab.name);
     let manifest = read_table(&dir.join("Cargo.toml"))?;
@@ -58,13 +62,13 @@ fn learner_files(
     ])
 }
 
-/// Whether the workbook has the file with this content, whatever its line ends.
+/// Returns true if the file under `root` already has this text, ignoring line endings.
 pub fn is_current(root: &Path, (path, text): &Generated) -> bool {
     fs::read_to_string(root.join(path))
         .is_ok_and(|existing| existing.replace("\r\n", "\n") == *text)
 }
 
-/// Writes the file unless it is current, so that cargo compiles nothing again.
+/// Writes the file under `root`. An up-to-date file isn't touched, so that cargo doesn't recompile.
 pub fn write(root: &Path, file: &Generated) -> Result<(), Error> {
     if is_current(root, file) {
         return Ok(());
@@ -90,7 +94,7 @@ fn readme(workbook: &Workbook, lab: &Lab) -> String {
         let number = stage.number();
         let page = standing::page(lab, stage);
         let files = files.join(", ");
-        // Markdown would number the challenges again.
+        // Challenges are listed out of order, and Markdown would renumber them.
         let bullet = match stage.after {
             Some(_) => "-".to_string(),
             None => format!("{number}."),

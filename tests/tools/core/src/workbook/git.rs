@@ -1,4 +1,4 @@
-//! What git knows of a workbook.
+//! Runs git to read a workbook's history, mainly to find out which commits came from upstream.
 
 use lab::archive::{self, Files};
 use lab::error::Error;
@@ -6,21 +6,22 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::process::Command;
 
-/// The newest pulls that are considered. Their commits must fit on a command line of Windows.
+/// How many recent pulls we consider. Their hashes have to fit on a Windows command line.
 const MAX_PULLS: usize = 200;
 
-/// Runs git in `root`, and returns the text that it prints.
+/// Runs git in `root`, and returns its trimmed standard output.
 pub fn run(root: &Path, args: &[&str]) -> Result<String, Error> {
     let stdout = output(root, args)?;
     Ok(String::from_utf8_lossy(&stdout).trim().to_string())
 }
 
-/// Whether `root` is the top of a repository. A download may have been unpacked inside of another one.
+/// Returns true if `root` is the top of a repository. Being inside one isn't enough, because a
+/// download may have been unpacked there.
 pub fn is_repository(root: &Path) -> bool {
     root.join(".git").exists()
 }
 
-/// The wanted files of a commit or a tree.
+/// Reads the files of a commit or tree whose paths satisfy `wanted`.
 pub fn files(root: &Path, commit: &str, wanted: impl Fn(&str) -> bool) -> Result<Files, Error> {
     let tar = output(root, &["archive", "--format=tar", commit])?;
     archive::read(&tar, wanted).ok_or_else(|| {
@@ -28,8 +29,10 @@ pub fn files(root: &Path, commit: &str, wanted: impl Fn(&str) -> bool) -> Result
     })
 }
 
-/// The newest commit in the history of `HEAD` that a remote has too; `None` if there is none, or no git. Also `None` after pulls
-/// from two repositories that have diverged, because git does not know which of them is ours.
+/// Returns the newest ancestor of `HEAD` that a remote has too.
+///
+/// Returns `None` if there isn't one or git is missing. It's also `None` after pulls from two
+/// repositories that have diverged, because we can't tell which of them is ours.
 pub fn upstream_commit(root: &Path) -> Option<String> {
     if !is_repository(root) {
         return None;
@@ -39,7 +42,8 @@ pub fn upstream_commit(root: &Path) -> Option<String> {
     let mut args = vec!["merge-base", "--all", "HEAD"];
     args.extend(branches.lines());
 
-    // `git pull ADDRESS` moves no remote's branch, and the next fetch overwrites FETCH_HEAD.
+    // `git pull URL` doesn't move a remote branch, so also check FETCH_HEAD. The next fetch
+    // overwrites that, which leaves only the reflog.
     let fetched = run(root, &["rev-parse", "--verify", "FETCH_HEAD"]);
     args.extend(fetched.as_deref());
     let reflog = run(root, &["reflog", "--format=%H %P:%gs"]).unwrap_or_default();
@@ -50,7 +54,8 @@ pub fn upstream_commit(root: &Path) -> Option<String> {
         .filter(|bases| bases.lines().count() == 1)
 }
 
-/// The other repository's commit, if this entry of the reflog is a pull. Git does not translate these entries.
+/// Returns the commit that was pulled, if this reflog entry (`HASH PARENTS:SUBJECT`) is a pull. We
+/// can match on the subject because git doesn't translate it.
 fn pulled_commit(entry: &str) -> Option<&str> {
     let (commits, action) = entry.split_once(':')?;
     let action = action.strip_prefix("pull ")?;
@@ -58,11 +63,12 @@ fn pulled_commit(entry: &str) -> Option<&str> {
     if action.ends_with(": Fast-forward") || action.contains("(start): ") {
         commit_and_parents.next()
     } else {
+        // A merge's second parent.
         commit_and_parents.nth(2)
     }
 }
 
-/// The newest commit in the history of `HEAD` that does not descend from the one that has added `path`.
+/// Returns the newest ancestor of `HEAD` that doesn't descend from the commit that added `path`.
 pub fn newest_commit_without(root: &Path, path: &str) -> Option<String> {
     if !is_repository(root) {
         return None;

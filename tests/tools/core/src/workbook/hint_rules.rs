@@ -1,4 +1,5 @@
-//! What hints cost. A course can state its own rules in `tests/graded/catalogue.toml`.
+//! The rules for how many hints a learner gets, and whether they cost points. A course can set its
+//! own under `[hints]` in `tests/graded/catalogue.toml`.
 
 use serde::Deserialize;
 use std::sync::OnceLock;
@@ -7,12 +8,12 @@ use std::sync::OnceLock;
 pub struct HintRules {
     /// How many of a stage's three hints a student gets.
     pub most: u8,
-    /// Whether they cost no points.
+    /// Whether hints can be used without losing points.
     pub free: bool,
 }
 
 impl HintRules {
-    /// The rules of a workbook that states none: hints cost points only in a handout.
+    /// Returns the default rules, under which hints only cost points in a handout.
     pub fn usual(is_handout: bool) -> HintRules {
         HintRules {
             most: 3,
@@ -23,13 +24,12 @@ impl HintRules {
 
 static RULES: OnceLock<HintRules> = OnceLock::new();
 
-/// Sets the rules for this process.
+/// Sets the rules for this process. Later calls are ignored, since a process works in one workbook.
 pub fn set_rules(rules: HintRules) {
-    // A process opens one workbook to work in.
     let _ = RULES.set(rules);
 }
 
-/// The rules that [`set_rules`] has set, or else those of a handout.
+/// Returns the rules from [`set_rules`], or a handout's defaults if it hasn't been called.
 pub fn rules() -> HintRules {
     RULES.get().copied().unwrap_or(HintRules::usual(true))
 }

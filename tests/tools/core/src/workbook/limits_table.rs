@@ -1,4 +1,4 @@
-//! `[limits]` of a lab's manifest: where the usual limits are not right.
+//! The optional `[limits]` table in `lab.toml`, which overrides the default resource limits.
 
 use crate::run::launcher::Limits;
 use serde::Deserialize;
@@ -15,7 +15,7 @@ pub struct LimitsTable {
 }
 
 impl LimitsTable {
-    /// What one test may use.
+    /// Returns the limits for one test.
     pub fn for_test(&self) -> Limits {
         let default = Limits::default();
         let bytes_or = |mib: Option<u64>, default| mib.map_or(default, |mib| mib << 20);
@@ -27,8 +27,8 @@ impl LimitsTable {
         }
     }
 
-    /// What the compiler may use for one part of the lab. Measured on the largest, a stage of Raft: 20 s of processor time and
-    /// 0.9 GiB of memory.
+    /// Returns the limits for compiling one target. For comparison, the largest target (a stage of
+    /// Raft) was measured at 20 s of CPU time and 0.9 GiB of memory.
     pub fn of_compiler(&self) -> Limits {
         let seconds = self.compiler_seconds.unwrap_or(180);
         Limits {

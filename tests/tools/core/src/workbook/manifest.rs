@@ -1,4 +1,7 @@
-//! Reads `tests/graded/<lab>/lab.toml` and `tests/graded/catalogue.toml`, and says file and line of what is wrong.
+//! Parses `tests/graded/<lab>/lab.toml` and `tests/graded/catalogue.toml`.
+//!
+//! A [`Lab`] has [`Stage`]s, and a stage has [`Test`]s. `book/src/writing-a-lab.md` describes the
+//! format. Some fields are [`Spanned`] so that a validation error can point to their line.
 
 mod for_hunt;
 mod for_short;
@@ -21,7 +24,8 @@ use std::path::Path;
 use toml::Spanned;
 use validation::{validate, validate_points};
 
-/// What holds for the whole workbook. The labs are not listed here: each folder with a `lab.toml` is one.
+/// Settings for the whole workbook. It doesn't list the labs, since any directory with a `lab.toml`
+/// is one.
 #[derive(Debug, Default, Deserialize)]
 pub struct Catalogue {
     #[serde(default)]
@@ -30,37 +34,38 @@ pub struct Catalogue {
     pub assignments: Assignments,
 }
 
-/// One lab: titles, points and hints have no other source.
+/// The contents of a `lab.toml`, which is the only source for titles, points and hints.
 #[derive(Debug, Deserialize)]
 pub struct Lab {
     #[serde(rename = "lab")]
     pub name: String,
     #[serde(default)]
     pub title: String,
-    /// Other names that commands take for the lab.
+    /// Other names that commands accept for the lab.
     #[serde(default)]
     pub aliases: Vec<String>,
     /// The real system that the lab is compared with, if it has one.
     #[serde(default)]
     pub real: String,
-    /// Whether the stages can be done in any order, because none uses the code of another. Then a stage that does not compile
-    /// costs only its own points.
+    /// Whether the stages can be done in any order, because they don't use each other's code. If
+    /// so, a stage that doesn't compile only loses its own points.
     #[serde(default)]
     pub independent: bool,
-    /// Its place among the labs, the smallest first. Labs without one come last.
+    /// The lab's position in the curriculum. Labs without one come last.
     order: Option<u32>,
     /// The files in `book/src/<lab>` that the book's contents list after the last chapter.
     #[serde(default)]
     pub pages: Vec<String>,
     #[serde(default, rename = "program")]
     pub programs: Vec<Program>,
-    /// The dev-dependencies of the solution that the graded tests do not need.
+    /// The solution's dev-dependencies that the graded tests don't need.
     #[serde(default)]
     pub solution_only: Vec<String>,
-    /// The labs whose whole reference this lab runs on. A handout asks before it reveals them.
+    /// The labs whose complete reference solutions this lab runs on. Making a handout asks for
+    /// confirmation before it reveals them.
     #[serde(default)]
     pub built_on: Vec<String>,
-    /// What the curriculum gives it; `cargo lab check` compares it with the stages.
+    /// The declared total, which `cargo lab check` compares with the sum of the stages.
     #[serde(rename = "points")]
     stated_points: Spanned<Points>,
     #[serde(default)]
@@ -69,7 +74,7 @@ pub struct Lab {
     pub stages: Vec<Stage>,
     #[serde(default, rename = "figure")]
     pub figures: Vec<Figure>,
-    /// For the name of a promise, what a learner can ask when it breaks.
+    /// By invariant name, the questions that a learner can ask when it's violated.
     #[serde(default)]
     pub questions: BTreeMap<String, Vec<String>>,
     #[serde(skip)]
@@ -77,24 +82,24 @@ pub struct Lab {
     /// In a hunt, the name of the lab that was copied. The simulator knows only this name.
     #[serde(skip)]
     pub original: Option<String>,
-    /// On the short course, the tasks that have our code. The stages do not list them.
+    /// On the short course, the tasks that have our code. They're removed from [`Stage::tasks`].
     #[serde(skip)]
     pub lent: BTreeSet<String>,
 }
 
-/// A program that the lab's exercise with the real system needs.
+/// An external program that's needed to try the lab against the real system.
 #[derive(Debug, Deserialize)]
 pub struct Program {
     pub name: String,
-    /// The argument with which it prints its version.
+    /// The argument that makes it print its version.
     pub version: String,
     /// How to install it.
     pub install: String,
-    /// Why the lab needs it, if its name does not say so.
+    /// Why the lab needs it, if that isn't obvious from its name.
     pub reason: Option<String>,
 }
 
-/// A run of the reference that the book plays: the trace `name` is what `test` does.
+/// A trace for the book, which is recorded by running `test` on the reference solution.
 #[derive(Debug, Deserialize)]
 pub struct Figure {
     pub name: String,
@@ -107,83 +112,87 @@ pub struct Stage {
     pub slug: String,
     pub title: String,
     points: Spanned<Points>,
-    /// The lab whose end offers this stage as a challenge.
+    /// For a challenge, the lab after which it's offered.
     pub after: Option<String>,
     /// The later lab that this stage prepares for. `next` puts the stage off until that lab begins.
     pub before: Option<String>,
     /// A word such as `easy`. The book's contents show it in place of the stage's number.
     pub difficulty: Option<String>,
-    /// Whether an earlier release had the lab without this stage and its `files`. Work from that release is graded without it.
+    /// Whether an earlier release had this lab without the stage and its `files`. Work that was
+    /// started in that release is graded without the stage.
     #[serde(default)]
     pub added_later: bool,
-    /// The scene with which `cargo lab explore` opens after a test of this stage.
+    /// The scene that `cargo lab explore` opens after this stage was tested.
     pub scene: Option<String>,
+    /// Whether the learner also writes tests, for [`OWN_TESTS_PERCENT`] of the points.
     #[serde(default)]
     pub own_tests: bool,
     #[serde(default)]
     pub tasks: Vec<String>,
-    /// The tasks that turn no test green. `cargo lab check tasks` finds them.
+    /// The tasks that don't make any test pass by themselves. `cargo lab check tasks` finds them.
     #[serde(default)]
     pub groundwork: Vec<String>,
+    /// The files that the learner edits, such as `src/client.rs`.
     #[serde(default)]
     pub files: Vec<String>,
     /// The files in `book/src/<lab>` that continue the stage's chapter. They can have tasks.
     #[serde(default)]
     pub pages: Vec<String>,
-    /// The cargo features that only this stage needs, so that the other stages do not wait for their crates.
+    /// The cargo features that only this stage needs, so that the others don't wait for its crates.
     #[serde(default)]
     pub features: Vec<String>,
-    /// The modules in the lab's folder `support` that the stage's tests use. With this key, the stage's file is a module of a
-    /// generated program. Without it, the file is a program itself, and declares its own modules.
+    /// The modules in the lab's `support` directory that the stage's tests use. With this key, the
+    /// stage's file is a module of a generated program. Without it, the file is a program itself,
+    /// and declares its own modules.
     pub support: Option<Vec<String>>,
     hints: Spanned<Vec<String>>,
-    /// A row a test.
     tests: Spanned<Vec<Test>>,
-    /// Further steps, which run when all tests pass. Each earns a star and no points.
+    /// Bonus tests, which count once all the others pass. Each earns a star instead of points.
     #[serde(default)]
     pub stars: Vec<Test>,
     /// Whether some of its tasks are in [`Lab::lent`].
     #[serde(skip)]
     pub has_lent_tasks: bool,
-    /// If it has lent tasks, those of its `files` that have the other tasks.
+    /// If it has lent tasks, the `files` that contain the learner's tasks.
     #[serde(skip)]
     pub own_files: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]
 pub struct Test {
-    /// The test's id in the progress, in reports and in commands. It never changes.
+    /// The test's ID in saved progress, reports and commands. It never changes.
     pub name: String,
-    /// What a reader is shown, where the name reads badly.
+    /// What to display instead, if the name reads badly.
     #[serde(default)]
     pub title: Option<String>,
-    /// More names that commands accept. A released title becomes one when it's reworded, because people have typed it.
+    /// More names that commands accept. A released title becomes one when it's reworded, because
+    /// people have typed it.
     #[serde(default)]
     pub aliases: Vec<String>,
     pub invariant: String,
-    /// The task that makes this test pass. The window needs it for a task that has no `todo!`.
+    /// The task that makes this test pass. `cargo lab` needs this if the task has no `todo!`.
     #[serde(default)]
     pub task: Option<String>,
-    /// The share of the stage; what the test is worth comes from [`Stage::test_points`].
+    /// The test's weight in its stage. [`Stage::test_points`] says what it's actually worth.
     points: Option<Points>,
     pub kind: Kind,
     #[serde(default)]
     pub fault_free: bool,
-    /// The name of its function, where a hunt has replaced `name`.
+    /// The name of its function, if a hunt has replaced `name`.
     #[serde(skip)]
     function: Option<String>,
-    /// Set if the stage has this test only as a step of the short course.
+    /// Set if the short course added this test to the stage.
     #[serde(skip)]
     pub extra: Option<Extra>,
 }
 
 impl Test {
-    /// The test's name in its program.
+    /// Returns the name of the test's function.
     pub fn function(&self) -> &str {
         self.function.as_ref().unwrap_or(&self.name)
     }
 
-    /// Whether a command that says `word` means this test.
+    /// Returns true if `word` on a command line refers to this test.
     pub fn is_called(&self, word: &str) -> bool {
         self.name == word
             || self.aliases.iter().any(|alias| alias == word)
@@ -193,12 +202,13 @@ impl Test {
                 .is_some_and(|title| as_name(title) == word)
     }
 
-    /// Whether its row says `points = 0`: such a test only shows progress. A step for a star is none.
+    /// Returns true for a test with `points = 0`, which only shows progress. That doesn't include
+    /// star tests.
     pub fn has_zero_points(&self) -> bool {
         self.points == Some(Points::default())
     }
 
-    /// One of the learner's own, which no manifest names.
+    /// Creates an entry for one of the learner's own tests, which no manifest lists.
     pub fn own(name: &str) -> Test {
         Test {
             name: name.to_string(),
@@ -223,7 +233,8 @@ pub enum Kind {
     Scripted,
     Explored,
     Swarm,
-    /// Random runs that are judged from outside. No script can know the design, so the default run must catch the mistakes.
+    /// Random runs with a black-box checker. A script can't know the learner's design, so the
+    /// default runs have to catch the bugs.
     Judged,
 }
 
@@ -239,11 +250,11 @@ impl Kind {
     }
 }
 
-/// The percentage of a ✎ stage's points that comes from the learner's own tests.
+/// The share of the points that comes from the learner's own tests, in a stage that asks for them.
 pub const OWN_TESTS_PERCENT: u64 = 15;
 
 impl Lab {
-    /// "Distributed lock (Redis)"
+    /// Returns a title such as "Distributed lock (Redis)".
     pub fn long_title(&self) -> String {
         if self.real.is_empty() {
             self.title.clone()
@@ -252,7 +263,7 @@ impl Lab {
         }
     }
 
-    /// Over the stages that are there.
+    /// Returns the sum of the stages' points.
     pub fn points(&self) -> Points {
         self.stages.iter().map(Stage::points).sum()
     }
@@ -261,7 +272,7 @@ impl Lab {
         self.limits.for_test()
     }
 
-    /// The compiler's limits for one target of the lab.
+    /// Returns the compiler's limits for one target of the lab.
     pub fn compiler_limits(&self) -> Limits {
         self.limits.of_compiler()
     }
@@ -270,7 +281,7 @@ impl Lab {
         self.stages.iter().find(|stage| stage.number() == number)
     }
 
-    /// The stages that list this file, such as `src/client.rs`, in `files`.
+    /// Returns the numbers of the stages that list `file` in [`Stage::files`].
     pub fn stages_of(&self, file: &Path) -> Vec<u32> {
         let lists_file =
             |stage: &&Stage| stage.files.iter().any(|listed| Path::new(listed) == file);
@@ -281,7 +292,7 @@ impl Lab {
             .collect()
     }
 
-    /// By number or by slug.
+    /// Finds a stage by its exact number or slug.
     pub fn find_stage(&self, name: &str) -> Option<&Stage> {
         self.stages
             .iter()
@@ -306,12 +317,12 @@ impl Stage {
         self.tests.get_ref()
     }
 
-    /// The tests, then the steps for stars.
+    /// Returns the regular tests, followed by the star tests.
     pub fn all_tests(&self) -> impl Iterator<Item = &Test> {
         self.tests().iter().chain(&self.stars)
     }
 
-    /// If `task` turns no test green, the next task that does.
+    /// If `task` doesn't make any test pass, returns the next task that does.
     pub fn next_green_task(&self, task: &str) -> Option<&String> {
         self.tasks
             .iter()
@@ -320,11 +331,12 @@ impl Stage {
             .filter(|next| *next != task)
     }
 
-    /// The name of the `[[test]]` target and of its file, without `.rs`.
+    /// Returns the name of the stage's `[[test]]` target and of its file, such as `s1_table`.
     pub fn target(&self) -> String {
         format!("s{}_{}", self.number(), self.slug.replace('-', "_"))
     }
 
+    /// Returns the points that the learner's own tests can earn.
     pub fn own_points(&self) -> Points {
         if self.own_tests {
             self.points().percent(OWN_TESTS_PERCENT)
@@ -333,14 +345,15 @@ impl Stage {
         }
     }
 
-    /// What each test is worth, in order: the stage's points, less those of the learner's own tests.
+    /// Returns what each test is worth, in order. The tests share the stage's points by weight,
+    /// after subtracting those for the learner's own tests.
     pub fn test_points(&self) -> Vec<Points> {
         let weights: Vec<Points> = self.tests().iter().flat_map(|test| test.points).collect();
         (self.points() - self.own_points()).split(&weights)
     }
 }
 
-/// The folders in `graded` that have a `lab.toml`.
+/// Lists the directories in `graded` that have a `lab.toml`.
 pub fn lab_names(graded: &Path) -> Result<Vec<String>, Error> {
     let mut names = Vec::new();
     for entry in fs::read_dir(graded).map_err(Error::file("read", graded))? {
@@ -353,7 +366,7 @@ pub fn lab_names(graded: &Path) -> Result<Vec<String>, Error> {
     Ok(names)
 }
 
-/// Puts the labs in the order of the curriculum.
+/// Sorts the labs into curriculum order.
 pub fn sort(labs: &mut [Lab]) {
     labs.sort_by_cached_key(|lab| (lab.order.unwrap_or(u32::MAX), lab.name.clone()));
 }
@@ -362,6 +375,7 @@ pub fn read_toml<T: for<'de> Deserialize<'de>>(file: &Path) -> Result<T, Error> 
     parse(file, &read(file)?)
 }
 
+/// Reads and validates a `lab.toml`, and loads the costs file next to it if there is one.
 pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     let text = read(file)?;
     let mut lab: Lab = parse(file, &text)?;
@@ -386,7 +400,8 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     Ok(lab)
 }
 
-/// Whether the points add up, for authors: a lab that is half written can be tried, but not released.
+/// Checks that a lab's points add up. [`read_lab`] doesn't, so that an author can try a
+/// half-written lab.
 pub fn check_points(file: &Path) -> Result<(), Error> {
     let text = read(file)?;
     let lab: Lab = parse(file, &text)?;
@@ -412,6 +427,7 @@ pub fn parse<T: for<'de> Deserialize<'de>>(file: &Path, text: &str) -> Result<T,
     })
 }
 
+/// Returns the 1-based line number of a byte offset.
 pub fn line_of(text: &str, offset: usize) -> usize {
     1 + text.bytes().take(offset).filter(|b| *b == b'\n').count()
 }

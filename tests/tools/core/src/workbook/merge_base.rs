@@ -1,16 +1,18 @@
-//! Where `update` keeps the skeleton with which a learner began a lab, until it can merge that lab.
+//! Locates the starter code that a learner began a lab with. `cargo lab update` keeps it as a merge
+//! base until it can merge that lab.
 
 use lab::error::Error;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-/// The folder in the workbook, with a closing `/`.
+/// Returns the directory relative to the workbook's root, with a trailing `/`.
 pub fn folder(lab: &str) -> String {
     format!(".lab/merge-base/{lab}/")
 }
 
-/// Removes the kept skeleton, because the lab begins again with the skeleton or the reference of the workbook.
+/// Deletes the merge base. Call this when the lab starts over from the current skeleton or
+/// reference solution.
 pub fn forget(root: &Path, lab: &str) -> Result<(), Error> {
     let base = root.join(folder(lab));
     match fs::remove_dir_all(&base) {

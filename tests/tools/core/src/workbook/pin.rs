@@ -1,4 +1,4 @@
-//! The file in which a workbook tells rustup which Rust to use:
+//! Reads the toolchain pin, the file that tells rustup which Rust to use in a workbook:
 //!
 //! ```toml
 //! [toolchain]
@@ -17,7 +17,7 @@ use std::path::Path;
 pub struct Pin {
     /// The file's name.
     pub file: &'static str,
-    /// Such as `1.95.0`, `1.95` or `stable`. It's `None` if the file is invalid, or chooses a
+    /// For example, `1.95.0`, `1.95` or `stable`. It's `None` if the file is invalid, or chooses a
     /// toolchain by its path.
     pub channel: Option<String>,
 }
@@ -33,6 +33,7 @@ impl Pin {
         Ok(Some(Pin::parse(file, &text)))
     }
 
+    /// Parses the contents of `file`. The legacy file can hold a bare channel name instead of TOML.
     pub fn parse(file: &'static str, text: &str) -> Pin {
         let text = text.trim_start_matches('\u{feff}').trim();
         let is_bare_channel = file == LEGACY_PIN && text.lines().count() == 1;
@@ -58,8 +59,8 @@ fn channel_in(text: &str) -> Option<String> {
 /// Each entry that we look at costs a call to git.
 const MAX_REFLOG_ENTRIES: usize = 200;
 
-/// The version in the last pin that this clone had checked out. The history can't tell us that,
-/// because even a new clone's history has our old pins.
+/// Returns the version in the last pin that this clone had checked out. The history can't tell us
+/// that, because even a new clone's history has our old pins.
 pub fn version_in_reflog(root: &Path) -> Option<Version> {
     if !git::is_repository(root) {
         return None;

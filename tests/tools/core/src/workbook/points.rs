@@ -1,11 +1,12 @@
-//! Points in thousandths, so that shares of a stage always add up to the stage.
+//! Fixed-point scores, so that the shares of a stage always add up to exactly the stage's total.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::iter::Sum;
 use std::ops::{Add, Sub};
 
-/// Thousandths of a point. With floats, three times 17/3 would not be 17.
+/// A score in thousandths of a point. It's serialized as an ordinary number of points, and
+/// subtraction stops at zero.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Points(u64);
 
@@ -14,16 +15,18 @@ impl Points {
         Points(thousandths)
     }
 
+    /// Returns this percentage of the points, rounded down.
     pub fn percent(self, percent: u64) -> Points {
         Points(self.0 * percent / 100)
     }
 
-    /// Rounded down to two decimals, for an overview: `20.212` looks like twenty thousand. Reports have the exact points.
+    /// Rounds down to two decimals for an overview, where `20.212` could be misread as twenty
+    /// thousand. Reports have the exact points.
     pub fn in_hundredths(self) -> Points {
         Points(self.0 - self.0 % 10)
     }
 
-    /// `1 point`, `2.5 points`.
+    /// Returns text such as `1 point` or `2.5 points`.
     pub fn in_words(self) -> String {
         match self.0 {
             1000 => "1 point".to_string(),
@@ -31,8 +34,8 @@ impl Points {
         }
     }
 
-    /// Splits the points into shares proportional to `weights`. The remainder of the rounding goes to the first shares, one
-    /// thousandth each.
+    /// Splits the points into shares proportional to `weights`. The remainder of the rounding goes
+    /// to the first shares, one thousandth each.
     pub fn split(self, weights: &[Points]) -> Vec<Points> {
         let total: u64 = weights.iter().map(|weight| weight.0).sum();
         if total == 0 {

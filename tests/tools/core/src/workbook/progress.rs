@@ -1,6 +1,7 @@
-//! `.lab/progress.json`: where the learner is, what is done, which hints were taken.
+//! Stores the learner's current stage, passed tests and used hints in `.lab/progress.json`.
 //!
-//! Two copies are kept, each replaced whole, so that a damaged one is set aside and rebuilt from the other.
+//! We keep two copies, and replace each one atomically. If the main file is damaged, we move it
+//! aside and restore it from the backup, or failing that, from the latest test results.
 
 use crate::workbook::Workbook;
 use crate::workbook::durable;
@@ -20,17 +21,18 @@ use std::time::{SystemTime, UNIX_EPOCH};
 pub struct Progress {
     version: u32,
     pub current: Option<StageId>,
-    /// False in a file from a release that had the labs in another order: see `standing::current`.
+    /// False in a file from a release that ordered the labs differently (see `standing::current`).
     #[serde(default)]
     pub in_lab_order: bool,
     #[serde(default)]
     pub labs: ProgressByLab,
-    /// What was reached with lent code. It stands apart, so that it never counts for points: see [`Progress::exchange`].
+    /// Progress that was made with lent code on the short course. It's separate so that it never
+    /// counts for points (see [`Progress::swap_short_course`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     short: ProgressByLab,
 }
 
-/// Lab → stage → what was reached.
+/// Records by lab name, and then by stage number.
 type ProgressByLab = BTreeMap<String, BTreeMap<u32, StageProgress>>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,23 +43,25 @@ pub struct StageId {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StageProgress {
-    /// The highest hint shown. In a course, 2 costs a tenth of the stage, 3 three tenths in all.
+    /// The highest hint that was shown. [`percent_after_hints`] says what that costs.
     #[serde(default)]
     pub hints_used: u8,
-    /// Test → whether it has ever passed: points once earned stay.
+    /// For each test, whether it has ever passed. Once points are earned, they stay.
     #[serde(default)]
     pub tests: BTreeMap<String, bool>,
-    /// The tests that did not pass in their last run.
+    /// The tests that have passed before, but didn't in their last run.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub red: BTreeSet<String>,
-    /// The costs in which a solution that passed the whole stage has beaten the authors' designs, and its steps for stars. They
-    /// earn no points.
+    /// The stars earned: star tests that passed, and costs in which a fully passing solution beat
+    /// our designs. They aren't worth points.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub honours: BTreeSet<String>,
-    /// The stage's points under an earlier release, before the cost of hints. New tests never lower them.
+    /// The stage's points under an earlier release, before the cost of hints. New tests never lower
+    /// them.
     #[serde(default, skip_serializing_if = "is_zero")]
     kept: Points,
-    /// Whether the stage has our solution, from `solution --write`. Later stages can then build on it, although it has not run here.
+    /// Whether `solution --write` put our solution in this stage. Later stages can then build on
+    /// it, even though it hasn't been tested here.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub taken: bool,
 }
@@ -79,7 +83,7 @@ impl Progress {
         main_path(&workbook.own_folder())
     }
 
-    /// With nothing reached yet.
+    /// Returns the progress of a learner who hasn't started yet.
     pub fn fresh() -> Progress {
         Progress {
             version: VERSION,
@@ -90,7 +94,7 @@ impl Progress {
 
     pub fn load(workbook: &Workbook) -> Result<Loaded, Error> {
         let dir = workbook.own_folder();
-        // The file is replaced whole, so a reader needs no lock, nor the right to write.
+        // The file is replaced atomically, so we only need a lock and write access to repair it.
         let mut progress = match (read(&main_path(&dir)), backup_path(&dir).exists()) {
             (ReadOutcome::Valid(progress), _) => progress,
             (ReadOutcome::Missing, false) => Progress::fresh(),
@@ -103,7 +107,7 @@ impl Progress {
         })
     }
 
-    /// Reads, changes and writes in one step that no other process can come between.
+    /// Loads the progress, applies `change` and saves the result, all under a lock.
     pub fn update(
         workbook: &Workbook,
         change: impl FnOnce(&mut Progress),
@@ -123,8 +127,8 @@ impl Progress {
         Ok(loaded)
     }
 
-    /// Swaps the two records of each stage that has lent tasks. It is called after reading and before writing, so all other code
-    /// finds the record that applies in `labs`.
+    /// Swaps the records in `labs` and `short` for each stage that has lent tasks. We do this after
+    /// reading and before writing, so that all other code finds the relevant record in `labs`.
     fn swap_short_course(&mut self, workbook: &Workbook) {
         for lab in &workbook.labs {
             for stage in lab.stages.iter().filter(|stage| stage.has_lent_tasks) {
@@ -149,7 +153,7 @@ impl Progress {
             .unwrap_or_default()
     }
 
-    /// Whether the learner has tested the stage here, or has taken one of its hints.
+    /// Returns true if the stage has a record, for example from a test run or a hint.
     pub fn knows(&self, lab: &str, stage: u32) -> bool {
         self.labs
             .get(lab)
@@ -162,7 +166,7 @@ impl Progress {
         for test in &result.tests {
             let earned = stage.tests.get(&test.name) == Some(&true);
             match test.verdict {
-                // In the middle of an edit: it says nothing of the test.
+                // The learner is in the middle of an edit, which says nothing about the test.
                 Verdict::NotBuilt => {}
                 Verdict::Todo if !earned => {}
                 Verdict::Passed => {
@@ -195,8 +199,8 @@ impl Progress {
         }
     }
 
-    /// Keeps what was earned when an update changes the stage's tests. In a stage that was done, a new test counts as passed
-    /// until it runs.
+    /// Preserves the earned `points` when an update changes the stage's tests. If the stage was
+    /// done, a new test counts as passed until it runs.
     pub fn keep(&mut self, lab: &str, stage: &Stage, points: Points, is_done: bool) {
         let stages = self.labs.entry(lab.to_string()).or_default();
         let record = stages.entry(stage.number()).or_default();
@@ -209,7 +213,7 @@ impl Progress {
         }
     }
 
-    /// Notes whether the stage has our solution.
+    /// Records whether the stage has our solution.
     pub fn set_taken(&mut self, lab: &str, stage: u32, taken: bool) {
         if taken || self.knows(lab, stage) {
             let stages = self.labs.entry(lab.to_string()).or_default();
@@ -223,19 +227,20 @@ impl Progress {
         stage.hints_used = stage.hints_used.max(level);
     }
 
-    /// The stage is done, and its graded tests passed when they ran last.
+    /// Returns true if the stage is done, and its graded tests all passed in their last run.
     pub fn is_green(&self, lab: &str, stage: &Stage) -> bool {
         self.is_done(lab, stage) && self.red(lab, stage).is_empty()
     }
 
-    /// The graded tests that have passed once, but not when they ran last.
+    /// Returns the graded tests that have passed before, but didn't in their last run.
     pub fn red(&self, lab: &str, stage: &Stage) -> Vec<String> {
         let mut red = self.stage(lab, stage.number()).red;
         red.retain(|name| stage.tests().iter().any(|test| test.name == *name));
         red.into_iter().collect()
     }
 
-    /// Whether each graded test of the stage has passed once. The learner's own tests add points, but are not required.
+    /// Returns true if each of the stage's graded tests has passed at least once. The learner's own
+    /// tests add points, but aren't required.
     ///
     /// An extra test of the short course counts as passed until it runs, so a step stays done when
     /// a release gives it one.
@@ -247,7 +252,7 @@ impl Progress {
         })
     }
 
-    /// Whether the stage is done, but has an extra test that has never run.
+    /// Returns true if the stage is done, but has an extra test that has never run.
     pub fn is_unchecked(&self, lab: &str, stage: &Stage) -> bool {
         let record = self.stage(lab, stage.number());
         self.is_done(lab, stage)
@@ -257,14 +262,15 @@ impl Progress {
                 .any(|test| !record.tests.contains_key(&test.name))
     }
 
-    /// The points that the learner's own tests can still earn in the stage. `bug_tests` names the tests that stand for its bugs.
+    /// Returns the points that the learner's own tests can still earn. `bug_tests` are the names
+    /// under which the stage's bugs appear in the results.
     pub fn open_own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let hints_used = self.stage(lab, stage.number()).hints_used;
         self.own_points(lab, stage, bug_tests, false)
             .percent(percent_after_hints(hints_used))
     }
 
-    /// The points for the bugs that the learner's own tests have caught, or for those that they have not caught.
+    /// Sums the points for the bugs that were `caught`, or for those that weren't.
     fn own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String], caught: bool) -> Points {
         let record = self.stage(lab, stage.number());
         bug_tests
@@ -275,6 +281,7 @@ impl Progress {
             .sum()
     }
 
+    /// Returns the points earned in the stage, after deducting for hints.
     pub fn points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let record = self.stage(lab, stage.number());
         let passed = |name: &String| record.tests.get(name) == Some(&true);
@@ -307,6 +314,7 @@ fn save_locked(dir: &Path, progress: &Progress) -> Result<(), Error> {
     durable::replace(&backup_path(dir), text.as_bytes())
 }
 
+/// Reads the progress, and recovers it if necessary. The caller must hold the lock.
 fn load_locked(dir: &Path) -> Result<Loaded, Error> {
     let path = main_path(dir);
     let backup = backup_path(dir);
@@ -380,7 +388,7 @@ enum ReadOutcome {
     Missing,
     Newer,
     Damaged(String),
-    /// The file could not be read, so its content is unknown.
+    /// Reading failed, so we don't know whether the contents are valid.
     Unreadable(io::Error),
 }
 
@@ -397,6 +405,7 @@ fn read(path: &Path) -> ReadOutcome {
     }
 }
 
+/// Renames a damaged file to an unused name, and returns its new path.
 fn set_aside(path: &Path) -> Result<PathBuf, Error> {
     let now = SystemTime::now()
         .duration_since(UNIX_EPOCH)

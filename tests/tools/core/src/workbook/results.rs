@@ -1,4 +1,7 @@
-//! `.lab/results.json`: the last results of every stage, in the shape of the report, for the open pages of the book.
+//! Stores each stage's latest results in `.lab/results.json`, for the book's open pages to display.
+//!
+//! The results have the same shape as in a grading report. The file is only a copy, so we treat a
+//! damaged one as missing. The lasting record is the [`Progress`].
 
 use crate::workbook::Workbook;
 use crate::workbook::durable;
@@ -17,8 +20,9 @@ use std::path::Path;
 #[derive(Serialize, Deserialize)]
 struct Results {
     version: u32,
+    /// The stage that was tested last.
     current: StageId,
-    /// The stages that are done, whatever their last results say: their hints are free.
+    /// The stages that are done, whatever their latest results say. Their hints are free.
     #[serde(default)]
     done: Vec<StageId>,
     /// Whether the hints of all stages are free.
@@ -32,7 +36,8 @@ struct Results {
     labs: Vec<LabResult>,
 }
 
-/// Stores the results in the progress, and shows them in the open pages. `stage` is as in [`publish`].
+/// Records `fresh` results in the learner's progress, and calls [`publish`] with them. Returns the
+/// updated progress.
 pub fn keep(
     workbook: &Workbook,
     lab: &Lab,
@@ -51,13 +56,12 @@ pub fn keep(
     Ok(loaded.progress)
 }
 
-/// The file is only a copy for the pages, so a damaged one counts as none.
 fn load(workbook: &Workbook) -> Option<Results> {
     let text = fs::read_to_string(workbook.own_folder().join("results.json")).ok()?;
     serde_json::from_str(&text).ok()
 }
 
-/// The last result of a stage.
+/// Returns the latest result of a stage.
 pub fn of_stage(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageResult> {
     let lab = load(workbook)?
         .labs
@@ -68,14 +72,14 @@ pub fn of_stage(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageRe
         .find(|result| result.stage == stage.number())
 }
 
-/// The lab and the stage that were tested last.
+/// Returns the lab and stage that were tested last.
 pub fn last_tested(workbook: &Workbook) -> Option<(&Lab, &Stage)> {
     let StageId { lab, stage } = load(workbook)?.current;
     let lab = workbook.labs.iter().find(|other| other.name == lab)?;
     Some((lab, lab.stage(stage)?))
 }
 
-/// Replaces the stored results of these stages. `stage` is the learner's current stage; `None` leaves that unchanged.
+/// Merges `fresh` results into the file. `stage` becomes the current stage, unless it's `None`.
 pub fn publish(
     workbook: &Workbook,
     lab: &Lab,
@@ -124,7 +128,8 @@ pub fn publish(
     durable::replace(&path, text.as_bytes())
 }
 
-/// Drops all results, because the learner has begun or left the short course, and they are about other code.
+/// Discards all results. Call this when the learner joins or leaves the short course, because the
+/// results were for different code.
 pub fn start_again(
     workbook: &Workbook,
     lab: &Lab,
@@ -153,7 +158,7 @@ fn done_stages(workbook: &Workbook, progress: &Progress) -> Vec<StageId> {
     done
 }
 
-/// Rebuilds a lost progress from the last results.
+/// Reconstructs lost progress from the results in `state_dir`, the `.lab` directory.
 pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
     let text = fs::read_to_string(state_dir.join("results.json")).ok()?;
     let results: Results = serde_json::from_str(&text).ok()?;
@@ -164,7 +169,7 @@ pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
         stage: results.current.stage,
     });
     for lab in &results.labs {
-        // A stage with lent tasks has no points, and must not get them from here.
+        // A stage with lent tasks is worth no points, and must not gain any this way.
         for stage in lab
             .stages
             .iter()
@@ -177,6 +182,8 @@ pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
     Some(progress)
 }
 
+/// Adds `fresh` results to a lab's `stored` ones, and brings those in line with the current
+/// manifest and progress.
 fn merge(
     workbook: &Workbook,
     stored: &mut LabResult,
@@ -195,7 +202,7 @@ fn merge(
         }
     }
 
-    // The page must know what the next hint costs, also in a stage that was never tested.
+    // A page has to know what the next hint costs, even in a stage that was never tested.
     for stage in &lab.stages {
         let number = stage.number();
         let is_known = stored.stages.iter().any(|other| other.stage == number);
@@ -225,7 +232,7 @@ fn merge(
             .tests
             .retain(|test| still_exists(&test.name) || test.is_own());
         stage.hints_used = progress.stage(&lab.name, stage.stage).hints_used;
-        // Those that were earned, which the last run does not take away.
+        // Show the points earned so far, which a failing run doesn't take away.
         stage.points = standing::stage_points(workbook, progress, lab, manifest);
         stage.max = manifest.points();
     }
@@ -234,7 +241,7 @@ fn merge(
     stored.max = lab.points();
 }
 
-/// A run of one test leaves the others as they were.
+/// Replaces the results of the tests that ran, and keeps the others.
 fn merge_stage(stored: &mut StageResult, fresh: &StageResult) {
     stored.title.clone_from(&fresh.title);
     stored.stars.clone_from(&fresh.stars);

@@ -1,4 +1,4 @@
-//! Some stages of a lab, as an assignment names them: `1-3`, or `1,2,5`.
+//! A set of stage numbers, written as `1-3` or `1,2,5` in assignments and on the command line.
 
 use crate::workbook::manifest::Lab;
 use lab::error::Error;
@@ -8,13 +8,12 @@ use std::fmt;
 use std::path::Path;
 use std::str::FromStr;
 
-/// The numbers of one or more stages. In files, it is its text.
+/// One or more stages of a lab. It's serialized in its text form.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct StageSet(BTreeSet<u32>);
 
 impl StageSet {
-    /// All stages of the lab.
     pub fn all(lab: &Lab) -> StageSet {
         StageSet(lab.stages.iter().map(|stage| stage.number()).collect())
     }
@@ -23,8 +22,9 @@ impl StageSet {
         StageSet(BTreeSet::from([stage]))
     }
 
-    /// The stages that a copy of the lab was handed out with. A stage that was added later is among them if the copy has one of its
-    /// files, or if `library`, the text of its `lib.rs`, names that module.
+    /// Returns the stages that a copy of the lab came with. A stage that was added in a later
+    /// release only counts if the copy has one of its files, or if `library` (the text of its
+    /// `lib.rs`) declares that module.
     pub fn handed_out(lab: &Lab, library: &str, has_file: impl Fn(&Path) -> bool) -> StageSet {
         let is_present = |file: &Path| {
             let module = file.file_stem().unwrap_or_default().to_string_lossy();
@@ -36,13 +36,12 @@ impl StageSet {
         StageSet(stages.map(|stage| stage.number()).collect())
     }
 
-    /// The stages of both sets.
     pub fn union(mut self, other: StageSet) -> StageSet {
         self.0.extend(other.0);
         self
     }
 
-    /// The set, or an error if the lab lacks one of its stages.
+    /// Checks that `lab` has all of these stages, and returns the set unchanged.
     pub fn within(self, lab: &Lab) -> Result<StageSet, Error> {
         match self.0.iter().find(|number| lab.stage(**number).is_none()) {
             Some(number) => Err(Error::Usage(format!(
@@ -63,13 +62,12 @@ impl StageSet {
         self.0.first().copied().unwrap_or(1)
     }
 
-    /// "stage 2", or "stages 1-3".
+    /// Returns text such as "stage 2" or "stages 1-3".
     pub fn in_words(&self) -> String {
         let plural = if self.0.len() == 1 { "" } else { "s" };
         format!("stage{plural} {self}")
     }
 
-    /// The set with one more stage.
     pub fn with(mut self, stage: u32) -> StageSet {
         self.0.insert(stage);
         self
@@ -81,7 +79,7 @@ impl FromStr for StageSet {
 
     fn from_str(text: &str) -> Result<StageSet, String> {
         let syntax_error = || "give the stages as numbers, such as 1-3 or 1,2,5".to_string();
-        // A `u8` keeps a range small.
+        // Parsing as `u8` rules out huge ranges.
         let number = |word: &str| {
             word.trim()
                 .parse::<u8>()
@@ -90,7 +88,7 @@ impl FromStr for StageSet {
         };
 
         let mut stages = BTreeSet::new();
-        // A word processor turns the hyphen of a range into a dash.
+        // Word processors turn the hyphen in a range into an en dash.
         for part in text.replace('–', "-").split([',', ';']) {
             let (first, last) = part.split_once('-').unwrap_or((part, part));
             let range = number(first)?..=number(last)?;

@@ -1,4 +1,5 @@
-//! Where the learner stands: the current stage, and the points so far.
+//! Works out where the learner is in the course: their current stage, the next one, and their
+//! points so far.
 
 use crate::report::learner_tests;
 use crate::short;
@@ -9,6 +10,7 @@ use crate::workbook::progress::{Loaded, Progress};
 use lab::error::Error;
 use lab::notes;
 
+/// Returns the points earned in `stage`, including those from the learner's own tests.
 pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage) -> Points {
     progress.points(
         &lab.name,
@@ -17,7 +19,8 @@ pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: 
     )
 }
 
-/// "3 of 44 stages done · 45/1000 points", over the labs that are there, and which of the done ones do not pass now.
+/// Returns a summary such as "3 of 44 stages done · 45/1000 points", followed by any finished
+/// stages that are failing now.
 pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     if !workbook.steps.is_empty() {
         return short_course_summary(workbook, progress);
@@ -56,7 +59,8 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     )
 }
 
-/// "short course, step 4 of 15". Away from the steps, and at the end, it counts those that are done.
+/// Returns "short course, step 4 of 15". If the current stage isn't a step, or the course is
+/// finished, it counts the completed steps instead.
 fn short_course_summary(workbook: &Workbook, progress: &Progress) -> String {
     let steps = short::path(workbook);
     let total = workbook.steps.len();
@@ -72,7 +76,8 @@ fn short_course_summary(workbook: &Workbook, progress: &Progress) -> String {
 /// The lab that the book offers as a second way into the course, besides the first lab.
 pub const SHOP: &str = "capstone";
 
-/// The order of the labs before `lab.toml` stated it. A learner who began in this order, and never chose a stage, goes on in it.
+/// The order of the labs before `lab.toml` specified it. A learner who started in this order, and
+/// never chose a stage, continues in it.
 const LEGACY_LAB_ORDER: [&str; 6] = [
     "hash-ring",
     "cache",
@@ -82,7 +87,7 @@ const LEGACY_LAB_ORDER: [&str; 6] = [
     "raft",
 ];
 
-/// Where the learner stands; the first stage that is not done, if nothing was chosen.
+/// Returns the stage that the learner chose, or else the first unfinished one, or else the last.
 pub fn current<'w>(
     workbook: &'w Workbook,
     progress: &Progress,
@@ -114,8 +119,8 @@ pub fn current<'w>(
         })
 }
 
-/// The stages of these labs in the recommended order. A stage with `before` waits for that lab, if it is one of the later labs.
-/// On the short course, they are its steps.
+/// Returns the stages of `labs` in the order that we recommend. A stage with [`Stage::before`] is
+/// postponed until that lab, if it comes later. On the short course, this returns the steps.
 fn recommended_order<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
     if !workbook.steps.is_empty() {
         return short::path(workbook);
@@ -132,10 +137,11 @@ fn recommended_order<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w L
     stages
 }
 
-/// The first stage after this one that is not done. From the end it starts over.
+/// Returns the next unfinished stage after this one, wrapping around at the end.
 ///
-/// A finished challenge leads back to the end of the lab that has offered it. A stage with `before` that was finished early leads
-/// to the end of its own lab, so that the learner skips no lab in between.
+/// After a finished challenge, we continue from the end of the lab that offered it. After a
+/// postponed stage that was finished early, we continue from the end of its own lab, so that the
+/// learner doesn't skip the labs in between.
 ///
 /// Someone who has only done the shop goes from its last stage to the first lab, because the labs
 /// after the shop assume the ones before it.
@@ -151,7 +157,7 @@ pub fn following<'w>(
         other_lab.name == lab.name && other.number() == stage.number()
     });
     let Some(index) = index else {
-        // The stage lies beside the short course.
+        // The stage isn't part of the short course.
         return stages.iter().find(is_unfinished).copied();
     };
 
@@ -179,12 +185,12 @@ pub fn following<'w>(
     later.iter().chain(earlier).find(is_unfinished).copied()
 }
 
-/// The chapter of a stage.
+/// Returns the path of a stage's chapter.
 pub fn page(lab: &Lab, stage: &Stage) -> String {
     format!("book/src/{}/{}-{}.md", lab.name, stage.number(), stage.slug)
 }
 
-/// The chapter of a stage, followed by the pages that continue it. Any of them can have tasks.
+/// Returns a stage's chapter, followed by the pages that continue it. Any of them can have tasks.
 pub fn pages(lab: &Lab, stage: &Stage) -> Vec<String> {
     let further = stage
         .pages
@@ -193,7 +199,7 @@ pub fn pages(lab: &Lab, stage: &Stage) -> Vec<String> {
     [page(lab, stage)].into_iter().chain(further).collect()
 }
 
-/// The files that a stage asks to edit.
+/// Returns a comma-separated list of the files that the learner edits in a stage.
 pub fn files(lab: &Lab, stage: &Stage) -> String {
     let files = if stage.own_files.is_empty() {
         &stage.files
@@ -212,7 +218,7 @@ pub fn load(workbook: &Workbook) -> Result<Progress, Error> {
     Ok(warn(Progress::load(workbook)?))
 }
 
-/// Prints the warning of a load, if it has one.
+/// Unwraps loaded progress, and prints its warning if it has one.
 pub fn warn(loaded: Loaded) -> Progress {
     if let Some(warning) = loaded.warning {
         notes::say(&warning);
@@ -226,7 +232,7 @@ mod tests {
     use lab::position::Position;
     use std::path::Path;
 
-    /// The front door has no TOML parser, and must still name the same chapter as the window.
+    /// The `lab` package has no TOML parser, but still has to find the same chapters as we do.
     #[test]
     fn the_front_door_finds_the_same_chapters() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");

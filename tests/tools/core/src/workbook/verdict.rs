@@ -1,4 +1,6 @@
-//! What became of a test, and of a stage: the shapes that the screen, the reports and the book share.
+//! The results of tests, stages and labs, as shared by the terminal, the reports and the book.
+//!
+//! The serialized fields are the format of `cargo lab grade --format json` and `.lab/results.json`.
 
 use crate::run::output::Output;
 use crate::run::protocol::Cost;
@@ -6,31 +8,31 @@ use crate::workbook::hint_rules::rules;
 use crate::workbook::points::Points;
 use serde::{Deserialize, Serialize};
 
-/// A test passes only on positive evidence; every other end has a name.
+/// How a test ended. It only passes on positive evidence, and every other outcome has a variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
     Passed,
-    /// A check did not hold.
+    /// A check failed.
     Failed,
     /// The code under test is still `todo!()`.
     Todo,
     Panicked,
-    /// The process exited with success before the test had ended.
+    /// The process exited before the test reported a result, or with an error after it passed.
     EarlyExit,
-    /// A signal: abort, segmentation fault, stack overflow.
+    /// A signal killed the process, as with an abort, a segmentation fault or a stack overflow.
     Crashed,
-    /// Wall time or processor time.
+    /// It exceeded the limit on wall-clock time or CPU time.
     Timeout,
-    /// Memory or output.
+    /// It exceeded the limit on memory or output.
     Resource,
     NotBuilt,
-    /// The test ran and could not tell.
+    /// The test was inconclusive.
     Unknown,
 }
 
 impl Verdict {
-    /// The word beside the colour.
+    /// Returns the label to show in the terminal.
     pub fn word(self) -> &'static str {
         match self {
             Verdict::Passed => "ok",
@@ -46,7 +48,7 @@ impl Verdict {
         }
     }
 
-    /// The name in reports.
+    /// Returns the name to use in reports.
     pub fn name(self) -> &'static str {
         match self {
             Verdict::Passed => "passed",
@@ -63,34 +65,37 @@ impl Verdict {
     }
 }
 
-/// One test, as `grade --format json` writes it. Readers ignore fields that they do not know.
+/// The result of one test. Readers of the JSON ignore fields that they don't know.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TestResult {
     pub name: String,
-    /// What a reader is shown in place of the name.
+    /// What to display instead of the name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
     pub invariant: String,
     pub points: Points,
     pub max: Points,
     pub verdict: Verdict,
-    /// Null for a scripted or explored test.
+    /// The seed of the failing run. Scripted and explored tests don't have one.
     pub seed: Option<u64>,
+    /// The command that replays the failure.
     pub replay: Option<String>,
     pub seconds: f64,
     pub message: String,
     #[serde(default)]
     pub checks: u64,
+    /// The keys of the faults and operations that are left after shrinking, for `--keep`.
     #[serde(default)]
     pub kept: Vec<String>,
+    /// How many faults the run had before it was shrunk.
     #[serde(default)]
     pub faults: Option<u64>,
     #[serde(default)]
     pub location: Option<String>,
-    /// Not run at all; the message says why.
+    /// Whether the test wasn't run at all. The message says why.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub untried: bool,
-    /// In how many runs a judge from outside has looked for a failure.
+    /// How many runs a black-box judge searched for a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runs: Option<u64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -98,15 +103,16 @@ pub struct TestResult {
     /// The length of the trace of a failed random run.
     #[serde(skip)]
     pub events: Option<usize>,
-    /// What the code printed: for the terminal, never in a report.
+    /// What the process printed. It's only shown in the terminal.
     #[serde(skip)]
     pub output: Output,
+    /// How many seeds failed and how many were tried, if the run counted them.
     #[serde(skip)]
     pub hits: Option<(u64, u64)>,
     /// The version of the simulator that produced the seed.
     #[serde(skip)]
     pub kit: Option<u32>,
-    /// Only for the terminal, and only of a stage's simplest failure.
+    /// Only set for a stage's simplest failure.
     #[serde(skip)]
     pub explanation: Option<Explanation>,
 }
@@ -114,53 +120,56 @@ pub struct TestResult {
 /// What the debugger says about a failed run.
 #[derive(Clone, Debug)]
 pub struct Explanation {
-    /// The number of the message's lines before its operations and faults, which `context` replaces.
+    /// How many lines of the message to keep. The rest list the operations and faults, which
+    /// `context` replaces.
     pub verdict_lines: usize,
     /// The steps to look at, below their heading, in lines of at most 76 columns.
     pub look_at: String,
-    /// The operations of the verdict and the faults, with their steps.
+    /// The operations that the message mentions and the faults, each with its step.
     pub context: String,
 }
 
-/// The phrases by which a message says that the machine may be the cause. They are text, because the reason why a compiler was stopped
-/// reaches the runner only through cargo's output. A system that runs out of memory ends a process with signal 9.
+/// Phrases that mark a message as possibly the machine's fault.
+///
+/// We match on text because the reason that a compiler was stopped only reaches the runner through
+/// cargo's output. Signal 9 is included because a system that runs out of memory sends it.
 pub mod machine {
     pub const BUSY: &str = "the machine was too busy";
     pub const KILLED: &str = "ended by signal 9 (killed)";
     pub const COMPILER_KILLED: &str = "the compiler was stopped: signal 9 ended it";
     pub const COMPILER_SLOW: &str = "the compiler was stopped: it was not done";
-    /// In the place of a hidden test's message.
+    /// Replaces the message of a hidden test.
     pub const CONCEALED: &str = "the grader's machine may be the cause";
 
     pub(super) const PHRASES: [&str; 5] = [BUSY, KILLED, COMPILER_KILLED, COMPILER_SLOW, CONCEALED];
 }
 
 impl TestResult {
-    /// As the screen lists it.
+    /// Returns the name to display, which commands also accept.
     pub fn shown(&self) -> String {
         self.title
             .as_deref()
             .map_or_else(|| self.name.clone(), as_name)
     }
 
-    /// Whether the result is about the learner's own tests.
+    /// Returns true if this result is about the learner's own tests.
     pub fn is_own(&self) -> bool {
         self.name.starts_with("mine::")
     }
 
-    /// Whether the test ran out of time on a machine that was overloaded.
+    /// Returns true if the test timed out on an overloaded machine.
     pub fn was_machine_busy(&self) -> bool {
         self.verdict == Verdict::Timeout && self.message.contains(machine::BUSY)
     }
 
-    /// Whether the verdict may be the fault of the machine, and not of the code. A learner's own test that runs out of time is reported
-    /// as failed, so any verdict but a pass counts.
+    /// Returns true if the machine could be at fault, rather than the code. Any verdict but a pass
+    /// qualifies, because a timeout in a learner's own test is reported as a failure.
     pub fn may_be_the_machine(&self) -> bool {
         let is_mentioned = |phrase: &&str| self.message.contains(phrase);
         self.verdict != Verdict::Passed && machine::PHRASES.iter().any(is_mentioned)
     }
 
-    /// Whether both tests were not run for the same reason, so that the screen prints the reason once.
+    /// Returns true if neither test ran and both give the same reason, which we then print once.
     pub fn skipped_for_same_reason(&self, other: &TestResult) -> bool {
         self.did_not_run() && other.did_not_run() && self.message == other.message
     }
@@ -169,7 +178,7 @@ impl TestResult {
         self.untried || self.verdict == Verdict::NotBuilt
     }
 
-    /// The word beside the colour.
+    /// Returns the label to show in the terminal.
     pub fn word(&self) -> &'static str {
         if self.untried {
             "not tried"
@@ -187,7 +196,7 @@ pub struct StageResult {
     pub max: Points,
     pub hints_used: u8,
     pub tests: Vec<TestResult>,
-    /// The steps for stars, if all tests have passed. They affect no points and no exit code.
+    /// The star tests, if all the others passed. They don't affect points or the exit code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stars: Vec<TestResult>,
 }
@@ -204,7 +213,7 @@ pub struct LabResult {
 }
 
 impl TestResult {
-    /// A result with a verdict and without measurements.
+    /// Creates a result with no points earned and no measurements.
     pub fn blank(
         name: &str,
         invariant: &str,
@@ -240,7 +249,7 @@ impl TestResult {
 }
 
 impl StageResult {
-    /// The tests, then the steps for stars.
+    /// Returns the regular tests, followed by the star tests.
     pub fn all(&self) -> impl Iterator<Item = &TestResult> {
         self.tests.iter().chain(&self.stars)
     }
@@ -251,7 +260,8 @@ impl StageResult {
             .all(|test| test.verdict == Verdict::Passed)
     }
 
-    /// Whether its costs can earn stars. A wrong solution can be cheap, so a run of the budget's test alone does not count either.
+    /// Returns true if low costs can earn stars. An incorrect solution can be cheap, so it isn't
+    /// enough to run only the budget's test.
     pub fn earns_stars(&self) -> bool {
         self.is_green() && self.tests.len() > 1
     }
@@ -264,8 +274,8 @@ impl StageResult {
     }
 }
 
-/// The share of a stage that its hints leave: H1 is free, H2 costs a tenth, H3 three tenths in all. Outside of a course,
-/// and in a course that chooses so, all hints are free.
+/// Returns the percentage of a stage's points that's left after using hints. Hints are free outside
+/// a course, and in a course that chooses so.
 pub fn percent_after_hints(hints_used: u8) -> u64 {
     match hints_used {
         _ if rules().free => 100,
@@ -275,7 +285,7 @@ pub fn percent_after_hints(hints_used: u8) -> u64 {
     }
 }
 
-/// A title in the form of a test's name, so that it can be typed into a command.
+/// Converts a title to snake case, so that it can be typed in a command like a test's name.
 pub fn as_name(title: &str) -> String {
     let letters = title.replace('\'', "");
     let words: Vec<&str> = letters

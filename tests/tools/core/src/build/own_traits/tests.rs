@@ -62,7 +62,8 @@ fn types_of_one_name_in_two_modules_are_two_types() {
 
 #[test]
 fn what_no_test_compares_is_the_learners() {
-    // A node's state, another comparison, the learner's own type, and how something is printed.
+    // This covers a node's state, a comparison with another type, the learner's own type, and
+    // `Debug`.
     let state =
         "#[derive(Clone, PartialEq, Eq, Hash)]\npub struct Table { leases: Map, pub n: u8 }\n";
     let own = "#[derive(Clone)] pub struct Table { leases: Map }\nimpl Hash for Table { }\n";

@@ -1,4 +1,8 @@
-//! Names the handler in which a test has hit a limit. The test runs again, and writes each handler into a file as it begins.
+//! Finds the handler that was running when a test timed out, hit a limit or crashed.
+//!
+//! We rerun the test with `LAB_BREADCRUMB` set, which makes it write the name of each handler to a
+//! file as the handler starts. If the file stops changing, or the test dies the same way again, the
+//! file names the culprit. This only improves the message, and never changes a verdict.
 
 use super::StageRunner;
 use crate::run::channel;
@@ -14,16 +18,17 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 use std::{fs, thread};
 
-/// The file is read this often. If it is the same at `POLLS_UNTIL_STUCK` looks in a row, the handler hangs. After `MAX_POLLS` looks, the test is
-/// taken to be slow in many handlers. None of this changes a verdict.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+/// A handler is stuck if the file stays the same for this many polls.
 const POLLS_UNTIL_STUCK: usize = 20;
 
+/// After this many polls, we assume that many handlers are slow, and give up.
 const MAX_POLLS: usize = 300;
 
 impl StageRunner<'_> {
-    /// `on_op of office 1, with Take { customer: 7 }`, if a handler is the cause of this verdict.
+    /// Describes the handler that caused `verdict`, if we can find one. For example,
+    /// `on_op of office 1, with Take { customer: 7 }`.
     pub(super) fn unfinished_handler(
         &self,
         test: &TestProcess<'_>,
@@ -60,7 +65,8 @@ impl StageRunner<'_> {
         Ok(handler.filter(|line| !line.is_empty()).map(channel::short))
     }
 
-    /// Polls `file`, and returns its contents if the test gets stuck or dies with the `original` verdict. `rerun` delivers the new verdict when the test ends.
+    /// Polls `file`, and returns its contents if the test gets stuck or dies with the `original`
+    /// verdict. `rerun` delivers the new verdict when the test ends.
     fn watch_breadcrumb(
         &self,
         file: &Path,

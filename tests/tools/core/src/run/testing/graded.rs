@@ -1,4 +1,4 @@
-//! The result of one graded test, which takes a second run under a secret seed key.
+//! Runs one graded test, which can take two runs when an instructor uses secret seeds.
 
 use super::{Settings, StageRunner};
 use crate::run::evidence::Evidence;
@@ -8,12 +8,16 @@ use crate::workbook::verdict::{TestResult, Verdict};
 use lab::error::Error;
 use std::path::Path;
 
-/// The seed key that gives the public seeds. Like every key, it leaves out the failures that were recorded on this machine.
+/// The key that selects the public seeds. Like any key, it makes the simulator skip the failures
+/// that were recorded on this machine.
 const PUBLIC_SEED_KEY: &str = "0";
 
 impl StageRunner<'_> {
-    /// A random test that has passed with secret seeds must pass with the public ones too. So no key is lucky for a mistake that
-    /// the public seeds find, and the costs are those that the student has seen.
+    /// Runs `test`, and adds the costs of our designs to its result.
+    ///
+    /// A random test that passes with secret seeds has to pass with the public ones too. That way a
+    /// lucky key can't hide a bug that the public seeds find, and the reported costs are the ones
+    /// that the student saw.
     pub(super) fn run_graded(
         &self,
         program: &Path,

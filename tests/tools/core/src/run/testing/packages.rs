@@ -1,4 +1,4 @@
-//! The packages whose tests the runner builds.
+//! Works out which Cargo package to build for a lab, and with which settings.
 
 use crate::build::build_folder;
 use crate::build::cargo::Package;
@@ -16,6 +16,7 @@ pub enum Side {
     Reference,
 }
 
+/// Returns the package that tests one `side` of `lab`. In a hunt, that's the hunt's package.
 pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
     let (suffix, folder) = match side {
         Side::Learner => ("lab", workbook.lab_folder(&lab.name)),
@@ -30,7 +31,7 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
         root: workbook.root.clone(),
         folder,
         workspace: workbook.root.join("Cargo.toml"),
-        // The reference is built in the folder of a plain `cargo test`, and shares its crates.
+        // The reference uses the same directory as a plain `cargo test`, and shares its crates.
         target: (side == Side::Learner).then(|| build_folder::of(&workbook.root)),
         together: side == Side::Reference,
         quiet: false,
@@ -46,7 +47,7 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
     }
 }
 
-/// A hunt is built like the learner's code, but in a workspace of its own.
+/// Adapts the learner's package for a hunt, which is built the same way but in its own workspace.
 fn for_hunt(hunt: &Hunt, base: Package) -> Package {
     let name = hunt.package_name();
     let folder = hunt.package_folder(&base.root);
@@ -61,7 +62,7 @@ fn for_hunt(hunt: &Hunt, base: Package) -> Package {
     }
 }
 
-/// The features of each stage's test target, in a lab where some stage has features of its own.
+/// Returns the features that each test target needs, or nothing if no stage has any.
 fn features(lab: &Lab) -> BTreeMap<String, Vec<String>> {
     if lab.stages.iter().all(|stage| stage.features.is_empty()) {
         return BTreeMap::new();
@@ -73,13 +74,13 @@ fn features(lab: &Lab) -> BTreeMap<String, Vec<String>> {
         .collect()
 }
 
-/// The package with the labs' tests that only authors need, to build the programs that concern `lab`.
+/// Returns the `lab-proofs` package, which has the authors' extra tests, configured for `lab`.
 pub fn proofs(workbook: &Workbook, lab: &Lab) -> Package {
     Package {
         name: "lab-proofs".into(),
         compiler: lab.compiler_limits().times(10),
         features: BTreeMap::new(),
-        // A check runs the long tests, which `cargo proofs` leaves out.
+        // Optimize, because `cargo lab check` runs the long tests that `cargo proofs` skips.
         settings: vec!["profile.dev.package.lab-proofs.opt-level=1"],
         ..package(workbook, lab, Side::Reference)
     }

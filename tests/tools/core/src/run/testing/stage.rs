@@ -1,4 +1,4 @@
-//! The tests of one stage, as many at a time as there are processors.
+//! Runs the tests of one stage in parallel, with one worker thread per CPU.
 
 use super::{Settings, StageRunner, blank_result, names};
 use crate::build::cargo::{self, Built};
@@ -13,10 +13,12 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc;
 use std::{slice, thread};
 
-/// A test with its points; `None` for a step that earns a star.
+/// A test and the points that it's worth, or `None` for a star test.
 type Row<'t> = (&'t Test, Option<Points>);
 
 impl StageRunner<'_> {
+    /// Runs the stage's tests that match the filter. Star tests are only reported if all the others
+    /// pass.
     pub(super) fn run_stage(&self, stage: &Stage, built: &Built) -> Result<StageResult, Error> {
         let points = stage.test_points().into_iter().map(Some);
         let rows = stage.all_tests().zip(points.chain(std::iter::repeat(None)));
@@ -28,8 +30,8 @@ impl StageRunner<'_> {
         let is_star = |test: &mut TestResult| stage.stars.iter().any(|star| star.name == test.name);
         let mut stars: Vec<TestResult> = tests.extract_if(.., is_star).collect();
 
-        // A borrowed test needs another program. Only a save that passes the stage's own tests
-        // waits for it.
+        // A test that the short course borrows from a later stage needs another build, so only make
+        // the learner wait for it once the stage's own tests pass.
         if tests.iter().all(|test| test.verdict == Verdict::Passed) {
             tests.extend(self.run_extra(built, &extra)?);
         }
@@ -48,7 +50,7 @@ impl StageRunner<'_> {
         })
     }
 
-    /// Runs a step's extra tests, and builds each program that `built` doesn't have.
+    /// Runs the extra tests of a short course step, building any program that `built` doesn't have.
     fn run_extra(&self, built: &Built, rows: &[Row<'_>]) -> Result<Vec<TestResult>, Error> {
         // `#[ignore]` keeps a step's own tests out of a plain `cargo test`.
         let settings = &Settings {
@@ -79,7 +81,7 @@ impl StageRunner<'_> {
         Ok(results)
     }
 
-    /// Runs tests that are all in the program of `target`.
+    /// Runs tests that all belong to `target`, or marks them as not built if it didn't compile.
     fn run_rows(
         &self,
         target: &str,
@@ -102,7 +104,8 @@ impl StageRunner<'_> {
         Ok(rows.iter().map(not_built).collect())
     }
 
-    /// The results are in the manifest's order.
+    /// Returns the results in the order of `rows`. Once a regular test hasn't passed, we don't
+    /// start any more star tests, or any tests at all with [`Settings::until_one_fails`].
     fn run_in_parallel(
         &self,
         target: &str,
@@ -172,8 +175,9 @@ impl StageRunner<'_> {
     }
 }
 
-/// The path in front of a test's name in its program. The stage's file is a module of the program or its root, and a long stage
-/// has a module for each subject.
+/// Returns the module path that comes before `test` among a program's test `names`, such as
+/// `s3_fencing::runs::`. A stage's file is either the program's root or one of its modules, and a
+/// long stage has a submodule for each topic.
 fn module_prefix<'n>(names: &'n BTreeSet<String>, stage: &str, test: &str) -> Option<&'n str> {
     let stage = format!("{stage}::");
     let outermost = names

@@ -25,7 +25,7 @@ fn skeleton() -> String {
     skeleton::derive_file(REFERENCE).unwrap().unwrap()
 }
 
-/// The learner's file after task 1.1 of `reference` is lent to it.
+/// Returns the learner's file after we lend it task 1.1 from `reference`.
 fn lent_from(reference: &str, learner: &str) -> String {
     let skeleton = &file(&skeleton());
     let reference = &file(reference);
@@ -76,7 +76,7 @@ fn a_mark_from_release_0_6_still_matches_its_code() {
     assert_eq!(taken_back(&lent.replace(hash, "36f7dc")), Ok(skeleton()));
 }
 
-/// The learner's file after a release has made task 1.1 their own, and lends task 1.2.
+/// Returns the learner's file after a release makes task 1.1 their own and lends task 1.2 instead.
 fn with_other_steps(learner: &str) -> String {
     let skeleton = &file(&skeleton());
     let reference = &file(REFERENCE);

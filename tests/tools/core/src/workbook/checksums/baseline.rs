@@ -1,4 +1,7 @@
-//! The files of a workbook as its user got them.
+//! Works out what a workbook's files looked like when the user got them.
+//!
+//! A release or a handout comes with a list of hashes. A clone made between two releases doesn't,
+//! so there we look for the last commit that came from us.
 
 use super::{LIST, is_handed_out};
 use crate::workbook::git;
@@ -18,7 +21,7 @@ pub enum Source {
     List,
     /// The upstream commit of a clone between two releases.
     Upstream,
-    /// The workbook has neither, so the user's changes cannot be told from ours.
+    /// The workbook has neither, so we can't tell the user's changes from ours.
     Unknown,
 }
 
@@ -39,7 +42,7 @@ impl Baseline {
         Ok(Baseline { source, hashes })
     }
 
-    /// Lists these files in a copy of the workbook, which has no git history.
+    /// Writes the hashes as the list of `copy`, a copy of the workbook that has no git history.
     pub fn write_into(&self, copy: &Path) -> Result<(), Error> {
         match self.source {
             Source::Unknown => Ok(()),
@@ -48,7 +51,7 @@ impl Baseline {
     }
 }
 
-/// The files of the last commit of ours that a clone has received.
+/// Returns the hashes from the latest of our commits that this clone has received.
 fn upstream(root: &Path) -> Option<Hashes> {
     if is_handed_out(root) {
         return None;
@@ -59,11 +62,12 @@ fn upstream(root: &Path) -> Option<Hashes> {
         return from_remote;
     }
 
-    // An instructor has committed a list, and may have merged our later commits since.
+    // An instructor committed a list, and may have merged newer commits of ours since then.
     hashes_if_ours(root, &git::newest_commit_without(root, LIST)?)
 }
 
-/// The files of a commit, unless it may be the user's own: a commit of ours between two releases has no list, and untouched labs.
+/// Returns the hashes of a commit's files, or `None` if the commit could be the user's. We
+/// recognize ours because, between releases, they have no list and their labs are untouched.
 fn hashes_if_ours(root: &Path, commit: &str) -> Option<Hashes> {
     let files = git::files(root, commit, archive::is_of_workbook).ok()?;
     if files.contains_key(LIST) {
@@ -79,7 +83,7 @@ fn hashes_if_ours(root: &Path, commit: &str) -> Option<Hashes> {
     (is_untouched && !fresh.labs.is_empty()).then(|| file_list::of(&files))
 }
 
-/// The list of a clone, with the changes that `git pull` has brought since the list was written.
+/// Returns a clone's list, updated with the changes that were pulled after it was written.
 fn listed_or_pulled(root: &Path, upstream: &Hashes) -> Result<Hashes, Error> {
     let current = super::all_hashes(root)?;
     let mut hashes = super::listed(root)?;

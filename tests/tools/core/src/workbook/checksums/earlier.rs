@@ -1,10 +1,12 @@
-//! The files of earlier releases that a workbook's own list of hashes cannot identify.
+//! Recognizes files from earlier releases that a workbook's own list of hashes doesn't cover.
 //!
-//! A workbook lists its files in `tests/release.sha256`, and so an update sees which of them a new release has dropped. This
-//! second list has only the rest: the files that a released commit did not list, and each lab's manifest, because a student
-//! hands in a lab's folder without any list. It does not grow when a release moves or removes files.
+//! A workbook lists its files in `tests/release.sha256`, which is how an update finds the ones that
+//! a new release has dropped. This second list only fills the gaps. It has the files that a
+//! released commit didn't list, plus each lab's manifest, because a student submits a lab's
+//! directory without any list. It doesn't grow when a release moves or removes files.
 //!
-//! A commit that was released without a list has the list of the release before it. Then the rest is what has changed since.
+//! A commit that was released without a list still has the previous release's. For such a commit,
+//! we record the files that changed since then.
 
 use super::{LAST_RELEASE, LIST, hash_of, is_hash_of};
 use lab::archive::Files;
@@ -13,32 +15,33 @@ use lab::file_list::Hashes;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// `cargo lab release` writes it from the git history.
+/// The path of the list, which `cargo lab release` generates from the git history.
 pub const FILE: &str = "tests/earlier-files.txt";
 
-/// The labs' sources as each release handed them out, in the same format. With it, a grader tells an earlier release's untouched lab
-/// from a student's work. The list stands apart, because an update removes the dropped files of [`FILE`].
+/// A list of each release's starter code, in the same format. A grader uses it to tell an untouched
+/// lab from a student's work. It's separate because an update deletes the dropped files in
+/// [`FILE`].
 pub const SKELETONS: &str = "tests/earlier-skeletons.txt";
 
-/// The digits of a hash that the list keeps: enough to notice a change.
+/// Hashes are truncated to this length, which is enough to notice a change.
 const HASH_DIGITS: usize = 16;
 
-/// Pairs of a path and a hash. A path can have one hash for each release.
+/// A set of `(path, hash)` pairs. A path can have a different hash in each release. Reading a list
+/// that doesn't exist gives an empty set.
 #[derive(Default, PartialEq, Eq)]
 pub struct Earlier(BTreeSet<(String, String)>);
 
 impl Earlier {
-    /// The list of the workbook at `root`; empty if the workbook has none.
+    /// Reads [`FILE`] from the workbook at `root`.
     pub fn read(root: &Path) -> Result<Earlier, Error> {
         Earlier::read_file(&root.join(FILE))
     }
 
-    /// The list in this file; empty if there is no such file.
     pub fn read_file(path: &Path) -> Result<Earlier, Error> {
         Earlier::parse(path, &super::read_if_there(path)?)
     }
 
-    /// The list among the files of a release; empty if the release has none.
+    /// Reads [`FILE`] from the files of a release.
     pub fn of(release: &Files) -> Result<Earlier, Error> {
         let bytes = release.get(FILE).map_or(&[][..], |file| &file.bytes);
         Earlier::parse(Path::new(FILE), &String::from_utf8_lossy(bytes))
@@ -48,7 +51,7 @@ impl Earlier {
         super::parse(path, text).map(Earlier)
     }
 
-    /// Adds what the list needs of a released commit, which has these files.
+    /// Adds the entries that [`FILE`] needs for a released commit with these `files`.
     pub fn add(&mut self, files: &Files) -> Result<(), Error> {
         let listed = list_in(files, LIST)?;
         let last_release = if listed.is_empty() {
@@ -62,7 +65,7 @@ impl Earlier {
                 ["labs", lab, "Cargo.toml"] if is_lab(files, lab) => true,
                 // An update derives the skeleton from the workbook's reference.
                 ["labs", lab, "src", ..] if is_lab(files, lab) => false,
-                // An update leaves this folder alone.
+                // An update leaves this directory alone.
                 [".github", ..] => false,
                 _ => match last_release.get(path) {
                     Some(hash) => !is_hash_of(hash, &file.bytes),
@@ -76,7 +79,7 @@ impl Earlier {
         Ok(())
     }
 
-    /// Adds what [`SKELETONS`] needs of a released commit, which has these files.
+    /// Adds the entries that [`SKELETONS`] needs for a released commit with these `files`.
     pub fn add_skeletons(&mut self, files: &Files) {
         for (path, file) in files {
             if let ["labs", lab, "src", ..] | ["labs", lab, "tests", "mine.rs"] =
@@ -88,17 +91,17 @@ impl Earlier {
         }
     }
 
-    /// Whether an earlier release had a file with this hash at this path.
+    /// Returns true if an earlier release had a file with this hash at this path.
     pub fn has(&self, path: &str, hash: &str) -> bool {
         self.0.contains(&entry(path, hash))
     }
 
-    /// The paths in order. A path with several hashes is repeated.
+    /// Returns the paths in order. A path with several hashes is repeated.
     pub fn paths(&self) -> impl Iterator<Item = &String> {
         self.0.iter().map(|(path, _)| path)
     }
 
-    /// The content of the list's file.
+    /// Formats the list for writing to its file.
     pub fn text(&self) -> String {
         self.0
             .iter()
@@ -107,7 +110,7 @@ impl Earlier {
     }
 }
 
-/// Empty if there is no such file.
+/// Parses the list at `path` among `files`. A missing list counts as empty.
 fn list_in(files: &Files, path: &str) -> Result<Hashes, Error> {
     let bytes = files.get(path).map_or(&[][..], |file| &file.bytes);
     super::parse(Path::new(path), &String::from_utf8_lossy(bytes))

@@ -1,20 +1,20 @@
-//! The number of a release, of the workbook or of Rust.
+//! Parses and compares version numbers, for both the workbook and Rust.
 
 use std::fmt;
 
-/// Such as 0.2.0. A later release compares as greater.
+/// A dotted version such as 0.2.0. Later versions compare as greater.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Version(Vec<u64>);
 
 impl Version {
-    /// Ignores a suffix, such as that of `0.2.0-fall` or `0.2.0+course`.
+    /// Parses a version, ignoring any suffix as in `0.2.0-fall` or `0.2.0+course`.
     pub fn parse(text: &str) -> Option<Version> {
         let numbers = text.split(['-', '+']).next()?;
         let parts: Option<Vec<u64>> = numbers.split('.').map(|part| part.parse().ok()).collect();
         parts.map(Version)
     }
 
-    /// The lowest version after this one.
+    /// Turns 0.2.0 into 0.2.1.
     pub fn next_patch(&self) -> Version {
         let mut parts = self.0.clone();
         if let Some(patch) = parts.last_mut() {
@@ -33,13 +33,13 @@ impl Version {
         self.0.starts_with(&prefix.0)
     }
 
-    /// The version in the text of a workbook's `Cargo.toml`.
+    /// Parses the version in a workbook's root `Cargo.toml`.
     pub fn of_manifest(bytes: &[u8]) -> Option<Version> {
         Version::parse(&as_written(bytes)?)
     }
 }
 
-/// The version of a workbook's `Cargo.toml`, with its suffix.
+/// Returns the version string in a workbook's root `Cargo.toml`, including any suffix.
 pub fn as_written(manifest: &[u8]) -> Option<String> {
     let manifest: toml::Table = String::from_utf8_lossy(manifest).parse().ok()?;
     let package = manifest.get("workspace")?.get("package")?;

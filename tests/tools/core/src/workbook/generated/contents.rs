@@ -1,4 +1,5 @@
-//! The labs' entries in the book's table of contents.
+//! Generates the labs' entries in the book's table of contents. The other parts of that file are
+//! written by hand, and stay as they are.
 
 use super::Generated;
 use crate::workbook::Workbook;
@@ -8,20 +9,20 @@ use std::fs;
 
 pub const FILE: &str = "book/src/SUMMARY.md";
 
-/// The part that follows from the labs.
 const LABS_HEADING: &str = "# The labs\n";
-/// If the contents have this part, the warm-up is listed there.
+/// If the file has this heading, the warm-up lab is listed under it.
 const WARM_UP_HEADING: &str = "# The warm-up\n";
 const WARM_UP_LAB: &str = "rpc";
 
-/// The table of contents with the workbook's labs.
+/// Returns the table of contents, updated for the workbook's labs.
 pub fn of(workbook: &Workbook) -> Result<Generated, Error> {
     let read = |path: &str| fs::read_to_string(workbook.root.join(path)).ok();
     let text = with_labs(&workbook.labs, &read)?;
     Ok((FILE.to_string(), text))
 }
 
-/// The table of contents with these labs. `read` returns a file of the workbook.
+/// Returns the table of contents, updated for `labs`. `read` takes a path relative to the
+/// workbook's root, and returns that file's text.
 pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<String, Error> {
     let old = read(FILE).unwrap_or_default().replace("\r\n", "\n");
     let has_warm_up = old.contains(WARM_UP_HEADING);
@@ -48,7 +49,7 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
             let title = &stage.title;
             let slug = &stage.slug;
             let link = format!("({name}/{number}-{slug}.md)");
-            // A stage may stand before the labs, and mdBook refuses a page that is listed twice.
+            // A stage may already be listed before the labs, and mdBook rejects duplicates.
             if !preface.contains(&link) {
                 lines.push(match &stage.difficulty {
                     Some(difficulty) => format!("  - [{title} ({difficulty})]{link}\n"),
@@ -85,7 +86,7 @@ fn page_entry(
     }
 }
 
-/// The stages of `lab` as the book lists them. A challenge stands in the order of the lab that it follows.
+/// Returns the stages of `lab` in the book's order. Challenges are sorted by the lab they follow.
 pub fn stages_in_order<'l>(labs: &[Lab], lab: &'l Lab) -> Vec<&'l Stage> {
     let mut stages: Vec<_> = lab.stages.iter().collect();
     stages.sort_by_key(|stage| {
@@ -95,7 +96,8 @@ pub fn stages_in_order<'l>(labs: &[Lab], lab: &'l Lab) -> Vec<&'l Stage> {
     stages
 }
 
-/// Puts `lines` between `heading` and the next heading. Returns `None` if `heading` is missing.
+/// Replaces the text between `heading` and the next heading. Returns `None` if `heading` is
+/// missing.
 fn replace_part(text: &str, heading: &str, lines: &[String]) -> Option<String> {
     let (before, rest) = text.split_once(heading)?;
     let after = rest.find("\n# ").map_or("", |offset| &rest[offset..]);

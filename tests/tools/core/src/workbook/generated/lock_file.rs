@@ -1,6 +1,8 @@
-//! `labs/<lab>/Cargo.lock`: the workbook's lock file without the crates that the lab does not need.
+//! Generates `labs/<lab>/Cargo.lock`, which is the workbook's lock file without the crates that the
+//! lab doesn't need.
 //!
-//! A release writes it. Between releases it may lag behind: grading does not read it, and cargo adapts it to a changed manifest.
+//! It's written for each release, and may be out of date in between. That's harmless, because
+//! grading doesn't read it and cargo updates it when the manifest changes.
 
 use crate::workbook::{Workbook, durable};
 use lab::error::Error;
@@ -9,12 +11,12 @@ use std::fs;
 use std::path::Path;
 use toml::{Table, Value};
 
-/// Whether the lab needs a lock file and has none.
+/// Returns true if the lab needs a lock file but doesn't have one.
 pub fn is_missing(workbook: &Workbook, lab: &str) -> bool {
     !workbook.lab_folder(lab).join("Cargo.lock").is_file() && has_external_crates(&workbook.root)
 }
 
-/// Writes the lab's lock file. A workbook without crates needs none.
+/// Writes the lab's lock file. A workbook without external crates doesn't need one.
 pub fn write(workbook: &Workbook, lab: &str) -> Result<(), Error> {
     if !has_external_crates(&workbook.root) {
         return Ok(());
@@ -27,7 +29,7 @@ pub fn write(workbook: &Workbook, lab: &str) -> Result<(), Error> {
     resolve(&dir)
 }
 
-/// Has cargo adapt the lock file to the folder's workspace. It raises no dependency, and needs no network.
+/// Has cargo adapt the lock file in `dir` to its workspace, offline and without upgrading anything.
 pub fn resolve(dir: &Path) -> Result<(), Error> {
     let output = lab::cargo::command()
         .args(["update", "--workspace", "--offline", "--manifest-path"])
@@ -45,19 +47,19 @@ pub fn resolve(dir: &Path) -> Result<(), Error> {
     }
 }
 
-/// Whether the folder's lock file names a downloaded crate.
 fn has_external_crates(dir: &Path) -> bool {
     packages(dir)
         .iter()
         .any(|package| package.get("source").is_some())
 }
 
-/// The names of the packages in the folder's lock file.
+/// Returns the names of the packages in the lock file in `dir`.
 pub fn names(dir: &Path) -> BTreeSet<String> {
     let name = |package: &Value| Some(package.get("name")?.as_str()?.to_string());
     packages(dir).iter().filter_map(name).collect()
 }
 
+/// Returns the `[[package]]` entries, or nothing if the lock file is missing or invalid.
 fn packages(dir: &Path) -> Vec<Value> {
     let text = fs::read_to_string(dir.join("Cargo.lock")).unwrap_or_default();
     let lock: Table = text.parse().unwrap_or_default();

@@ -1,4 +1,6 @@
-//! The manifests of the learner's code. Library name, dependencies, features and programs are those of the solution.
+//! Generates the two manifests for a learner's code: one for grading, and one for their editor.
+//!
+//! The library's name, dependencies, features and binaries all come from the solution's manifest.
 
 use super::programs;
 use crate::workbook::manifest::Lab;
@@ -7,7 +9,8 @@ use std::fmt::Write;
 use std::path::Path;
 use toml::{Table, Value};
 
-/// What a skeleton may do without a warning. The given servers and the labs of the first release name features that it lacks.
+/// Allows the warnings that starter code would cause. `unexpected_cfgs` is there because the
+/// provided servers and the first release's labs mention features that the package doesn't have.
 const LINTS: &str = "
 [lints.rust]
 unsafe_code = \"forbid\"
@@ -22,10 +25,9 @@ unused_must_use = \"warn\"
 todo = \"allow\"
 ";
 
-/// The feature behind which a lab has its servers.
 const SERVER_FEATURE: &str = "server";
 
-/// The package `<lab>-lab`. Its paths begin at the workbook's folder.
+/// The `<lab>-lab` package. All its paths are relative to the workbook's root.
 pub struct Package<'l> {
     lab: &'l Lab,
     has_scenes: bool,
@@ -39,7 +41,8 @@ pub struct Package<'l> {
 }
 
 impl<'l> Package<'l> {
-    /// `graded` is the folder of the lab's graded tests.
+    /// Derives the package from the solution's manifest. `graded` is the directory of the lab's
+    /// graded tests.
     pub fn of_solution(lab: &'l Lab, graded: &Path, solution: &Table) -> Self {
         let mut package =
             Package::from_manifest(lab, graded, solution, &format!("solutions/{}", lab.name));
@@ -55,6 +58,7 @@ impl<'l> Package<'l> {
         package
     }
 
+    /// Reads the package back from a manifest that [`Self::for_grading`] generated.
     pub fn of_graded(lab: &'l Lab, graded: &Path, manifest: &Table) -> Self {
         Package::from_manifest(lab, graded, manifest, &format!("tests/graded/{}", lab.name))
     }
@@ -78,7 +82,7 @@ impl<'l> Package<'l> {
             format!("labs/{}/src/lib.rs", lab.name).into(),
         );
         lib.insert("bench".into(), false.into());
-        // A learner may write tests and documentation that the solution lacks.
+        // A learner may write tests and documentation even if the solution has none.
         lib.retain(|key, _| !["test", "doctest", "doc"].contains(&key));
         let library = lab.name.replace('-', "_") + "_solution";
         lib.entry("name").or_insert(library.into());
@@ -100,7 +104,7 @@ impl<'l> Package<'l> {
         }
     }
 
-    /// `tests/graded/<lab>/Cargo.toml`
+    /// Returns the contents of `tests/graded/<lab>/Cargo.toml`.
     pub fn for_grading(&self) -> String {
         let name = &self.lab.name;
         let mut text = format!(
@@ -111,7 +115,7 @@ impl<'l> Package<'l> {
 
         let relativize = |path: &str| relative_path(&format!("tests/graded/{name}"), path);
         let mut lib = self.lib.clone();
-        // In this workspace, the solution's documentation has the same name.
+        // The solution is in the same workspace, and its documentation has the same name.
         lib.insert("doc".into(), false.into());
         self.write_targets(&mut text, &lib, &relativize);
         for bin in &self.bins {
@@ -122,7 +126,8 @@ impl<'l> Package<'l> {
         text + LINTS
     }
 
-    /// `labs/<lab>/Cargo.toml`; `root` is the workbook's manifest. The servers stay out, so that the lock file is short.
+    /// Returns the contents of `labs/<lab>/Cargo.toml`, given the workbook's `root` manifest. The
+    /// servers are left out to keep the lock file short.
     pub fn for_learner(&self, root: &Table) -> String {
         let name = &self.lab.name;
         let mut text = format!(
@@ -171,7 +176,7 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
         let name = &self.lab.name;
         let mut package = self.package.clone();
         package.insert("name".into(), format!("{name}-lab").into());
-        // A lab of the first release can still have a `src/main.rs`.
+        // A lab from the first release may still have a `src/main.rs`.
         package.insert("autobins".into(), false.into());
         write_section(text, "[package]", &package);
         write_section(text, "[lib]", &with_paths(lib, relativize));
@@ -213,7 +218,8 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
         write_section(text, "[dev-dependencies]", &dev);
     }
 
-    /// The features apart from `server` and those that turn it on, and the dependencies that are needed then.
+    /// Returns the features other than `server` and those that enable it, along with the
+    /// dependencies that are still needed.
     fn without_servers(&self) -> (Table, Table) {
         let mut features = self.features.clone();
         features.remove(SERVER_FEATURE);
@@ -256,7 +262,7 @@ fn write_profiles(text: &mut String, profiles: &Table) {
     write_section(text, "[profile.debugger]", &table(profiles, "debugger"));
 }
 
-/// `tests/graded/<lab>/cargo-lab/Cargo.toml`
+/// Returns the contents of `tests/graded/<lab>/cargo-lab/Cargo.toml`.
 pub fn alias_target(lab: &Lab) -> String {
     format!(
         "# The package that the alias `cargo lab` finds in labs/{0}. Generated by `cargo lab check \
@@ -288,6 +294,7 @@ fn feature_items(feature: &Value) -> impl Iterator<Item = &str> {
         .filter_map(Value::as_str)
 }
 
+/// Returns a copy of the table called `name`, or an empty table if there isn't one.
 pub fn table(parent: &Table, name: &str) -> Table {
     parent
         .get(name)
@@ -296,8 +303,8 @@ pub fn table(parent: &Table, name: &str) -> Table {
         .unwrap_or_default()
 }
 
-/// The names of the dependencies that a package takes from `[workspace.dependencies]`. Cargo warns
-/// about an entry there that no member takes.
+/// Returns the dependencies that a package inherits from `[workspace.dependencies]`. Cargo warns
+/// about an entry there that no member uses.
 pub fn inherited_dependencies(manifest: &Table) -> BTreeSet<String> {
     let mut names: BTreeSet<String> = ["dependencies", "dev-dependencies", "build-dependencies"]
         .into_iter()
@@ -312,7 +319,7 @@ pub fn inherited_dependencies(manifest: &Table) -> BTreeSet<String> {
     names
 }
 
-/// Sets the value of a dotted key.
+/// Sets a nested key such as `["lib", "path"]`, creating tables as needed.
 pub fn set(parent: &mut Table, key: &[&str], value: impl Into<Value>) {
     let value = match &key[1..] {
         [] => value.into(),
@@ -325,7 +332,7 @@ pub fn set(parent: &mut Table, key: &[&str], value: impl Into<Value>) {
     parent.insert(key[0].into(), value);
 }
 
-/// Writes a table that is not empty, with one line for each key and `name` first.
+/// Writes `table` with one line per key, starting with `name`. An empty table is skipped.
 fn write_section(text: &mut String, header: &str, table: &Table) {
     if table.is_empty() {
         return;
@@ -340,7 +347,7 @@ fn write_section(text: &mut String, header: &str, table: &Table) {
     }
 }
 
-/// The table with each `path` changed, also in the tables in it.
+/// Returns a copy of `table` with `change` applied to every `path`, including in nested tables.
 pub fn with_paths(table: &Table, change: &dyn Fn(&str) -> String) -> Table {
     table
         .iter()
@@ -355,7 +362,7 @@ pub fn with_paths(table: &Table, change: &dyn Fn(&str) -> String) -> Table {
         .collect()
 }
 
-/// `a/b` and `../c` are `a/c`.
+/// Joins two paths and resolves `..`, so that `a/b` and `../c` give `a/c`.
 fn join_path(dir: &str, path: &str) -> String {
     let mut parts: Vec<&str> = dir.split('/').collect();
     for part in path.split('/') {
@@ -368,7 +375,7 @@ fn join_path(dir: &str, path: &str) -> String {
     parts.join("/")
 }
 
-/// The way from `dir` to `path`, which both begin at the workbook's folder.
+/// Returns a relative path from `dir` to `path`. Both start at the workbook's root.
 fn relative_path(dir: &str, path: &str) -> String {
     match path.strip_prefix(&format!("{dir}/")) {
         Some(inside) => inside.to_string(),

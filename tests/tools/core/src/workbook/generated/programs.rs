@@ -1,7 +1,8 @@
-//! The root files of a lab's test programs. They only declare modules.
+//! Generates the root files of a lab's test programs, which only contain `mod` declarations.
 //!
-//! A learner has one program for each stage. So a save builds little, and a stage compiles without the tests of later stages. The
-//! reference has one program for all stages, in which the simulator and `support_module` are compiled once.
+//! A learner has one program per stage, so a save has little to build, and a stage compiles without
+//! the tests of later stages. The reference solution has one program for all stages, so the
+//! simulator and `support` are only compiled once.
 
 use crate::workbook::manifest::{Lab, Stage};
 use std::collections::BTreeSet;
@@ -10,10 +11,10 @@ use std::path::Path;
 const GENERATED_NOTICE: &str =
     "//! Generated from `lab.toml` by `cargo lab check generated --write`.";
 
-/// The module of `support_module` whose items the tests know as `support::*`.
+/// The submodule of `support` whose items are re-exported as `support::*`.
 const COMMON: &str = "common";
 
-/// The file below the lab's graded folder at which the stage's own program begins.
+/// Returns the root file of the stage's own program, relative to the lab's graded tests.
 pub fn root_of(stage: &Stage) -> String {
     match stage.support {
         Some(_) => format!("s{}.rs", stage.number()),
@@ -21,7 +22,8 @@ pub fn root_of(stage: &Stage) -> String {
     }
 }
 
-/// Each root file by its name. `graded` is the lab's graded folder.
+/// Returns the name and contents of each root file. `graded` is the directory of the lab's graded
+/// tests.
 pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
     let mut files = Vec::new();
     for stage in lab.stages.iter().filter(|stage| stage.support.is_some()) {
@@ -60,7 +62,8 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
     files
 }
 
-/// The declarations of one program with these stages, and with the declarations `others`.
+/// Returns the declarations for a single program with all these `stages`. `others` holds any
+/// additional declarations.
 pub fn together(mut stages: Vec<&Stage>, graded: &Path, others: &str) -> String {
     // rustfmt puts `s10` before `s1_`.
     stages.sort_by_key(|stage| stage.target());
@@ -90,7 +93,8 @@ fn feature_gate(feature: &str) -> String {
     format!("#[cfg(feature = \"{feature}\")]\n")
 }
 
-/// A file that `is_program` looks for its modules beside itself, and `#[path]` keeps that so.
+/// Returns a `mod` declaration. A file that's also a program's root expects its submodules next to
+/// it, which `#[path]` preserves.
 fn declare_module(name: &str, is_program: bool) -> String {
     if is_program {
         format!("#[path = \"{name}.rs\"]\nmod {name};\n")
@@ -99,7 +103,7 @@ fn declare_module(name: &str, is_program: bool) -> String {
     }
 }
 
-/// The module `support_module` with the parts that these stages use.
+/// Declares the `support` module, with only the submodules that `stages` use.
 fn support_module(stages: &[&Stage], graded: &Path) -> String {
     let names: BTreeSet<&str> = stages
         .iter()
@@ -107,7 +111,7 @@ fn support_module(stages: &[&Stage], graded: &Path) -> String {
         .map(String::as_str)
         .collect();
 
-    // A part that only a stage with features uses may need these features too.
+    // If only one stage uses a submodule, the submodule may need that stage's features too.
     let gates = |name: &str| {
         let uses = |stage: &&&Stage| stage.support.iter().flatten().any(|used| used == name);
         match stages.iter().filter(uses).collect::<Vec<_>>()[..] {
@@ -122,6 +126,7 @@ fn support_module(stages: &[&Stage], graded: &Path) -> String {
     declare_support(&names, graded, gates)
 }
 
+/// Declares `support` with the submodules in `names`. `gates` returns the attributes for each.
 fn declare_support(
     names: &BTreeSet<&str>,
     graded: &Path,
@@ -143,7 +148,8 @@ fn declare_support(
         text += &format!("{}    {visibility}mod {name};\n", gates(name));
     }
     if has_common && names.len() > 1 {
-        // The other parts say `super::support`, which also works where a hidden test includes them beside `support.rs`.
+        // The other submodules refer to `super::support`, which also works when a hidden test
+        // includes them next to `support.rs`.
         text += "    #[allow(unused_imports)]\n    use super::support;\n";
     }
     if has_common {

@@ -1,11 +1,12 @@
-//! A lab as a hunt has it.
+//! Adapts a lab's manifest for a bug hunt.
 
 use super::Lab;
 use crate::hunt::Hunt;
 use std::mem;
 
 impl Lab {
-    /// The lab under the hunt's name, up to its last stage. A test's name often states the mistake, so the tests get numbers.
+    /// Renames the lab after the hunt, and drops the later stages. The tests get numbers instead of
+    /// names, because a name often gives the bug away.
     pub(crate) fn for_hunt(mut self, hunt: &Hunt) -> Lab {
         self.original = Some(mem::replace(&mut self.name, hunt.name.clone()));
         self.stages
@@ -16,7 +17,8 @@ impl Lab {
             stage.tasks.clear();
             stage.stars.clear();
 
-            // Of equally simple failures, the window shows the first. That should be the one that the report is about.
+            // Among equally simple failures, `cargo lab` shows the first. That should be the one
+            // that the bug report describes.
             let tests = stage.tests.get_mut();
             tests.sort_by_key(|test| hunt.bug.test.as_ref() != Some(&test.name));
             for (test, number) in tests.iter_mut().zip(&mut numbers) {

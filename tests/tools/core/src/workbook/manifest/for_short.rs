@@ -1,4 +1,5 @@
-//! A lab as the short course has it.
+//! Adapts a lab's manifest for the short course, by hiding the tasks that we filled in (the *lent*
+//! tasks) and adding each step's extra tests.
 
 use super::{Lab, Stage, Test};
 use crate::short::{self, LEAVE, Step, lending};
@@ -11,14 +12,15 @@ use std::path::Path;
 /// all the others pass.
 #[derive(Debug)]
 pub struct Extra {
-    /// The test target that has it.
+    /// The test target that contains it.
     pub target: String,
-    /// For a borrowed test, what follows the message of a failure.
+    /// For a test borrowed from a later stage, text to append to a failure's message.
     pub note: Option<String>,
 }
 
 impl Lab {
-    /// Leaves out the tasks that are lent in `sources`. A stage with such a task has no points, and stays only if it is one of the `steps`.
+    /// Hides the tasks that are lent in the learner's `sources`. A stage that has any is worth no
+    /// points, and is dropped unless it's one of the `steps`.
     pub(crate) fn hide_lent_tasks(&mut self, sources: &Sources, steps: &[Step]) {
         let lent = lending::tasks(sources);
         let own = short::own_tasks(steps, self);
@@ -51,8 +53,7 @@ impl Lab {
         self.lent = lent;
     }
 
-    /// Appends the tests that `step` borrows, and those that only it has, to the tests of its
-    /// stage.
+    /// Adds the step's extra and borrowed tests to its stage.
     pub fn add_extra_tests(&mut self, step: &Step) {
         let Some(index) = self.stages.iter().position(|stage| step.is(self, stage)) else {
             return;
@@ -78,14 +79,14 @@ impl Lab {
         self.stages[index].tests.get_mut().extend(tests);
     }
 
-    /// The stages after the one of `step`.
     fn stages_after(&self, step: &Step) -> impl Iterator<Item = &Stage> {
         self.stages
             .iter()
             .filter(|stage| stage.number() > step.stage)
     }
 
-    /// The end of a message that a stage or a task is missing. It is empty in the full course.
+    /// Returns an explanation to append to a message about a missing stage or task. It's empty in
+    /// the full course.
     pub fn why_missing(&self) -> String {
         if self.lent.is_empty() {
             String::new()

@@ -1,11 +1,13 @@
-//! What a `lab.toml` must keep beyond its format.
+//! Checks the rules for a `lab.toml` that deserializing it doesn't enforce.
 
 use super::{Lab, Stage};
 use crate::workbook::points::Points;
 use std::ops::Range;
 
+/// The byte range of the offending value, and a message.
 type ValidationError = (Range<usize>, String);
 
+/// Checks the stages' numbers, hints and tests.
 pub(super) fn validate(lab: &Lab) -> Result<(), ValidationError> {
     for (index, stage) in lab.stages.iter().enumerate() {
         validate_stage(stage, index as u32 + 1)?;
@@ -13,9 +15,11 @@ pub(super) fn validate(lab: &Lab) -> Result<(), ValidationError> {
     Ok(())
 }
 
+/// Checks that the tests' points add up to their stage's, and the stages' to the lab's.
 pub(super) fn validate_points(lab: &Lab) -> Result<(), ValidationError> {
     for stage in &lab.stages {
         let weights: Points = stage.tests().iter().flat_map(|test| test.points).sum();
+        // The sum may or may not include the share for the learner's own tests.
         let allowed = [stage.points(), stage.points() - stage.own_points()];
         if !allowed.contains(&weights) {
             let message = format!(
