@@ -4,14 +4,19 @@
 //! enforces our limits. To build a reference solution with bugs in it, see [`scratch`] and
 //! [`schemata`].
 
+mod built;
 pub mod cargo;
 pub mod crates;
 pub mod diagnostics;
+mod environment;
 pub mod independent;
 pub mod linker;
 pub mod own_traits;
+pub mod package;
 pub mod paths;
 pub mod rustc_wrapper;
+pub mod schemata;
+pub mod scratch;
 
 // The `lab` package builds in the same directory, so both have to follow the same rules.
 pub use lab::{build_folder, freshness};

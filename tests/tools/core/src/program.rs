@@ -2,7 +2,7 @@
 
 use crate::build::rustc_wrapper;
 use crate::console;
-use crate::run::launcher;
+use crate::exec::launcher;
 use lab::command_line::CommandLine;
 use lab::error::{self, Error};
 use std::ffi::OsString;

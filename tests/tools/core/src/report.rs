@@ -7,3 +7,40 @@ pub mod learner_tests;
 pub mod readable;
 pub mod screen;
 pub mod seed_key;
+
+use crate::limits::Enforced;
+use crate::workbook::checksums::baseline::Source;
+use crate::workbook::points::Points;
+use crate::workbook::verdict::LabResult;
+use serde::{Deserialize, Serialize};
+
+/// The output of `cargo lab grade --format json`. Readers ignore fields that they don't know.
+#[derive(Serialize, Deserialize)]
+pub struct Report {
+    version: u32,
+    workbook: Release,
+    toolchain: String,
+    seed_key_id: String,
+    pub points: Points,
+    pub max: Points,
+    /// The provided files that were changed and that could affect a result.
+    changed: Vec<String>,
+    /// What the files were compared with to find `changed`.
+    #[serde(default)]
+    baseline: Source,
+    limits: Enforced,
+    pub labs: Vec<LabResult>,
+}
+
+impl Report {
+    /// Removes `files` from the list of changed files.
+    pub fn overlook(&mut self, files: &[String]) {
+        self.changed.retain(|file| !files.contains(file));
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Release {
+    version: String,
+    commit: Option<String>,
+}

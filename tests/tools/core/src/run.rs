@@ -5,17 +5,8 @@
 
 pub mod channel;
 pub mod evidence;
-pub mod guard;
-pub mod launcher;
 pub mod output;
-pub mod process;
 pub mod regressions;
-pub mod sandbox;
 pub mod settings;
-pub mod temporary;
 pub mod testing;
 pub mod trace;
-mod usage;
-// The simulator compiles this same file.
-#[path = "../../../sim/src/protocol.rs"]
-pub mod protocol;

@@ -5,12 +5,14 @@
 //! the learner is.
 
 pub mod assignments;
+pub mod bugs;
 pub mod checksums;
 pub mod design_costs;
 pub mod durable;
 pub mod generated;
 pub mod git;
 pub mod hint_rules;
+pub(crate) mod hunt_layout;
 pub mod limits_table;
 pub mod manifest;
 pub mod merge_base;
@@ -20,14 +22,14 @@ pub mod progress;
 pub mod results;
 pub mod stage_set;
 pub mod standing;
+pub mod tables;
 pub mod verdict;
 
-use crate::hunt::Hunt;
-use crate::short::Step;
 use hint_rules::HintRules;
+use hunt_layout::Hunt;
 use lab::error::Error;
 use lab::root;
-use manifest::{Catalogue, Lab, Stage};
+use manifest::{Catalogue, Lab, Stage, Step};
 use stage_set::StageSet;
 use std::path::{Path, PathBuf};
 

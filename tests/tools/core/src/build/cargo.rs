@@ -3,17 +3,11 @@
 //! A compile error isn't an `Err` here. It's part of the resulting [`Built`], so that the stages
 //! that do compile can still be tested.
 
-use crate::build::build_folder;
-use crate::build::crates;
-use crate::build::diagnostics::{self, CompileError, Messages};
-use crate::build::freshness::{self, Part};
-use crate::build::independent::{self, Module};
-use crate::build::own_traits;
-use crate::build::rustc_wrapper;
-use crate::run::launcher::{self, Limits};
-use crate::run::process::{self, PinnedProgram};
-use crate::run::temporary;
-pub use lab::cargo::{build_in, command as cargo};
+use crate::build::diagnostics::{self, Messages};
+use crate::build::freshness;
+use crate::build::{build_folder, crates, environment, independent, own_traits, rustc_wrapper};
+use crate::exec::temporary::{self, PinnedProgram};
+use crate::exec::{launcher, process};
 use lab::error::Error;
 use lab::skeleton::Sources;
 use lab::style;
@@ -25,6 +19,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
+pub use super::built::Built;
+pub use super::package::Package;
+pub use lab::cargo::{build_in, command as cargo};
+
 /// A pseudo test target that selects the library's unit tests. It can't be combined with others.
 pub const UNIT_TESTS: &str = "lib";
 
@@ -34,172 +32,6 @@ pub fn allowing_warnings() -> Command {
     let mut command = cargo();
     rustc_wrapper::install_wrapper(&mut command, None);
     command
-}
-
-/// A package whose tests we can build: the learner's lab, the reference solution, or a modified
-/// copy of the reference.
-#[derive(Clone, Debug)]
-pub struct Package {
-    /// The lab's name plus a suffix, such as `lock-lab` or `lock-solution`.
-    pub name: String,
-    /// The root of the workbook.
-    pub root: PathBuf,
-    /// The directory that the tests treat as their package's.
-    pub folder: PathBuf,
-    /// The path of the workspace's `Cargo.toml`.
-    pub workspace: PathBuf,
-    /// The compiler's limits for one target of the package.
-    pub compiler: Limits,
-    /// The runner's own build directory, or `None` to use cargo's default.
-    pub target: Option<PathBuf>,
-    /// The sources whose contents decide whether cargo has to recompile.
-    pub parts: Vec<Part>,
-    /// Whether all stages are built as one program, with a module for each. That's faster when we
-    /// need all of them. A learner has one program per stage, so that a save only builds one.
-    pub together: bool,
-    /// Whether to hide the compiler's output.
-    pub quiet: bool,
-    /// Which modified copy to run, if the program contains several (see [`super::schemata`]).
-    pub planted: Option<u32>,
-    /// The features that each test target needs. A build that includes an unlisted target uses the
-    /// default features.
-    pub features: BTreeMap<String, Vec<String>>,
-    /// The modules of the stages that count even if another stage doesn't compile (see
-    /// [`super::independent`]).
-    pub independent: Vec<Module>,
-    /// Values for cargo's `--config` option.
-    pub settings: Vec<&'static str>,
-}
-
-impl Package {
-    /// Returns the name of the lab.
-    pub fn lab(&self) -> &str {
-        self.name
-            .rsplit_once('-')
-            .map_or(&self.name, |(lab, _)| lab)
-    }
-
-    /// Tells the test program that `command` starts which of its modified copies to run.
-    pub fn set_copy(&self, command: &mut Command) {
-        if let Some(number) = self.planted {
-            command.env("LAB_PLANTED", number.to_string());
-        }
-    }
-}
-
-/// The result of a build.
-#[derive(Clone, Default)]
-pub struct Built {
-    /// The executable of each test target that compiled.
-    pub programs: BTreeMap<String, PathBuf>,
-    /// Hard links to those executables, which the next build won't overwrite.
-    pinned: BTreeMap<String, Arc<PinnedProgram>>,
-    /// All the output of the compiler and cargo, without colors.
-    pub said: String,
-    pub(super) errors: Vec<CompileError>,
-    /// The error of each independent stage that doesn't compile, by test target. The other programs
-    /// were built with the skeleton in place of that stage.
-    pub left_out: BTreeMap<String, String>,
-    /// Advice for a learner who seems to be using a crate that the lab doesn't depend on.
-    pub(super) crates_hint: Option<String>,
-    pub cancelled: bool,
-    /// Cargo's exit status, formatted for a message.
-    exit_status: String,
-}
-
-impl Built {
-    /// Returns the executable of `target`, or `None` if it wasn't built.
-    pub fn program(&self, target: &str) -> Option<&Path> {
-        match self.pinned.get(target) {
-            Some(pinned) => Some(pinned.path()),
-            None => self.programs.get(target).map(PathBuf::as_path),
-        }
-    }
-
-    /// Explains why `target` wasn't built. We prefer the error of its independent stage, then the
-    /// first error in its own file, and then the first error overall.
-    pub fn error_of(&self, target: &str) -> String {
-        let file = format!("{target}.rs:");
-        let is_in_file = |error: &&CompileError| {
-            error
-                .location
-                .as_ref()
-                .is_some_and(|location| location.contains(&file))
-        };
-        let in_file = self
-            .errors
-            .iter()
-            .find(is_in_file)
-            .map(CompileError::describe);
-        match self.left_out.get(target).cloned().or(in_file) {
-            Some(error) => self.with_hint(error),
-            None => self.first_error(),
-        }
-    }
-
-    /// Returns the compiler's first error and its location. A second line may hold a hint.
-    pub fn first_error(&self) -> String {
-        let Some(error) = self.errors.first() else {
-            let last = self.said.lines().last().unwrap_or("nothing").trim();
-            return format!(
-                "cargo ended with {}. Its last line was: {last}",
-                self.exit_status
-            );
-        };
-        self.with_hint(error.describe())
-    }
-
-    /// Returns the compiler's full text for `reason`, which came from [`Built::error_of`].
-    pub fn rendered_error(&self, reason: &str) -> Option<&str> {
-        let error = self
-            .errors
-            .iter()
-            .find(|error| reason.contains(&error.describe()))?;
-        Some(&error.rendered)
-    }
-
-    fn with_hint(&self, error: String) -> String {
-        match &self.crates_hint {
-            Some(hint) => format!("{error}\n{hint}"),
-            None => error,
-        }
-    }
-
-    /// Returns all the compiler's output, followed by our hint if there is one.
-    pub fn explained(&self) -> String {
-        self.with_hint(self.said.clone())
-    }
-
-    /// Adds `text` to the build's output, and prints it unless `quiet` is set.
-    pub(super) fn append_output(&mut self, text: &str, quiet: bool) {
-        if !quiet {
-            eprint!("{text}");
-        }
-        self.said.push_str(text);
-    }
-
-    /// Returns the first line of each error, along with its location (`src/lib.rs:7:9`).
-    pub fn errors(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
-        self.errors
-            .iter()
-            .map(|error| (error.summary.as_str(), error.location.as_deref()))
-    }
-
-    fn cancelled() -> Built {
-        Built {
-            cancelled: true,
-            ..Built::default()
-        }
-    }
-
-    /// Prints an error that we found before starting cargo, and returns it as a failed build.
-    fn rejected(reason: String) -> Built {
-        eprintln!("error: {reason}");
-        Built {
-            errors: vec![CompileError::from_runner(reason)],
-            ..Built::default()
-        }
-    }
 }
 
 /// Builds the test `targets`, and keeps going if one of them doesn't compile. Returns an error only
@@ -317,7 +149,7 @@ fn build(
     if !built.cancelled && targets.iter().any(is_missing) {
         let runner_dir = build_folder::of(&package.root);
         let dir = package.target.as_ref().unwrap_or(&runner_dir);
-        diagnostics::check_environment(&built.errors, &built.said, dir, &package.compiler)?;
+        environment::check(&built.errors, &built.said, dir, &package.compiler)?;
         built.crates_hint = crates::hint(package, &built.errors)?;
     }
     Ok(built)

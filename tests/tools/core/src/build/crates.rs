@@ -3,11 +3,11 @@
 //! When an import fails, the compiler suggests `cargo add`. That doesn't help, because grading
 //! always uses the original manifest.
 
-use crate::build::cargo::Package;
 use crate::build::diagnostics::CompileError;
-use crate::source::scratch::read_table;
-use crate::workbook::generated::manifests::{self, table};
+use crate::build::package::Package;
+use crate::workbook::generated::manifests;
 use crate::workbook::manifest::{self, Lab};
+use crate::workbook::tables::{read_table, table};
 use crate::workbook::{Workbook, checksums};
 use lab::error::Error;
 use std::collections::BTreeSet;
@@ -17,14 +17,6 @@ use toml::{Table, Value};
 /// Phrases in the compiler's errors about an unknown crate.
 const UNKNOWN_CRATE_PHRASES: [&str; 3] =
     ["unlinked crate", "no external crate", "can't find crate"];
-
-/// Removes the compiler's suggestion to add a crate, which a learner can't follow.
-pub fn strip_advice(rendered: &str) -> String {
-    rendered
-        .split_inclusive('\n')
-        .filter(|line| !line.contains("if you wanted to use a crate named"))
-        .collect()
-}
 
 /// Returns a hint that lists the lab's crates, if one of the `errors` is about an unknown crate.
 pub fn hint(package: &Package, errors: &[CompileError]) -> Result<Option<String>, Error> {

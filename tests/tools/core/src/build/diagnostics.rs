@@ -4,16 +4,13 @@
 //! of the executables ([`Messages`]). Standard error carries cargo's own text ([`CargoStderr`]).
 
 use crate::build::paths::tidy;
-use crate::build::{crates, linker, rustc_wrapper};
-use crate::report::readable;
-use crate::run::launcher::Limits;
-use lab::error::Error;
-use lab::machine::{self, Fault};
+use crate::build::rustc_wrapper;
+use crate::console;
 use lab::style;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 #[derive(Clone, Debug)]
 pub struct CompileError {
@@ -28,7 +25,7 @@ pub struct CompileError {
     /// The full text, as it was printed.
     pub(super) rendered: String,
     /// Whether we know that the code is at fault, even though the error has no location.
-    caused_by_code: bool,
+    pub(super) caused_by_code: bool,
 }
 
 impl CompileError {
@@ -131,7 +128,7 @@ impl Messages {
 
     fn handle_diagnostic(&mut self, message: &Diagnostic, quiet: bool) {
         let rendered = tidy(message.rendered.as_deref().unwrap_or_default());
-        let rendered = crates::strip_advice(&rendered);
+        let rendered = strip_advice(&rendered);
         if self.output.len() >= MAX_OUTPUT_BYTES {
             // A macro can generate more errors than we have room for.
             return;
@@ -172,6 +169,14 @@ impl Messages {
             .map(|(target, program)| (target.name.clone(), program.clone()))
             .collect()
     }
+}
+
+/// Removes the compiler's suggestion to add a crate, which a learner can't follow.
+fn strip_advice(rendered: &str) -> String {
+    rendered
+        .split_inclusive('\n')
+        .filter(|line| !line.contains("if you wanted to use a crate named"))
+        .collect()
 }
 
 impl Span {
@@ -261,7 +266,7 @@ fn show_status(line: &str) {
         return show(line);
     }
     let without_path = line.split_once(" (").map_or(line, |(status, _)| status);
-    show(&(readable::cut(without_path.trim_end(), readable::width()) + "\r"));
+    show(&(console::truncate(without_path.trim_end(), console::width()) + "\r"));
 }
 
 /// Recognizes cargo's status lines by their verb, which is right-aligned to column 12.
@@ -270,60 +275,4 @@ fn is_status(line: &str) -> bool {
         let verb = verb.trim_start();
         verb.starts_with(char::is_uppercase) && !verb.contains(' ') && rest.starts_with(' ')
     })
-}
-
-/// Returns an error if the machine, not the code, made a build into `directory` fail. Then no test
-/// gets a result. `limits` are the compiler's.
-pub fn check_environment(
-    errors: &[CompileError],
-    output: &str,
-    directory: &Path,
-    limits: &Limits,
-) -> Result<(), Error> {
-    let fault = if errors.is_empty() {
-        Some(machine::fault(output, directory).unwrap_or_else(|| unknown_fault(output)))
-    } else {
-        fault_behind(errors, directory, limits)?
-    };
-
-    let Some(Fault { cause, advice }) = fault else {
-        return Ok(());
-    };
-    Err(Error::Environment(format!(
-        "couldn't build anything in {}: {cause}. To continue, {advice}, then try again. \
-         No tests were run",
-        directory.display()
-    )))
-}
-
-/// Describes a build in which cargo gave up even though the compiler didn't report an error.
-fn unknown_fault(output: &str) -> Fault {
-    let cause = output
-        .lines()
-        .find(|line| line.starts_with("error"))
-        .or(output.lines().last())
-        .unwrap_or("cargo printed nothing");
-    Fault {
-        cause: cause.trim().to_string(),
-        advice: "fix that",
-    }
-}
-
-/// Looks for a problem with the machine among the errors that aren't about the code.
-fn fault_behind(
-    errors: &[CompileError],
-    directory: &Path,
-    limits: &Limits,
-) -> Result<Option<Fault>, Error> {
-    let text: String = errors
-        .iter()
-        .filter(|error| error.location.is_none() && !error.caused_by_code)
-        .map(|error| error.plain.as_str())
-        .collect();
-
-    let known = machine::fault(&text, directory);
-    if known.is_some() || !text.contains(machine::LINK_FAILED) {
-        return Ok(known);
-    }
-    linker::fault(directory, limits)
 }

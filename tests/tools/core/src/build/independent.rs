@@ -11,10 +11,10 @@
 //! every stage, such as `explore`, still compiles. In any other module, we only remove the item
 //! that has the error.
 
-use crate::build::cargo::{Built, Package};
+use crate::build::built::Built;
 use crate::build::diagnostics::CompileError;
+use crate::build::package::{Module, Package, module_of};
 use crate::source::learner_sources;
-use crate::workbook::manifest::Lab;
 use lab::error::Error;
 use lab::rust_text::{tokens, words};
 use lab::skeleton::{self, Sources};
@@ -30,42 +30,6 @@ const MAX_REBUILDS: usize = 20;
 /// Phrases in the compiler's errors about a missing item.
 const MISSING_ITEM_PHRASES: [&str; 4] =
     ["unresolved", "cannot find", "failed to resolve", "]: no "];
-
-/// A source module that belongs to one independent stage.
-#[derive(Clone, Debug)]
-pub struct Module {
-    name: String,
-    /// The stage's test target.
-    target: String,
-}
-
-impl Module {
-    /// Returns the modules of all the lab's stages, or nothing if the stages build on each other.
-    pub fn for_lab(lab: &Lab) -> Vec<Module> {
-        lab.stages
-            .iter()
-            .filter(|_| lab.independent)
-            .flat_map(|stage| {
-                stage.files.iter().map(|file| Module {
-                    name: module_of(Path::new(file)),
-                    target: stage.target(),
-                })
-            })
-            .collect()
-    }
-
-    /// Returns true if `file` is the one that the stage lists, where the learner designs the types.
-    pub fn is_in(&self, file: &Path) -> bool {
-        file.with_extension("") == Path::new("src").join(&self.name)
-    }
-
-    /// Returns true if `file` belongs to this module or is the stage's test file. The path is
-    /// relative to the lab's directory, or to the directory of its graded tests.
-    fn owns(&self, file: &Path) -> bool {
-        let file = file.with_extension("");
-        file == Path::new(&self.target) || file.iter().any(|part| *part == *self.name)
-    }
-}
 
 /// Takes the failed build `combined`, and adds the targets that compile without the faulty code.
 /// `build` compiles the given targets from the given sources.
@@ -264,13 +228,6 @@ impl PrunedSources<'_> {
             library.push_str(&format!("\npub mod {};\n", module.name));
         }
     }
-}
-
-/// Returns `queue` for both `src/queue.rs` and `src/queue/mod.rs`.
-pub fn module_of(file: &Path) -> String {
-    let file = file.with_extension("");
-    let name = file.iter().rfind(|part| *part != "mod");
-    name.unwrap_or_default().to_string_lossy().into_owned()
 }
 
 /// Returns the byte range of the top-level items that overlap `line` (1-based), including their

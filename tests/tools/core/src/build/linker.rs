@@ -2,11 +2,10 @@
 //!
 //! If even that fails, it isn't the learner's fault that their lab doesn't link.
 
-use crate::build::cargo;
 use crate::build::diagnostics::Messages;
 use crate::build::rustc_wrapper;
-use crate::run::launcher::Limits;
-use crate::run::process;
+use crate::exec::temporary;
+use crate::limits::Limits;
 use crate::workbook::generated;
 use lab::error::Error;
 use lab::machine::{self, Fault};
@@ -17,12 +16,12 @@ const MANIFEST: &str = "[package]\nname = \"empty\"\nedition = \"2024\"\n\n[work
 
 /// Builds the empty program somewhere in `build_directory`, and returns the fault if that fails.
 pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, Error> {
-    let package = process::unique_path(build_directory);
+    let package = temporary::unique_path(build_directory);
     generated::write(&package, &("Cargo.toml".into(), MANIFEST.into()))?;
     generated::write(&package, &("src/main.rs".into(), "fn main() {}\n".into()))?;
 
     let target = package.join("target");
-    let mut command = cargo::cargo();
+    let mut command = lab::cargo::command();
     command
         .args(["build", "--color=never", "--message-format=json"])
         .arg("--manifest-path")

@@ -12,10 +12,9 @@
 //! A node's state is left alone. No test compares it, and the explorer doesn't trust its `Hash`.
 
 use crate::build::build_folder::PROFILE;
-use crate::build::cargo::Package;
-use crate::build::independent::module_of;
+use crate::build::package::{Package, module_of};
 use crate::source::learner_sources;
-use crate::source::paths::{self, File};
+use crate::text::paths::{self, File};
 use lab::error::Error;
 use lab::modules;
 use lab::rust_text::code_only;

@@ -5,10 +5,10 @@
 //! compiler's command line, and `main` calls [`run`].
 
 use crate::build::own_traits;
-use crate::run::guard::Guard;
-use crate::run::launcher::{self, Limits};
-use crate::run::process::End;
-use crate::run::sandbox;
+use crate::exec::guard::Guard;
+use crate::exec::process::End;
+use crate::exec::{launcher, sandbox};
+use crate::limits::Limits;
 use crate::workbook::verdict::machine;
 use serde_json::json;
 use std::ffi::OsString;

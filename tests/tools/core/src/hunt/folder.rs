@@ -4,7 +4,7 @@
 //! other files are regenerated every time, which keeps them current after an update.
 
 use super::{Hunt, manifests, sources};
-use crate::run::protocol::Regressions;
+use crate::protocol::Regressions;
 use crate::source::{backup, learner_sources};
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::{Workbook, durable, generated};

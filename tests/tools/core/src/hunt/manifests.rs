@@ -4,10 +4,10 @@
 //! tests, because cargo would print their names. The other is the one that the runner builds.
 
 use super::{CODE, Hunt};
-use crate::source::scratch::{copy_lock, read_table};
-use crate::workbook::generated::lock_file;
-use crate::workbook::generated::manifests::{set, table, with_paths};
-use crate::workbook::{Workbook, generated, manifest};
+use crate::workbook::generated::lock_file::{self, copy_lock};
+use crate::workbook::generated::{self};
+use crate::workbook::tables::{read_table, set, table, with_paths};
+use crate::workbook::{Workbook, manifest};
 use lab::error::Error;
 use std::collections::BTreeSet;
 use std::fs;

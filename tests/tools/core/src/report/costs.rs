@@ -6,17 +6,8 @@
 //! syncs       2.0     2.0       6.5     120
 //! ```
 
-use crate::run::protocol::Cost;
+use crate::protocol::Cost;
 use lab::style::visible;
-
-impl Cost {
-    /// Returns true if the solution is more than 5% cheaper than each of our designs. The margin
-    /// allows for rounding in their figures.
-    pub fn beats_all(&self) -> bool {
-        let is_beaten = |(_, cost): &(String, f64)| self.seen < 0.95 * cost;
-        !self.designs.is_empty() && self.designs.iter().all(is_beaten)
-    }
-}
 
 /// Returns a table with one row per cost. With `show_stars`, a cost that beats all of our designs
 /// gets a star.

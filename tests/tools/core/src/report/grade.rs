@@ -2,29 +2,22 @@
 //! [`Report`]. Its points come from this run, not from the learner's saved progress.
 
 use crate::build::cargo::{Built, Package};
-use crate::names;
-use crate::report::junit;
-use crate::report::learner_tests;
+use crate::limits::Enforced;
 use crate::report::readable::fit;
-use crate::report::screen;
 use crate::report::seed_key::SeedKey;
-use crate::run::launcher::Enforced;
+use crate::report::{Release, Report, junit, learner_tests, screen};
 use crate::run::testing::{self, Settings, Side};
-use crate::short;
 use crate::source::real_clocks;
-use crate::workbook::Workbook;
-use crate::workbook::checksums;
 use crate::workbook::checksums::baseline::{Baseline, Source};
-use crate::workbook::git;
 use crate::workbook::manifest::{Lab, Stage, Test};
 use crate::workbook::points::Points;
-use crate::workbook::results;
 use crate::workbook::stage_set::StageSet;
 use crate::workbook::verdict::{LabResult, StageResult, TestResult, Verdict, percent_after_hints};
+use crate::workbook::{Workbook, checksums, git, results};
+use crate::{names, short};
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab::style;
-use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
@@ -112,30 +105,6 @@ impl Format {
             ))),
         }
     }
-}
-
-/// The output of `cargo lab grade --format json`. Readers ignore fields that they don't know.
-#[derive(Serialize, Deserialize)]
-pub struct Report {
-    version: u32,
-    workbook: Release,
-    toolchain: String,
-    seed_key_id: String,
-    pub points: Points,
-    pub max: Points,
-    /// The provided files that were changed and that could affect a result.
-    changed: Vec<String>,
-    /// What the files were compared with to find `changed`.
-    #[serde(default)]
-    baseline: Source,
-    limits: Enforced,
-    pub labs: Vec<LabResult>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct Release {
-    version: String,
-    commit: Option<String>,
 }
 
 /// Grades the `chosen` stages and prints the report. Returns true if every point was earned.
@@ -302,13 +271,6 @@ fn build(
 
     let built = testing::build(&package, stages, no_cancel)?;
     Ok((package, built))
-}
-
-impl Report {
-    /// Removes `files` from the list of changed files.
-    pub fn overlook(&mut self, files: &[String]) {
-        self.changed.retain(|file| !files.contains(file));
-    }
 }
 
 fn text_report(report: &Report) -> String {

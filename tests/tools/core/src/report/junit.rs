@@ -1,6 +1,6 @@
 //! Formats a report as JUnit XML, with a `<testsuite>` per stage and a `<testcase>` per test.
 
-use crate::report::grade::Report;
+use crate::report::Report;
 use crate::workbook::verdict::{LabResult, StageResult, TestResult, Verdict};
 use std::fmt::Write;
 

@@ -4,18 +4,17 @@
 //! stage's bugs. A bug counts as caught if one test fails every time, over several runs.
 
 use crate::build::cargo::{self, Built, Package};
+use crate::build::schemata::Copies;
+use crate::build::scratch::Scratch;
+use crate::limits::Limits;
 use crate::report::screen;
 use crate::run::evidence::TestProcess;
-use crate::run::launcher::Limits;
 use crate::run::testing;
-use crate::source::bugs::{self, Bug};
-use crate::source::schemata::Copies;
-use crate::source::scratch::Scratch;
-use crate::workbook::Workbook;
+use crate::workbook::bugs::{self, Bug};
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
-use crate::workbook::results;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
+use crate::workbook::{Workbook, results};
 use lab::error::Error;
 use lab::style;
 use std::cell::Cell;
@@ -26,35 +25,6 @@ use std::time::Instant;
 
 static NO_CANCEL: AtomicBool = AtomicBool::new(false);
 
-/// Splits the points for the learner's own tests evenly among the stage's `bugs`.
-pub fn shares(stage: &Stage, bugs: usize) -> Vec<Points> {
-    stage
-        .own_points()
-        .split(&vec![Points::from_thousandths(1); bugs])
-}
-
-/// Returns the names under which the stage's assigned bugs appear in the results. The list is empty
-/// if any of the lab's bug pages can't be read, which `grade` and `check` report.
-pub fn names(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Vec<String> {
-    if !stage.own_tests {
-        return Vec::new();
-    }
-    let bugs = bugs::read_bugs(&workbook.graded_folder(&lab.name), lab).unwrap_or_default();
-    bugs.iter()
-        .filter(|bug| is_asked(bug, stage))
-        .map(test_name)
-        .collect()
-}
-
-/// Returns true if the learner's own tests are supposed to catch `bug` in `stage`.
-fn is_asked(bug: &Bug, stage: &Stage) -> bool {
-    stage.own_tests && bug.mine && bug.stage == stage.number()
-}
-
-fn test_name(bug: &Bug) -> String {
-    format!("mine::{}", bug.id)
-}
-
 /// Adds a test result for each assigned bug to the `results` of its stage.
 pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Result<(), Error> {
     if !workbook.has_reference(&lab.name) {
@@ -64,7 +34,7 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
 
     let bugs = bugs::read_bugs(&workbook.graded_folder(&lab.name), lab)?;
     let graded = || results.iter().filter_map(|result| lab.stage(result.stage));
-    let is_assigned = |bug: &&Bug| graded().any(|stage| is_asked(bug, stage));
+    let is_assigned = |bug: &&Bug| graded().any(|stage| bug.is_assigned_in(stage));
     let assigned: Vec<&Bug> = bugs.iter().filter(is_assigned).collect();
     if assigned.is_empty() {
         return Ok(());
@@ -82,9 +52,9 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
         let stage_bugs: Vec<_> = assigned
             .iter()
             .enumerate()
-            .filter(|(_, bug)| is_asked(bug, stage))
+            .filter(|(_, bug)| bug.is_assigned_in(stage))
             .collect();
-        for ((index, bug), max) in stage_bugs.iter().zip(shares(stage, stage_bugs.len())) {
+        for ((index, bug), max) in stage_bugs.iter().zip(stage.bug_points(stage_bugs.len())) {
             let test = grader.grade_bug(bug, 1 + index, max)?;
             result.points = result.points + test.points;
             result.max = result.max + test.max;
@@ -249,7 +219,7 @@ impl<'a> Grader<'a> {
             Outcome::AllPass { .. } => self.try_bug(bug, copy)?,
         };
 
-        let mut result = TestResult::blank(&test_name(bug), &bug.invariant, max, verdict, message);
+        let mut result = TestResult::blank(&bug.test_name(), &bug.invariant, max, verdict, message);
         if verdict == Verdict::Passed {
             result.points = max;
         }

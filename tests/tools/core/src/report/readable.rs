@@ -4,32 +4,9 @@
 use crate::console;
 use lab::{style, wrap};
 
-/// Returns the terminal's width, or `usize::MAX` if it's unknown or the output is redirected.
-pub fn width() -> usize {
-    match console::size() {
-        Some(size) if size.columns > 0 => size.columns.into(),
-        _ => usize::MAX,
-    }
-}
-
 /// Wraps `text` at word boundaries to fit the terminal.
 pub fn fit(text: &str) -> String {
-    wrap::lines(text, width())
-}
-
-/// Truncates `line` to `width` columns, ending it with `…`. Tabs become four spaces, and a
-/// truncated line loses its colors.
-pub fn cut(line: &str, width: usize) -> String {
-    let line = line.replace('\t', "    ");
-    let plain = style::without_colors(&line);
-    if plain.chars().count() <= width {
-        return line;
-    }
-    plain
-        .chars()
-        .take(width.saturating_sub(1))
-        .chain(['…'])
-        .collect()
+    wrap::lines(text, console::width())
 }
 
 /// Prints `text`, wrapped to fit the terminal.

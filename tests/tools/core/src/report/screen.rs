@@ -3,9 +3,10 @@
 //! A stage gets a [`heading`], followed by one row per test with its verdict, its name and a short
 //! note. Below a failed test come the message, the command that replays it, and what it printed.
 
+use crate::console;
+use crate::limits::Enforced;
 use crate::report::costs;
-use crate::report::readable::{self, fit, is_code, without_codes};
-use crate::run::launcher::Enforced;
+use crate::report::readable::{fit, is_code, without_codes};
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
 use lab::wrap::{self, indented};
@@ -52,7 +53,7 @@ fn name_width(result: &StageResult) -> usize {
 
 /// Returns how many columns are left for a test's name in a row that has this `note`.
 fn max_name_width(note: &str) -> usize {
-    readable::width().saturating_sub(MARGIN.len() + GAP.len() + note.chars().count())
+    console::width().saturating_sub(MARGIN.len() + GAP.len() + note.chars().count())
 }
 
 /// Formats a stage that has no failures, without anything that the learner's code printed.
@@ -226,7 +227,7 @@ fn format_row(test: &TestResult, (color, word): (Color, &str), width: usize, not
     let room = max_name_width(note);
     let name = match test.verdict {
         // Keep a to-do on one line, unless too little of the name would be left to recognize it.
-        Verdict::Todo if room >= MARGIN.len() => readable::cut(&test.shown(), room),
+        Verdict::Todo if room >= MARGIN.len() => console::truncate(&test.shown(), room),
         _ => test.shown(),
     };
     let width = width.min(room);
@@ -352,7 +353,7 @@ pub fn remarks(test: &TestResult) -> String {
         .remarks
         .lines()
         .take(MAX_OUTPUT_LINES)
-        .map(|line| readable::cut(&without_codes(line), MAX_REMARK_CHARS) + "\n")
+        .map(|line| console::truncate(&without_codes(line), MAX_REMARK_CHARS) + "\n")
         .collect()
 }
 
@@ -389,7 +390,7 @@ fn last_lines(test: &TestResult, max_lines: usize) -> String {
         _ => format!("      it printed ({skipped} earlier lines left out):\n"),
     };
     for line in &lines[skipped..] {
-        text += &quoted("      | ", line, readable::width());
+        text += &quoted("      | ", line, console::width());
     }
     text
 }

@@ -2,9 +2,9 @@
 //!
 //! A report identifies the key by an ID that doesn't reveal it.
 
+use crate::workbook::checksums::hex;
 use lab::error::Error;
 use lab::style;
-use std::fmt::Write;
 use std::fs;
 use std::path::Path;
 
@@ -90,14 +90,6 @@ fn digest(purpose: &[u8], content: &[u8]) -> String {
     hash.update([0]);
     hash.update(content);
     hex(&hash.finalize())
-}
-
-pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        // Writing to a `String` can't fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }
 
 #[cfg(test)]

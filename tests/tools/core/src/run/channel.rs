@@ -5,8 +5,9 @@
 //! line of JSON (a [`Record`]) that includes it. [`judge`] combines that record with the way the
 //! process ended.
 
-use crate::run::process::{self, End, ProcessOutput};
-use crate::run::protocol::{self, Record};
+use crate::exec::capture::ProcessOutput;
+use crate::exec::process::{self, End};
+use crate::protocol::{self, Record};
 use crate::workbook::verdict::{Verdict, machine};
 use lab::error::Error;
 use lab::style;
@@ -241,7 +242,7 @@ mod tests {
 
     #[test]
     fn a_record_for_another_test_or_with_another_nonce_is_none() {
-        let dir = crate::run::process::PrivateFolder::new().unwrap();
+        let dir = crate::exec::temporary::PrivateFolder::new().unwrap();
         let file = dir.join("report");
         fs::write(&file, line("passed", 1)).unwrap();
         assert!(read(&file, "n", "t").is_some());

@@ -1,12 +1,13 @@
 //! Runs a single test in its own process and temporary directory, and collects the [`Evidence`]
 //! that its verdict is based on.
 
+use crate::exec::capture::{self, ProcessOutput};
+use crate::exec::process::End;
+use crate::exec::temporary::{self, PrivateFolder};
+use crate::limits::Limits;
+use crate::protocol::Record;
 use crate::run::channel;
-use crate::run::launcher::Limits;
-use crate::run::output::Output;
-use crate::run::process::{self, End, PrivateFolder, ProcessOutput};
-use crate::run::protocol::Record;
-use crate::workbook::verdict::Verdict;
+use crate::workbook::verdict::{Output, Verdict};
 use lab::error::Error;
 use lab::style;
 use std::fs;
@@ -98,10 +99,10 @@ impl TestProcess<'_> {
         let name = self.path.to_string();
         let test_dir = TestFolder::new()?;
         let report = test_dir.join("report");
-        let nonce = process::random_hex();
+        let nonce = temporary::random_hex();
         channel::prepare(&report, &nonce)?;
 
-        let ran = process::run(self.program, limits, cancel, |command| {
+        let ran = capture::run(self.program, limits, cancel, |command| {
             test_dir.give_to(command, self.folder);
             command
                 .args(["--exact", &name, "--nocapture", "--test-threads=1"])

@@ -3,19 +3,8 @@
 //! This only affects what we display. No verdict depends on it.
 
 use crate::build::paths;
-use crate::run::protocol::{BACKTRACE, REMARK};
-
-/// The output of a test's process, without the lines from Rust's test harness.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Output {
-    /// What the learner's code printed.
-    pub printed: String,
-    /// Details from the test itself, such as a chart, the explorer's schedule, or the values in an
-    /// `assert_eq!`.
-    pub remarks: String,
-    /// The learner's functions in the last backtrace, innermost first, each with its file and line.
-    pub frames: Vec<String>,
-}
+use crate::protocol::{BACKTRACE, REMARK};
+use crate::workbook::verdict::Output;
 
 impl Output {
     /// Parses everything that a process wrote. `test` is the test's full path in its program.

@@ -4,10 +4,9 @@
 //!   time. It also has the paths that the learner saved in `cargo lab explore`.
 //! - `.lab/last_failure.json` has the failure that `cargo lab replay` shows by default.
 
-use crate::run::protocol::{Regression, Regressions};
-use crate::workbook::Workbook;
-use crate::workbook::durable;
+use crate::protocol::{Regression, Regressions};
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
+use crate::workbook::{Workbook, durable};
 use lab::error::Error;
 use lab::notes;
 use serde::de::DeserializeOwned;

@@ -1,6 +1,6 @@
 //! Options for a test run. Most of them reach the simulator as `LAB_*` environment variables.
 
-use crate::run::protocol::DEFAULT_SEEDS;
+use crate::protocol::DEFAULT_SEEDS;
 use crate::workbook::manifest::{Kind, Test};
 use crate::workbook::verdict::TestResult;
 use std::collections::BTreeSet;

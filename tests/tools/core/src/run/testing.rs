@@ -12,10 +12,11 @@ pub use packages::{Side, package, proofs};
 
 use crate::build::cargo::{self, Built, Package};
 use crate::build::paths;
+use crate::exec::capture;
+use crate::exec::process::End;
+use crate::limits::Limits;
+use crate::protocol::Record;
 use crate::run::evidence::{Evidence, TestProcess};
-use crate::run::launcher::Limits;
-use crate::run::process::{self, End};
-use crate::run::protocol::Record;
 pub use crate::run::settings::{Filter, Settings};
 use crate::run::trace;
 use crate::workbook::manifest::{Kind, Lab, Stage, Test};
@@ -332,7 +333,7 @@ fn list_tests(
     dir: &Path,
     cancel: &AtomicBool,
 ) -> Result<BTreeSet<String>, Error> {
-    let listing = process::run(program, &Limits::default(), cancel, |command| {
+    let listing = capture::run(program, &Limits::default(), cancel, |command| {
         command
             .args(["--list", "--format", "terse"])
             .args(filter)

@@ -5,7 +5,7 @@
 //! hash covers our code, so it tells us whether the learner has edited the body since. We strip our
 //! own comments, which means that any other comment in the body is the learner's.
 
-use crate::hunt::sources::without_remarks;
+use crate::text::remarks::without_remarks;
 use lab::portable::slashed;
 use lab::rust_text::{code_only, comments, words};
 use lab::skeleton::{self, Sources, Task};

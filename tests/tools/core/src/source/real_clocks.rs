@@ -3,7 +3,8 @@
 //! The simulator doesn't control those clocks, so no simulated run can show what such code really
 //! does. We follow imports and aliases, and ignore tests and binaries.
 
-use super::{learner_sources, paths};
+use super::learner_sources;
+use crate::text::paths;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage};
 use lab::portable::slashed;

@@ -8,7 +8,6 @@ pub mod baseline;
 pub mod earlier;
 pub mod version;
 
-use crate::report::seed_key::hex;
 use crate::workbook::Workbook;
 use crate::workbook::durable;
 use baseline::{Baseline, Source};
@@ -19,6 +18,7 @@ pub use lab::file_list::LIST;
 use lab::file_list::{self, Hashes};
 pub use lab::root::{HANDED_OUT, is_handed_out};
 use std::collections::BTreeSet;
+use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -268,6 +268,14 @@ pub fn hash_of(bytes: &[u8]) -> String {
         hash.update(bytes);
     }
     hex(&hash.finalize())
+}
+
+pub fn hex(bytes: &[u8]) -> String {
+    bytes.iter().fold(String::new(), |mut text, byte| {
+        // Writing to a `String` can't fail.
+        let _ = write!(text, "{byte:02x}");
+        text
+    })
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //! per operation. A design is the reference solution or a correct variant. We show their costs next
 //! to the learner's.
 
-use crate::run::protocol::Cost;
+use crate::protocol::Cost;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -32,5 +32,14 @@ impl DesignCosts {
             }
             cost.designs.sort_by_key(|(design, _)| design != REFERENCE);
         }
+    }
+}
+
+impl Cost {
+    /// Returns true if the solution is more than 5% cheaper than each of our designs. The margin
+    /// allows for rounding in their figures.
+    pub fn beats_all(&self) -> bool {
+        let is_beaten = |(_, cost): &(String, f64)| self.seen < 0.95 * cost;
+        !self.designs.is_empty() && self.designs.iter().all(is_beaten)
     }
 }

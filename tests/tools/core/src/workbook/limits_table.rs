@@ -1,6 +1,6 @@
 //! The optional `[limits]` table in `lab.toml`, which overrides the default resource limits.
 
-use crate::run::launcher::Limits;
+use crate::limits::Limits;
 use serde::Deserialize;
 use std::time::Duration;
 

@@ -5,11 +5,13 @@
 
 mod for_hunt;
 mod for_short;
+mod step;
 mod validation;
 
-pub use for_short::Extra;
+pub use for_short::{Extra, LEAVE};
+pub use step::{Borrowed, Step, own_tasks};
 
-use crate::run::launcher::Limits;
+use crate::limits::Limits;
 use crate::workbook::assignments::Assignments;
 use crate::workbook::design_costs::{self, DesignCosts};
 use crate::workbook::hint_rules::HintRules;
@@ -343,6 +345,12 @@ impl Stage {
         } else {
             Points::default()
         }
+    }
+
+    /// Splits [`Stage::own_points`] evenly among the bugs that those tests have to catch.
+    pub fn bug_points(&self, bug_count: usize) -> Vec<Points> {
+        self.own_points()
+            .split(&vec![Points::from_thousandths(1); bug_count])
     }
 
     /// Returns what each test is worth, in order. The tests share the stage's points by weight,

@@ -275,7 +275,7 @@ impl Progress {
         let record = self.stage(lab, stage.number());
         bug_tests
             .iter()
-            .zip(crate::report::learner_tests::shares(stage, bug_tests.len()))
+            .zip(stage.bug_points(bug_tests.len()))
             .filter(|(name, _)| (record.tests.get(*name) == Some(&true)) == caught)
             .map(|(_, points)| points)
             .sum()

@@ -1,12 +1,10 @@
 //! Works out where the learner is in the course: their current stage, the next one, and their
 //! points so far.
 
-use crate::report::learner_tests;
-use crate::short;
-use crate::workbook::Workbook;
-use crate::workbook::manifest::{Lab, Stage};
+use crate::workbook::manifest::{Lab, Stage, Step};
 use crate::workbook::points::Points;
 use crate::workbook::progress::{Loaded, Progress};
+use crate::workbook::{Workbook, bugs};
 use lab::error::Error;
 use lab::notes;
 
@@ -15,7 +13,7 @@ pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: 
     progress.points(
         &lab.name,
         stage,
-        &learner_tests::names(workbook, lab, stage),
+        &bugs::assigned_names(workbook, lab, stage),
     )
 }
 
@@ -62,15 +60,35 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
 /// Returns "short course, step 4 of 15". If the current stage isn't a step, or the course is
 /// finished, it counts the completed steps instead.
 fn short_course_summary(workbook: &Workbook, progress: &Progress) -> String {
-    let steps = short::path(workbook);
+    let steps = short_course_stages(workbook);
     let total = workbook.steps.len();
     let is_done = |(lab, stage): &&(&Lab, &Stage)| progress.is_done(&lab.name, stage);
     let done = steps.iter().filter(is_done).count();
     let position = current(workbook, progress).ok();
-    match position.and_then(|(lab, stage)| short::step(workbook, lab, stage)) {
+    match position.and_then(|(lab, stage)| short_course_step(workbook, lab, stage)) {
         Some((number, _)) if done < total => format!("short course, step {number} of {total}"),
         _ => format!("short course, {done} of {total} steps done"),
     }
+}
+
+/// Returns the stage of each short course step, in order. It's empty in the full course.
+pub fn short_course_stages(workbook: &Workbook) -> Vec<(&Lab, &Stage)> {
+    let stage_of = |step: &Step| {
+        let lab = workbook.labs.iter().find(|lab| lab.name == step.lab)?;
+        Some((lab, lab.stage(step.stage)?))
+    };
+    workbook.steps.iter().filter_map(stage_of).collect()
+}
+
+/// Returns the short course step for `stage`, along with its 1-based number.
+pub fn short_course_step<'w>(
+    workbook: &'w Workbook,
+    lab: &Lab,
+    stage: &Stage,
+) -> Option<(usize, &'w Step)> {
+    (1..)
+        .zip(&workbook.steps)
+        .find(|(_, step)| step.is(lab, stage))
 }
 
 /// The lab that the book offers as a second way into the course, besides the first lab.
@@ -123,7 +141,7 @@ pub fn current<'w>(
 /// postponed until that lab, if it comes later. On the short course, this returns the steps.
 fn recommended_order<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
     if !workbook.steps.is_empty() {
-        return short::path(workbook);
+        return short_course_stages(workbook);
     }
 
     let position = |name: &String| labs.iter().position(|lab| lab.name == *name);

@@ -2,8 +2,7 @@
 //!
 //! The serialized fields are the format of `cargo lab grade --format json` and `.lab/results.json`.
 
-use crate::run::output::Output;
-use crate::run::protocol::Cost;
+use crate::protocol::Cost;
 use crate::workbook::hint_rules::rules;
 use crate::workbook::points::Points;
 use serde::{Deserialize, Serialize};
@@ -115,6 +114,18 @@ pub struct TestResult {
     /// Only set for a stage's simplest failure.
     #[serde(skip)]
     pub explanation: Option<Explanation>,
+}
+
+/// The output of a test's process, without the lines from Rust's test harness.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Output {
+    /// What the learner's code printed.
+    pub printed: String,
+    /// Details from the test itself, such as a chart, the explorer's schedule, or the values in an
+    /// `assert_eq!`.
+    pub remarks: String,
+    /// The learner's functions in the last backtrace, innermost first, each with its file and line.
+    pub frames: Vec<String>,
 }
 
 /// What the debugger says about a failed run.

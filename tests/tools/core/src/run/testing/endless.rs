@@ -5,10 +5,10 @@
 //! file names the culprit. This only improves the message, and never changes a verdict.
 
 use super::StageRunner;
+use crate::exec::temporary::PrivateFolder;
+use crate::limits::Limits;
 use crate::run::channel;
 use crate::run::evidence::TestProcess;
-use crate::run::launcher::Limits;
-use crate::run::process::PrivateFolder;
 use crate::workbook::verdict::Verdict;
 use lab::error::Error;
 use std::io::ErrorKind;

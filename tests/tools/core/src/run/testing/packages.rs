@@ -3,7 +3,7 @@
 use crate::build::build_folder;
 use crate::build::cargo::Package;
 use crate::build::freshness::Part;
-use crate::build::independent::Module;
+use crate::build::package::Module;
 use crate::hunt::Hunt;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::Lab;

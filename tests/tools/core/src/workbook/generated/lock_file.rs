@@ -68,3 +68,18 @@ fn packages(dir: &Path) -> Vec<Value> {
         .cloned()
         .unwrap_or_default()
 }
+
+/// Copies the workbook's lock file to `workspace` if it's newer, so that both use the same crate
+/// versions. Cargo drops the entries that the workspace doesn't need.
+pub(crate) fn copy_lock(root: &Path, workspace: &Path) -> Result<(), Error> {
+    let from = root.join("Cargo.lock");
+    let to = workspace.join("Cargo.lock");
+    let is_newer = |a: &Path, b: &Path| {
+        let time = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();
+        time(a) > time(b)
+    };
+    if from.is_file() && is_newer(&from, &to) {
+        fs::copy(&from, &to).map_err(Error::file("copy", &from))?;
+    }
+    Ok(())
+}

@@ -4,6 +4,7 @@
 
 use super::programs;
 use crate::workbook::manifest::Lab;
+use crate::workbook::tables::{table, with_paths};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
@@ -294,15 +295,6 @@ fn feature_items(feature: &Value) -> impl Iterator<Item = &str> {
         .filter_map(Value::as_str)
 }
 
-/// Returns a copy of the table called `name`, or an empty table if there isn't one.
-pub fn table(parent: &Table, name: &str) -> Table {
-    parent
-        .get(name)
-        .and_then(Value::as_table)
-        .cloned()
-        .unwrap_or_default()
-}
-
 /// Returns the dependencies that a package inherits from `[workspace.dependencies]`. Cargo warns
 /// about an entry there that no member uses.
 pub fn inherited_dependencies(manifest: &Table) -> BTreeSet<String> {
@@ -319,19 +311,6 @@ pub fn inherited_dependencies(manifest: &Table) -> BTreeSet<String> {
     names
 }
 
-/// Sets a nested key such as `["lib", "path"]`, creating tables as needed.
-pub fn set(parent: &mut Table, key: &[&str], value: impl Into<Value>) {
-    let value = match &key[1..] {
-        [] => value.into(),
-        rest => {
-            let mut inner = table(parent, key[0]);
-            set(&mut inner, rest, value);
-            inner.into()
-        }
-    };
-    parent.insert(key[0].into(), value);
-}
-
 /// Writes `table` with one line per key, starting with `name`. An empty table is skipped.
 fn write_section(text: &mut String, header: &str, table: &Table) {
     if table.is_empty() {
@@ -345,21 +324,6 @@ fn write_section(text: &mut String, header: &str, table: &Table) {
     for (key, value) in rows {
         let _ = writeln!(text, "{key} = {value}");
     }
-}
-
-/// Returns a copy of `table` with `change` applied to every `path`, including in nested tables.
-pub fn with_paths(table: &Table, change: &dyn Fn(&str) -> String) -> Table {
-    table
-        .iter()
-        .map(|(key, value)| {
-            let value = match value {
-                Value::String(path) if key == "path" => change(path).into(),
-                Value::Table(inner) => with_paths(inner, change).into(),
-                other => other.clone(),
-            };
-            (key.clone(), value)
-        })
-        .collect()
 }
 
 /// Joins two paths and resolves `..`, so that `a/b` and `../c` give `a/c`.

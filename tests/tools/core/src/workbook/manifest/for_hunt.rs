@@ -1,7 +1,7 @@
 //! Adapts a lab's manifest for a bug hunt.
 
 use super::Lab;
-use crate::hunt::Hunt;
+use crate::workbook::hunt_layout::Hunt;
 use std::mem;
 
 impl Lab {

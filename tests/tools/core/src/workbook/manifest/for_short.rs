@@ -1,12 +1,14 @@
 //! Adapts a lab's manifest for the short course, by hiding the tasks that we filled in (the *lent*
 //! tasks) and adding each step's extra tests.
 
-use super::{Lab, Stage, Test};
-use crate::short::{self, LEAVE, Step, lending};
+use super::{Lab, Stage, Step, Test, own_tasks};
 use crate::workbook::points::Points;
 use lab::skeleton::{self, Sources};
 use std::collections::BTreeSet;
 use std::path::Path;
+
+/// The command that ends the short course, quoted for use in a message.
+pub const LEAVE: &str = "`cargo lab short --leave`";
 
 /// A test that a step runs in addition to those of its stage. It's worth no points, and runs once
 /// all the others pass.
@@ -21,9 +23,13 @@ pub struct Extra {
 impl Lab {
     /// Hides the tasks that are lent in the learner's `sources`. A stage that has any is worth no
     /// points, and is dropped unless it's one of the `steps`.
-    pub(crate) fn hide_lent_tasks(&mut self, sources: &Sources, steps: &[Step]) {
-        let lent = lending::tasks(sources);
-        let own = short::own_tasks(steps, self);
+    pub(crate) fn hide_lent_tasks(
+        &mut self,
+        lent: BTreeSet<String>,
+        sources: &Sources,
+        steps: &[Step],
+    ) {
+        let own = own_tasks(steps, self);
         let steps: Vec<_> = steps.iter().filter(|step| step.lab == self.name).collect();
         for step in &steps {
             // Extra tests run our code for later stages. If the learner has started one of those

@@ -4,9 +4,9 @@
 //! lines between two `---` lines), a story, and exactly one `diff` block against the reference
 //! solution. The diff that a reader sees is the one that we run.
 
-use crate::source::patch::Patch;
+use crate::text::patch::Patch;
 use crate::workbook::Workbook;
-use crate::workbook::manifest::{Lab, line_of};
+use crate::workbook::manifest::{Lab, Stage, line_of};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use std::cmp::Ordering;
@@ -32,6 +32,18 @@ pub struct Bug {
     pub test: Option<String>,
     pub file: PathBuf,
     pub patch: Patch,
+}
+
+impl Bug {
+    /// Returns true if the learner's own tests are supposed to catch this bug in `stage`.
+    pub(crate) fn is_assigned_in(&self, stage: &Stage) -> bool {
+        stage.own_tests && self.mine && self.stage == stage.number()
+    }
+
+    /// Returns the name of the result that says whether the learner's tests caught this bug.
+    pub(crate) fn test_name(&self) -> String {
+        format!("mine::{}", self.id)
+    }
 }
 
 /// A different correct solution, which the tests have to accept.
@@ -84,6 +96,19 @@ pub fn read_bugs(graded: &Path, lab: &Lab) -> Result<Vec<Bug>, Error> {
     }
     bugs.sort_by(|a: &Bug, b: &Bug| natural_order(&a.id, &b.id));
     Ok(bugs)
+}
+
+/// Returns the names under which the stage's assigned bugs appear in the results. The list is empty
+/// if any of the lab's bug pages can't be read, which `grade` and `check` report.
+pub fn assigned_names(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Vec<String> {
+    if !stage.own_tests {
+        return Vec::new();
+    }
+    let bugs = read_bugs(&workbook.graded_folder(&lab.name), lab).unwrap_or_default();
+    bugs.iter()
+        .filter(|bug| bug.is_assigned_in(stage))
+        .map(Bug::test_name)
+        .collect()
 }
 
 pub(crate) fn parse_bug(file: &Path, text: &str, lab: &Lab) -> Result<Bug, Error> {

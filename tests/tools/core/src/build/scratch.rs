@@ -5,19 +5,19 @@
 //! differ, and cargo only recompiles the lab's crate and its tests.
 
 use crate::build::build_folder;
-use crate::build::cargo::Package;
 use crate::build::freshness::Part;
-use crate::run::launcher::Limits;
-use crate::source::patch::Patch;
-use crate::workbook::Workbook;
-use crate::workbook::durable;
-use crate::workbook::generated::manifests::{set, with_paths};
+use crate::build::package::Package;
+use crate::limits::Limits;
+use crate::text::patch::Patch;
+use crate::workbook::generated::lock_file::copy_lock;
+use crate::workbook::tables::{make_paths_absolute, read_table, set};
+use crate::workbook::{Workbook, durable};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use toml::{Table, Value};
+use toml::Value;
 
 pub struct Scratch {
     workspace: PathBuf,
@@ -125,30 +125,6 @@ pub fn write_if_new(path: &Path, text: &str) -> Result<(), Error> {
     fs::write(path, text).map_err(Error::file("write", path))
 }
 
-/// Copies the workbook's lock file to `workspace` if it's newer, so that both use the same crate
-/// versions. Cargo drops the entries that the workspace doesn't need.
-pub(crate) fn copy_lock(root: &Path, workspace: &Path) -> Result<(), Error> {
-    let from = root.join("Cargo.lock");
-    let to = workspace.join("Cargo.lock");
-    let is_newer = |a: &Path, b: &Path| {
-        let time = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();
-        time(a) > time(b)
-    };
-    if from.is_file() && is_newer(&from, &to) {
-        fs::copy(&from, &to).map_err(Error::file("copy", &from))?;
-    }
-    Ok(())
-}
-
-pub fn read_table(path: &Path) -> Result<Table, Error> {
-    let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
-    text.parse::<Table>().map_err(|error| Error::Manifest {
-        file: path.to_path_buf(),
-        line: 1,
-        message: error.message().to_string(),
-    })
-}
-
 /// Adapts the workbook's root manifest so that the copy is its only member.
 fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
     let mut table = read_table(&root.join("Cargo.toml"))?;
@@ -215,8 +191,4 @@ fn package_manifest(solution: &Path, graded: &Path, own_tests: &Path) -> Result<
     }
     table.insert("test".into(), Value::Array(tests));
     Ok(table.to_string())
-}
-
-pub fn make_paths_absolute(table: &mut Table, dir: &Path) {
-    *table = with_paths(table, &|path| dir.join(path).display().to_string());
 }

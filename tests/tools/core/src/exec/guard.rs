@@ -5,9 +5,9 @@
 //! files. On Linux that includes processes that started a new session, because orphans are
 //! reparented to the guard.
 
-use crate::run::launcher::Limits;
-use crate::run::process::{self, End, classify_exit, kill_group_by_id, own_group};
-use crate::run::usage;
+use crate::exec::process::{self, End, classify_exit, kill_group_by_id, own_group};
+use crate::exec::usage;
+use crate::limits::Limits;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::io::{self, Read};

@@ -10,13 +10,12 @@
 //! __launch background PROGRAM ARGS…
 //! ```
 
-use crate::run::guard::{self, Guard};
-use crate::run::process;
-use crate::run::sandbox;
+use crate::exec::guard::{self, Guard};
+use crate::exec::{process, sandbox, temporary};
+use crate::limits::Limits;
 use lab::error::Error;
 #[cfg(unix)]
 use rustix::process::{Resource, Rlimit, setrlimit};
-use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -31,90 +30,6 @@ pub const SUBCOMMAND: &str = "__launch";
 /// The launcher's exit code if the program can't be started. Shells use it for a missing command.
 pub const NOT_STARTED: u8 = 127;
 
-/// The resources that one test, or one run of the compiler, may use.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Limits {
-    pub wall: Duration,
-    pub cpu_seconds: u64,
-    pub memory_bytes: u64,
-    /// The maximum size of the output, and on Unix of any file that the process writes.
-    pub output_bytes: u64,
-}
-
-impl Default for Limits {
-    /// Returns limits far above what a graded test needs (a whole lab's suite takes 5 s), so that a
-    /// busy machine doesn't cause timeouts.
-    fn default() -> Limits {
-        Limits {
-            wall: Duration::from_secs(30),
-            cpu_seconds: 20,
-            memory_bytes: 2 << 30,
-            output_bytes: 16 << 20,
-        }
-    }
-}
-
-impl Limits {
-    /// Raises the time limits, for a run in which the user chose the number of seeds.
-    pub fn for_many_seeds(self) -> Limits {
-        Limits {
-            wall: Duration::from_secs(900),
-            cpu_seconds: 900,
-            ..self
-        }
-    }
-
-    /// Multiplies every limit.
-    pub fn times(self, factor: u32) -> Limits {
-        Limits {
-            wall: self.wall * factor,
-            cpu_seconds: self.cpu_seconds * u64::from(factor),
-            memory_bytes: self.memory_bytes * u64::from(factor),
-            output_bytes: self.output_bytes * u64::from(factor),
-        }
-    }
-}
-
-/// Which of the [`Limits`] this operating system can enforce.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Enforced {
-    pub wall: bool,
-    pub cpu: bool,
-    pub memory: bool,
-    pub output: bool,
-}
-
-impl Enforced {
-    pub fn here() -> Enforced {
-        Enforced {
-            wall: true,
-            cpu: cfg!(unix),
-            memory: cfg!(target_os = "linux"),
-            output: true,
-        }
-    }
-
-    /// Returns a warning for the report if any limit isn't enforced.
-    pub fn complaint(self) -> Option<String> {
-        let missing: Vec<&str> = [
-            (self.cpu, "CPU time"),
-            (self.memory, "memory"),
-            (self.output, "output"),
-        ]
-        .into_iter()
-        .filter_map(|(is_enforced, name)| (!is_enforced).then_some(name))
-        .collect();
-        if missing.is_empty() {
-            None
-        } else {
-            Some(format!(
-                "this system can't limit a test's {}; if that matters, grade on Linux",
-                missing.join(" and ")
-            ))
-        }
-    }
-}
-
 /// Returns a command that runs `program` under `limits`, and prints how it ended as JSON. All of
 /// the program's own output goes to standard error, which the caller must redirect to `output`.
 pub fn command(program: &Path, limits: &Limits, output: &Path) -> Result<Command, Error> {
@@ -123,7 +38,7 @@ pub fn command(program: &Path, limits: &Limits, output: &Path) -> Result<Command
     let mut command = Command::new(own_program()?);
     command.args([SUBCOMMAND, TEST_MODE, &limits]).arg(output);
     command
-        .args(process::leftovers())
+        .args(temporary::leftovers())
         .arg(SEPARATOR)
         .arg(program);
     Ok(command)
@@ -143,7 +58,7 @@ fn wrap(program: &Command, mode: &str) -> Result<Command, Error> {
     let mut command = Command::new(own_program()?);
     command.args([SUBCOMMAND, mode]);
     if mode == CHILD_MODE {
-        command.args(process::leftovers()).arg(SEPARATOR);
+        command.args(temporary::leftovers()).arg(SEPARATOR);
     }
 
     command.arg(program.get_program());

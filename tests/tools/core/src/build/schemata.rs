@@ -10,8 +10,9 @@
 //! This technique is called "mutant schemata" (Untch, Offutt and Harrold, ISSTA 1993). A copy that
 //! changes more than function bodies is compiled separately.
 
-use crate::build::cargo::{Built, Package};
-use crate::source::scratch::Scratch;
+use crate::build::built::Built;
+use crate::build::package::Package;
+use crate::build::scratch::Scratch;
 use lab::error::Error;
 use lab::rust_text::{Function, functions};
 use lab::skeleton::Sources;

@@ -5,9 +5,9 @@
 //! runner stay outside. Of the files that a test can write, only its own report affects its
 //! verdict.
 
-use crate::build::build_folder;
-use crate::run::process::End;
+use crate::exec::process::End;
 use crate::workbook::{LAB_PROOFS, PROOFS};
+use lab::build_folder;
 use lab::error::Error;
 use serde::{Deserialize, Serialize};
 use std::env;

@@ -5,7 +5,7 @@
 //! we ignore comments and formatting, and then the code has to match exactly once.
 //! [`Patch::is_true`] tells whether a diff still matches without that fallback.
 
-use crate::source::edit::{Edit, Mark, Tokens};
+use crate::text::edit::{Edit, Mark, Tokens};
 use lab::skeleton::Sources;
 use std::path::{Path, PathBuf};
 

@@ -1,0 +1,121 @@
+//! The outcome of a build: the programs that compiled, and the errors that explain the others.
+
+use crate::build::diagnostics::CompileError;
+use crate::exec::temporary::PinnedProgram;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+#[derive(Clone, Default)]
+pub struct Built {
+    /// The executable of each test target that compiled.
+    pub programs: BTreeMap<String, PathBuf>,
+    /// Hard links to those executables, which the next build won't overwrite.
+    pub(super) pinned: BTreeMap<String, Arc<PinnedProgram>>,
+    /// All the output of the compiler and cargo, without colors.
+    pub said: String,
+    pub(super) errors: Vec<CompileError>,
+    /// The error of each independent stage that doesn't compile, by test target. The other programs
+    /// were built with the skeleton in place of that stage.
+    pub left_out: BTreeMap<String, String>,
+    /// Advice for a learner who seems to be using a crate that the lab doesn't depend on.
+    pub(super) crates_hint: Option<String>,
+    pub cancelled: bool,
+    /// Cargo's exit status, formatted for a message.
+    pub(super) exit_status: String,
+}
+
+impl Built {
+    /// Returns the executable of `target`, or `None` if it wasn't built.
+    pub fn program(&self, target: &str) -> Option<&Path> {
+        match self.pinned.get(target) {
+            Some(pinned) => Some(pinned.path()),
+            None => self.programs.get(target).map(PathBuf::as_path),
+        }
+    }
+
+    /// Explains why `target` wasn't built. We prefer the error of its independent stage, then the
+    /// first error in its own file, and then the first error overall.
+    pub fn error_of(&self, target: &str) -> String {
+        let file = format!("{target}.rs:");
+        let is_in_file = |error: &&CompileError| {
+            error
+                .location
+                .as_ref()
+                .is_some_and(|location| location.contains(&file))
+        };
+        let in_file = self
+            .errors
+            .iter()
+            .find(is_in_file)
+            .map(CompileError::describe);
+        match self.left_out.get(target).cloned().or(in_file) {
+            Some(error) => self.with_hint(error),
+            None => self.first_error(),
+        }
+    }
+
+    /// Returns the compiler's first error and its location. A second line may hold a hint.
+    pub fn first_error(&self) -> String {
+        let Some(error) = self.errors.first() else {
+            let last = self.said.lines().last().unwrap_or("nothing").trim();
+            return format!(
+                "cargo ended with {}. Its last line was: {last}",
+                self.exit_status
+            );
+        };
+        self.with_hint(error.describe())
+    }
+
+    /// Returns the compiler's full text for `reason`, which came from [`Built::error_of`].
+    pub fn rendered_error(&self, reason: &str) -> Option<&str> {
+        let error = self
+            .errors
+            .iter()
+            .find(|error| reason.contains(&error.describe()))?;
+        Some(&error.rendered)
+    }
+
+    fn with_hint(&self, error: String) -> String {
+        match &self.crates_hint {
+            Some(hint) => format!("{error}\n{hint}"),
+            None => error,
+        }
+    }
+
+    /// Returns all the compiler's output, followed by our hint if there is one.
+    pub fn explained(&self) -> String {
+        self.with_hint(self.said.clone())
+    }
+
+    /// Adds `text` to the build's output, and prints it unless `quiet` is set.
+    pub(super) fn append_output(&mut self, text: &str, quiet: bool) {
+        if !quiet {
+            eprint!("{text}");
+        }
+        self.said.push_str(text);
+    }
+
+    /// Returns the first line of each error, along with its location (`src/lib.rs:7:9`).
+    pub fn errors(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
+        self.errors
+            .iter()
+            .map(|error| (error.summary.as_str(), error.location.as_deref()))
+    }
+
+    pub(super) fn cancelled() -> Built {
+        Built {
+            cancelled: true,
+            ..Built::default()
+        }
+    }
+
+    /// Prints an error that we found before starting cargo, and returns it as a failed build.
+    pub(super) fn rejected(reason: String) -> Built {
+        eprintln!("error: {reason}");
+        Built {
+            errors: vec![CompileError::from_runner(reason)],
+            ..Built::default()
+        }
+    }
+}
