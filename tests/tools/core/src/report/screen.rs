@@ -73,9 +73,7 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     let mut text = heading(lab, result) + "\n";
     if let [first, others @ ..] = &result.tests[..]
         && first.verdict == Verdict::NotBuilt
-        && others
-            .iter()
-            .all(|test| test.skipped_for_same_reason(first))
+        && others.iter().all(|test| test.is_unrun_like(first))
         && !first.is_own()
     {
         // The names of the tests would push the compiler's message off the screen.
@@ -121,15 +119,13 @@ fn entry_without_repeats(tests: &[TestResult], index: usize, width: usize) -> St
     // If consecutive tests didn't run for the same reason, it's shown below the last of them.
     if tests
         .get(index + 1)
-        .is_some_and(|next| test.skipped_for_same_reason(next))
+        .is_some_and(|next| test.is_unrun_like(next))
     {
         return test_row(test, width, &side_note(test));
     }
 
     let same_failure = tests[..index].iter().find(|earlier| {
-        has_failed(earlier)
-            && !earlier.skipped_for_same_reason(test)
-            && is_same_failure(earlier, test)
+        has_failed(earlier) && !earlier.is_unrun_like(test) && is_same_failure(earlier, test)
     });
     match same_failure {
         Some(first) if test.explanation.is_none() => {

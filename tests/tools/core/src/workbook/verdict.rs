@@ -181,7 +181,7 @@ impl TestResult {
     }
 
     /// Returns true if neither test ran and both give the same reason, which we then print once.
-    pub fn skipped_for_same_reason(&self, other: &TestResult) -> bool {
+    pub fn is_unrun_like(&self, other: &TestResult) -> bool {
         self.did_not_run() && other.did_not_run() && self.message == other.message
     }
 
