@@ -215,12 +215,3 @@ fn remove_link(path: &Path) -> io::Result<()> {
 fn remove_link(path: &Path) -> io::Result<()> {
     fs::remove_dir(path).or_else(|_| fs::remove_file(path))
 }
-
-/// Returns true if `path` is a file, and none of the directories between it and `src` is a symlink.
-pub fn is_own(package: &Path, path: &Path) -> bool {
-    let mut below_src = path
-        .ancestors()
-        .skip(1)
-        .filter(|dir| dir.components().count() > 1);
-    package.join(path).is_file() && !below_src.any(|dir| package.join(dir).is_symlink())
-}
