@@ -69,6 +69,7 @@ pub fn kill_group_by_id(id: u32) {
     let _ = kill.args(["/F", "/T", "/PID", &id.to_string()]).output();
 }
 
+/// Interprets an exit status. The signals for too much CPU time or too large a file become limits.
 #[cfg(unix)]
 pub fn classify_exit(status: ExitStatus) -> End {
     use rustix::process::Signal;
