@@ -8,7 +8,7 @@
 use crate::output::report;
 use crate::program::{NEVER_CANCEL, TestProgram};
 use lab::error::Error;
-use lab_core::run::protocol::Cost;
+use lab_core::protocol::Cost;
 use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::workbook::checksums::files_below;
 use lab_core::workbook::design_costs::{DesignCosts, FILE, Figures, REFERENCE};

@@ -11,7 +11,7 @@ use crate::traces::Traces;
 use lab::error::Error;
 use lab::style;
 use lab_core::run::testing::{Filter, Settings};
-use lab_core::source::bugs::Bug;
+use lab_core::workbook::bugs::Bug;
 use lab_core::workbook::manifest::{Kind, Stage};
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 

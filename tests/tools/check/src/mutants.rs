@@ -17,7 +17,7 @@ use lab::error::Error;
 use lab::skeleton;
 use lab::style;
 use lab_core::build::cargo;
-use lab_core::source::scratch::Scratch;
+use lab_core::build::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use serde::Deserialize;

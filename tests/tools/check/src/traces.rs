@@ -8,10 +8,10 @@
 use crate::output::report;
 use crate::program::TestProgram;
 use lab::error::Error;
-use lab_core::run::process::PrivateFolder;
+use lab_core::exec::temporary::PrivateFolder;
 use lab_core::run::testing::{Filter, Settings};
-use lab_core::source::bugs::Bug;
 use lab_core::workbook::Workbook;
+use lab_core::workbook::bugs::Bug;
 use lab_core::workbook::manifest::{Figure, Lab, Stage};
 use std::fs;
 use std::path::PathBuf;

@@ -5,10 +5,10 @@ use crate::chosen::Chosen;
 use crate::output::{report, summarize};
 use crate::program::{BuildResult, Builds, not_passed};
 use lab::error::Error;
+use lab_core::build::scratch::Scratch;
 use lab_core::run::testing::Settings;
-use lab_core::source::bugs::{self, Variant};
-use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
+use lab_core::workbook::bugs::{self, Variant};
 use lab_core::workbook::manifest::Stage;
 use lab_core::workbook::verdict::StageResult;
 

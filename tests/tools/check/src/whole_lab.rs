@@ -9,11 +9,10 @@ use crate::traces::Traces;
 use crate::{further, kills, lab_files, scopes, variants};
 use lab::error::Error;
 use lab::skeleton;
-use lab_core::source::bugs;
-use lab_core::source::scratch::Scratch;
-use lab_core::workbook::Workbook;
+use lab_core::build::scratch::Scratch;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+use lab_core::workbook::{Workbook, bugs};
 
 // Indexes into the lab's `Builds`. The variants follow the bugs, and the further wrong solutions
 // come last.

@@ -17,8 +17,8 @@
 use lab::error::Error;
 use lab::portable::slashed;
 use lab::skeleton::Sources;
-use lab_core::source::edit::{Edit, Mark, Tokens};
-use lab_core::source::function_path;
+use lab_core::text::edit::{Edit, Mark, Tokens};
+use lab_core::text::function_path;
 use lab_core::workbook::manifest::Lab;
 use std::path::{Path, PathBuf};
 

@@ -9,7 +9,7 @@
 //!   [`hidden`] tests are a single test [`program`].
 //! - [`mod@reference`] checks that our solution passes there, before the first student is graded.
 //! - [`copied_tests`] removes copies of graded tests from the student's own tests.
-//! - The [`sandbox`](lab_core::run::sandbox) or a [`container`] isolates the student's code.
+//! - The [`sandbox`](lab_core::exec::sandbox) or a [`container`] isolates the student's code.
 //! - [`assessment`] turns the test report into a status.
 
 mod assessment;

@@ -15,11 +15,10 @@ use lab::skeleton::{self, Sources, Task};
 use lab::style::{self, Color, paint};
 use lab_core::hunt::{Hunt, sources};
 use lab_core::report::readable::say;
-use lab_core::source::diff::unified;
 use lab_core::source::learner_sources;
-use lab_core::workbook::Workbook;
+use lab_core::text::diff::unified;
 use lab_core::workbook::manifest::Stage;
-use lab_core::workbook::standing;
+use lab_core::workbook::{Workbook, standing};
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -8,17 +8,16 @@ use lab::error::Error;
 use lab::machine;
 use lab::style::{self, Color, paint};
 use lab_core::build::{build_folder, linker};
+use lab_core::exec::process::End;
+use lab_core::exec::{capture, temporary};
 use lab_core::hunt::sources::GET_RUSTFMT;
-use lab_core::run::launcher::{Enforced, Limits};
-use lab_core::run::process::{self, End};
-use lab_core::run::temporary;
-use lab_core::workbook::Workbook;
+use lab_core::limits::{Enforced, Limits};
 use lab_core::workbook::checksums::version::Version;
-use lab_core::workbook::durable;
 use lab_core::workbook::limits_table::LimitsTable;
 use lab_core::workbook::manifest::{Lab, Program};
 use lab_core::workbook::pin::Pin;
 use lab_core::workbook::progress::Progress;
+use lab_core::workbook::{Workbook, durable};
 use std::fs;
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, TcpListener};
@@ -86,7 +85,7 @@ fn version_of(program: &Path, flag: &str) -> Option<String> {
         memory_bytes: 64 << 30,
         ..Limits::default()
     };
-    let outcome = process::run(program, &limits, &AtomicBool::new(false), |command| {
+    let outcome = capture::run(program, &limits, &AtomicBool::new(false), |command| {
         command.arg(flag);
     })
     .ok()?;

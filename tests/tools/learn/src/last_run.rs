@@ -10,7 +10,8 @@ use crate::args::StepFilter;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::paths;
-use lab_core::report::readable::{self, say};
+use lab_core::console;
+use lab_core::report::readable::say;
 use lab_core::run::trace::{folder_of_failures, forget};
 use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Run, Selection, Story, Trace, TraceFile, states, states_text};
@@ -176,7 +177,7 @@ pub fn print(
                 only: filter.only.clone().unwrap_or_default(),
                 ..Selection::default()
             };
-            Story::of(&run, baseline.as_ref(), &selection).text_within(readable::width())
+            Story::of(&run, baseline.as_ref(), &selection).text_within(console::width())
         }
     };
     say(&style::visible(&text));

@@ -155,7 +155,7 @@ fn test_written_steps(view: &Workbook) -> Result<(), Error> {
     if !Untested::any(view, &progress) {
         return Ok(());
     }
-    for (lab, stage) in short::path(view) {
+    for (lab, stage) in standing::short_course_stages(view) {
         if progress.is_done(&lab.name, stage) || !has_no_todo(&view.lab_folder(&lab.name), stage) {
             continue;
         }
@@ -168,7 +168,7 @@ fn test_written_steps(view: &Workbook) -> Result<(), Error> {
 /// release.
 pub fn test_unchecked_steps(view: &Workbook) -> Result<(), Error> {
     let progress = standing::load(view)?;
-    for (lab, stage) in short::path(view) {
+    for (lab, stage) in standing::short_course_stages(view) {
         if progress.is_unchecked(&lab.name, stage) {
             test_step(view, lab, stage)?;
         }
@@ -195,8 +195,8 @@ pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
     test_unchecked_steps(view)?;
     let mut progress = standing::load(view)?;
     let (lab, stage) = standing::current(view, &progress)?;
-    let is_open_step =
-        short::step(view, lab, stage).is_some() && !progress.is_done(&lab.name, stage);
+    let is_open_step = standing::short_course_step(view, lab, stage).is_some()
+        && !progress.is_done(&lab.name, stage);
     progress.current = progress.current.filter(|_| is_open_step);
 
     let (lab, stage) = standing::current(view, &progress)?;

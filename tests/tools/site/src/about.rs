@@ -6,9 +6,9 @@
 use crate::live_program::Program;
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
-use lab_core::source::{bugs, schemata};
+use lab_core::build::schemata;
 use lab_core::workbook::manifest::{self, Lab};
-use lab_core::workbook::{Workbook, checksums};
+use lab_core::workbook::{Workbook, bugs, checksums};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 

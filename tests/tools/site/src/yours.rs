@@ -14,10 +14,11 @@ mod program;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::paths;
+use lab_core::exec::capture::{self, ProcessOutput};
+use lab_core::exec::process::End;
+use lab_core::limits::Limits;
 use lab_core::run::channel;
 use lab_core::run::evidence::TestFolder;
-use lab_core::run::launcher::Limits;
-use lab_core::run::process::{self, End, ProcessOutput};
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -83,7 +84,7 @@ fn handle(
         cpu_seconds: 4,
         ..lab.limits()
     };
-    let finished = process::run(&program.file, &limits, &AtomicBool::new(false), |command| {
+    let finished = capture::run(&program.file, &limits, &AtomicBool::new(false), |command| {
         dir.give_to(command, &workbook.lab_folder(&lab.name));
         command.args(file.parent());
     })?;

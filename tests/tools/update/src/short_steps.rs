@@ -5,9 +5,9 @@
 use crate::points;
 use lab::error::Error;
 use lab_core::short::{self, Step};
-use lab_core::workbook::Workbook;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
+use lab_core::workbook::{Workbook, standing};
 use std::path::Path;
 
 /// The learner's steps before the update.
@@ -20,7 +20,7 @@ impl Earlier {
     pub fn read(root: &Path) -> Result<Earlier, Error> {
         let view = read_short_view(root)?;
         let progress = Progress::load(&view)?.progress;
-        let stages = short::path(&view);
+        let stages = standing::short_course_stages(&view);
 
         let mut steps = Vec::new();
         for step in &view.steps {
@@ -40,7 +40,7 @@ impl Earlier {
 
         let view = read_short_view(root)?;
         Progress::update(&view, |progress| {
-            for (lab, stage) in short::path(&view) {
+            for (lab, stage) in standing::short_course_stages(&view) {
                 let was_done = self
                     .steps
                     .iter()

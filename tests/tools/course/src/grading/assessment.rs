@@ -6,7 +6,7 @@
 use crate::results::record::{Record, Status, is_hidden};
 use crate::text::shortened;
 use lab::style;
-use lab_core::report::grade::Report;
+use lab_core::report::Report;
 use lab_core::source::real_clocks;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
@@ -121,7 +121,7 @@ fn is_built(test: &TestResult) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use lab_core::run::launcher::Enforced;
+    use lab_core::limits::Enforced;
     use lab_core::workbook::points::Points;
     use serde_json::json;
     use std::time::Duration;

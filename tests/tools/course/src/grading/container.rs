@@ -6,7 +6,7 @@
 //! could tamper with its own report, but not with anyone else's.
 
 use lab::error::Error;
-use lab_core::run::sandbox::{SYSTEM, sysroot};
+use lab_core::exec::sandbox::{SYSTEM, sysroot};
 use std::env;
 use std::ffi::OsString;
 use std::io::Write;

@@ -12,7 +12,7 @@ use super::copied_tests;
 use crate::results::record::HIDDEN_PREFIX;
 use crate::roster::encoding;
 use lab::error::Error;
-use lab_core::report::grade::Report;
+use lab_core::report::Report;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;

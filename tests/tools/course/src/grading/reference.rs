@@ -5,7 +5,7 @@
 
 use crate::options::Grade;
 use lab::error::Error;
-use lab_core::report::grade::Report;
+use lab_core::report::Report;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
 use lab_core::workbook::{Workbook, checksums};

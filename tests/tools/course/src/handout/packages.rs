@@ -7,8 +7,8 @@
 
 use super::{bench, profiles, read_text};
 use lab::error::Error;
-use lab_core::source::scratch::read_table;
 use lab_core::workbook::generated::manifests::inherited_dependencies;
+use lab_core::workbook::tables::read_table;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Component, Path, PathBuf};

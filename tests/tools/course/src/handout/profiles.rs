@@ -34,7 +34,7 @@ pub fn write_without_unused(root: &Path, mut manifest: DocumentMut) -> Result<()
 #[cfg(test)]
 mod tests {
     use super::*;
-    use lab_core::run::process::PrivateFolder;
+    use lab_core::exec::temporary::PrivateFolder;
     use lab_core::workbook::generated;
 
     #[test]

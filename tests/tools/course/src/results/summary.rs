@@ -194,7 +194,7 @@ fn totals(records: &[Record]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use lab_core::run::process::PrivateFolder;
+    use lab_core::exec::temporary::PrivateFolder;
     use std::collections::BTreeSet;
     use std::{fs, io};
 

@@ -12,7 +12,7 @@ use super::{
     Identity, Sender, Sequence, Student, Upload, decode_name, digest, download, gradescope, tree,
 };
 use lab::error::Error;
-use lab_core::run::process::PrivateFolder;
+use lab_core::exec::temporary::PrivateFolder;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};

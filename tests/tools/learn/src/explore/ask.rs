@@ -3,13 +3,13 @@
 
 use super::{program, saved, start};
 use lab::error::Error;
+use lab_core::exec::{capture, temporary};
+use lab_core::limits::Limits;
 use lab_core::run::channel;
 use lab_core::run::evidence::TestFolder;
-use lab_core::run::launcher::Limits;
-use lab_core::run::output::Output;
-use lab_core::run::process;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::verdict::Output;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fs;
@@ -95,7 +95,7 @@ fn run_scene(
 ) -> Result<Value, Error> {
     let dir = TestFolder::new()?;
     let file = dir.join("question.json");
-    let nonce = process::random_hex();
+    let nonce = temporary::random_hex();
     let text = json!({
         "nonce": nonce,
         "scene": request.scene,
@@ -111,7 +111,7 @@ fn run_scene(
         cpu_seconds: lab_limits.cpu_seconds.min(10),
         ..lab_limits
     };
-    let outcome = process::run(program, &limits, &AtomicBool::new(false), |command| {
+    let outcome = capture::run(program, &limits, &AtomicBool::new(false), |command| {
         dir.give_to(command, &workbook.lab_folder(&lab.name));
         command
             .args(["--ignored", "--exact", TEST, "--nocapture"])

@@ -7,7 +7,7 @@
 use lab::portable::slashed;
 use lab::rust_text::{code_only, next_body, words};
 use lab::skeleton::{self, Sources};
-use lab_core::source::function_path;
+use lab_core::text::function_path;
 use std::ops::Range;
 use std::path::PathBuf;
 

@@ -6,9 +6,8 @@ use super::texts;
 use lab::style::{Color, paint};
 use lab::wrap;
 use lab_core::report::readable::fit;
-use lab_core::short;
-use lab_core::workbook::Workbook;
 use lab_core::workbook::progress::Progress;
+use lab_core::workbook::{Workbook, standing};
 
 /// Describes which of the learner's functions the shop calls. `tests/proofs/browser/ending.mjs`
 /// checks this against a real run.
@@ -44,7 +43,7 @@ pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
     let mut lines = String::new();
     for (name, _) in FUNCTIONS_BY_LAB {
         let steps: Vec<_> = (1..)
-            .zip(short::path(workbook))
+            .zip(standing::short_course_stages(workbook))
             .filter(|(_, (lab, stage))| lab.name == name && !progress.is_green(name, stage))
             .collect();
         lines += &match steps[..] {
@@ -74,7 +73,7 @@ pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
 /// Returns the shop's command-line options. It uses the learner's server for each lab whose steps
 /// all pass.
 pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
-    let steps = short::path(workbook);
+    let steps = standing::short_course_stages(workbook);
     let mut arguments = Vec::new();
     let mut functions = String::new();
     for (name, calls) in FUNCTIONS_BY_LAB {
@@ -113,6 +112,7 @@ pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use lab_core::short;
     use std::path::Path;
 
     #[test]

@@ -1,7 +1,7 @@
 //! The messages about the short course that `cargo lab`, `list`, `next` and `shop` print.
 
 use lab::style::{Color, paint};
-use lab_core::short::{self, LEAVE};
+use lab_core::short::LEAVE;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
@@ -17,7 +17,7 @@ pub fn offer(how: &str) -> String {
 pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> String {
     let current = standing::current(workbook, progress).ok();
     let mut text = String::new();
-    for (number, (lab, stage)) in (1..).zip(short::path(workbook)) {
+    for (number, (lab, stage)) in (1..).zip(standing::short_course_stages(workbook)) {
         if only.is_some_and(|only| only.name != lab.name) {
             continue;
         }
@@ -47,7 +47,7 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
 /// Returns a reminder about the first unfinished step, unless that's `next`. Either the learner
 /// skipped it, or an update added it.
 pub fn earlier_step(workbook: &Workbook, progress: &Progress, next: &Stage) -> String {
-    let mut steps = (1..).zip(short::path(workbook));
+    let mut steps = (1..).zip(standing::short_course_stages(workbook));
     match steps.find(|(_, (lab, stage))| !progress.is_done(&lab.name, stage)) {
         Some((number, (lab, stage))) if !std::ptr::eq(stage, next) => {
             let command = format!("`cargo lab goto {} {}`", lab.name, stage.number());

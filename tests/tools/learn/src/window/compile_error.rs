@@ -10,7 +10,7 @@
 //! ```
 
 use lab::{style, wrap};
-use lab_core::report::readable::cut;
+use lab_core::console::truncate;
 
 /// How many columns have to be visible, starting at the first `^`.
 const MIN_VISIBLE_COLUMNS: usize = 20;
@@ -45,7 +45,7 @@ fn fit_quoted_line(gutter: &str, text: &str, shift: usize, width: usize) -> Stri
     let is_label = |c: char| is_marks_line(gutter) && !" ^-+~_|/".contains(c);
     let (quoted, label) = text.split_at(text.find(is_label).unwrap_or(text.len()));
     let shifted: String = quoted.chars().skip(shift).collect();
-    let line = cut(format!("{gutter}{shifted}").trim_end(), width);
+    let line = truncate(format!("{gutter}{shifted}").trim_end(), width);
     match label {
         "" => line,
         _ => line + "\n" + &wrap::lines(&format!("{gutter}{label}"), width),

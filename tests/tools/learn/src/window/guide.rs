@@ -8,14 +8,13 @@ use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::skeleton::Sources;
 use lab::style::{self, Color, paint};
-use lab_core::report::learner_tests;
+use lab_core::console;
 use lab_core::report::readable::{self, say};
-use lab_core::short;
 use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
-use lab_core::workbook::standing;
+use lab_core::workbook::{bugs, standing};
 
 /// A task's prose is hard to read in longer lines.
 const MAX_TASK_COLUMNS: usize = 100;
@@ -99,7 +98,9 @@ impl Window<'_> {
             Some(_) => terminal::height().saturating_sub(ROWS_AROUND_TASK),
             None => usize::MAX,
         };
-        if self.is_entry_stage() || short::step(self.workbook, self.lab, self.stage).is_some() {
+        if self.is_entry_stage()
+            || standing::short_course_step(self.workbook, self.lab, self.stage).is_some()
+        {
             style::put(&task.render_within(task_width(), rows));
         } else {
             say(&format!("\n  {title}\n"));
@@ -153,13 +154,13 @@ impl Window<'_> {
     pub(super) fn next_steps(&self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         let Window { lab, stage, .. } = *self;
-        if short::step(self.workbook, lab, stage).is_some() {
+        if standing::short_course_step(self.workbook, lab, stage).is_some() {
             return Ok(format!("\n{}", self.after_step(&progress)));
         }
 
         let mut text = String::new();
         // A stage can be done while the points for the learner's own tests are still open.
-        let own_tests = learner_tests::names(self.workbook, lab, stage);
+        let own_tests = bugs::assigned_names(self.workbook, lab, stage);
         let remaining = progress.open_own_points(&lab.name, stage, &own_tests);
         if remaining > Points::default() {
             let command = format!("`cargo lab test {} --mine`", lab.name);
@@ -275,7 +276,7 @@ pub(super) fn task_heading(task: &Task) -> String {
 }
 
 fn task_width() -> usize {
-    readable::width().min(MAX_TASK_COLUMNS)
+    console::width().min(MAX_TASK_COLUMNS)
 }
 
 #[cfg(test)]

@@ -4,7 +4,8 @@
 //! out rows in the order of [`PRIORITIES`], and truncates the parts that didn't get enough.
 
 use lab::{style, wrap};
-use lab_core::report::{readable, screen};
+use lab_core::console;
+use lab_core::report::screen;
 use std::collections::BTreeMap;
 
 /// The parts of a screen, from top to bottom.
@@ -144,7 +145,7 @@ impl Layout {
     /// Adds lines that keep their layout. They are cut at the terminal's edge.
     pub fn add_verbatim(&mut self, part: Part, text: &str) {
         let width = self.width;
-        let rows = text.lines().map(|line| readable::cut(line, width));
+        let rows = text.lines().map(|line| console::truncate(line, width));
         self.parts.entry(part).or_default().extend(rows);
     }
 

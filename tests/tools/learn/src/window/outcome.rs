@@ -12,7 +12,8 @@ use crate::{common_mistakes, terminal, test_run};
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::Built;
-use lab_core::report::readable::{self, say};
+use lab_core::console;
+use lab_core::report::readable::say;
 use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::workbook::standing;
@@ -67,7 +68,7 @@ impl Window<'_> {
     /// Redraws the whole screen. The compiler's output moves up into the terminal's history.
     pub(super) fn draw_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
         let room = terminal::height().saturating_sub(FOOTER_ROWS);
-        let mut layout = Layout::new(readable::width());
+        let mut layout = Layout::new(console::width());
         layout.add_header(&self.new_screen()?);
         match &self.workbook.hunt {
             Some(hunt) if outcome.result.is_green() => on_call::add_solved(&mut layout, hunt),
@@ -178,7 +179,7 @@ fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
     };
 
     layout.add_verbatim(Part::Top, "\n");
-    layout.add_verbatim(Part::Verdict, &compile_error::fit(error, readable::width()));
+    layout.add_verbatim(Part::Verdict, &compile_error::fit(error, console::width()));
     layout.add_prose(Part::Hints, &indented(advice));
     let errors = match built.errors().count() {
         1 => "the error".to_string(),

@@ -91,7 +91,7 @@ impl<'w> Window<'w> {
 
     /// Appends the step's note on which provided and filled-in code `task` needs.
     pub(super) fn add_provided_code(&self, task: &mut Task) {
-        let step = short::step(self.workbook, self.lab, self.stage);
+        let step = standing::short_course_step(self.workbook, self.lab, self.stage);
         if let Some(provided) = step.and_then(|(_, step)| step.given.get(&task.number)) {
             task.add(provided);
         }
@@ -100,7 +100,7 @@ impl<'w> Window<'w> {
     /// Returns the instructions for a task's obvious version. They replace the chapter's text,
     /// which gives away the fix.
     pub(super) fn obvious_version(&self, number: &str) -> Option<Task> {
-        let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
+        let (_, step) = standing::short_course_step(self.workbook, self.lab, self.stage)?;
         let instructions = step.obvious.get(number)?;
         let text = format!(
             "### Task {number}: try the obvious version first\n{instructions}\n\n\
@@ -113,7 +113,7 @@ impl<'w> Window<'w> {
     /// If a test fails, returns the last task before `open` that has an obvious version. The
     /// learner has to fix that one first.
     pub(super) fn task_to_fix(&self, open: &str) -> Option<&String> {
-        let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
+        let (_, step) = standing::short_course_step(self.workbook, self.lab, self.stage)?;
         step.tasks
             .iter()
             .take_while(|task| *task != open)
@@ -125,7 +125,7 @@ impl<'w> Window<'w> {
     /// Explains why the step's obvious version fails `test`. Returns an empty string where the
     /// debugger's own explanation is enough.
     pub(super) fn why_obvious_fails(&self, test: &TestResult) -> String {
-        short::step(self.workbook, self.lab, self.stage)
+        standing::short_course_step(self.workbook, self.lab, self.stage)
             .and_then(|(_, step)| step.why.get(&test.name))
             .map(|reason| format!("  In the obvious version, {reason}\n"))
             .unwrap_or_default()
@@ -133,7 +133,7 @@ impl<'w> Window<'w> {
 
     /// Returns suggestions for what to do after finishing a step.
     pub(super) fn after_step(&self, progress: &Progress) -> String {
-        let step = short::step(self.workbook, self.lab, self.stage);
+        let step = standing::short_course_step(self.workbook, self.lab, self.stage);
         let mut text = String::new();
         if let Some(page) = step.and_then(|(_, step)| step.ending.as_ref()) {
             let book = match &self.book {

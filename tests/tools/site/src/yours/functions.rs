@@ -4,7 +4,7 @@
 use lab::rust_text::{next_body, words};
 use lab::skeleton;
 use lab_core::short::lending;
-use lab_core::source::function_path;
+use lab_core::text::function_path;
 use lab_core::workbook::manifest::line_of;
 use std::fmt;
 
