@@ -17,7 +17,7 @@ use std::sync::{Arc, LazyLock, Mutex};
 pub(crate) use watchdog::Watchdog;
 
 /// The most bytes of an event's text.
-const LONGEST: usize = 160;
+const MAX_EVENT_BYTES: usize = 160;
 
 struct Handler {
     node: Addr,
@@ -38,8 +38,8 @@ struct Trail {
 
 type SharedTrail = Arc<Mutex<Trail>>;
 
-static FOR_RUNNER: LazyLock<Option<SharedTrail>> = LazyLock::new(|| {
-    let file = File::create(std::env::var_os("LAB_BREADCRUMB")?).expect(FAILED);
+static FILE_TRAIL: LazyLock<Option<SharedTrail>> = LazyLock::new(|| {
+    let file = File::create(std::env::var_os("LAB_BREADCRUMB")?).expect(EXPECT_RECORDED);
     Some(Arc::new(Mutex::new(Trail {
         file: Some(file),
         ..Trail::default()
@@ -47,16 +47,16 @@ static FOR_RUNNER: LazyLock<Option<SharedTrail>> = LazyLock::new(|| {
 });
 
 thread_local! {
-    static TRAIL: RefCell<Option<SharedTrail>> = RefCell::new(FOR_RUNNER.clone());
+    static TRAIL: RefCell<Option<SharedTrail>> = RefCell::new(FILE_TRAIL.clone());
 }
 
-const FAILED: &str = "the running handler can be recorded";
+const EXPECT_RECORDED: &str = "the running handler can be recorded";
 
 /// Returns whether this thread has a trail.
 fn update(change: &dyn Fn(&mut Trail)) -> bool {
     TRAIL.with_borrow(|trail| {
         if let Some(trail) = trail {
-            change(&mut trail.lock().expect(FAILED));
+            change(&mut trail.lock().expect(EXPECT_RECORDED));
         }
         trail.is_some()
     })
@@ -110,7 +110,7 @@ impl Trail {
             let text = format!("{}\n{}\n", self.describe().unwrap_or_default(), self.count);
             file.rewind()
                 .and_then(|()| file.write_all(text.as_bytes()))
-                .expect(FAILED);
+                .expect(EXPECT_RECORDED);
         }
     }
 
@@ -122,7 +122,7 @@ impl Trail {
         if let Some(event) = event {
             text += &format!(
                 ", with {}",
-                crate::report::cut(format!("{event:?}"), LONGEST)
+                crate::report::cut(format!("{event:?}"), MAX_EVENT_BYTES)
             );
         }
         text.extend(self.seed.map(|seed| format!(" (seed {seed})")));

@@ -54,7 +54,7 @@ impl<O, R> Call<O, R> {
     /// The last answer, if it has come.
     pub fn answer(&self) -> Option<&R> {
         if self.done {
-            self.rets.last().map(|r| &r.value)
+            self.rets.last().map(|ret| &ret.value)
         } else {
             None
         }
@@ -62,7 +62,7 @@ impl<O, R> Call<O, R> {
     /// When the last answer came; `None` is infinity.
     pub fn answered(&self) -> Option<SimTime> {
         if self.done {
-            self.rets.last().map(|r| r.at)
+            self.rets.last().map(|ret| ret.at)
         } else {
             None
         }

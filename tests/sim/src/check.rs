@@ -252,7 +252,7 @@ impl<'a, N: Node> Step<'a, N> {
         let look = self.look;
         look.addrs()
             .iter()
-            .filter_map(move |a| look.view(*a).map(|v| (*a, v)))
+            .filter_map(move |addr| look.view(*addr).map(|view| (*addr, view)))
     }
     /// All nodes.
     pub fn addrs(&self) -> &'a [Addr] {
@@ -304,7 +304,7 @@ impl<'a, N: Node> Step<'a, N> {
     }
 }
 
-macro_rules! checkers {
+macro_rules! impl_checker_for_tuple {
     ($($name:ident)*) => {
         impl<N: Node, $($name: Checker<N>),*> Checker<N> for ($($name,)*) {
             #[allow(non_snake_case, unused_variables)]
@@ -339,10 +339,10 @@ macro_rules! checkers {
         }
     };
 }
-checkers!();
-checkers!(A);
-checkers!(A B);
-checkers!(A B C);
-checkers!(A B C D);
-checkers!(A B C D E);
-checkers!(A B C D E F);
+impl_checker_for_tuple!();
+impl_checker_for_tuple!(A);
+impl_checker_for_tuple!(A B);
+impl_checker_for_tuple!(A B C);
+impl_checker_for_tuple!(A B C D);
+impl_checker_for_tuple!(A B C D E);
+impl_checker_for_tuple!(A B C D E F);

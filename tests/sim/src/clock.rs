@@ -37,8 +37,8 @@ impl Clock {
         self.ppm = ppm;
     }
 
-    pub(crate) fn step_wall(&mut self, by: i64) {
-        self.wall_offset = self.wall_offset.saturating_add(by);
+    pub(crate) fn step_wall(&mut self, offset: i64) {
+        self.wall_offset = self.wall_offset.saturating_add(offset);
     }
 
     #[inline]
@@ -47,10 +47,10 @@ impl Clock {
         if self.ppm == 0 {
             return LocalTime::from_micros(self.shown + elapsed);
         }
-        let gain = (elapsed as i64)
+        let drift = (elapsed as i64)
             .saturating_mul(i64::from(self.ppm))
             .div_euclid(MILLION);
-        LocalTime::from_micros((self.shown + elapsed).saturating_add_signed(gain))
+        LocalTime::from_micros((self.shown + elapsed).saturating_add_signed(drift))
     }
 
     pub(crate) fn wall(&self, now: u64) -> WallTime {
@@ -66,13 +66,13 @@ impl Clock {
     pub(crate) fn true_time(&self, local: LocalTime) -> SimTime {
         // Computed in 128 bits: a timer that is set to "never" is due at `u64::MAX`, which would be in the past as an
         // `i64`.
-        let mut ahead = i128::from(local.as_micros()) - i128::from(self.shown);
+        let mut elapsed = i128::from(local.as_micros()) - i128::from(self.shown);
         if self.ppm != 0 {
-            let scaled = ahead * i128::from(MILLION);
+            let scaled = elapsed * i128::from(MILLION);
             let rate = i128::from(MILLION + i64::from(self.ppm));
-            ahead = scaled.div_euclid(rate) + i128::from(scaled.rem_euclid(rate) != 0);
+            elapsed = scaled.div_euclid(rate) + i128::from(scaled.rem_euclid(rate) != 0);
         }
-        let at = i128::from(self.from) + ahead;
+        let at = i128::from(self.from) + elapsed;
         SimTime(at.clamp(0, i128::from(u64::MAX)) as u64)
     }
 }

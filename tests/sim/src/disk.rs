@@ -38,7 +38,7 @@ impl File {
     fn durable(&self) -> Option<&[u8]> {
         match &self.durable {
             Durable::Absent => None,
-            Durable::OfView(len) => self.view.as_ref().map(|v| &v[..*len]),
+            Durable::OfView(len) => self.view.as_ref().map(|view| &view[..*len]),
             Durable::Own(bytes, len) => Some(&bytes[..*len]),
         }
     }
@@ -47,8 +47,8 @@ impl File {
         self.ahead += 1;
         if let Durable::OfView(len) = self.durable {
             // A truncation after the durable bytes removes pending bytes, which a running sync may still make durable.
-            let kept = matches!(op, DiskOp::Append(_));
-            if !kept && let Some(old) = &self.view {
+            let is_append = matches!(op, DiskOp::Append(_));
+            if !is_append && let Some(old) = &self.view {
                 self.durable = Durable::Own(old.clone(), len);
             }
         }
@@ -64,16 +64,16 @@ impl File {
             };
             return;
         }
-        let appends = self
+        let only_appends = self
             .pending
             .iter()
             .all(|op| matches!(op, DiskOp::Append(_)));
-        if let (Durable::OfView(len), true) = (&mut self.durable, appends) {
+        if let (Durable::OfView(len), true) = (&mut self.durable, only_appends) {
             *len += self.pending.iter().map(size).sum::<usize>();
             self.pending.clear();
             return;
         }
-        let mut content = self.durable().map(|b| Arc::new(b.to_vec()));
+        let mut content = self.durable().map(|bytes| Arc::new(bytes.to_vec()));
         self.pending.drain(..).for_each(|op| op.apply(&mut content));
         self.set_durable(content);
     }
@@ -208,9 +208,9 @@ impl Disk {
             Some(file) => file,
             None => self.files.entry(name.clone()).or_default(),
         };
-        let before = file.view.as_ref().map_or(0, |v| v.len() as u64);
+        let before = file.view.as_ref().map_or(0, |view| view.len() as u64);
         file.write(op);
-        let after = file.view.as_ref().map_or(0, |v| v.len() as u64);
+        let after = file.view.as_ref().map_or(0, |view| view.len() as u64);
         self.used = self.used + after - before;
     }
 
@@ -236,7 +236,7 @@ impl Disk {
     /// and a later sync succeeds.
     pub fn lose_pending(&mut self, name: &FileName) {
         if let Some(file) = self.files.get_mut(name) {
-            let durable = file.durable().map(|b| Arc::new(b.to_vec()));
+            let durable = file.durable().map(|bytes| Arc::new(bytes.to_vec()));
             file.set_durable(durable);
             file.pending.clear();
             // After the failed sync, a later sync must not mark the whole view as durable.
@@ -257,7 +257,7 @@ impl Disk {
             } else {
                 keep(name, &file.pending)
             };
-            let mut content = file.durable().map(|b| Arc::new(b.to_vec()));
+            let mut content = file.durable().map(|bytes| Arc::new(bytes.to_vec()));
             let mut pending = file.pending.drain(..);
             for op in pending.by_ref().take(kept.whole) {
                 op.apply(&mut content);
@@ -268,7 +268,7 @@ impl Disk {
             }
             drop(pending);
             file.ahead = 0;
-            self.used += content.as_ref().map_or(0, |v| v.len() as u64);
+            self.used += content.as_ref().map_or(0, |view| view.len() as u64);
             file.durable = match &content {
                 Some(bytes) => Durable::OfView(bytes.len()),
                 None => Durable::Absent,

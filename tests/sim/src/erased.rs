@@ -8,7 +8,7 @@ use std::any::Any;
 use std::hash::{Hash, Hasher};
 
 /// A checker whose type is erased.
-pub struct Erased<N: Node>(Box<dyn Inner<N>>);
+pub struct Erased<N: Node>(Box<dyn DynChecker<N>>);
 
 impl<N: Node> Erased<N> {
     /// Erases the checker's type.
@@ -25,19 +25,19 @@ impl<N: Node> Erased<N> {
     }
 }
 
-trait Inner<N: Node>: Any {
+trait DynChecker<N: Node>: Any {
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn watches_messages(&self) -> bool;
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str>;
-    fn copy(&self) -> Box<dyn Inner<N>>;
-    fn same(&self, other: &dyn Any) -> bool;
-    fn feed(&self, hasher: &mut dyn Hasher);
+    fn clone_box(&self) -> Box<dyn DynChecker<N>>;
+    fn dyn_eq(&self, other: &dyn Any) -> bool;
+    fn dyn_hash(&self, hasher: &mut dyn Hasher);
     fn as_any(&self) -> &dyn Any;
 }
 
-impl<N: Node, C: Checker<N>> Inner<N> for C {
+impl<N: Node, C: Checker<N>> DynChecker<N> for C {
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         Checker::after(self, step)
     }
@@ -53,13 +53,13 @@ impl<N: Node, C: Checker<N>> Inner<N> for C {
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str> {
         Checker::blind_spot(self, scenario, has_calls)
     }
-    fn copy(&self) -> Box<dyn Inner<N>> {
+    fn clone_box(&self) -> Box<dyn DynChecker<N>> {
         Box::new(self.clone())
     }
-    fn same(&self, other: &dyn Any) -> bool {
+    fn dyn_eq(&self, other: &dyn Any) -> bool {
         other.downcast_ref::<C>().is_some_and(|other| self == other)
     }
-    fn feed(&self, mut hasher: &mut dyn Hasher) {
+    fn dyn_hash(&self, mut hasher: &mut dyn Hasher) {
         self.hash(&mut hasher);
     }
     fn as_any(&self) -> &dyn Any {
@@ -70,18 +70,18 @@ impl<N: Node, C: Checker<N>> Inner<N> for C {
 impl<N: Node> Clone for Erased<N> {
     fn clone(&self) -> Self {
         // The call names the trait, because a `Box` of a checker could be mistaken for a checker itself.
-        Erased(Inner::copy(&*self.0))
+        Erased(DynChecker::clone_box(&*self.0))
     }
 }
 impl<N: Node> PartialEq for Erased<N> {
     fn eq(&self, other: &Self) -> bool {
-        self.0.same(other.0.as_any())
+        self.0.dyn_eq(other.0.as_any())
     }
 }
 impl<N: Node> Eq for Erased<N> {}
 impl<N: Node> Hash for Erased<N> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.feed(state);
+        self.0.dyn_hash(state);
     }
 }
 

@@ -124,9 +124,9 @@ impl fmt::Display for Explored {
                 f,
                 "all {states} states, up to {depth} steps deep, are correct"
             ),
-            Verdict::Unknown(why) => write!(
+            Verdict::Unknown(reason) => write!(
                 f,
-                "unknown (not a pass): the search gave up after {why}; make the scope smaller, start it from a \
+                "unknown (not a pass): the search gave up after {reason}; make the scope smaller, start it from a \
                  prefix, or raise its limit"
             ),
             Verdict::Violated(found) => write!(f, "{found}"),
@@ -177,10 +177,10 @@ pub fn explore<N: Node, C: Checker<N>>(
     checker: C,
     scope: &Scope<N>,
 ) -> Result<Explored, BadPrefix> {
-    scope.budget.refuse_limits(scenario);
+    scope.budget.assert_within_limits(scenario);
     match search::Search::fresh(scope, scenario, crate::erased::Erased::new(checker)) {
         Ok(search) => search.run(),
-        Err(broken) => Ok(at_boot(*broken)),
+        Err(broken) => Ok(failed_at_boot(*broken)),
     }
 }
 
@@ -194,7 +194,7 @@ pub fn explore_from<N: Node, C: Checker<N>>(
 }
 
 /// The result if a node breaks an invariant or panics in its first boot.
-fn at_boot(broken: expand::Broken) -> Explored {
+fn failed_at_boot(broken: expand::Broken) -> Explored {
     Explored {
         states: 0,
         steps: 0,

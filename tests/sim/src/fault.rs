@@ -280,7 +280,7 @@ impl<N: Node> Faults<N> {
         );
         let earlier = self.only.iter().find(|(limited, _)| *limited == kind);
         assert!(
-            earlier.is_none_or(|(_, allowed)| allowed.iter().all(|it| nodes.contains(it))),
+            earlier.is_none_or(|(_, allowed)| allowed.iter().all(|addr| nodes.contains(addr))),
             "`only` was called twice for {kind:?}: call it once, with all the nodes that this fault may hit"
         );
         self.only.push((kind, nodes.to_vec()));
@@ -289,7 +289,7 @@ impl<N: Node> Faults<N> {
 
     /// True if faults of `kind` may strike `addr`.
     pub fn may_strike(&self, kind: FaultKind, addr: Addr) -> bool {
-        let listed = self.only.iter().find(|(k, _)| *k == kind);
+        let listed = self.only.iter().find(|(limited, _)| *limited == kind);
         listed.is_none_or(|(_, nodes)| nodes.contains(&addr))
     }
 }

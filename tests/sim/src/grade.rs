@@ -94,7 +94,7 @@ pub fn star(invariant: &'static str, mut body: fn(&mut Test)) {
 /// Not generic, so that it is compiled only once: a lab has more than a hundred test bodies.
 #[track_caller]
 fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Test)) {
-    let place = here();
+    let location = caller_location();
     panics::install();
     panics::forget();
     let channel = Channel::open();
@@ -124,7 +124,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         .then(|| Watchdog::start(test.settings.test.clone(), limit));
     let result = panics::caught(|| body(&mut test));
     let stray = panics::first_stray(channel.is_some());
-    let record = test.verdict(result.err(), stray, place).shortened();
+    let record = test.verdict(result.err(), stray, location).shortened();
     let (passed, text) = (record.outcome == Verdict::Passed, record.tell());
     let backtrace = record.location.as_deref().and_then(panics::backtrace_at);
     match channel {
@@ -221,12 +221,11 @@ impl Test {
         schedule: Schedule<'_, N>,
     ) {
         // Not in a closure, because the caller's location would then be this file.
-        let (asked_at, place) = (Location::caller(), here());
+        let (caller, location) = (Location::caller(), caller_location());
         let is_wanted = self.settings.begin_part();
         let detailed = self.settings.with_details(scenario);
         let scenario = detailed.as_ref().unwrap_or(scenario);
-        let (mut played, facts) =
-            Script::run(scenario, checker, self.invariant, schedule, asked_at);
+        let (mut played, facts) = Script::run(scenario, checker, self.invariant, schedule, caller);
         self.checks += played.checks;
         self.tally.add(played.tally);
         self.settings.sign(&mut played.trace);
@@ -242,21 +241,21 @@ impl Test {
                 let mut failed = Failed::of(&failure, None);
                 failed.location = failure
                     .panic
-                    .and_then(|p| p.location)
+                    .and_then(|panic| panic.location)
                     .or(played.location.map(panics::tidy))
                     // This file starts explorations, but the useful location is the test's own call.
-                    .filter(|place| !place.contains("sim/src/grade.rs"))
-                    .or(Some(place));
+                    .filter(|location| !location.contains("sim/src/grade.rs"))
+                    .or(Some(location));
                 self.end_as(failed)
             }
             (None, None) => match played.unknown {
-                Some(why) => self.end(Verdict::Unknown, why),
+                Some(reason) => self.end(Verdict::Unknown, reason),
                 None => self.end(Verdict::Failed, "the script didn't finish".into()),
             },
         }
     }
 
-    /// Counts a run that was made elsewhere, and ends the test if it failed; `said` names the run in the message.
+    /// Counts a run that was made elsewhere, and ends the test if it failed; `run_name` names the run in the message.
     #[track_caller]
     pub(crate) fn account(
         &mut self,
@@ -264,17 +263,17 @@ impl Test {
         trace: &Trace,
         facts: &Facts,
         failure: Option<Failure>,
-        said: Option<&str>,
+        run_name: Option<&str>,
     ) {
-        let place = here();
+        let location = caller_location();
         self.checks += checks;
         self.settings.keep_trace(trace, facts, failure.is_some());
         self.traced = true;
         if let Some(failure) = failure {
             let mut failed = Failed::of(&failure, None);
-            failed.location = failed.location.or(Some(place));
-            if let Some(said) = said {
-                failed.message += &format!(" ({said})");
+            failed.location = failed.location.or(Some(location));
+            if let Some(run_name) = run_name {
+                failed.message += &format!(" ({run_name})");
             }
             self.end_as(failed);
         }
@@ -290,8 +289,10 @@ impl Test {
         checker: impl Checker<N>,
         scope: &Scope<N>,
     ) {
-        let states = self.script(scenario, checker, |w| {
-            w.explore_whole(w.boot_again(), scope).states
+        let states = self.script(scenario, checker, |script| {
+            script
+                .explore_exhaustively(script.boot_again(), scope)
+                .states
         });
         self.checks += states as u64;
     }
@@ -330,8 +331,8 @@ impl Test {
         } = swarm;
         self.checks += handlers;
         if self.settings.count {
-            let (h, r) = self.counted.unwrap_or_default();
-            self.counted = Some((h + hits, r + runs));
+            let (earlier_hits, earlier_runs) = self.counted.unwrap_or_default();
+            self.counted = Some((earlier_hits + hits, earlier_runs + runs));
             return costs;
         }
         if let Some(trace) = &mut trace {
@@ -345,8 +346,8 @@ impl Test {
         if let Some(shrunk) = found {
             self.report(scenario.lab, shrunk, trace.as_ref());
         }
-        if let (Some(why), None) = (vacuous, self.settings.seed) {
-            self.end(Verdict::Failed, why);
+        if let (Some(reason), None) = (vacuous, self.settings.seed) {
+            self.end(Verdict::Failed, reason);
         }
         costs
     }
@@ -358,7 +359,7 @@ impl Test {
         let (test, seed) = (&self.settings.test, shrunk.seed);
         let keep = print_keys(&shrunk.kept);
         if failed.location.is_none() {
-            failed.location = Some(here());
+            failed.location = Some(caller_location());
         }
         if failed.verdict == Verdict::Failed && self.settings.seed.is_none() {
             let entry = Regression {
@@ -390,7 +391,7 @@ impl Test {
             verdict,
             invariant: self.invariant.to_string(),
             message,
-            location: Some(here()),
+            location: Some(caller_location()),
             seed: None,
             kept: Vec::new(),
             of: 0,
@@ -409,7 +410,7 @@ pub(crate) fn unequal(message: &dyn Display, seen: &dyn Debug, wanted: &dyn Debu
 
 /// `file:line` of the graded test that called.
 #[track_caller]
-fn here() -> String {
-    let place = Location::caller();
-    format!("{}:{}", place.file(), place.line())
+fn caller_location() -> String {
+    let location = Location::caller();
+    format!("{}:{}", location.file(), location.line())
 }

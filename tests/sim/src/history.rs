@@ -50,12 +50,12 @@ impl<O, R> Operation<O, R> {
     pub fn end(&self) -> u64 {
         self.returned
             .as_ref()
-            .map_or(u64::MAX, |told| told.when.place)
+            .map_or(u64::MAX, |response| response.when.place)
     }
 
     /// The final answer.
     pub fn ret(&self) -> Option<&R> {
-        self.returned.as_ref().map(|told| &told.ret)
+        self.returned.as_ref().map(|response| &response.ret)
     }
 }
 
@@ -72,8 +72,8 @@ pub struct History<O, R> {
 struct Index(BTreeMap<u64, usize>);
 
 impl Index {
-    fn insert(&mut self, id: u64, place: usize) -> Option<usize> {
-        self.0.insert(id, place)
+    fn insert(&mut self, id: u64, position: usize) -> Option<usize> {
+        self.0.insert(id, position)
     }
 
     fn get(&self, id: u64) -> Option<usize> {
@@ -126,7 +126,7 @@ impl<O, R> History<O, R> {
         Self::default()
     }
 
-    fn instant(&mut self, at: u64) -> Instant {
+    fn next_instant(&mut self, at: u64) -> Instant {
         let place = self.next;
         self.next += 1;
         Instant { place, at }
@@ -137,10 +137,10 @@ impl<O, R> History<O, R> {
     /// # Panics
     /// If `id` is in the history already.
     pub fn invoke(&mut self, at: u64, client: u32, id: u64, op: O) {
-        let invoked = self.instant(at);
-        let before = self.index.insert(id, self.operations.len());
+        let invoked = self.next_instant(at);
+        let duplicate = self.index.insert(id, self.operations.len());
         assert!(
-            before.is_none(),
+            duplicate.is_none(),
             "operation {id} is already in the history: give each operation its own ID"
         );
         self.operations.push(Operation {
@@ -155,17 +155,17 @@ impl<O, R> History<O, R> {
 
     /// The client of `id` receives `ret`; `last` ends the operation.
     pub fn told(&mut self, at: u64, id: u64, ret: R, last: bool) -> Result<(), BadAnswer> {
-        let when = self.instant(at);
+        let when = self.next_instant(at);
         let index = self.index.get(id).ok_or(BadAnswer::NeverAsked(id))?;
         let operation = &mut self.operations[index];
         if operation.returned.is_some() {
             return Err(BadAnswer::AnsweredTwice(id));
         }
-        let told = Told { when, ret };
+        let response = Told { when, ret };
         if last {
-            operation.returned = Some(told);
+            operation.returned = Some(response);
         } else {
-            operation.more.push(told);
+            operation.more.push(response);
         }
         Ok(())
     }
@@ -181,24 +181,24 @@ impl<O, R> History<O, R> {
         let mut events: Vec<(u64, bool, usize)> = Vec::new();
         for (i, operation) in operations.iter().enumerate() {
             events.push((operation.invoked.at, false, i));
-            if let Some(told) = &operation.returned {
-                events.push((told.when.at, true, i));
+            if let Some(response) = &operation.returned {
+                events.push((response.when.at, true, i));
             }
         }
-        in_order(&mut events);
-        for (place, &(_, answer, i)) in events.iter().enumerate() {
+        sort_events(&mut events);
+        for (place, &(_, is_response, i)) in events.iter().enumerate() {
             let operation = &mut operations[i];
-            match (&mut operation.returned, answer) {
-                (Some(told), true) => told.when.place = place as u64,
+            match (&mut operation.returned, is_response) {
+                (Some(response), true) => response.when.place = place as u64,
                 _ => operation.invoked.place = place as u64,
             }
         }
         crate::sort::by_key(&mut operations, |operation| operation.invoked.place);
         let mut index = Index::default();
         for (i, operation) in operations.iter().enumerate() {
-            let before = index.insert(operation.id, i);
+            let duplicate = index.insert(operation.id, i);
             assert!(
-                before.is_none(),
+                duplicate.is_none(),
                 "two operations have the ID {}: give each its own",
                 operation.id
             );
@@ -218,7 +218,7 @@ impl<O, R> History<O, R> {
     {
         let mut history = History::new();
         for call in calls {
-            let mut told: Vec<_> = call
+            let mut responses: Vec<_> = call
                 .rets
                 .iter()
                 .map(|ret| Told {
@@ -229,14 +229,14 @@ impl<O, R> History<O, R> {
                     ret: ret.value.clone(),
                 })
                 .collect();
-            let returned = if call.done { told.pop() } else { None };
+            let returned = if call.done { responses.pop() } else { None };
             let invoked = Instant {
                 place: call.asked_order,
                 at: call.asked.as_micros(),
             };
             let id = call.id.number();
             history.index.insert(id, history.operations.len());
-            let last = returned.as_ref().map_or(invoked, |told| told.when);
+            let last = returned.as_ref().map_or(invoked, |response| response.when);
             history.next = history.next.max(last.place + 1);
             history.operations.push(Operation {
                 id,
@@ -244,7 +244,7 @@ impl<O, R> History<O, R> {
                 op: call.op.clone(),
                 invoked,
                 returned,
-                more: told,
+                more: responses,
             });
         }
         history
@@ -267,18 +267,18 @@ impl<O, R> History<O, R> {
             .filter(|operation| operation.returned.is_none())
     }
 
-    /// Takes back each final answer for which `tells_nothing` holds, "timed out" for example: the operation may have
+    /// Takes back each final answer for which `is_inconclusive` holds, "timed out" for example: the operation may have
     /// happened or not, so for a checker it is as good as unanswered.
-    pub fn forget_answers(&mut self, tells_nothing: impl Fn(&R) -> bool) {
+    pub fn forget_answers(&mut self, is_inconclusive: impl Fn(&R) -> bool) {
         for operation in &mut self.operations {
-            if operation.ret().is_some_and(&tells_nothing) {
+            if operation.ret().is_some_and(&is_inconclusive) {
                 operation.returned = None;
             }
         }
     }
 }
 
-fn in_order(events: &mut [(u64, bool, usize)]) {
+fn sort_events(events: &mut [(u64, bool, usize)]) {
     events.sort_unstable();
 }
 

@@ -49,10 +49,10 @@ pub use scene::Scene;
 pub use serve::serve;
 
 use crate::erased::Erased;
-use frame::Seen;
+use frame::EndState;
 
 /// The label of a step that cannot be taken. No invariant has this name.
-const FOLLOW: &str = "the path can be followed";
+const PATH_ERROR: &str = "the path can be followed";
 
 /// A path through a scene: see the module's documentation.
 pub struct InteractiveRun<'s, N: Node> {
@@ -68,15 +68,15 @@ struct Playback {
     /// How many steps were taken.
     taken: usize,
     /// A sentence for each step that was begun.
-    said: Vec<String>,
+    sentences: Vec<String>,
     /// The state at its end; `None` if the nodes did not boot, or if a node's view panics.
-    seen: Option<Seen>,
+    end_state: Option<EndState>,
     /// What the nodes showed before the newest steps.
     before: Vec<Option<serde_json::Value>>,
     /// A panic outside of a handler: in a `view`, in a checker.
     panic: Option<Panic>,
     /// Why the next step has no meaning in the scene.
-    refused: Option<String>,
+    rejection: Option<String>,
 }
 
 impl<'s, N: Node> InteractiveRun<'s, N> {
@@ -113,46 +113,46 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
 
     fn playback(&self, newest: usize) -> Playback {
         let plan = path::plan(self.scene, &self.path);
-        let mark = plan.steps.len().saturating_sub(newest);
+        let baseline = plan.steps.len().saturating_sub(newest);
         let (mut taken, mut panic) = (0, None);
-        let (mut said, mut seen, mut before) = (Vec::new(), None, Vec::new());
+        let (mut sentences, mut end_state, mut before) = (Vec::new(), None, Vec::new());
         let checker: Erased<N> = self.scene.checker.clone();
         let scenario = &self.scene.scenario;
-        let (played, facts) = Script::play_with_facts(scenario, checker, FOLLOW, |w| {
-            let mut note = |w: &Script<N>, taken: usize| {
-                if taken == mark {
-                    before = frame::views(w);
+        let (played, facts) = Script::play_with_facts(scenario, checker, PATH_ERROR, |script| {
+            let mut observe = |script: &Script<N>, taken: usize| {
+                if taken == baseline {
+                    before = frame::views(script);
                 }
                 if let Some(next) = plan.steps.get(taken) {
-                    said.push(words::sentence(self.scene, w, next));
+                    sentences.push(words::sentence(self.scene, script, next));
                 }
             };
             let followed = panics::caught(|| {
-                note(w, 0);
-                w.follow(&plan.scope, plan.steps, |w| {
+                observe(script, 0);
+                script.follow(&plan.scope, plan.steps, |script| {
                     taken += 1;
-                    note(w, taken);
+                    observe(script, taken);
                 });
             });
-            seen = panics::caught(|| Seen::of(self.scene, w)).ok();
-            w.go_on();
-            if let Err(why) = followed {
-                let message = why.message.clone();
-                panic = Some(why);
+            end_state = panics::caught(|| EndState::of(self.scene, script)).ok();
+            script.unwind_if_failed();
+            if let Err(caught) = followed {
+                let message = caught.message.clone();
+                panic = Some(caught);
                 resume_unwind(Box::new(message));
             }
             // The run is not over, so the checkers do not see its end.
-            w.give_up("it goes on".to_owned())
+            script.give_up("it goes on".to_owned())
         });
         Playback {
             played,
             facts,
             taken,
-            said,
-            seen,
+            sentences,
+            end_state,
             before,
             panic,
-            refused: plan.refused,
+            rejection: plan.rejection,
         }
     }
 }

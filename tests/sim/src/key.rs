@@ -39,8 +39,8 @@ impl Draw {
     /// The key of decision `n` of kind `kind` between `a` and `b`.
     #[inline]
     pub const fn key(kind: u8, a: u32, b: u32, n: u64) -> u64 {
-        let place = ((kind as u64) << 56) ^ ((a as u64) << 28) ^ (b as u64);
-        mix(place.wrapping_add(0x9e37_79b9_7f4a_7c15)).wrapping_add(n)
+        let target = ((kind as u64) << 56) ^ ((a as u64) << 28) ^ (b as u64);
+        mix(target.wrapping_add(0x9e37_79b9_7f4a_7c15)).wrapping_add(n)
     }
     /// All 64 bits.
     #[inline]
@@ -210,7 +210,7 @@ impl FaultKey {
         Draw::new(seed, Draw::key(self.kind as u8, self.a, b, self.n))
     }
 
-    const fn sign(kind: FaultKind) -> char {
+    const fn separator(kind: FaultKind) -> char {
         match kind {
             FaultKind::Partition
             | FaultKind::Crash
@@ -234,7 +234,7 @@ impl FaultKey {
                 | FaultKind::AfterSync
         )
     }
-    const fn is_inside(kind: FaultKind) -> bool {
+    const fn is_in_handler(kind: FaultKind) -> bool {
         matches!(kind, FaultKind::CrashInHandler | FaultKind::PauseInHandler)
     }
 }
@@ -247,10 +247,16 @@ impl fmt::Display for FaultKey {
         }
         if !self.name.is_none() {
             write!(f, ".{}", self.name)?;
-        } else if FaultKey::is_link(self.kind) || FaultKey::is_inside(self.kind) || self.b != 0 {
+        } else if FaultKey::is_link(self.kind) || FaultKey::is_in_handler(self.kind) || self.b != 0
+        {
             write!(f, ">{}", self.b)?;
         }
-        write!(f, "{}{}", FaultKey::sign(self.kind), self.n & !Self::COPY)?;
+        write!(
+            f,
+            "{}{}",
+            FaultKey::separator(self.kind),
+            self.n & !Self::COPY
+        )?;
         f.write_str(if self.n & Self::COPY != 0 { "+" } else { "" })
     }
 }
@@ -278,17 +284,17 @@ impl FromStr for FaultKey {
 }
 
 fn parse(text: &str) -> Option<FaultKey> {
-    let (word, place) = text.split_once(':')?;
-    let kind = *FaultKind::ALL.iter().find(|k| k.word() == word)?;
+    let (word, target) = text.split_once(':')?;
+    let kind = *FaultKind::ALL.iter().find(|kind| kind.word() == word)?;
     if kind == FaultKind::Drift {
-        return Some(FaultKey::node(kind, place.parse().ok()?, 0));
+        return Some(FaultKey::node(kind, target.parse().ok()?, 0));
     }
-    let (place, n) = place.split_once(FaultKey::sign(kind))?;
-    let (is_link, is_inside) = (FaultKey::is_link(kind), FaultKey::is_inside(kind));
-    let has_two = is_link || is_inside || kind == FaultKind::Skip;
-    if let (true, Some((from, to))) = (has_two, place.split_once('>')) {
+    let (target, n) = target.split_once(FaultKey::separator(kind))?;
+    let (is_link, is_in_handler) = (FaultKey::is_link(kind), FaultKey::is_in_handler(kind));
+    let takes_pair = is_link || is_in_handler || kind == FaultKind::Skip;
+    if let (true, Some((from, to))) = (takes_pair, target.split_once('>')) {
         let (n, copy) = match n.strip_suffix('+') {
-            Some(n) if is_inside => (n, FaultKey::COPY),
+            Some(n) if is_in_handler => (n, FaultKey::COPY),
             _ => (n, 0),
         };
         let n = n.parse::<u64>().ok()? | copy;
@@ -296,13 +302,13 @@ fn parse(text: &str) -> Option<FaultKey> {
         return Some(FaultKey::link(kind, from, to, n));
     }
     let n = n.parse().ok()?;
-    match place.split_once('.') {
+    match target.split_once('.') {
         Some((a, name)) => {
             let key = FaultKey::handler(kind, a.parse().ok()?, Name::parse(name)?, n);
-            (is_inside || Tag::read(&key).is_some()).then_some(key)
+            (is_in_handler || Tag::read(&key).is_some()).then_some(key)
         }
-        _ if is_link || is_inside => None,
-        _ => Some(FaultKey::node(kind, place.parse().ok()?, n)),
+        _ if is_link || is_in_handler => None,
+        _ => Some(FaultKey::node(kind, target.parse().ok()?, n)),
     }
 }
 

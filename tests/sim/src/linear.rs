@@ -17,7 +17,7 @@ mod search;
 use crate::check::Violation;
 use crate::history::{History, Operation};
 use crate::small::Map;
-use search::{End, Search};
+use search::{Search, TurnResult};
 use std::collections::VecDeque;
 use std::fmt::{self, Debug};
 use std::hash::Hash;
@@ -76,7 +76,7 @@ pub trait Model {
 pub const STEPS: u64 = 5_000_000;
 
 /// The most steps of one key's search before the next key has its turn.
-const TURN: u64 = 10_000;
+const MAX_STEPS_PER_TURN: u64 = 10_000;
 
 /// What [`check`] found.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -130,16 +130,16 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Verdict::Linearizable { steps } => write!(f, "linearizable ({steps} steps)"),
-            Verdict::NotLinearizable(at) => write!(
+            Verdict::NotLinearizable(stuck) => write!(
                 f,
                 "not linearizable: key {}: {} ({} of {} answered operations can be ordered)",
-                at.key, at.text, at.placed, at.of
+                stuck.key, stuck.text, stuck.placed, stuck.of
             ),
-            Verdict::Unknown(at) => write!(
+            Verdict::Unknown(stuck) => write!(
                 f,
                 "unknown (not a pass): the linearizability check ran out of budget after {} steps at key {}, \
                  with {} of {} answered operations ordered; {}; use fewer clients or operations, or a larger budget",
-                at.steps, at.key, at.placed, at.of, at.text
+                stuck.steps, stuck.key, stuck.placed, stuck.of, stuck.text
             ),
         }
     }
@@ -147,27 +147,29 @@ impl fmt::Display for Verdict {
 
 /// Judges a history with at most `budget` steps; [`STEPS`] is a good one.
 pub fn check<M: Model>(model: &M, history: &History<M::Op, M::Ret>, budget: u64) -> Verdict {
-    type OfKey<'h, M> = Vec<&'h Operation<<M as Model>::Op, <M as Model>::Ret>>;
-    let mut keys: Map<M::Key, OfKey<'_, M>> = Map::new();
+    type KeyOperations<'h, M> = Vec<&'h Operation<<M as Model>::Op, <M as Model>::Ret>>;
+    let mut keys: Map<M::Key, KeyOperations<'_, M>> = Map::new();
     for operation in history.operations() {
         keys.entry(model.key(&operation.op))
             .or_default()
             .push(operation);
     }
-    let turn = (budget / keys.len().max(1) as u64).clamp(1, TURN);
-    let mut new = keys
+    let steps_per_turn = (budget / keys.len().max(1) as u64).clamp(1, MAX_STEPS_PER_TURN);
+    let mut unstarted = keys
         .iter()
         .map(|(key, operations)| (key, Search::new(model, model.start(key), operations)));
-    let mut waiting = VecDeque::new();
+    let mut paused = VecDeque::new();
     let mut steps = 0;
-    while let Some((key, mut search)) = new.next().or_else(|| waiting.pop_front()) {
-        let (taken, end) = search.run(turn.min(budget - steps));
+    while let Some((key, mut search)) = unstarted.next().or_else(|| paused.pop_front()) {
+        let (taken, result) = search.run(steps_per_turn.min(budget - steps));
         steps += taken;
-        match end {
-            End::Ordered => {}
-            End::NoOrder => return Verdict::NotLinearizable(search.stuck(key, steps)),
-            End::Paused if steps == budget => return Verdict::Unknown(search.stuck(key, steps)),
-            End::Paused => waiting.push_back((key, search)),
+        match result {
+            TurnResult::Ordered => {}
+            TurnResult::NoOrder => return Verdict::NotLinearizable(search.stuck(key, steps)),
+            TurnResult::Paused if steps == budget => {
+                return Verdict::Unknown(search.stuck(key, steps));
+            }
+            TurnResult::Paused => paused.push_back((key, search)),
         }
     }
     Verdict::Linearizable { steps }

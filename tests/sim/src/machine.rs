@@ -66,8 +66,15 @@ impl<N: Node> Eq for Machine<N> {}
 
 impl<N: Node> Machine<N> {
     /// As [`Hash`], with a number in the place of the node's own hash.
-    pub(crate) fn hash_with<H: Hasher>(&self, node: u64, state: &mut H) {
-        (self.addr, node, self.is_up(), self.paused, self.syncing).hash(state);
+    pub(crate) fn hash_with<H: Hasher>(&self, node_hash: u64, state: &mut H) {
+        (
+            self.addr,
+            node_hash,
+            self.is_up(),
+            self.paused,
+            self.syncing,
+        )
+            .hash(state);
         self.held.hash(state);
         self.disk.hash(state);
     }
@@ -216,7 +223,7 @@ impl<N: Node> Machine<N> {
     ) -> Progress {
         let limit = match interruption {
             Interruption::Never => usize::MAX,
-            Interruption::CrashAfter(k) | Interruption::PauseAfter(k) => k,
+            Interruption::CrashAfter(count) | Interruption::PauseAfter(count) => count,
         };
         if self.held.is_empty() && limit == usize::MAX && !self.paused && !self.syncing {
             return self.execute_all(effects, sink);
@@ -317,7 +324,7 @@ impl<N: Node> Machine<N> {
                     sink.synced(&file);
                 }
                 SyncOutcome::Slow => return Executed::Waits(Effect::Sync { file }),
-                SyncOutcome::Failed => match node.as_mut().map(|n| n.on_sync_failed(&file)) {
+                SyncOutcome::Failed => match node.as_mut().map(|node| node.on_sync_failed(&file)) {
                     Some(AfterFailedSync::Retry) => disk.lose_pending(&file),
                     Some(AfterFailedSync::Stop) | None => {
                         return Executed::Stops(Stop::SyncFailed(file));

@@ -4,18 +4,18 @@ use crate::digest::Digest;
 use std::fmt::{self, Write};
 use std::hash::Hasher;
 
-const LEN: usize = 24;
+const MAX_LEN: usize = 24;
 /// The number of characters of a longer name that stay readable. A hash follows them, and distinguishes the name from
 /// others.
-const HEAD: usize = 16;
+const PREFIX_LEN: usize = 16;
 
 /// What a handler runs for, unless it is a message: a timer's name, `client0`, `boot`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
-pub struct Name([u8; LEN]);
+pub struct Name([u8; MAX_LEN]);
 
 impl Name {
     /// No name.
-    pub const NONE: Name = Name([0; LEN]);
+    pub const NONE: Name = Name([0; MAX_LEN]);
 
     /// True if there is none.
     pub fn is_none(self) -> bool {
@@ -26,19 +26,19 @@ impl Name {
     /// with a hash of the whole text.
     pub fn of(text: &str) -> Self {
         let mut name = String::new();
-        for letter in text.chars() {
-            if letter.is_ascii_alphanumeric() || letter == '-' {
-                name.push(letter);
+        for ch in text.chars() {
+            if ch.is_ascii_alphanumeric() || ch == '-' {
+                name.push(ch);
             } else if !name.ends_with('.') {
                 name.push('.');
             }
         }
         let name = name.trim_matches('.');
-        if name.len() <= LEN {
-            return Name::fill(name);
+        if name.len() <= MAX_LEN {
+            return Name::from_sanitized(name);
         }
         let number = hash(name.as_bytes()) & 0xff_ffff;
-        Name::fill(&format!("{}-{number:06x}", &name[..HEAD]))
+        Name::from_sanitized(&format!("{}-{number:06x}", &name[..PREFIX_LEN]))
     }
 
     /// Reads what [`Name`] shows.
@@ -47,7 +47,7 @@ impl Name {
         (!text.is_empty() && name.to_string() == text).then_some(name)
     }
 
-    fn fill(text: &str) -> Self {
+    fn from_sanitized(text: &str) -> Self {
         let mut name = Name::NONE;
         name.0[..text.len()].copy_from_slice(text.as_bytes());
         name

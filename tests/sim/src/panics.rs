@@ -46,7 +46,7 @@ impl Panic {
     /// `, called from src/lib.rs:40`. It is empty unless this is the thread's last panic, and the program has line tables.
     pub(crate) fn callers(&self) -> String {
         BACKTRACE.with_borrow(|last| match (last, &self.location) {
-            (Some((Some(place), backtrace)), Some(location)) if place == location => {
+            (Some((Some(recorded_at), backtrace)), Some(location)) if recorded_at == location => {
                 let lines = frames::users_lines(&backtrace.to_string(), location);
                 lines
                     .iter()
@@ -57,33 +57,30 @@ impl Panic {
         })
     }
 
-    /// The panic of a handler. `circumstances` follow its location.
-    pub(crate) fn violation(&self, node: Addr, circumstances: &str) -> Violation {
-        let place = self
+    /// The panic of a handler. `context` follow its location.
+    pub(crate) fn violation(&self, node: Addr, context: &str) -> Violation {
+        let location = self
             .location
             .as_deref()
             .map_or("an unknown place", frames::shortened);
-        let message = format!(
-            "{node} panicked at {place}{circumstances}: {}",
-            self.message
-        );
+        let message = format!("{node} panicked at {location}{context}: {}", self.message);
         Violation::new("the kit: no panic", message).at([node])
     }
 }
 
 thread_local! {
     /// Depth of [`caught`]: the hook stays silent inside.
-    static WATCHED: Cell<u32> = const { Cell::new(0) };
-    static LAST: RefCell<Option<Panic>> = const { RefCell::new(None) };
+    static CATCH_DEPTH: Cell<u32> = const { Cell::new(0) };
+    static LAST_IN_THREAD: RefCell<Option<Panic>> = const { RefCell::new(None) };
     /// The first panic of this thread.
-    static OWN: RefCell<Option<Panic>> = const { RefCell::new(None) };
+    static FIRST_IN_THREAD: RefCell<Option<Panic>> = const { RefCell::new(None) };
     /// The location and the backtrace of this thread's last panic, if it was in a library or `RUST_BACKTRACE` is set.
     static BACKTRACE: RefCell<Option<(Option<String>, Backtrace)>> = const { RefCell::new(None) };
 }
 
 static HOOK: Once = Once::new();
 /// The first panic of the process.
-static FIRST: Mutex<Option<Panic>> = Mutex::new(None);
+static FIRST_IN_PROCESS: Mutex<Option<Panic>> = Mutex::new(None);
 
 /// Whether the hook stays silent outside of [`caught`] too.
 static IS_SILENT: AtomicBool = AtomicBool::new(false);
@@ -95,8 +92,8 @@ pub(crate) fn silence() {
 
 /// The backtrace of this thread's last panic, if that panic happened at `location`, and `RUST_BACKTRACE` asks for it.
 pub(crate) fn backtrace_at(location: &str) -> Option<Backtrace> {
-    let (place, backtrace) = BACKTRACE.take()?;
-    (place? == location && Backtrace::capture().status() == BacktraceStatus::Captured)
+    let (recorded_at, backtrace) = BACKTRACE.take()?;
+    (recorded_at? == location && Backtrace::capture().status() == BacktraceStatus::Captured)
         .then_some(backtrace)
 }
 
@@ -111,31 +108,31 @@ pub(crate) fn keeping_backtrace<T>(code: impl FnOnce() -> T) -> T {
 /// Installs the hook that records every panic with its location. Idempotent.
 pub(crate) fn install() {
     HOOK.call_once(|| {
-        let before = panic::take_hook();
+        let previous_hook = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            let seen = describe(info);
-            if seen.todo().is_none() {
-                let backtrace = match seen.is_in_library() {
+            let recorded = describe(info);
+            if recorded.todo().is_none() {
+                let backtrace = match recorded.is_in_library() {
                     true => Backtrace::force_capture(),
                     false => Backtrace::capture(),
                 };
-                BACKTRACE.set(Some((seen.location.clone(), backtrace)));
+                BACKTRACE.set(Some((recorded.location.clone(), backtrace)));
             }
-            if let Ok(mut first) = FIRST.lock() {
-                first.get_or_insert_with(|| seen.clone());
+            if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
+                first.get_or_insert_with(|| recorded.clone());
             }
-            OWN.with(|own| {
-                if let Ok(mut own) = own.try_borrow_mut() {
-                    own.get_or_insert_with(|| seen.clone());
+            FIRST_IN_THREAD.with(|first_in_thread| {
+                if let Ok(mut first_in_thread) = first_in_thread.try_borrow_mut() {
+                    first_in_thread.get_or_insert_with(|| recorded.clone());
                 }
             });
-            LAST.with(|last| {
+            LAST_IN_THREAD.with(|last| {
                 if let Ok(mut last) = last.try_borrow_mut() {
-                    *last = Some(seen);
+                    *last = Some(recorded);
                 }
             });
-            if WATCHED.get() == 0 && !IS_SILENT.load(Ordering::Relaxed) {
-                before(info);
+            if CATCH_DEPTH.get() == 0 && !IS_SILENT.load(Ordering::Relaxed) {
+                previous_hook(info);
             }
         }));
     });
@@ -145,85 +142,86 @@ pub(crate) fn install() {
 /// test only. Code that swallows its own panic cannot hide it from here.
 pub(crate) fn first_stray(any_thread: bool) -> Option<Panic> {
     if any_thread {
-        return FIRST.lock().ok().and_then(|first| first.clone());
+        return FIRST_IN_PROCESS.lock().ok().and_then(|first| first.clone());
     }
-    OWN.with(|own| own.borrow().clone())
+    FIRST_IN_THREAD.with(|first_in_thread| first_in_thread.borrow().clone())
 }
 
 /// Forgets what [`first_stray`] knows: before a graded test begins.
 pub(crate) fn forget() {
-    if let Ok(mut first) = FIRST.lock() {
+    if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
         *first = None;
     }
-    OWN.with(|own| own.borrow_mut().take());
+    FIRST_IN_THREAD.with(|first_in_thread| first_in_thread.borrow_mut().take());
 }
 
 /// Forgets the panic of a node that stopped on purpose, so that it does not fail the test. Other panics, before or after
 /// it, stay.
 pub(crate) fn forgive(panic: &Panic) {
-    let same = |seen: &mut Option<Panic>| {
-        if seen.as_ref() == Some(panic) {
-            *seen = None;
+    let clear_if_same = |recorded: &mut Option<Panic>| {
+        if recorded.as_ref() == Some(panic) {
+            *recorded = None;
         }
     };
-    if let Ok(mut first) = FIRST.lock() {
-        same(&mut first);
+    if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
+        clear_if_same(&mut first);
     }
-    OWN.with(|own| same(&mut own.borrow_mut()));
+    FIRST_IN_THREAD.with(|first_in_thread| clear_if_same(&mut first_in_thread.borrow_mut()));
 }
 
 /// As [`caught`], for a panic that a test expects. [`first_stray`] does not report it.
 pub(crate) fn caught_on_purpose<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
-    let (first, own) = (first_stray(true), first_stray(false));
+    let (first, first_in_thread) = (first_stray(true), first_stray(false));
     let result = caught(code);
-    if let Ok(mut slot) = FIRST.lock() {
+    if let Ok(mut slot) = FIRST_IN_PROCESS.lock() {
         *slot = first;
     }
-    OWN.with(|slot| *slot.borrow_mut() = own);
+    FIRST_IN_THREAD.with(|slot| *slot.borrow_mut() = first_in_thread);
     result
 }
 
 /// Runs `code`; a panic is returned.
 pub(crate) fn caught<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     install();
-    WATCHED.set(WATCHED.get() + 1);
+    CATCH_DEPTH.set(CATCH_DEPTH.get() + 1);
     let result = panic::catch_unwind(AssertUnwindSafe(code));
-    WATCHED.set(WATCHED.get() - 1);
-    result.map_err(of_payload)
+    CATCH_DEPTH.set(CATCH_DEPTH.get() - 1);
+    result.map_err(from_payload)
 }
 
-fn of_payload(payload: Box<dyn std::any::Any + Send>) -> Panic {
-    let message = text(payload.as_ref());
-    let last = LAST.with(|last| last.borrow_mut().take());
-    last.filter(|p| p.message == message).unwrap_or(Panic {
-        message,
-        location: None,
-    })
+fn from_payload(payload: Box<dyn std::any::Any + Send>) -> Panic {
+    let message = payload_message(payload.as_ref());
+    let last = LAST_IN_THREAD.with(|last| last.borrow_mut().take());
+    last.filter(|panic| panic.message == message)
+        .unwrap_or(Panic {
+            message,
+            location: None,
+        })
 }
 
 fn describe(info: &PanicHookInfo<'_>) -> Panic {
     Panic {
-        message: text(info.payload()),
+        message: payload_message(info.payload()),
         location: info
             .location()
-            .map(|l| tidy(format!("{}:{}", l.file(), l.line()))),
+            .map(|location| tidy(format!("{}:{}", location.file(), location.line()))),
     }
 }
 
 /// A location with `/` on every system, and without its leading `../`: the compiler reaches a learner's files, and some of the
 /// tests, through `../..`.
-pub(crate) fn tidy(place: String) -> String {
-    let place = place.replace('\\', "/");
-    match place.rfind("../") {
-        Some(up) => place[up + 3..].to_string(),
-        None => place,
+pub(crate) fn tidy(location: String) -> String {
+    let location = location.replace('\\', "/");
+    match location.rfind("../") {
+        Some(offset) => location[offset + 3..].to_string(),
+        None => location,
     }
 }
 
 /// The maximum length of a panic's text in traces and reports, in bytes.
-const LONGEST: usize = 8 * 1024;
+const MAX_MESSAGE_BYTES: usize = 8 * 1024;
 
-fn text(payload: &(dyn std::any::Any + Send)) -> String {
+fn payload_message(payload: &(dyn std::any::Any + Send)) -> String {
     let text = crate::internal::panic::message(payload).unwrap_or("a panic without a message");
-    cut(text.to_string(), LONGEST)
+    cut(text.to_string(), MAX_MESSAGE_BYTES)
 }

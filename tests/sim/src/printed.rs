@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 static OUTPUT: LazyLock<Option<File>> = LazyLock::new(|| {
     std::env::var_os("LAB_REPORT").or_else(|| std::env::var_os("LAB_OUTPUT_IS_FILE"))?;
     let mut file = standard_output()?;
-    let is_file = file.metadata().is_ok_and(|it| it.is_file());
+    let is_file = file.metadata().is_ok_and(|metadata| metadata.is_file());
     (is_file && file.read(&mut [0]).is_ok()).then_some(file)
 });
 
@@ -34,12 +34,12 @@ fn standard_output() -> Option<File> {
 
 /// Prints a text of the test's own, so that the runner does not take it for the learner's.
 pub(crate) fn remark(text: &str) {
-    let mark = match std::env::var_os("LAB_REPORT") {
+    let prefix = match std::env::var_os("LAB_REPORT") {
         Some(_) => REMARK,
         None => "",
     };
     for line in text.lines() {
-        println!("{mark}{line}");
+        println!("{prefix}{line}");
     }
 }
 
@@ -50,13 +50,17 @@ pub(crate) struct Printed(Option<u64>);
 impl Printed {
     /// The end of the output so far.
     pub(crate) fn from_here() -> Printed {
-        Printed(OUTPUT.as_ref().map(|file| end(file).expect(FAILED)))
+        Printed(
+            OUTPUT
+                .as_ref()
+                .map(|file| flushed_position(file).expect(EXPECT_OUTPUT_FILE)),
+        )
     }
 
-    /// Removes what was printed since, and returns at most `most` bytes of it.
-    pub(crate) fn take(self, most: u64) -> String {
+    /// Removes what was printed since, and returns at most `max_bytes` bytes of it.
+    pub(crate) fn take(self, max_bytes: u64) -> String {
         match (self.0, OUTPUT.as_ref()) {
-            (Some(start), Some(file)) => take(file, start, most).expect(FAILED),
+            (Some(start), Some(file)) => take(file, start, max_bytes).expect(EXPECT_OUTPUT_FILE),
             _ => String::new(),
         }
     }
@@ -67,18 +71,18 @@ impl Printed {
     }
 }
 
-const FAILED: &str = "the runner's file for the output can be read and written";
+const EXPECT_OUTPUT_FILE: &str = "the runner's file for the output can be read and written";
 
-fn end(mut file: &File) -> io::Result<u64> {
+fn flushed_position(mut file: &File) -> io::Result<u64> {
     io::stdout().flush()?;
     file.stream_position()
 }
 
-fn take(mut file: &File, start: u64, most: u64) -> io::Result<String> {
+fn take(mut file: &File, start: u64, max_bytes: u64) -> io::Result<String> {
     let mut bytes = Vec::new();
-    if end(file)? > start {
+    if flushed_position(file)? > start {
         file.seek(SeekFrom::Start(start))?;
-        file.take(most).read_to_end(&mut bytes)?;
+        file.take(max_bytes).read_to_end(&mut bytes)?;
         file.set_len(start)?;
         file.seek(SeekFrom::Start(start))?;
     }

@@ -13,17 +13,17 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The maximum length of a message, in bytes. The code under test may have written the message.
-const LONGEST: usize = 16 * 1024;
+const MAX_MESSAGE_BYTES: usize = 16 * 1024;
 
 /// The default of `LAB_HANDLER_SECONDS`. A usual handler takes microseconds.
-const HANDLER_SECONDS: u64 = 10;
+const DEFAULT_HANDLER_SECONDS: u64 = 10;
 
-/// Truncates a text to `most` bytes, and says so at its end.
-pub(crate) fn cut(mut text: String, most: usize) -> String {
-    let all = text.len();
-    if all > most {
-        text.truncate(floor_char_boundary(&text, most));
-        text += &format!(" … (truncated from {all} bytes)");
+/// Truncates a text to `max_bytes` bytes, and says so at its end.
+pub(crate) fn cut(mut text: String, max_bytes: usize) -> String {
+    let original_len = text.len();
+    if original_len > max_bytes {
+        text.truncate(floor_char_boundary(&text, max_bytes));
+        text += &format!(" … (truncated from {original_len} bytes)");
     }
     text
 }
@@ -31,7 +31,7 @@ pub(crate) fn cut(mut text: String, most: usize) -> String {
 impl Record {
     /// Truncates the message, because the test would lose its verdict if the report file grew too large.
     pub(crate) fn shortened(mut self) -> Self {
-        self.message = cut(self.message, LONGEST);
+        self.message = cut(self.message, MAX_MESSAGE_BYTES);
         self
     }
 
@@ -44,25 +44,25 @@ impl Record {
             _ => invariant,
         };
         let mut text = format!("{label}: {}", lists::wrapped(&self.message));
-        if let Some(place) = &self.location {
-            text += &format!("\n  at {place}");
+        if let Some(location) = &self.location {
+            text += &format!("\n  at {location}");
         }
         if let Some(seed) = self.seed {
             let faults = self
                 .kept
                 .iter()
                 .filter(|key| key.parse().is_ok_and(|key: FaultKey| key.is_fault()));
-            let enough = match (faults.count(), self.of.unwrap_or_default()) {
+            let summary = match (faults.count(), self.of.unwrap_or_default()) {
                 (0, _) => "it fails without any fault".to_string(),
                 // A judge's list joins the faults that belong together, so it has another count.
                 _ if self.message.contains(crate::judge::FAULTS_HEADING) => {
                     "with the faults above".to_string()
                 }
-                (left, 0) => format!("with {left} of its faults"),
-                (1, of) => format!("1 of its {of} faults is enough"),
-                (left, of) => format!("{left} of its {of} faults are enough"),
+                (kept, 0) => format!("with {kept} of its faults"),
+                (1, total) => format!("1 of its {total} faults is enough"),
+                (kept, total) => format!("{kept} of its {total} faults are enough"),
             };
-            text += &format!("\n  seed {seed}, {enough}");
+            text += &format!("\n  seed {seed}, {summary}");
         }
         if let Some(replay) = &self.replay {
             text += &format!("\n  replay: {replay}");
@@ -92,11 +92,11 @@ impl Channel {
         let Ok(line) = serde_json::to_string(&record) else {
             return;
         };
-        let aside = self.path.with_extension("part");
-        let written = crate::files::replace(&self.path, &aside, &(line + "\n"));
-        if let Err(why) = written {
+        let temp_path = self.path.with_extension("part");
+        let written = crate::files::replace(&self.path, &temp_path, &(line + "\n"));
+        if let Err(err) = written {
             eprintln!(
-                "the report could not be written to {}: {why}",
+                "the report could not be written to {}: {err}",
                 self.path.display()
             );
         }
@@ -149,48 +149,48 @@ pub(crate) struct Settings {
 impl Settings {
     /// Reads the environment variables. An invalid value causes a panic, and is never ignored.
     pub(crate) fn read() -> Self {
-        let test = text("LAB_TEST").unwrap_or_else(|| {
+        let test = env_text("LAB_TEST").unwrap_or_else(|| {
             let thread = std::thread::current();
             let name = thread.name().unwrap_or("test");
             name.rsplit("::").next().unwrap_or(name).to_string()
         });
         Settings {
             test,
-            seeds: number("LAB_SEEDS"),
-            seed: number("LAB_SEED"),
-            keep: text("LAB_KEEP").map(|t| match parse_keys(&t) {
+            seeds: env_number("LAB_SEEDS"),
+            seed: env_number("LAB_SEED"),
+            keep: env_text("LAB_KEEP").map(|value| match parse_keys(&value) {
                 Ok(keys) => keys,
-                Err(why) => panic!("LAB_KEEP: {why}"),
+                Err(err) => panic!("LAB_KEEP: {err}"),
             }),
-            key: text("LAB_SEED_KEY").map_or(0, |t| fold_key(&t)),
-            keys: number("LAB_KEYS"),
-            handler_seconds: number("LAB_HANDLER_SECONDS").unwrap_or(HANDLER_SECONDS),
+            key: env_text("LAB_SEED_KEY").map_or(0, |value| fold_key(&value)),
+            keys: env_number("LAB_KEYS"),
+            handler_seconds: env_number("LAB_HANDLER_SECONDS").unwrap_or(DEFAULT_HANDLER_SECONDS),
             trace: env::var_os("LAB_TRACE").map(PathBuf::from),
             failure: env::var_os("LAB_FAILURE").map(PathBuf::from),
             schedule: env::var_os("LAB_SCHEDULE").map(PathBuf::from),
-            title: text("LAB_TITLE"),
-            lab: text("LAB_NAME"),
-            bug: text("LAB_BUG"),
-            count: text("LAB_COUNT").is_some_and(|t| t != "0"),
-            part: number("LAB_PART"),
-            takeover: text("LAB_TAKEOVER").map(|text| {
+            title: env_text("LAB_TITLE"),
+            lab: env_text("LAB_NAME"),
+            bug: env_text("LAB_BUG"),
+            count: env_text("LAB_COUNT").is_some_and(|value| value != "0"),
+            part: env_number("LAB_PART"),
+            takeover: env_text("LAB_TAKEOVER").map(|text| {
                 let mut numbers = text
                     .split(',')
-                    .map(|it| it.parse().expect("LAB_TAKEOVER has whole numbers"));
+                    .map(|part| part.parse().expect("LAB_TAKEOVER has whole numbers"));
                 Takeover {
                     after: numbers.next().unwrap_or(0),
                     choices: numbers.collect(),
                 }
             }),
             parts: 0,
-            whole: text("LAB_WHOLE").is_some_and(|t| t != "0"),
-            detailed: text("LAB_DETAILED").is_some_and(|t| t != "0"),
+            whole: env_text("LAB_WHOLE").is_some_and(|value| value != "0"),
+            detailed: env_text("LAB_DETAILED").is_some_and(|value| value != "0"),
         }
     }
 
-    /// How many seeds a swarm tries where `usual` is the count of one key: at least one for each of its `scenarios`.
-    pub(crate) fn seed_count(&self, usual: u64, scenarios: u64) -> u64 {
-        self.seeds.unwrap_or(usual).max(scenarios) * self.keys.unwrap_or(1)
+    /// How many seeds a swarm tries where `default` is the count of one key: at least one for each of its `scenarios`.
+    pub(crate) fn seed_count(&self, default: u64, scenarios: u64) -> u64 {
+        self.seeds.unwrap_or(default).max(scenarios) * self.keys.unwrap_or(1)
     }
 
     /// The `i`-th seed: 0, 1, 2, … for key 0; any other key has seeds of its own, below 2^53 so
@@ -243,11 +243,11 @@ impl Settings {
         }
         let name = self.test.replace('_', " ");
         let (first, rest) = name.split_at(name.chars().next().map_or(0, char::len_utf8));
-        let named = first.to_uppercase() + rest;
-        let story = self.title.clone().unwrap_or(named);
+        let default_title = first.to_uppercase() + rest;
+        let title = self.title.clone().unwrap_or(default_title);
         trace.title = match &self.bug {
-            Some(bug) => format!("{story} \u{2013} with bug {bug}"),
-            None => story,
+            Some(bug) => format!("{title} \u{2013} with bug {bug}"),
+            None => title,
         };
     }
 
@@ -260,7 +260,7 @@ impl Settings {
         keep: &[FaultKey],
     ) -> Option<String> {
         // A crate of `lab new-system` has a command of its own.
-        if let Some(command) = text("LAB_REPLAY") {
+        if let Some(command) = env_text("LAB_REPLAY") {
             return Some(format!("{command} {}", self.test));
         }
         let lab = lab
@@ -276,7 +276,7 @@ impl Settings {
     /// Writes the trace to the requested path. Without such a path, prints the nodes' notes of a failed run, so that they
     /// appear under the test.
     pub(crate) fn keep_trace(&self, trace: &Trace, facts: &Facts, failed: bool) {
-        let text = || {
+        let to_json = || {
             if self.is_for_debugger() {
                 trace.to_json_with(facts)
             } else {
@@ -284,33 +284,33 @@ impl Settings {
             }
         };
         match &self.trace {
-            Some(path) => write_trace(path, &text()),
+            Some(path) => write_trace(path, &to_json()),
             None if failed => print!("{}", trace::notes(trace)),
             None => {}
         }
         if let Some(path) = self.failure.as_ref().filter(|_| failed) {
-            write_trace(path, &text());
+            write_trace(path, &to_json());
         }
     }
 }
 
 fn write_trace(path: &Path, text: &str) {
-    if let Err(why) = fs::write(path, text) {
+    if let Err(err) = fs::write(path, text) {
         eprintln!(
-            "the trace could not be written to {}: {why}",
+            "the trace could not be written to {}: {err}",
             path.display()
         );
     }
 }
 
-fn text(name: &str) -> Option<String> {
-    env::var(name).ok().filter(|t| !t.is_empty())
+fn env_text(name: &str) -> Option<String> {
+    env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-fn number(name: &str) -> Option<u64> {
-    text(name).map(|t| match t.parse() {
+fn env_number(name: &str) -> Option<u64> {
+    env_text(name).map(|value| match value.parse() {
         Ok(n) => n,
-        Err(_) => panic!("{name}={t:?} is not a whole number: use only digits"),
+        Err(_) => panic!("{name}={value:?} is not a whole number: use only digits"),
     })
 }
 

@@ -154,13 +154,13 @@ impl<N: Node> Copy for Show<N> {}
 impl<N: Node> Default for Show<N> {
     fn default() -> Self {
         Show {
-            msg: |m| Label {
-                text: format!("{m:?}"),
+            msg: |msg| Label {
+                text: format!("{msg:?}"),
                 class: Class::Request,
             },
-            op: |o| format!("{o:?}"),
-            ret: |r| format!("{r:?}"),
-            timer: |t| format!("{t:?}"),
+            op: |op| format!("{op:?}"),
+            ret: |ret| format!("{ret:?}"),
+            timer: |timer| format!("{timer:?}"),
             bands: |_| Vec::new(),
             dull: |_| false,
         }
@@ -338,22 +338,23 @@ impl<N: Node> Scenario<N> {
 
     /// Says which answers are a success: a lock that was granted, not one that was refused. Every lab says it once, for
     /// all its scenarios: a test in which nothing succeeds shows nothing, and does not pass.
-    pub fn success(mut self, good: IsGood<N>) -> Self {
-        self.success = Some(good);
+    pub fn success(mut self, is_success: IsGood<N>) -> Self {
+        self.success = Some(is_success);
         self
     }
 
     /// Of all operations that a swarm's clients ask, over all its runs, at least `share` must be
-    /// answered so that `good` is true. A swarm in which nothing succeeds shows nothing.
-    pub fn must_succeed(mut self, share: f64, good: IsGood<N>) -> Self {
-        self.coverage = Some((share, good));
+    /// answered so that `is_success` is true. A swarm in which nothing succeeds shows nothing.
+    pub fn must_succeed(mut self, share: f64, is_success: IsGood<N>) -> Self {
+        self.coverage = Some((share, is_success));
         self
     }
 
     /// The share of a swarm's operations that must succeed, and the test for a success. At least one operation must
     /// succeed.
     pub(crate) fn wanted(&self) -> Option<(f64, IsGood<N>)> {
-        self.coverage.or(self.success.map(|good| (0.0, good)))
+        self.coverage
+            .or(self.success.map(|is_success| (0.0, is_success)))
     }
 
     /// True for the panic of a node that stops on purpose.

@@ -29,7 +29,7 @@ pub struct Script<N: Node> {
     pub(crate) world: World<N, Erased<N>>,
     label: String,
     pub(crate) checks: u64,
-    failed_in: Option<String>,
+    failure_location: Option<String>,
     pub(crate) unknown: Option<String>,
     /// The tally of the explorations that this script has started.
     pub(crate) explored: Tally,
@@ -87,9 +87,8 @@ impl<N: Node> Script<N> {
         let schedule =
             &mut |script: &mut Self| value = once.take().map(|schedule| schedule(script));
         // Inside of a closure the caller is this file.
-        let asked_at = Location::caller();
-        let (played, facts) =
-            Script::run(scenario, Erased::new(checker), label, schedule, asked_at);
+        let caller = Location::caller();
+        let (played, facts) = Script::run(scenario, Erased::new(checker), label, schedule, caller);
         let played = Played {
             value: played.value.and(value),
             checks: played.checks,
@@ -108,22 +107,22 @@ impl<N: Node> Script<N> {
         checker: Erased<N>,
         label: &str,
         schedule: Schedule<'_, N>,
-        asked_at: &Location<'_>,
+        caller: &Location<'_>,
     ) -> (Played<()>, Facts) {
         let mut script = Script {
             world: World::scripted(scenario, checker),
             label: label.to_string(),
             checks: 0,
-            failed_in: None,
+            failure_location: None,
             unknown: None,
             explored: Tally::default(),
         };
         let played = panics::caught(|| {
             script.world.boot_all();
-            script.go_on_at(asked_at);
+            script.unwind_if_failed_at(caller);
             schedule(&mut script);
             script.world.end();
-            script.go_on_at(asked_at);
+            script.unwind_if_failed_at(caller);
         });
         script.conclude(played)
     }
@@ -134,14 +133,14 @@ impl<N: Node> Script<N> {
             && self.unknown.is_none()
         {
             // The schedule itself panicked, perhaps in a helper of the learner's.
-            let place = panic.location.as_deref().unwrap_or("an unknown place");
-            let text = match panic.is_our_bug() {
+            let location = panic.location.as_deref().unwrap_or("an unknown place");
+            let message = match panic.is_our_bug() {
                 true => panic.message.clone(),
-                false => format!("the test panicked at {place}: {}", panic.message),
+                false => format!("the test panicked at {location}: {}", panic.message),
             };
-            let violation = Violation::new(self.label.clone(), text);
+            let violation = Violation::new(self.label.clone(), message);
             self.world.fail_by_panic(violation, panic.clone());
-            self.failed_in = panic.location.clone();
+            self.failure_location = panic.location.clone();
         }
         let mut tally = self.world.tally();
         tally.add(self.explored);
@@ -152,7 +151,7 @@ impl<N: Node> Script<N> {
             value: if failure.is_none() { played.ok() } else { None },
             checks: self.checks + self.world.handlers(),
             failure,
-            location: self.failed_in,
+            location: self.failure_location,
             unknown: self.unknown,
             tally,
             trace,
@@ -162,40 +161,40 @@ impl<N: Node> Script<N> {
 
     /// Ends the script if an invariant is broken.
     #[track_caller]
-    pub(crate) fn go_on(&mut self) {
-        self.go_on_at(Location::caller());
+    pub(crate) fn unwind_if_failed(&mut self) {
+        self.unwind_if_failed_at(Location::caller());
     }
 
-    fn go_on_at(&mut self, place: &Location<'_>) {
+    fn unwind_if_failed_at(&mut self, location: &Location<'_>) {
         if self.world.failed() {
-            let place = format!("{}:{}", place.file(), place.line());
-            self.failed_in.get_or_insert(place);
+            let location = format!("{}:{}", location.file(), location.line());
+            self.failure_location.get_or_insert(location);
             resume_unwind(Box::new(Ended));
         }
     }
 
     /// Ends the script without a verdict.
     #[track_caller]
-    pub(crate) fn give_up(&mut self, why: String) -> ! {
-        let place = Location::caller();
-        self.failed_in
-            .get_or_insert(format!("{}:{}", place.file(), place.line()));
-        self.unknown.get_or_insert(why);
+    pub(crate) fn give_up(&mut self, reason: String) -> ! {
+        let location = Location::caller();
+        self.failure_location
+            .get_or_insert(format!("{}:{}", location.file(), location.line()));
+        self.unknown.get_or_insert(reason);
         resume_unwind(Box::new(Ended))
     }
 
     #[track_caller]
-    pub(crate) fn fail(&mut self, text: String) -> ! {
-        let violation = Violation::new(self.label.clone(), text);
+    pub(crate) fn fail(&mut self, message: String) -> ! {
+        let violation = Violation::new(self.label.clone(), message);
         self.world.fail(self.world.addrs()[0], violation);
-        self.go_on();
+        self.unwind_if_failed();
         unreachable!("the script has failed")
     }
 
     #[track_caller]
     pub(crate) fn place(&self, addr: Addr) -> usize {
         match self.world.place(addr) {
-            Some(place) => place,
+            Some(index) => index,
             None => panic!("{addr} isn't a node in this scenario"),
         }
     }
@@ -212,7 +211,7 @@ impl<N: Node> Script<N> {
     }
 
     #[track_caller]
-    fn up(&mut self, addr: Addr) -> usize {
+    fn require_up(&mut self, addr: Addr) -> usize {
         let i = self.place(addr);
         if !self.world.host(i).machine().is_up() {
             self.fail(format!("{addr} is down; it should be up here"));
@@ -236,9 +235,9 @@ impl<N: Node> Script<N> {
     }
     #[track_caller]
     fn call(&mut self, node: Addr, op: N::Op, process: u64) -> OpId {
-        let i = self.up(node);
+        let i = self.require_up(node);
         let id = self.world.ask(i, op, None, process);
-        self.go_on();
+        self.unwind_if_failed();
         id
     }
     /// The client of the operation `id` gives up, and doesn't get any later answer. Messages that are already in flight still arrive,
@@ -246,7 +245,7 @@ impl<N: Node> Script<N> {
     #[track_caller]
     pub fn cancel(&mut self, id: OpId) {
         self.world.give_up(id.number() as usize);
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// The last answer to the operation `id`, if it has arrived.
     pub fn answer(&self, id: OpId) -> Option<&N::Ret> {
@@ -255,7 +254,9 @@ impl<N: Node> Script<N> {
     /// All answers to the operation `id` so far.
     pub fn answers(&self, id: OpId) -> Vec<&N::Ret> {
         let call = self.world.calls().get(id.number() as usize);
-        call.map_or_else(Vec::new, |c| c.rets.iter().map(|r| &r.value).collect())
+        call.map_or_else(Vec::new, |call| {
+            call.rets.iter().map(|ret| &ret.value).collect()
+        })
     }
     /// Lets true time pass. A message that needs longer stays in flight, and never arrives if the script ends first.
     #[track_caller]
@@ -263,7 +264,7 @@ impl<N: Node> Script<N> {
         self.world.note_lasting_faults();
         let until = self.world.now() + micros(time);
         while self.world.advance(until) {
-            self.go_on();
+            self.unwind_if_failed();
         }
         self.world.skip_to(until);
     }
@@ -277,7 +278,7 @@ impl<N: Node> Script<N> {
                 self.world.skip_to(until);
                 return done(self);
             }
-            self.go_on();
+            self.unwind_if_failed();
         }
         true
     }
@@ -285,13 +286,13 @@ impl<N: Node> Script<N> {
     /// node handles it when it resumes.
     #[track_caller]
     pub fn fire(&mut self, addr: Addr, timer: &N::Timer) {
-        let i = self.up(addr);
+        let i = self.require_up(addr);
         if !self.world.fire(i, timer) {
             self.fail(format!(
                 "{addr} has no timer {timer:?} pending; it should have one here"
             ));
         }
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// The node's pending timers.
     pub fn timers(&self, addr: Addr) -> Vec<&N::Timer> {

@@ -9,20 +9,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// A reference-counted value that caches its fingerprint after the first use.
 #[derive(Clone, Default)]
-pub struct Shared<T>(Arc<Kept<T>>);
+pub struct Shared<T>(Arc<Inner<T>>);
 
 #[derive(Default)]
-struct Kept<T> {
+struct Inner<T> {
     value: T,
     /// 0 until it is known.
-    print: AtomicU64,
+    cached_hash: AtomicU64,
 }
 
-impl<T: Clone> Clone for Kept<T> {
+impl<T: Clone> Clone for Inner<T> {
     fn clone(&self) -> Self {
-        Kept {
+        Inner {
             value: self.value.clone(),
-            print: AtomicU64::new(0),
+            cached_hash: AtomicU64::new(0),
         }
     }
 }
@@ -36,30 +36,30 @@ impl<T> Deref for Shared<T> {
 
 impl<T: Clone> DerefMut for Shared<T> {
     fn deref_mut(&mut self) -> &mut T {
-        let kept = Arc::make_mut(&mut self.0);
-        *kept.print.get_mut() = 0;
-        &mut kept.value
+        let inner = Arc::make_mut(&mut self.0);
+        *inner.cached_hash.get_mut() = 0;
+        &mut inner.value
     }
 }
 
 impl<T: PartialEq> PartialEq for Shared<T> {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) || self.0.value == other.0.value
+    fn eq(&self, copy: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &copy.0) || self.0.value == copy.0.value
     }
 }
 impl<T: Eq> Eq for Shared<T> {}
 
 impl<T: Hash> Hash for Shared<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let print = match self.0.print.load(Ordering::Relaxed) {
+        let hash = match self.0.cached_hash.load(Ordering::Relaxed) {
             0 => {
-                let print = fingerprint(&self.0.value).max(1);
-                self.0.print.store(print, Ordering::Relaxed);
-                print
+                let hash = fingerprint(&self.0.value).max(1);
+                self.0.cached_hash.store(hash, Ordering::Relaxed);
+                hash
             }
-            known => known,
+            cached => cached,
         };
-        state.write_u64(print);
+        state.write_u64(hash);
     }
 }
 
@@ -75,15 +75,15 @@ mod tests {
 
     #[test]
     fn a_change_is_one_owners_and_changes_the_fingerprint() {
-        let mut mine = Shared::<Vec<u8>>::default();
-        let before = fingerprint(&mine);
-        let other = mine.clone();
-        mine.push(1);
-        assert_ne!(fingerprint(&mine), before);
-        assert_eq!(fingerprint(&other), before);
-        assert_ne!(mine, other);
-        mine.clear();
-        assert_eq!(fingerprint(&mine), before);
-        assert_eq!(mine, other);
+        let mut original = Shared::<Vec<u8>>::default();
+        let before = fingerprint(&original);
+        let copy = original.clone();
+        original.push(1);
+        assert_ne!(fingerprint(&original), before);
+        assert_eq!(fingerprint(&copy), before);
+        assert_ne!(original, copy);
+        original.clear();
+        assert_eq!(fingerprint(&original), before);
+        assert_eq!(original, copy);
     }
 }

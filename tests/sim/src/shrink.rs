@@ -41,11 +41,11 @@ impl Shrunk {
 }
 
 /// The maximum number of replays, because a learner waits for the result.
-const BUDGET: usize = 600;
+const MAX_REPLAYS: usize = 600;
 /// The maximum number of handlers in all replays of a judge's failure, whose runs can be large.
-const HANDLERS: u64 = 1_000_000;
+const MAX_HANDLERS: u64 = 1_000_000;
 /// The number of ranges of one client's operations that shrinking tries to leave out.
-const PARTS: usize = 16;
+const MAX_RANGES: usize = 16;
 /// How much longer the last phase of a schedule lasts, if the run still fails then. That phase often ends with the wrong answer. If
 /// that answer comes a little later without one fault, the other faults must still be in force.
 const GRACE_MICROS: u64 = 50_000;
@@ -78,20 +78,20 @@ struct Shrinker<'a> {
     clients: u32,
     seed: u64,
     /// What the first failure broke, and where it panicked if it did.
-    like: (String, bool, Option<String>),
+    signature: (String, bool, Option<String>),
     best: Vec<FaultKey>,
     failure: Failure,
     /// The client of each call in the best run so far.
     calls: Vec<Option<u32>>,
     replays: usize,
     handlers: u64,
-    most_replays: usize,
-    most_handlers: u64,
+    max_replays: usize,
+    max_handlers: u64,
 }
 
 /// What stays the same while a failure shrinks. All panics break the same invariant, so their location counts too. A run on
 /// which a checker gave up has broken no invariant.
-fn kind(failure: &Failure) -> (String, bool, Option<String>) {
+fn signature_of(failure: &Failure) -> (String, bool, Option<String>) {
     let Violation {
         invariant, unknown, ..
     } = &failure.violation;
@@ -99,7 +99,7 @@ fn kind(failure: &Failure) -> (String, bool, Option<String>) {
     (
         invariant.clone(),
         *unknown,
-        panic.and_then(|p| p.location.clone()),
+        panic.and_then(|panic| panic.location.clone()),
     )
 }
 
@@ -132,14 +132,14 @@ fn shrink_with(
         run,
         clients,
         seed,
-        like: kind(&failure),
+        signature: signature_of(&failure),
         best: first.faults,
         failure,
         calls: first.calls,
         replays: 0,
         handlers: 0,
-        most_replays: BUDGET,
-        most_handlers: if is_focused { HANDLERS } else { u64::MAX },
+        max_replays: MAX_REPLAYS,
+        max_handlers: if is_focused { MAX_HANDLERS } else { u64::MAX },
     };
     let of = shrinker.best.len();
     shrinker.best.sort_unstable();
@@ -147,7 +147,7 @@ fn shrink_with(
     if is_focused {
         shrinker.omit_operations();
     } else {
-        shrinker.skip_operations();
+        shrinker.skip_first_operations();
     }
     if shrinker
         .best
@@ -168,8 +168,8 @@ fn shrink_with(
 }
 
 impl Shrinker<'_> {
-    fn is_spent(&self) -> bool {
-        self.replays >= self.most_replays || self.handlers >= self.most_handlers
+    fn is_out_of_budget(&self) -> bool {
+        self.replays >= self.max_replays || self.handlers >= self.max_handlers
     }
 
     fn replay(&mut self, kept: Vec<FaultKey>) -> Replay {
@@ -186,12 +186,12 @@ impl Shrinker<'_> {
 
     /// Runs with these faults; if it fails in the same way, they are the best so far.
     fn try_with(&mut self, kept: Vec<FaultKey>) -> bool {
-        if self.is_spent() {
+        if self.is_out_of_budget() {
             return false;
         }
         let outcome = self.replay(kept);
         match outcome.failure {
-            Some(failure) if kind(&failure) == self.like => {
+            Some(failure) if signature_of(&failure) == self.signature => {
                 self.failure = failure;
                 self.calls = outcome.calls;
                 // Faults that did not even happen before the violation are gone as well.
@@ -207,8 +207,8 @@ impl Shrinker<'_> {
     /// Turns the phases of a search into a schedule, and shrinks its faults and its operations in turn. This has a budget of its own,
     /// because until here a phase has kept all its cuts and crashes.
     fn shrink_schedule(&mut self) {
-        self.most_replays = self.replays + BUDGET;
-        self.most_handlers = self.handlers + HANDLERS;
+        self.max_replays = self.replays + MAX_REPLAYS;
+        self.max_handlers = self.handlers + MAX_HANDLERS;
         if let Some(itemized) = self.replay(self.best.clone()).itemized {
             let mut prolonged = itemized.clone();
             for end in prolonged.iter_mut().filter(|key| Tag::End.marks(key)) {
@@ -233,16 +233,16 @@ impl Shrinker<'_> {
         self.drop_keys(&|key| key.kind != FaultKind::Skip && !Tag::End.marks(key));
     }
 
-    /// Of the keys that `may_go`, leaves out all, halves, quarters, … and at last single ones, until no single one can go.
-    fn drop_keys(&mut self, may_go: &dyn Fn(&FaultKey) -> bool) {
+    /// Of the keys that `is_candidate`, leaves out all, halves, quarters, … and at last single ones, until no single one can go.
+    fn drop_keys(&mut self, is_candidate: &dyn Fn(&FaultKey) -> bool) {
         let split = |keys: &[FaultKey]| -> (Vec<FaultKey>, Vec<FaultKey>) {
-            keys.iter().copied().partition(may_go)
+            keys.iter().copied().partition(is_candidate)
         };
         let (candidates, others) = split(&self.best);
         if candidates.is_empty() || self.try_with(others) {
             return;
         }
-        let mut size = candidates.len().div_ceil(2);
+        let mut chunk_len = candidates.len().div_ceil(2);
         loop {
             let mut from = 0;
             let mut dropped = false;
@@ -251,17 +251,17 @@ impl Shrinker<'_> {
                 if from >= fewer.len() {
                     break;
                 }
-                fewer.drain(from..(from + size).min(fewer.len()));
+                fewer.drain(from..(from + chunk_len).min(fewer.len()));
                 fewer.extend(others);
                 if self.try_with(fewer) {
                     dropped = true;
                 } else {
-                    from += size;
+                    from += chunk_len;
                 }
             }
-            if size > 1 {
-                size = size.div_ceil(2);
-            } else if !dropped || self.is_spent() {
+            if chunk_len > 1 {
+                chunk_len = chunk_len.div_ceil(2);
+            } else if !dropped || self.is_out_of_budget() {
                 return;
             }
         }
@@ -269,13 +269,13 @@ impl Shrinker<'_> {
 
     /// Lets each client leave out its first operations, as many as can go. Only a run in which fewer are asked counts:
     /// otherwise a later operation has merely failed in the place of an earlier one.
-    fn skip_operations(&mut self) {
+    fn skip_first_operations(&mut self) {
         for client in 0..self.clients {
-            let mut step = self.asked_by(client).next_power_of_two() as u64;
+            let mut step = self.call_count(client).next_power_of_two() as u64;
             let mut skipped = 0;
             while step > 0 {
                 let mut kept = self.best.clone();
-                kept.retain(|k| k.kind != FaultKind::Skip || k.a != client);
+                kept.retain(|key| key.kind != FaultKind::Skip || key.a != client);
                 kept.push(FaultKey::node(FaultKind::Skip, client, skipped + step));
                 if self.try_with_fewer_calls(kept) {
                     skipped += step;
@@ -293,7 +293,7 @@ impl Shrinker<'_> {
             .filter(|client| !self.omit(*client, 0, FaultKey::REST))
             .collect();
         for client in needed {
-            let mut end = self.asked_by(client) as u64;
+            let mut end = self.call_count(client) as u64;
             let mut step = end.next_power_of_two();
             while step > 0 {
                 if step < end && self.omit(client, end - step, FaultKey::REST) {
@@ -301,13 +301,13 @@ impl Shrinker<'_> {
                 }
                 step /= 2;
             }
-            let mut parts = VecDeque::from([(0, end.saturating_sub(1))]);
-            for _ in 0..PARTS {
-                let Some((from, to)) = parts.pop_front() else {
+            let mut ranges = VecDeque::from([(0, end.saturating_sub(1))]);
+            for _ in 0..MAX_RANGES {
+                let Some((from, to)) = ranges.pop_front() else {
                     break;
                 };
                 if from < to && !self.omit(client, from, to) && to - from > 1 {
-                    parts.extend([(from, from.midpoint(to)), (from.midpoint(to), to)]);
+                    ranges.extend([(from, from.midpoint(to)), (from.midpoint(to), to)]);
                 }
             }
         }
@@ -317,8 +317,8 @@ impl Shrinker<'_> {
     /// Lets a client leave out these operations, if the run then fails in the same way with fewer calls.
     fn omit(&mut self, client: u32, from: u64, to: u64) -> bool {
         let mut kept = self.best.clone();
-        let is_own = |k: &FaultKey| k.kind == FaultKind::Skip && k.a == client;
-        kept.retain(|k| !(is_own(k) && u64::from(k.b) >= from && k.n <= to));
+        let is_clients_skip = |key: &FaultKey| key.kind == FaultKind::Skip && key.a == client;
+        kept.retain(|key| !(is_clients_skip(key) && u64::from(key.b) >= from && key.n <= to));
         kept.push(FaultKey::link(FaultKind::Skip, client, from as u32, to));
         self.try_with_fewer_calls(kept)
     }
@@ -333,7 +333,10 @@ impl Shrinker<'_> {
         is_smaller
     }
 
-    fn asked_by(&self, client: u32) -> usize {
-        self.calls.iter().filter(|c| **c == Some(client)).count()
+    fn call_count(&self, client: u32) -> usize {
+        self.calls
+            .iter()
+            .filter(|caller| **caller == Some(client))
+            .count()
     }
 }

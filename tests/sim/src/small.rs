@@ -14,7 +14,7 @@ pub struct Map<K, V>(Vec<(K, V)>);
 pub struct Entry<'m, K, V> {
     map: &'m mut Map<K, V>,
     key: K,
-    place: Result<usize, usize>,
+    index: Result<usize, usize>,
 }
 
 impl<K, V> Map<K, V> {
@@ -83,14 +83,14 @@ impl<K, V> Map<K, V> {
 impl<K: Ord, V> Map<K, V> {
     /// The key's value, to change.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        let place = self.find(key).ok()?;
-        Some(&mut self.0[place].1)
+        let index = self.find(key).ok()?;
+        Some(&mut self.0[index].1)
     }
 
     /// The keys from `first` on, with their values.
     pub fn starting_at(&self, first: &K) -> Iter<'_, K, V> {
-        let (Ok(place) | Err(place)) = self.find(first);
-        self.0[place..].iter().map(|(key, value)| (key, value))
+        let (Ok(index) | Err(index)) = self.find(first);
+        self.0[index..].iter().map(|(key, value)| (key, value))
     }
 
     /// Whether the key has a value.
@@ -101,25 +101,25 @@ impl<K: Ord, V> Map<K, V> {
     /// Sets the key's value, and returns the value that it had.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.find(&key) {
-            Ok(place) => return Some(std::mem::replace(&mut self.0[place].1, value)),
-            Err(place) => self.0.insert(place, (key, value)),
+            Ok(index) => return Some(std::mem::replace(&mut self.0[index].1, value)),
+            Err(index) => self.0.insert(index, (key, value)),
         }
         None
     }
 
     /// Removes the key, and returns its value.
     pub fn remove(&mut self, key: &K) -> Option<V> {
-        let place = self.find(key).ok()?;
-        Some(self.0.remove(place).1)
+        let index = self.find(key).ok()?;
+        Some(self.0.remove(index).1)
     }
 
     /// The key's place, to read or to fill.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        let place = self.find(&key);
+        let index = self.find(&key);
         Entry {
             map: self,
             key,
-            place,
+            index,
         }
     }
 }
@@ -127,11 +127,11 @@ impl<K: Ord, V> Map<K, V> {
 impl<'m, K, V> Entry<'m, K, V> {
     /// The key's value; `new` makes one if it has none.
     pub fn or_insert_with(self, new: impl FnOnce() -> V) -> &'m mut V {
-        let place = self.place.unwrap_or_else(|place| {
-            self.map.0.insert(place, (self.key, new()));
-            place
+        let index = self.index.unwrap_or_else(|index| {
+            self.map.0.insert(index, (self.key, new()));
+            index
         });
-        &mut self.map.0[place].1
+        &mut self.map.0[index].1
     }
 
     /// The key's value, which is `value` if it had none.
@@ -235,14 +235,14 @@ impl<T: Ord> Set<T> {
 
     /// Adds the item; false if the set had it.
     pub fn insert(&mut self, item: T) -> bool {
-        let place = self.0.binary_search(&item).err();
-        place.map(|place| self.0.insert(place, item)).is_some()
+        let index = self.0.binary_search(&item).err();
+        index.map(|index| self.0.insert(index, item)).is_some()
     }
 
     /// Removes the item; false if the set did not have it.
     pub fn remove(&mut self, item: &T) -> bool {
-        let place = self.0.binary_search(item).ok();
-        place.map(|place| self.0.remove(place)).is_some()
+        let index = self.0.binary_search(item).ok();
+        index.map(|index| self.0.remove(index)).is_some()
     }
 }
 

@@ -6,21 +6,21 @@ pub(crate) fn by_key<T>(items: &mut [T], key: impl Fn(&T) -> u64) {
     for item in items.iter() {
         keys.push(key(item));
     }
-    for (place, other) in swaps(&keys).into_iter().enumerate() {
-        items.swap(place, other);
+    for (index, other) in swaps(&keys).into_iter().enumerate() {
+        items.swap(index, other);
     }
 }
 
 /// For each place in turn, the place with which it must swap its item.
 fn swaps(keys: &[u64]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..keys.len()).collect();
-    order.sort_by_key(|place| keys[*place]);
+    order.sort_by_key(|index| keys[*index]);
     // Where each item is by now, and which item is at each place.
-    let (mut place_of, mut item_at): (Vec<usize>, Vec<usize>) =
+    let (mut index_of, mut item_at): (Vec<usize>, Vec<usize>) =
         (0..keys.len()).map(|i| (i, i)).unzip();
-    let swap = |(place, item): (usize, usize)| {
-        let (other, displaced) = (place_of[item], item_at[place]);
-        (place_of[displaced], item_at[other]) = (other, displaced);
+    let swap = |(index, item): (usize, usize)| {
+        let (other, displaced) = (index_of[item], item_at[index]);
+        (index_of[displaced], item_at[other]) = (other, displaced);
         other
     };
     order.into_iter().enumerate().map(swap).collect()
@@ -28,10 +28,10 @@ fn swaps(keys: &[u64]) -> Vec<usize> {
 
 /// An insertion sort, for a few items or for items that are nearly sorted.
 pub(crate) fn few<T>(items: &mut [T], is_less: impl Fn(&T, &T) -> bool) {
-    for mut place in 1..items.len() {
-        while place > 0 && is_less(&items[place], &items[place - 1]) {
-            items.swap(place, place - 1);
-            place -= 1;
+    for mut index in 1..items.len() {
+        while index > 0 && is_less(&items[index], &items[index - 1]) {
+            items.swap(index, index - 1);
+            index -= 1;
         }
     }
 }
@@ -45,11 +45,12 @@ mod tests {
         for seed in 0..200 {
             let item = |i| (Draw::new(seed, i).below(8), i);
             let items: Vec<(u64, u64)> = (0..seed % 40).map(item).collect();
-            let (mut wanted, mut by_key, mut few) = (items.clone(), items.clone(), items);
-            wanted.sort_by_key(|item| item.0);
+            let (mut expected, mut by_key, mut by_insertion) =
+                (items.clone(), items.clone(), items);
+            expected.sort_by_key(|item| item.0);
             super::by_key(&mut by_key, |item| item.0);
-            super::few(&mut few, |a, b| a.0 < b.0);
-            assert_eq!((&by_key, &few), (&wanted, &wanted));
+            super::few(&mut by_insertion, |a, b| a.0 < b.0);
+            assert_eq!((&by_key, &by_insertion), (&expected, &expected));
         }
     }
 }

@@ -16,13 +16,16 @@ pub struct Tally {
 
 impl Tally {
     /// The tally of `calls`; zero if the scenario does not define a success.
-    pub(crate) fn of<N: Node>(good: Option<IsGood<N>>, calls: &[Call<N::Op, N::Ret>]) -> Self {
-        let Some(good) = good else {
+    pub(crate) fn of<N: Node>(
+        is_success: Option<IsGood<N>>,
+        calls: &[Call<N::Op, N::Ret>],
+    ) -> Self {
+        let Some(is_success) = is_success else {
             return Tally::default();
         };
         let succeeded = calls
             .iter()
-            .filter(|c| c.rets.iter().any(|r| good(&r.value)));
+            .filter(|call| call.rets.iter().any(|ret| is_success(&ret.value)));
         Tally {
             asked: calls.len() as u64,
             succeeded: succeeded.count() as u64,

@@ -19,13 +19,13 @@ use std::sync::Arc;
 /// The number of seeds of each swarm that are run twice and compared.
 pub const TWICE: u64 = 16;
 /// The number of seeds that are tried after the first failing one, to find a smaller failure.
-const LOOK_ON: u64 = 40;
+const EXTRA_SEEDS: u64 = 40;
 /// The maximum number of failing seeds that are shrunk.
-const SHRINK_AT_MOST: usize = 3;
+const MAX_SHRUNK_SEEDS: usize = 3;
 
 /// A shrunk failure with more faults is long. The swarm then looks for a shorter one, with this number of handlers at most.
-const SHORT: usize = 5;
-const LOOK_FOR_SHORTER: u64 = 2_000_000;
+const MAX_SHORT_FAULTS: usize = 5;
+const MAX_EXTRA_HANDLERS: u64 = 2_000_000;
 
 /// What a swarm found.
 #[derive(Clone, Debug, Default)]
@@ -89,82 +89,94 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     settings: &Settings,
     recorded: &[Regression],
 ) -> (Swarm, Facts) {
-    let mut seeds = Seeds::new(scenarios, checker, settings);
-    let is_own = |kept: &Option<Vec<FaultKey>>| {
-        let plans_them = |it| search::plans(&it, kept.as_deref().unwrap_or_default());
-        has_made(&scenarios[0], kept.as_deref()) && scenarios[0].search.is_none_or(plans_them)
+    let mut runner = SwarmRunner::new(scenarios, checker, settings);
+    let belongs_here = |kept: &Option<Vec<FaultKey>>| {
+        let plans_them = |search| search::plans(&search, kept.as_deref().unwrap_or_default());
+        could_have_made(&scenarios[0], kept.as_deref())
+            && scenarios[0].search.is_none_or(plans_them)
     };
     if let Some(seed) = settings.seed {
-        if is_own(&settings.keep) {
-            seeds.replay(seed, settings.keep.clone());
+        if belongs_here(&settings.keep) {
+            runner.replay(seed, settings.keep.clone());
         }
-        return seeds.finish();
+        return runner.finish();
     }
-    for old in recorded.iter().filter(|old| is_own(&old.kept())) {
-        let outcome = seeds.run(old.seed, old.kept());
+    for regression in recorded
+        .iter()
+        .filter(|regression| belongs_here(&regression.kept()))
+    {
+        let outcome = runner.run(regression.seed, regression.kept());
         if outcome.failure.is_some() && !settings.count {
-            seeds.keep_smallest(vec![(old.seed, outcome)]);
-            seeds.trace_failure();
-            return seeds.finish();
+            runner.keep_smallest(vec![(regression.seed, outcome)]);
+            runner.trace_failure();
+            return runner.finish();
         }
     }
     // Recorded runs are shrunk and differ from learner to learner, so they do not count for a budget.
-    seeds.swarm.costs = Costs::default();
-    let turns = scenarios.len() as u64;
-    let (count, handlers) = match (effort, settings.seeds) {
-        (Effort::Runs(runs), _) | (_, Some(runs)) => (settings.seed_count(runs, turns), u64::MAX),
+    runner.swarm.costs = Costs::default();
+    let scenario_count = scenarios.len() as u64;
+    let (max_seeds, max_handlers) = match (effort, settings.seeds) {
+        (Effort::Runs(runs), _) | (_, Some(runs)) => {
+            (settings.seed_count(runs, scenario_count), u64::MAX)
+        }
         (Effort::Handlers(handlers), None) => {
             let keys = settings.keys.unwrap_or(1);
-            (u64::MAX, seeds.swarm.handlers + handlers * keys)
+            (u64::MAX, runner.swarm.handlers + handlers * keys)
         }
     };
     let mut failing = Vec::new();
-    let mut until = count;
+    let mut until = max_seeds;
     let mut i = 0;
-    while i < until && (i < turns || seeds.swarm.handlers < handlers) {
-        let seed = settings.nth_seed(i, turns);
-        let outcome = seeds.run_nth(i, seed);
+    while i < until && (i < scenario_count || runner.swarm.handlers < max_handlers) {
+        let seed = settings.nth_seed(i, scenario_count);
+        let outcome = runner.run_nth(i, seed);
         i += 1;
-        if seeds.swarm.found.is_some() {
-            return seeds.finish(); // Not deterministic: nothing else is worth saying.
+        if runner.swarm.found.is_some() {
+            return runner.finish(); // Not deterministic: nothing else is worth saying.
         }
         let Some(failure) = &outcome.failure else {
             continue;
         };
         if settings.count {
-            seeds.swarm.hits += u64::from(!failure.violation.unknown);
+            runner.swarm.hits += u64::from(!failure.violation.unknown);
             continue;
         }
-        seeds.swarm.hits += 1;
+        runner.swarm.hits += 1;
         if failing.is_empty() {
-            until = count.min(i + LOOK_ON);
+            until = max_seeds.min(i + EXTRA_SEEDS);
         }
         failing.push((seed, outcome));
-        if failing.len() == SHRINK_AT_MOST {
+        if failing.len() == MAX_SHRUNK_SEEDS {
             break;
         }
     }
-    let mut spent = seeds.keep_smallest(failing);
-    let is_long = |found: &Shrunk| found.faults() > SHORT;
-    while i < count && spent < LOOK_FOR_SHORTER && seeds.swarm.found.as_ref().is_some_and(is_long) {
-        let seed = settings.nth_seed(i, turns);
-        let outcome = seeds.run(seed, None);
+    let mut spent = runner.keep_smallest(failing);
+    let is_long = |found: &Shrunk| found.faults() > MAX_SHORT_FAULTS;
+    while i < max_seeds
+        && spent < MAX_EXTRA_HANDLERS
+        && runner.swarm.found.as_ref().is_some_and(is_long)
+    {
+        let seed = settings.nth_seed(i, scenario_count);
+        let outcome = runner.run(seed, None);
         i += 1;
-        spent += outcome.handlers + seeds.keep_smallest(vec![(seed, outcome)]);
+        spent += outcome.handlers + runner.keep_smallest(vec![(seed, outcome)]);
     }
-    seeds.trace_failure();
-    seeds.finish()
+    runner.trace_failure();
+    runner.finish()
 }
 
 /// Whether a scenario of this kind has made a run. The keys tell a search, a story and a plain random run apart.
-fn has_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -> bool {
+fn could_have_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -> bool {
     let keys = kept.unwrap_or_default();
-    let story = scenario.search.and_then(|it| it.story).map(|(key, _)| key);
+    let story = scenario
+        .search
+        .and_then(|search| search.story)
+        .map(|(key, _)| key);
     keys.iter().any(FaultKey::is_phase) == scenario.search.is_some()
         && keys.iter().copied().find(FaultKey::is_story) == story
 }
 
-struct Seeds<'c, N: Node, C> {
+struct SwarmRunner<'c, N: Node, C> {
     scenarios: Vec<Arc<Scenario<N>>>,
     checker: &'c C,
     settings: &'c Settings,
@@ -175,7 +187,7 @@ struct Seeds<'c, N: Node, C> {
     first_runs: Vec<(u64, u64)>,
 }
 
-impl<'c, N: Node, C: Checker<N>> Seeds<'c, N, C> {
+impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
     fn new(scenarios: &[Scenario<N>], checker: &'c C, settings: &'c Settings) -> Self {
         Self {
             scenarios: scenarios.iter().cloned().map(Arc::new).collect(),
@@ -212,10 +224,10 @@ impl<'c, N: Node, C: Checker<N>> Seeds<'c, N, C> {
             kept,
             ..RunSpec::default()
         };
-        self.run_as(&spec).outcome
+        self.run_counted(&spec).outcome
     }
 
-    fn run_as(&mut self, spec: &RunSpec) -> Finished<N> {
+    fn run_counted(&mut self, spec: &RunSpec) -> Finished<N> {
         let scenario = self.scenario(spec.seed);
         let finished = self.run_uncounted(spec);
         let outcome = &finished.outcome;
@@ -246,7 +258,7 @@ impl<'c, N: Node, C: Checker<N>> Seeds<'c, N, C> {
             hash: true,
             ..RunSpec::default()
         };
-        let first = self.run_as(&spec).outcome;
+        let first = self.run_counted(&spec).outcome;
         let second = run_shared(&self.scenario(seed), self.checker.clone(), &spec);
         if (first.hash, &first.failure) != (second.hash, &second.failure) {
             self.report_difference(&spec, &first);
@@ -266,13 +278,25 @@ impl<'c, N: Node, C: Checker<N>> Seeds<'c, N, C> {
             spent += shrunk.handlers;
             // A certain failure is preferred to an unknown result.
             let is_judged = self.scenarios[0].focused;
-            let faults = |s: &Shrunk| if is_judged { s.faults() } else { s.kept.len() };
-            let size = |s: &Shrunk| (s.failure.violation.unknown, faults(s), s.failure.at);
+            let faults = |shrunk: &Shrunk| {
+                if is_judged {
+                    shrunk.faults()
+                } else {
+                    shrunk.kept.len()
+                }
+            };
+            let size = |shrunk: &Shrunk| {
+                (
+                    shrunk.failure.violation.unknown,
+                    faults(shrunk),
+                    shrunk.failure.at,
+                )
+            };
             if self
                 .swarm
                 .found
                 .as_ref()
-                .is_none_or(|f| size(&shrunk) < size(f))
+                .is_none_or(|best| size(&shrunk) < size(best))
             {
                 self.swarm.found = Some(shrunk);
             }
@@ -321,7 +345,7 @@ impl<'c, N: Node, C: Checker<N>> Seeds<'c, N, C> {
             trace: true,
             hash: true,
         };
-        let Finished { outcome, facts, .. } = self.run_as(&spec);
+        let Finished { outcome, facts, .. } = self.run_counted(&spec);
         let second = self.run_uncounted(&spec).outcome;
         if (outcome.hash, &outcome.failure) != (second.hash, &second.failure) {
             return self.report_difference(&spec, &outcome);

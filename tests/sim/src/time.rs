@@ -21,8 +21,8 @@ impl SimTime {
 
 impl Add<Duration> for SimTime {
     type Output = SimTime;
-    fn add(self, after: Duration) -> SimTime {
-        SimTime(self.0.saturating_add(micros(after)))
+    fn add(self, duration: Duration) -> SimTime {
+        SimTime(self.0.saturating_add(micros(duration)))
     }
 }
 impl Sub<SimTime> for SimTime {
@@ -43,8 +43,8 @@ impl fmt::Display for SimTime {
 }
 
 /// A duration in whole microseconds; it saturates at `u64::MAX`.
-pub(crate) fn micros(d: Duration) -> u64 {
-    u64::try_from(d.as_micros()).unwrap_or(u64::MAX)
+pub(crate) fn micros(duration: Duration) -> u64 {
+    u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }
 
 /// `n` milliseconds.

@@ -35,8 +35,8 @@ pub use text::text;
 pub const UNLABELLED_MESSAGE: &str = "a message";
 
 /// A place in the code as [`Detail::at`] has it.
-pub fn line_of(place: &std::panic::Location<'_>) -> String {
-    crate::panics::tidy(format!("{}:{}", place.file(), place.line()))
+pub fn line_of(location: &std::panic::Location<'_>) -> String {
+    crate::panics::tidy(format!("{}:{}", location.file(), location.line()))
 }
 
 #[cfg(test)]

@@ -144,7 +144,10 @@ pub fn check<K: Ord + Clone + Debug, V: Ord + Clone + Debug>(
     level: Level,
 ) -> Result<(), Anomaly> {
     let found = anomalies(txns, level == Level::StrictSerializable);
-    match found.into_iter().find(|a| level.forbids(a.name)) {
+    match found
+        .into_iter()
+        .find(|anomaly| level.forbids(anomaly.name))
+    {
         Some(anomaly) => Err(anomaly),
         None => Ok(()),
     }
@@ -161,11 +164,11 @@ pub fn anomalies<K: Ord + Clone + Debug, V: Ord + Clone + Debug>(
     if real_time {
         graph.with_real_time(txns).anomalies(txns, true, &mut found);
     }
-    in_order(found)
+    sorted(found)
 }
 
-fn in_order(mut found: Vec<Anomaly>) -> Vec<Anomaly> {
-    found.sort_by_key(|a| (a.real_time, a.name));
+fn sorted(mut found: Vec<Anomaly>) -> Vec<Anomaly> {
+    found.sort_by_key(|anomaly| (anomaly.real_time, anomaly.name));
     found
 }
 

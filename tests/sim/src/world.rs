@@ -64,7 +64,7 @@ use crate::panics::Panic;
 use crate::runs::Failure;
 use crate::scenario::Scenario;
 use crate::time::{SimTime, micros};
-use crate::world::cause::Why;
+use crate::world::cause::CauseKind;
 use crate::world::chaos::Chaos;
 use crate::world::clients::Process;
 use crate::world::host::Waiting;
@@ -89,10 +89,10 @@ struct Core<N: Node> {
     net: Network<N>,
     out: Output<N>,
     views: Vec<OnceCell<Option<N::View>>>,
-    looked: Cell<bool>,
+    has_cached_views: Cell<bool>,
     handlers: u64,
     /// The index of the node whose handler ran last, and why it ran.
-    last_handler: (usize, Why),
+    last_handler: (usize, CauseKind),
     events_this_ms: u32,
     this_ms: u64,
     /// The time of the last event, and the number of events at that time.
@@ -118,8 +118,8 @@ impl<N: Node> Core<N> {
 
     /// Clears the cached views, because something has changed.
     #[inline]
-    fn refresh(&mut self) {
-        if self.looked.replace(false) {
+    fn invalidate_views(&mut self) {
+        if self.has_cached_views.replace(false) {
             for view in &mut self.views {
                 view.take();
             }
@@ -146,7 +146,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let hosts: Vec<Host<N>> = scenario
             .places
             .iter()
-            .map(|p| Host::new(p.addr, p.cfg.clone(), p.disk, seed))
+            .map(|place| Host::new(place.addr, place.cfg.clone(), place.disk, seed))
             .collect();
         breadcrumb::seed(seed);
         for place in &scenario.places {
@@ -159,9 +159,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             net,
             out: Output::default(),
             views,
-            looked: Cell::new(false),
+            has_cached_views: Cell::new(false),
             handlers: 0,
-            last_handler: (0, Why::Other),
+            last_handler: (0, CauseKind::Other),
             events_this_ms: 0,
             this_ms: 0,
             last_events: (0, 0),
@@ -171,7 +171,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             panic: None,
             failed_at: None,
             stage: Stage::Idle,
-            checks_everything: self_check::is_everything_wanted(),
+            checks_everything: self_check::wants_full_checks(),
         };
         World { core, checker }
     }
@@ -186,7 +186,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             net: core.net.clone(),
             out: Output::default(),
             views: core.hosts.iter().map(|_| OnceCell::new()).collect(),
-            looked: Cell::new(false),
+            has_cached_views: Cell::new(false),
             chaos: core.chaos.clone(),
             clients: core.clients.clone(),
             panic: None,
@@ -238,7 +238,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Shows the world to the checkers after an event of node `i`, then each fresh answer.
     fn after(&mut self, i: usize, event: Event<'_, N>) {
         self.enter_checkers(i, event);
-        self.core.refresh();
+        self.core.invalidate_views();
         if self.core.net.recorder.is_some() {
             self.record_view(i);
         }
@@ -248,17 +248,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.look(usize::from(*from), Event::Sent { to: *to, msg });
             }
         }
-        if self.core.net.fresh.is_empty() {
+        if self.core.net.unchecked_rets.is_empty() {
             return;
         }
-        for fresh in std::mem::take(&mut self.core.net.fresh) {
-            let call = &self.core.net.calls[fresh.call];
-            let (id, last) = (call.id, call.done && fresh.ret + 1 == call.rets.len());
-            let ret = call.rets[fresh.ret].value.clone();
+        for unchecked in std::mem::take(&mut self.core.net.unchecked_rets) {
+            let call = &self.core.net.calls[unchecked.call];
+            let (id, last) = (call.id, call.done && unchecked.ret + 1 == call.rets.len());
+            let ret = call.rets[unchecked.ret].value.clone();
             let ret = &ret;
             self.look(i, Event::Ret { id, ret, last });
             if last {
-                self.after_answer(i, fresh.call);
+                self.after_answer(i, unchecked.call);
             }
         }
     }
@@ -291,25 +291,25 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if self.core.checks_everything {
             self.check_everything();
         }
-        if self.may_take_over() {
+        if self.try_take_over() {
             return true;
         }
-        let Some((at, what)) = self.core.net.queue.pop_until(until) else {
+        let Some((at, event)) = self.core.net.queue.pop_until(until) else {
             return false;
         };
         self.skip_to(at);
         self.core.last_events = (at, self.events_now() + 1);
-        self.guard(at);
-        match what {
-            Scheduled::Deliver(place) => {
-                let packet = self.core.net.packets.take(place);
+        self.detect_send_loop(at);
+        match event {
+            Scheduled::Deliver(slot) => {
+                let packet = self.core.net.packets.take(slot);
                 self.ensure(packet.is_some(), "a message arrives only once");
-                if let Some(f) = packet {
-                    let i = usize::from(f.to);
+                if let Some(packet) = packet {
+                    let i = usize::from(packet.to);
                     if self.core.hosts[i].is_ready() {
-                        self.on_message(i, f);
+                        self.on_message(i, packet);
                     } else {
-                        self.deliver(i, Waiting::Message(f));
+                        self.deliver(i, Waiting::Message(packet));
                     }
                 }
             }
@@ -332,20 +332,20 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if time == self.now() { count } else { 0 }
     }
 
-    fn guard(&mut self, at: u64) {
+    fn detect_send_loop(&mut self, at: u64) {
         if at / 1000 != self.core.this_ms {
             self.core.this_ms = at / 1000;
             self.core.events_this_ms = 0;
         }
         self.core.events_this_ms += 1;
-        let most = self.core.scenario.max_events_per_ms;
-        if self.core.events_this_ms > most {
+        let max_events = self.core.scenario.max_events_per_ms;
+        if self.core.events_this_ms > max_events {
             let addr = self.addr(0);
-            let text = format!(
-                "more than {most} events within one millisecond: a send loop, in which messages or \
+            let message = format!(
+                "more than {max_events} events within one millisecond: a send loop, in which messages or \
                  timers keep triggering more of each other"
             );
-            self.fail(addr, Violation::new("the kit: no send loop", text));
+            self.fail(addr, Violation::new("the kit: no send loop", message));
         }
     }
 
@@ -387,7 +387,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if self.failed() {
             return;
         }
-        self.core.refresh();
+        self.core.invalidate_views();
         let (now, addr) = (SimTime(self.core.net.now), self.addr(0));
         let step = Step::new(now, addr, Event::End, &self.core);
         if let Err(violation) = self.checker.so_far(&step) {
@@ -398,10 +398,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Fails if a client still waits for the first answer to a call, from the call with the number `first` on.
     pub(crate) fn check_answers(&mut self, first: usize) {
         let mut calls = self.core.net.calls[first..].iter();
-        if let Some(call) = calls.find(|c| !c.done && !c.gone && c.rets.is_empty()) {
+        if let Some(call) = calls.find(|call| !call.done && !call.gone && call.rets.is_empty()) {
             let (id, node, op, asked) = (call.id, call.node, &call.op, call.asked);
-            let text = format!("{node} was asked {op:?} at {asked} and never answered");
-            let violation = Violation::new(EVERY_OPERATION_ANSWERED, text);
+            let message = format!("{node} was asked {op:?} at {asked} and never answered");
+            let violation = Violation::new(EVERY_OPERATION_ANSWERED, message);
             self.fail(node, violation.at([node]).about([id]));
         }
     }
@@ -409,7 +409,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Runs the checks at the end of the run.
     pub(crate) fn end(&mut self) {
         self.ensure_idle();
-        self.core.refresh();
+        self.core.invalidate_views();
         if self.failed() || self.core.hosts.is_empty() {
             return;
         }

@@ -1,12 +1,12 @@
 //! The two settings of a scenario that concern answers: `must_answer` and `retiring`.
 
-use super::state::{Ground, Rest, State};
+use super::state::{Counters, Setup, State};
 use crate::call::EVERY_OPERATION_ANSWERED;
 use crate::check::Violation;
 use node::{Addr, Node, OpId};
 
 /// An operation for which a client of the scope waits.
-struct Open<'g, N: Node> {
+struct OpenCall<'g, N: Node> {
     /// Counts the operations of the exploration, from 0.
     number: u8,
     id: OpId,
@@ -14,13 +14,13 @@ struct Open<'g, N: Node> {
     op: &'g N::Op,
 }
 
-impl<N: Node> Ground<N> {
-    fn open(&self, rest: &Rest) -> impl Iterator<Item = Open<'_, N>> {
-        let clients = rest.clients.into_iter().zip(&self.scope.clients);
+impl<N: Node> Setup<N> {
+    fn open(&self, counters: &Counters) -> impl Iterator<Item = OpenCall<'_, N>> {
+        let clients = counters.clients.into_iter().zip(&self.scope.clients);
         clients.filter_map(|(client, asks)| {
             let number = client.open()?;
             let (node, op) = &asks[usize::from(client.asked) - 1];
-            Some(Open {
+            Some(OpenCall {
                 number,
                 id: self.op_id(number),
                 node: *node,
@@ -35,23 +35,24 @@ impl<N: Node> Ground<N> {
         if !self.must_answer || end.hosts.iter().any(|host| !host.timers.is_empty()) {
             return None;
         }
-        let has_no_answer = |open: &Open<'_, N>| end.rest.partly_answered & 1 << open.number == 0;
-        let Open { id, node, op, .. } = self.open(&end.rest).find(has_no_answer)?;
-        let text = format!("{node} was asked {op:?} and never answered");
-        let violation = Violation::new(EVERY_OPERATION_ANSWERED, text);
+        let has_no_answer =
+            |open: &OpenCall<'_, N>| end.counters.partly_answered & 1 << open.number == 0;
+        let OpenCall { id, node, op, .. } = self.open(&end.counters).find(has_no_answer)?;
+        let message = format!("{node} was asked {op:?} and never answered");
+        let violation = Violation::new(EVERY_OPERATION_ANSWERED, message);
         Some(violation.at([node]).about([id]))
     }
 
     /// The explorer cannot switch a node off forever.
     ///
     /// # Panics
-    /// If this last answer retires a node. `rest` is from before the answer.
-    pub(super) fn refuse_retirement(&self, rest: &Rest, id: OpId, answer: &N::Ret) {
+    /// If this last answer retires a node. `counters` is from before the answer.
+    pub(super) fn assert_no_retirement(&self, counters: &Counters, id: OpId, answer: &N::Ret) {
         let Some(retired) = self.retired else { return };
-        let of_script = self.calls.iter().filter(|call| !call.gone);
-        let of_script = of_script.map(|call| (call.id, &call.op));
-        let mut ops = of_script.chain(self.open(rest).map(|open| (open.id, open.op)));
-        if let Some((_, op)) = ops.find(|(asked, _)| *asked == id)
+        let script_ops = self.calls.iter().filter(|call| !call.gone);
+        let script_ops = script_ops.map(|call| (call.id, &call.op));
+        let mut ops = script_ops.chain(self.open(counters).map(|open| (open.id, open.op)));
+        if let Some((_, op)) = ops.find(|(op_id, _)| *op_id == id)
             && let Some(node) = retired(op, answer).first()
         {
             panic!(

@@ -91,8 +91,8 @@ impl fmt::Display for Act {
                 msg,
                 stays,
             } => {
-                let word = if *stays { "copy" } else { "deliver" };
-                write!(f, "{word} {}>{} {msg}", from.0, to.0)
+                let keyword = if *stays { "copy" } else { "deliver" };
+                write!(f, "{keyword} {}>{} {msg}", from.0, to.0)
             }
             Act::Lose { from, to, msg } => write!(f, "lose {}>{} {msg}", from.0, to.0),
             Act::Fire { node, timer } => write!(f, "fire {} {timer}", node.0),
@@ -105,7 +105,7 @@ impl fmt::Display for Act {
             Act::Pause(node) => write!(f, "pause {}", node.0),
             Act::Resume(node) => write!(f, "resume {}", node.0),
             Act::FinishSync(node) => write!(f, "finish {}", node.0),
-            Act::Outside(what) => write!(f, "{what}"),
+            Act::Outside(event) => write!(f, "{event}"),
         }
     }
 }
@@ -124,13 +124,13 @@ impl fmt::Display for Choice {
         }
         match self.execution.interruption {
             Interruption::Never => {}
-            Interruption::CrashAfter(k) => write!(f, " | cut {k}")?,
-            Interruption::PauseAfter(k) => write!(f, " | stall {k}")?,
+            Interruption::CrashAfter(effects) => write!(f, " | cut {effects}")?,
+            Interruption::PauseAfter(effects) => write!(f, " | stall {effects}")?,
         }
         match self.execution.sync {
             None => {}
-            Some((i, BadSync::Slow)) => write!(f, " | slow {i}")?,
-            Some((i, BadSync::Failed)) => write!(f, " | badsync {i}")?,
+            Some((nth, BadSync::Slow)) => write!(f, " | slow {nth}")?,
+            Some((nth, BadSync::Failed)) => write!(f, " | badsync {nth}")?,
         }
         if !self.execution.kept.is_empty() {
             f.write_str(" | keep")?;
@@ -147,10 +147,10 @@ impl fmt::Display for Choice {
 
 impl Choice {
     /// True if this choice matches `whole`. Its text may be a prefix of the text of `whole`.
-    pub(super) fn may_mean(&self, whole: &Choice) -> bool {
-        let begins = |a: &String, b: &String| b.starts_with(a.as_str());
-        self.execution == whole.execution
-            && match (&self.act, &whole.act) {
+    pub(super) fn abbreviates(&self, full: &Choice) -> bool {
+        let is_prefix = |a: &String, b: &String| b.starts_with(a.as_str());
+        self.execution == full.execution
+            && match (&self.act, &full.act) {
                 (
                     Act::Deliver {
                         from,
@@ -159,31 +159,38 @@ impl Choice {
                         stays,
                     },
                     Act::Deliver {
-                        from: f,
-                        to: t,
-                        msg: m,
-                        stays: s,
+                        from: full_from,
+                        to: full_to,
+                        msg: full_msg,
+                        stays: full_stays,
                     },
-                ) => (from, to, stays) == (f, t, s) && begins(msg, m),
+                ) => {
+                    (from, to, stays) == (full_from, full_to, full_stays)
+                        && is_prefix(msg, full_msg)
+                }
                 (
                     Act::Lose { from, to, msg },
                     Act::Lose {
-                        from: f,
-                        to: t,
-                        msg: m,
+                        from: full_from,
+                        to: full_to,
+                        msg: full_msg,
                     },
-                ) => (from, to) == (f, t) && begins(msg, m),
-                (Act::Fire { node, timer }, Act::Fire { node: n, timer: t }) => {
-                    node == n && begins(timer, t)
-                }
+                ) => (from, to) == (full_from, full_to) && is_prefix(msg, full_msg),
+                (
+                    Act::Fire { node, timer },
+                    Act::Fire {
+                        node: full_node,
+                        timer: full_timer,
+                    },
+                ) => node == full_node && is_prefix(timer, full_timer),
                 (
                     Act::Ask { client, node, op },
                     Act::Ask {
-                        client: c,
-                        node: n,
-                        op: o,
+                        client: full_client,
+                        node: full_node,
+                        op: full_op,
                     },
-                ) => (client, node) == (c, n) && begins(op, o),
+                ) => (client, node) == (full_client, full_node) && is_prefix(op, full_op),
                 (a, b) => a == b,
             }
     }
@@ -213,22 +220,22 @@ impl FromStr for Choice {
     }
 }
 
-fn addr(text: &str) -> Option<Addr> {
+fn parse_addr(text: &str) -> Option<Addr> {
     text.parse().ok().map(Addr)
 }
 
 fn parse(text: &str) -> Option<Choice> {
-    let (act, execution) = split(text);
-    let (word, rest) = act.split_once(' ').unwrap_or((act, ""));
-    let (place, what) = rest.split_once(' ').unwrap_or((rest, ""));
-    let what = what.to_owned();
+    let (act, modifiers) = split_modifiers(text);
+    let (keyword, rest) = act.split_once(' ').unwrap_or((act, ""));
+    let (target, payload) = rest.split_once(' ').unwrap_or((rest, ""));
+    let payload = payload.to_owned();
     let link = || {
-        let (from, to) = place.split_once('>')?;
-        Some((addr(from)?, addr(to)?))
+        let (from, to) = target.split_once('>')?;
+        Some((parse_addr(from)?, parse_addr(to)?))
     };
-    let act = match word {
+    let act = match keyword {
         "deliver" | "copy" => {
-            let ((from, to), msg, stays) = (link()?, what, word == "copy");
+            let ((from, to), msg, stays) = (link()?, payload, keyword == "copy");
             Act::Deliver {
                 from,
                 to,
@@ -241,57 +248,57 @@ fn parse(text: &str) -> Option<Choice> {
             Act::Lose {
                 from,
                 to,
-                msg: what,
+                msg: payload,
             }
         }
         "fire" => Act::Fire {
-            node: addr(place)?,
-            timer: what,
+            node: parse_addr(target)?,
+            timer: payload,
         },
         "tick" => Act::Tick,
         "ask" => {
-            let (client, node) = place.split_once('@')?;
+            let (client, node) = target.split_once('@')?;
             Act::Ask {
                 client: client.parse().ok()?,
-                node: addr(node)?,
-                op: what,
+                node: parse_addr(node)?,
+                op: payload,
             }
         }
         "cancel" => Act::Cancel {
-            client: place.parse().ok()?,
+            client: target.parse().ok()?,
         },
-        "crash" => Act::Crash(addr(place)?),
-        "restart" => Act::Restart(addr(place)?),
-        "amnesia" => Act::Amnesia(addr(place)?),
-        "pause" => Act::Pause(addr(place)?),
-        "resume" => Act::Resume(addr(place)?),
-        "finish" => Act::FinishSync(addr(place)?),
-        _ => Act::Outside(Outside::parse(word, place)?),
+        "crash" => Act::Crash(parse_addr(target)?),
+        "restart" => Act::Restart(parse_addr(target)?),
+        "amnesia" => Act::Amnesia(parse_addr(target)?),
+        "pause" => Act::Pause(parse_addr(target)?),
+        "resume" => Act::Resume(parse_addr(target)?),
+        "finish" => Act::FinishSync(parse_addr(target)?),
+        _ => Act::Outside(Outside::parse(keyword, target)?),
     };
-    let execution = execution
+    let execution = modifiers
         .into_iter()
-        .try_fold(Execution::default(), fate_part)?;
+        .try_fold(Execution::default(), apply_modifier)?;
     Some(Choice { act, execution })
 }
 
 /// Separates the act from the parts of its execution. A message's own text may contain a `|`, so only known words end it.
-fn split(text: &str) -> (&str, Vec<&str>) {
+fn split_modifiers(text: &str) -> (&str, Vec<&str>) {
     let mut act = text.trim();
-    let mut parts = Vec::new();
-    while let Some((before, part)) = act.rsplit_once(" | ") {
-        let word = part.split(' ').next().unwrap_or("");
-        if !["draw", "cut", "stall", "slow", "badsync", "keep"].contains(&word) {
+    let mut modifiers = Vec::new();
+    while let Some((before, modifier)) = act.rsplit_once(" | ") {
+        let keyword = modifier.split(' ').next().unwrap_or("");
+        if !["draw", "cut", "stall", "slow", "badsync", "keep"].contains(&keyword) {
             break;
         }
-        parts.push(part);
+        modifiers.push(modifier);
         act = before;
     }
-    (act, parts)
+    (act, modifiers)
 }
 
-fn fate_part(mut execution: Execution, part: &str) -> Option<Execution> {
-    let (word, rest) = part.split_once(' ')?;
-    match word {
+fn apply_modifier(mut execution: Execution, modifier: &str) -> Option<Execution> {
+    let (keyword, rest) = modifier.split_once(' ')?;
+    match keyword {
         "draw" => {
             for text in rest.split(' ') {
                 execution.draws.push(match text.strip_suffix("us") {

@@ -3,7 +3,7 @@
 use super::execution::Execution;
 use super::fasthash::{FastHasher, fingerprint};
 use super::run::Base;
-use super::state::{Ground, HostState, Packet, Rest, State, Window};
+use super::state::{Counters, HostState, Packet, Setup, State, StateView};
 use crate::check::Violation;
 use node::{Addr, Node};
 use std::hash::{Hash, Hasher};
@@ -14,14 +14,14 @@ pub(super) struct Draft<'a, N: Node, C> {
     /// The node that stepped.
     stepped: Option<(usize, HostState<N>)>,
     /// All nodes, if time has passed.
-    passed: Option<Vec<Rc<HostState<N>>>>,
+    ticked_hosts: Option<Vec<Rc<HostState<N>>>>,
     /// The index of the message that is no longer in flight.
-    gone: Option<usize>,
+    consumed: Option<usize>,
     /// The messages that this step has put in flight.
     sent: Vec<Packet<N::Msg>>,
     /// The checker after this step, if it was called.
     looked: Option<C>,
-    pub(super) rest: Rest,
+    pub(super) counters: Counters,
 }
 
 impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
@@ -29,11 +29,11 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         Draft {
             before,
             stepped: None,
-            passed: None,
-            gone: base.gone,
+            ticked_hosts: None,
+            consumed: base.consumed,
             sent: Vec::new(),
             looked: None,
-            rest: base.rest,
+            counters: base.counters,
         }
     }
 
@@ -47,34 +47,40 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
     }
 
     /// A node has stepped.
-    pub(super) fn step(&mut self, place: usize, host: HostState<N>) {
-        self.stepped = Some((place, host));
+    pub(super) fn step(&mut self, index: usize, host: HostState<N>) {
+        self.stepped = Some((index, host));
     }
 
     /// Time has passed: what a node shows may depend on it.
     pub(super) fn pass_time(&mut self, now: u64) {
-        let anew = |host: &Rc<HostState<N>>| {
+        let with_new_view = |host: &Rc<HostState<N>>| {
             let timers = host.timers.clone();
             let machine = host.machine.clone();
-            Rc::new(HostState::new(machine, host.clock, timers, now, host.past))
+            Rc::new(HostState::new(
+                machine,
+                host.clock,
+                timers,
+                now,
+                host.input_hash,
+            ))
         };
-        self.passed = Some(self.before.hosts.iter().map(anew).collect());
+        self.ticked_hosts = Some(self.before.hosts.iter().map(with_new_view).collect());
     }
 
     /// The node that stepped, before and after.
     pub(super) fn both(&self) -> Option<(&HostState<N>, &HostState<N>)> {
-        let (place, host) = self.stepped.as_ref()?;
-        Some((&self.before.hosts[*place], host))
+        let (index, host) = self.stepped.as_ref()?;
+        Some((&self.before.hosts[*index], host))
     }
 
     /// A node sends messages; those on a link that is cut are lost.
-    pub(super) fn send(&mut self, ground: &Ground<N>, from: Addr, sends: &mut Vec<(Addr, N::Msg)>) {
+    pub(super) fn send(&mut self, setup: &Setup<N>, from: Addr, sends: &mut Vec<(Addr, N::Msg)>) {
         for (addr, msg) in sends.drain(..) {
-            let Some(to) = ground.place(addr) else {
+            let Some(to) = setup.place(addr) else {
                 continue;
             };
             let hash = fingerprint(&(from, addr, &msg));
-            if ground.cut.contains(&(from, addr)) || (!ground.scope.bag && self.flies(hash)) {
+            if setup.cut.contains(&(from, addr)) || (!setup.scope.bag && self.is_in_flight(hash)) {
                 continue;
             }
             self.sent.push(Packet {
@@ -86,16 +92,20 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         }
     }
 
-    fn flies(&self, hash: u64) -> bool {
-        let before = self.before.net.binary_search_by_key(&hash, |p| p.hash);
-        before.is_ok_and(|at| Some(at) != self.gone) || self.sent.iter().any(|p| p.hash == hash)
+    fn is_in_flight(&self, hash: u64) -> bool {
+        let before = self
+            .before
+            .net
+            .binary_search_by_key(&hash, |packet| packet.hash);
+        before.is_ok_and(|index| Some(index) != self.consumed)
+            || self.sent.iter().any(|packet| packet.hash == hash)
     }
 
-    pub(super) fn window<'w>(&'w self, ground: &'w Ground<N>, now: u64) -> Window<'w, N> {
-        Window {
-            addrs: &ground.addrs,
+    pub(super) fn window<'w>(&'w self, setup: &'w Setup<N>, now: u64) -> StateView<'w, N> {
+        StateView {
+            addrs: &setup.addrs,
             hosts: &self.before.hosts,
-            stepped: self.stepped.as_ref().map(|(place, host)| (*place, host)),
+            stepped: self.stepped.as_ref().map(|(index, host)| (*index, host)),
             now,
         }
     }
@@ -107,8 +117,8 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
             hosts = hosts.wrapping_sub(old.hash).wrapping_add(new.hash);
         }
         let mut net = self.before.net_sum;
-        if let Some(gone) = self.gone {
-            net = net.wrapping_sub(self.before.net[gone].hash);
+        if let Some(consumed) = self.consumed {
+            net = net.wrapping_sub(self.before.net[consumed].hash);
         }
         for packet in &self.sent {
             net = net.wrapping_add(packet.hash);
@@ -117,64 +127,64 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         hasher.write_u64(hosts);
         hasher.write_u64(net);
         self.checker().hash(&mut hasher);
-        self.rest.hash_into(&mut hasher, clients);
+        self.counters.hash_into(&mut hasher, clients);
         hasher.finish()
     }
 
     /// The state as if the node had not changed by its step: only its timers are those after it.
-    pub(super) fn undone(&self, now: u64) -> State<N, C> {
+    pub(super) fn without_node_changes(&self, now: u64) -> State<N, C> {
         let base = Base {
-            gone: self.gone,
-            rest: self.rest,
+            consumed: self.consumed,
+            counters: self.counters,
         };
-        let mut same = Draft::new(self.before, base);
-        if let Some((place, host)) = &self.stepped {
-            let old = &self.before.hosts[*place];
+        let mut draft = Draft::new(self.before, base);
+        if let Some((index, host)) = &self.stepped {
+            let old = &self.before.hosts[*index];
             let (machine, timers) = (old.machine.clone(), host.timers.clone());
-            same.step(
-                *place,
-                HostState::new(machine, old.clock, timers, now, old.past),
+            draft.step(
+                *index,
+                HostState::new(machine, old.clock, timers, now, old.input_hash),
             );
         }
-        same.state()
+        draft.state()
     }
 
     /// The state itself.
     pub(super) fn state(self) -> State<N, C> {
         let before = self.before;
         let mut net = Vec::with_capacity(before.net.len() + self.sent.len());
-        let gone = self.gone.unwrap_or(before.net.len());
-        net.extend_from_slice(&before.net[..gone]);
-        net.extend_from_slice(before.net.get(gone + 1..).unwrap_or_default());
+        let consumed = self.consumed.unwrap_or(before.net.len());
+        net.extend_from_slice(&before.net[..consumed]);
+        net.extend_from_slice(before.net.get(consumed + 1..).unwrap_or_default());
         if !self.sent.is_empty() {
             net.extend(self.sent.into_iter().map(Rc::new));
             crate::sort::few(&mut net, |a, b| a.hash < b.hash);
         }
-        let mut hosts = self.passed.unwrap_or_else(|| before.hosts.clone());
-        if let Some((place, host)) = self.stepped {
-            hosts[place] = Rc::new(host);
+        let mut hosts = self.ticked_hosts.unwrap_or_else(|| before.hosts.clone());
+        if let Some((index, host)) = self.stepped {
+            hosts[index] = Rc::new(host);
         }
         let checker = self.looked.unwrap_or_else(|| before.checker.clone());
-        State::new(hosts, net, checker, self.rest)
+        State::new(hosts, net, checker, self.counters)
     }
 }
 
-impl<N: Node> Ground<N> {
+impl<N: Node> Setup<N> {
     /// Checks that all messages go to nodes that exist.
     pub(super) fn known(&self, from: Addr, sends: &[(Addr, N::Msg)]) -> Result<(), Violation> {
         match sends.iter().find(|(to, _)| self.place(*to).is_none()) {
             None => Ok(()),
             Some((to, _)) => {
-                let text = format!(
+                let message = format!(
                     "{from} sends to {to}, but there is no such node: check its address book"
                 );
-                Err(Violation::new("the kit: known addresses", text).at([from]))
+                Err(Violation::new("the kit: known addresses", message).at([from]))
             }
         }
     }
 }
 
 /// Whether a step has no interruption, and no slow or failed sync.
-pub(super) fn is_plain(execution: &Execution) -> bool {
+pub(super) fn is_fault_free(execution: &Execution) -> bool {
     execution.interruption == crate::machine::Interruption::Never && execution.sync.is_none()
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 struct Draw {
     value: Drawn,
     chosen: u32,
-    of: u32,
+    outcomes: u32,
 }
 
 /// The random source that yields one combination of results after another.
@@ -19,7 +19,7 @@ pub(super) struct Branches {
     /// If set, `choose` has only one result, which follows from this number.
     seed: Option<u64>,
     draws: Vec<Draw>,
-    at: usize,
+    next_draw: usize,
 }
 
 impl Branches {
@@ -28,20 +28,20 @@ impl Branches {
             tick,
             seed,
             draws: Vec::new(),
-            at: 0,
+            next_draw: 0,
         }
     }
 
     /// Call this before each run of the handler.
     pub(super) fn rewind(&mut self) {
-        self.at = 0;
+        self.next_draw = 0;
     }
 
     /// Advances to the next combination; false if there is none.
     pub(super) fn advance(&mut self) -> bool {
         while let Some(last) = self.draws.last_mut() {
             last.chosen += 1;
-            if last.chosen < last.of {
+            if last.chosen < last.outcomes {
                 return true;
             }
             self.draws.pop();
@@ -54,22 +54,22 @@ impl Branches {
         let len = self
             .draws
             .iter()
-            .rposition(|d| d.chosen > 0 || matches!(d.value, Drawn::Number(1..)))
+            .rposition(|draw| draw.chosen > 0 || matches!(draw.value, Drawn::Number(1..)))
             .map_or(0, |i| i + 1);
-        self.draws[..len].iter().map(|d| d.value).collect()
+        self.draws[..len].iter().map(|draw| draw.value).collect()
     }
 
-    fn draw(&mut self, of: u32, value: impl FnOnce(u32) -> Drawn) -> Drawn {
-        if self.at == self.draws.len() {
+    fn draw(&mut self, outcomes: u32, value: impl FnOnce(u32) -> Drawn) -> Drawn {
+        if self.next_draw == self.draws.len() {
             let value = Drawn::Number(0);
             self.draws.push(Draw {
                 value,
                 chosen: 0,
-                of,
+                outcomes,
             });
         }
-        let draw = &mut self.draws[self.at];
-        self.at += 1;
+        let draw = &mut self.draws[self.next_draw];
+        self.next_draw += 1;
         draw.value = value(draw.chosen);
         draw.value
     }
@@ -77,14 +77,14 @@ impl Branches {
 
 impl RandomSource for Branches {
     fn choose(&mut self, n: u32) -> u32 {
-        let (first, ways) = match self.seed {
+        let (first, outcomes) = match self.seed {
             Some(seed) => (
-                (mix(seed ^ mix(self.at as u64)) % u64::from(n.max(1))) as u32,
+                (mix(seed ^ mix(self.next_draw as u64)) % u64::from(n.max(1))) as u32,
                 1,
             ),
             None => (0, n),
         };
-        match self.draw(ways, |chosen| Drawn::Number(first + chosen)) {
+        match self.draw(outcomes, |chosen| Drawn::Number(first + chosen)) {
             Drawn::Number(n) => n,
             Drawn::Time(_) => 0,
         }
@@ -96,8 +96,8 @@ impl RandomSource for Branches {
             return within.start;
         };
         let span = within.end.saturating_sub(within.start).as_micros();
-        let ways = span.div_ceil(tick.as_micros().max(1)).max(1) as u32;
-        match self.draw(ways, |i| Drawn::Time(within.start + tick * i)) {
+        let outcomes = span.div_ceil(tick.as_micros().max(1)).max(1) as u32;
+        match self.draw(outcomes, |i| Drawn::Time(within.start + tick * i)) {
             Drawn::Time(time) => time,
             Drawn::Number(_) => within.start,
         }

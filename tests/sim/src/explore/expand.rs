@@ -4,7 +4,7 @@ use super::draft::Draft;
 use super::execution::Execution;
 use super::fasthash::Already;
 use super::run::{Base, Job};
-use super::state::{Ground, HostState, Pending, State};
+use super::state::{HostState, PendingTimer, Setup, State};
 use crate::check::{Checker, Violation};
 use crate::panics::Panic;
 use node::driver::{Effect, Input, Output};
@@ -67,10 +67,10 @@ pub(super) struct Next<'a, N: Node, C> {
 
 /// A callback that receives each possible step until it returns `Break`. It is not a type parameter, because the explorer
 /// is compiled with every learner's crate, and one copy is enough.
-pub(super) type Visit<'v, N, C> = dyn FnMut(&Ground<N>, Next<'_, N, C>) -> ControlFlow<()> + 'v;
+pub(super) type Visit<'v, N, C> = dyn FnMut(&Setup<N>, Next<'_, N, C>) -> ControlFlow<()> + 'v;
 
 pub(super) struct Explorer<N: Node> {
-    pub(super) ground: Ground<N>,
+    pub(super) setup: Setup<N>,
     pub(super) out: Output<N>,
     /// A reusable buffer for the next handler's effects.
     pub(super) spare: Vec<Effect<N::Msg, N::Ret>>,
@@ -83,13 +83,13 @@ pub(super) struct Explorer<N: Node> {
     /// Answers that were a success.
     pub(super) succeeded: u64,
     /// Marks steps that change nothing: see [`Explorer::is_idle`].
-    pub(super) thrifty: bool,
+    pub(super) skips_idle_steps: bool,
 }
 
 impl<N: Node> Explorer<N> {
-    pub(super) fn new(ground: Ground<N>) -> Self {
+    pub(super) fn new(setup: Setup<N>) -> Self {
         Explorer {
-            ground,
+            setup,
             out: Output::default(),
             spare: Vec::new(),
             sends: Vec::new(),
@@ -97,7 +97,7 @@ impl<N: Node> Explorer<N> {
             encoded: HashSet::default(),
             steps: 0,
             succeeded: 0,
-            thrifty: false,
+            skips_idle_steps: false,
         }
     }
 
@@ -110,7 +110,7 @@ impl<N: Node> Explorer<N> {
         for packet in 0..state.net.len() {
             self.packet(state, packet, visit)?;
         }
-        for client in 0..self.ground.scope.clients.len() {
+        for client in 0..self.setup.scope.clients.len() {
             self.client(state, client, visit)?;
         }
         for host in 0..state.hosts.len() {
@@ -118,7 +118,7 @@ impl<N: Node> Explorer<N> {
         }
         self.tick(state, visit)?;
         for host in 0..state.hosts.len() {
-            self.trouble(state, host, visit)?;
+            self.expand_lifecycle(state, host, visit)?;
         }
         ControlFlow::Continue(())
     }
@@ -130,24 +130,31 @@ impl<N: Node> Explorer<N> {
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         let message = state.net[packet].clone();
-        let without = Base {
-            gone: Some(packet),
-            rest: state.rest,
+        let without_packet = Base {
+            consumed: Some(packet),
+            counters: state.counters,
         };
         if state.hosts[message.to].is_ready() {
             let input = || Job::Input(Input::Message(message.from, message.msg.clone()));
             let pick = |stays| Pick::Deliver { packet, stays };
-            self.run(state, pick(false), message.to, input(), without, visit)?;
-            if state.rest.left.duplicates > 0 {
+            self.run(
+                state,
+                pick(false),
+                message.to,
+                input(),
+                without_packet,
+                visit,
+            )?;
+            if state.counters.left.duplicates > 0 {
                 let mut base = Base::of(state);
-                base.rest.left.duplicates -= 1;
+                base.counters.left.duplicates -= 1;
                 self.run(state, pick(true), message.to, input(), base, visit)?;
             }
         }
-        if state.rest.left.drops > 0 {
-            let mut base = without;
-            base.rest.left.drops -= 1;
-            self.quiet(state, Pick::Lose { packet }, base, visit)?;
+        if state.counters.left.drops > 0 {
+            let mut base = without_packet;
+            base.counters.left.drops -= 1;
+            self.visit_without_node(state, Pick::Lose { packet }, base, visit)?;
         }
         ControlFlow::Continue(())
     }
@@ -158,29 +165,29 @@ impl<N: Node> Explorer<N> {
         client: usize,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        let at = state.rest.clients[client];
-        let asks = &self.ground.scope.clients[client];
+        let client_state = state.counters.clients[client];
+        let asks = &self.setup.scope.clients[client];
         let mut base = Base::of(state);
-        if let Some(open) = at.open() {
-            let (addr, _) = asks[usize::from(at.asked) - 1];
-            let host = self.ground.place(addr).expect("a client asks known nodes");
-            if state.rest.left.cancels == 0 || !state.hosts[host].is_ready() {
+        if let Some(open) = client_state.open() {
+            let (addr, _) = asks[usize::from(client_state.asked) - 1];
+            let host = self.setup.place(addr).expect("a client asks known nodes");
+            if state.counters.left.cancels == 0 || !state.hosts[host].is_ready() {
                 return ControlFlow::Continue(());
             }
-            base.rest.hang_up(client);
-            base.rest.left.cancels -= 1;
-            let job = Job::Input(Input::Cancel(self.ground.op_id(open)));
+            base.counters.stop_waiting(client);
+            base.counters.left.cancels -= 1;
+            let job = Job::Input(Input::Cancel(self.setup.op_id(open)));
             return self.run(state, Pick::Cancel { client }, host, job, base, visit);
         }
-        let Some((addr, op)) = asks.get(usize::from(at.asked)).cloned() else {
+        let Some((addr, op)) = asks.get(usize::from(client_state.asked)).cloned() else {
             return ControlFlow::Continue(());
         };
-        let host = self.ground.place(addr).expect("a client asks known nodes");
+        let host = self.setup.place(addr).expect("a client asks known nodes");
         if !state.hosts[host].is_ready() {
             return ControlFlow::Continue(());
         }
-        base.rest.ask(client);
-        let job = Job::Input(Input::Op(self.ground.op_id(state.rest.asked), op));
+        base.counters.ask(client);
+        let job = Job::Input(Input::Op(self.setup.op_id(state.counters.asked), op));
         self.run(state, Pick::Ask { client }, host, job, base, visit)
     }
 
@@ -190,17 +197,17 @@ impl<N: Node> Explorer<N> {
         host: usize,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        let at = &state.hosts[host];
-        if !at.is_ready() {
+        let host_state = &state.hosts[host];
+        if !host_state.is_ready() {
             return ControlFlow::Continue(());
         }
-        for (timer, pending) in at.timers.iter().enumerate() {
-            if !self.may_fire(state, at, pending) {
+        for (timer, pending) in host_state.timers.iter().enumerate() {
+            if !self.may_fire(state, host_state, pending) {
                 continue;
             }
             let mut base = Base::of(state);
-            if self.ground.scope.tick.is_none() {
-                base.rest.left.fires -= 1;
+            if self.setup.scope.tick.is_none() {
+                base.counters.left.fires -= 1;
             }
             let job = Job::Input(Input::Timer(pending.timer.clone()));
             self.run(state, Pick::Fire { host, timer }, host, job, base, visit)?;
@@ -212,13 +219,13 @@ impl<N: Node> Explorer<N> {
         &self,
         state: &State<N, C>,
         host: &HostState<N>,
-        pending: &Pending<N::Timer>,
+        pending: &PendingTimer<N::Timer>,
     ) -> bool {
-        match self.ground.scope.tick {
-            Some(_) => pending.due <= host.clock.local(self.ground.now(&state.rest)),
+        match self.setup.scope.tick {
+            Some(_) => pending.due <= host.clock.local(self.setup.now(&state.counters)),
             None => {
                 let addr = host.machine.addr();
-                state.rest.left.fires > 0 && (self.ground.scope.may_fire)(addr, &pending.timer)
+                state.counters.left.fires > 0 && (self.setup.scope.may_fire)(addr, &pending.timer)
             }
         }
     }
@@ -229,38 +236,45 @@ impl<N: Node> Explorer<N> {
         state: &State<N, C>,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        let Some(tick) = self.ground.scope.tick else {
+        let Some(tick) = self.setup.scope.tick else {
             return ControlFlow::Continue(());
         };
-        let due = state.hosts.iter().any(|host| {
-            host.is_ready() && host.timers.iter().any(|t| self.may_fire(state, host, t))
+        let has_due_timer = state.hosts.iter().any(|host| {
+            host.is_ready()
+                && host
+                    .timers
+                    .iter()
+                    .any(|timer| self.may_fire(state, host, timer))
         });
-        if state.rest.tick >= tick.bound || due {
+        if state.counters.tick >= tick.bound || has_due_timer {
             return ControlFlow::Continue(());
         }
         let mut base = Base::of(state);
-        if self.ground.scope.prompt {
-            let waiting = state.net.iter().filter(|p| state.hosts[p.to].is_ready());
+        if self.setup.scope.prompt {
+            let waiting = state
+                .net
+                .iter()
+                .filter(|packet| state.hosts[packet.to].is_ready());
             match u8::try_from(waiting.count())
                 .ok()
-                .and_then(|n| state.rest.left.late.checked_sub(n))
+                .and_then(|n| state.counters.left.late.checked_sub(n))
             {
-                Some(left) => base.rest.left.late = left,
+                Some(left) => base.counters.left.late = left,
                 None => return ControlFlow::Continue(()),
             }
         }
-        base.rest.tick += 1;
-        self.quiet(state, Pick::Tick, base, visit)
+        base.counters.tick += 1;
+        self.visit_without_node(state, Pick::Tick, base, visit)
     }
 
-    fn trouble<C: Checker<N>>(
+    fn expand_lifecycle<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
         host: usize,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         let machine = &state.hosts[host].machine;
-        let left = state.rest.left;
+        let left = state.counters.left;
         let mut base = Base::of(state);
         if !machine.is_up() {
             let pick = |erased| Pick::Restart { host, erased };
@@ -273,7 +287,7 @@ impl<N: Node> Explorer<N> {
                 visit,
             )?;
             if left.amnesias > 0 {
-                base.rest.left.amnesias -= 1;
+                base.counters.left.amnesias -= 1;
                 self.run(
                     state,
                     pick(true),
@@ -299,20 +313,20 @@ impl<N: Node> Explorer<N> {
             let pick = Pick::FinishSync { host };
             self.run(state, pick, host, Job::FinishSync, Base::of(state), visit)?;
         }
-        if left.pauses > 0 && !machine.is_paused() && self.ground.scope.tick.is_some() {
+        if left.pauses > 0 && !machine.is_paused() && self.setup.scope.tick.is_some() {
             let mut base = Base::of(state);
-            base.rest.left.pauses -= 1;
+            base.counters.left.pauses -= 1;
             self.run(state, Pick::Pause { host }, host, Job::Pause, base, visit)?;
         }
         if left.crashes > 0 {
-            base.rest.left.crashes -= 1;
+            base.counters.left.crashes -= 1;
             self.run(state, Pick::Crash { host }, host, Job::Crash, base, visit)?;
         }
         ControlFlow::Continue(())
     }
 
     /// A step that involves no node: a message is lost, or time passes.
-    fn quiet<C: Checker<N>>(
+    fn visit_without_node<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
         pick: Pick,
@@ -320,14 +334,14 @@ impl<N: Node> Explorer<N> {
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         self.steps += 1;
-        let now = self.ground.now(&base.rest);
+        let now = self.setup.now(&base.counters);
         let mut draft = Draft::new(state, base);
         if matches!(pick, Pick::Tick) {
             draft.pass_time(now);
         }
         let execution = &Execution::default();
         visit(
-            &self.ground,
+            &self.setup,
             Next {
                 pick,
                 execution,

@@ -13,7 +13,7 @@ pub struct FastHasher(u64);
 
 const KEY: u64 = 0x9e37_79b9_7f4a_7c15;
 
-fn fold(a: u64, b: u64) -> u64 {
+fn folded_multiply(a: u64, b: u64) -> u64 {
     let product = u128::from(a) * u128::from(b);
     (product as u64) ^ ((product >> 64) as u64)
 }
@@ -53,7 +53,7 @@ impl Hasher for FastHasher {
     }
     fn write_u64(&mut self, n: u64) {
         // The sum is changed before the word meets it, or a zero product would forget everything so far.
-        self.0 = fold(
+        self.0 = folded_multiply(
             self.0.wrapping_add(KEY) ^ n,
             KEY ^ self.0.rotate_left(32) | 1,
         );
@@ -66,7 +66,7 @@ impl Hasher for FastHasher {
         self.write_u64(n as u64);
     }
     fn finish(&self) -> u64 {
-        fold(self.0 ^ KEY, 0xbf58_476d_1ce4_e5b9)
+        folded_multiply(self.0 ^ KEY, 0xbf58_476d_1ce4_e5b9)
     }
 }
 
@@ -110,8 +110,8 @@ mod tests {
             }
         }
         // The sets and maps look at the highest and at the lowest bits: both must spread.
-        let low: HashSet<u64> = seen.iter().map(|h| h & 0xffff).collect();
-        let high: HashSet<u64> = seen.iter().map(|h| h >> 48).collect();
+        let low: HashSet<u64> = seen.iter().map(|hash| hash & 0xffff).collect();
+        let high: HashSet<u64> = seen.iter().map(|hash| hash >> 48).collect();
         assert!(
             low.len() > 45_000 && high.len() > 45_000,
             "{} {}",

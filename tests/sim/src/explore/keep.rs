@@ -4,34 +4,34 @@ use crate::disk::{Disk, Kept};
 use node::driver::{DiskOp, FileName};
 
 /// Each way in which a crash can leave a disk.
-pub(super) fn ways_to_keep(disk: &Disk, torn: bool) -> Vec<Vec<(FileName, Kept)>> {
-    let mut ways = vec![Vec::new()];
+pub(super) fn crash_outcomes(disk: &Disk, allows_torn: bool) -> Vec<Vec<(FileName, Kept)>> {
+    let mut outcomes = vec![Vec::new()];
     for (file, pending) in disk.pending() {
-        let mut more = Vec::new();
-        for kept in ways_of_file(pending, torn) {
-            for way in &ways {
-                let mut way: Vec<_> = way.clone();
+        let mut extended = Vec::new();
+        for kept in file_outcomes(pending, allows_torn) {
+            for outcome in &outcomes {
+                let mut outcome: Vec<_> = outcome.clone();
                 if kept != Kept::SYNCED {
-                    way.push((file.clone(), kept));
+                    outcome.push((file.clone(), kept));
                 }
-                more.push(way);
+                extended.push(outcome);
             }
         }
-        ways = more;
+        outcomes = extended;
     }
-    ways
+    outcomes
 }
 
-fn ways_of_file(pending: &[DiskOp], torn: bool) -> Vec<Kept> {
-    let mut ways = Vec::new();
+fn file_outcomes(pending: &[DiskOp], allows_torn: bool) -> Vec<Kept> {
+    let mut outcomes = Vec::new();
     for whole in 0..=pending.len() {
-        ways.push(Kept { whole, torn: 0 });
-        if let (true, Some(DiskOp::Append(bytes))) = (torn, pending.get(whole)) {
-            let mut pieces = vec![1, bytes.len() / 2, bytes.len().saturating_sub(1)];
-            pieces.retain(|torn| (1..bytes.len()).contains(torn));
-            pieces.dedup();
-            ways.extend(pieces.into_iter().map(|torn| Kept { whole, torn }));
+        outcomes.push(Kept { whole, torn: 0 });
+        if let (true, Some(DiskOp::Append(bytes))) = (allows_torn, pending.get(whole)) {
+            let mut torn_lens = vec![1, bytes.len() / 2, bytes.len().saturating_sub(1)];
+            torn_lens.retain(|torn| (1..bytes.len()).contains(torn));
+            torn_lens.dedup();
+            outcomes.extend(torn_lens.into_iter().map(|torn| Kept { whole, torn }));
         }
     }
-    ways
+    outcomes
 }

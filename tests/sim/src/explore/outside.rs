@@ -38,21 +38,21 @@ impl fmt::Display for Outside {
 
 impl Outside {
     /// Parses a step's first word and its argument.
-    pub(super) fn parse(word: &str, about: &str) -> Option<Self> {
+    pub(super) fn parse(keyword: &str, argument: &str) -> Option<Self> {
         let addr = |text: &str| text.parse().ok().map(Addr);
         let link = || {
-            let (from, to) = about.split_once('>')?;
+            let (from, to) = argument.split_once('>')?;
             Some((addr(from)?, addr(to)?))
         };
-        Some(match word {
-            "wait" => Outside::Wait(match about.strip_suffix("ms") {
+        Some(match keyword {
+            "wait" => Outside::Wait(match argument.strip_suffix("ms") {
                 Some(ms) => Duration::from_millis(ms.parse().ok()?),
-                None => Duration::from_micros(about.strip_suffix("us")?.parse().ok()?),
+                None => Duration::from_micros(argument.strip_suffix("us")?.parse().ok()?),
             }),
             "part" => link().map(|(from, to)| Outside::Part(from, to))?,
             "heal" => link().map(|(from, to)| Outside::Heal(from, to))?,
-            "isolate" => Outside::Isolate(addr(about)?),
-            "rejoin" => Outside::Rejoin(addr(about)?),
+            "isolate" => Outside::Isolate(addr(argument)?),
+            "rejoin" => Outside::Rejoin(addr(argument)?),
             _ => return None,
         })
     }
@@ -70,8 +70,8 @@ impl Outside {
 impl<N: Node> Script<N> {
     /// Applies the event. For a wait, the caller advances the time.
     #[track_caller]
-    pub(super) fn outside(&mut self, what: Outside) {
-        match what {
+    pub(super) fn outside(&mut self, event: Outside) {
+        match event {
             Outside::Wait(_) => {}
             Outside::Part(from, to) => self.cut_link(from, to),
             Outside::Heal(from, to) => self.heal_link(from, to),

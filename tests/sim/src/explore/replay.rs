@@ -26,13 +26,18 @@ pub fn replay<N: Node, C: Checker<N>>(
     scope: &Scope<N>,
     schedule: &[Choice],
 ) -> Played<()> {
-    Script::play(scenario, checker, "the schedule can be followed", |w| {
-        w.follow(scope, schedule, |_| ());
-    })
+    Script::play(
+        scenario,
+        checker,
+        "the schedule can be followed",
+        |script| {
+            script.follow(scope, schedule, |_| ());
+        },
+    )
 }
 
 /// The time that passes in a step; `None` if it is a step of another kind.
-fn passes<N: Node>(scope: &Scope<N>, act: &Act) -> Option<u64> {
+fn duration_micros<N: Node>(scope: &Scope<N>, act: &Act) -> Option<u64> {
     match act {
         Act::Tick => Some(scope.tick.map_or(0, |tick| micros(tick.len))),
         Act::Outside(Outside::Wait(time)) => Some(micros(*time)),
@@ -42,13 +47,15 @@ fn passes<N: Node>(scope: &Scope<N>, act: &Act) -> Option<u64> {
 
 /// The offset, in microseconds, at which a trace shows the `nth` step of one moment. The steps of a moment are spread out,
 /// and all come before the next moment.
-fn shift<N: Node>(scope: &Scope<N>, left: &[Choice], nth: u64) -> u64 {
-    let now = left.iter().position(|c| passes(scope, &c.act).is_some());
-    let until = now.and_then(|i| passes(scope, &left[i].act));
-    let share = |len: u64| len / (now.unwrap_or(left.len()) as u64 + nth + 1);
-    match (scope.tick, until) {
-        (Some(tick), until) => share(until.unwrap_or(micros(tick.len))) * nth,
-        (None, Some(until)) => share(until).min(STEP_MICROS) * nth,
+fn trace_offset<N: Node>(scope: &Scope<N>, remaining: &[Choice], nth: u64) -> u64 {
+    let steps_left = remaining
+        .iter()
+        .position(|choice| duration_micros(scope, &choice.act).is_some());
+    let next_wait = steps_left.and_then(|i| duration_micros(scope, &remaining[i].act));
+    let spacing = |len: u64| len / (steps_left.unwrap_or(remaining.len()) as u64 + nth + 1);
+    match (scope.tick, next_wait) {
+        (Some(tick), next_wait) => spacing(next_wait.unwrap_or(micros(tick.len))) * nth,
+        (None, Some(next_wait)) => spacing(next_wait).min(STEP_MICROS) * nth,
         (None, None) => STEP_MICROS * nth,
     }
 }
@@ -58,7 +65,7 @@ impl<N: Node> Script<N> {
     /// ends the script as a failure; so does a search that gave up, which does not count as passed.
     #[track_caller]
     pub fn explore(&mut self, scope: &Scope<N>) -> Explored {
-        self.explore_whole(self.snapshot(), scope)
+        self.explore_exhaustively(self.snapshot(), scope)
     }
 
     /// The state after the first boot, with nodes of its own. So whatever their clones share, this script's nodes stay as they
@@ -76,17 +83,17 @@ impl<N: Node> Script<N> {
 
     /// `start` equals the script's present state.
     #[track_caller]
-    pub(crate) fn explore_whole(
+    pub(crate) fn explore_exhaustively(
         &mut self,
         start: Snapshot<N, Erased<N>>,
         scope: &Scope<N>,
     ) -> Explored {
-        let seen = self.explore_up_to_the_limit(start, scope);
-        self.explored.add(seen.tally);
-        if !seen.passed() {
-            self.give_up(seen.to_string());
+        let explored = self.explore_up_to_the_limit(start, scope);
+        self.explored.add(explored.tally);
+        if !explored.passed() {
+            self.give_up(explored.to_string());
         }
-        seen
+        explored
     }
 
     /// Only a counterexample ends the script.
@@ -96,34 +103,34 @@ impl<N: Node> Script<N> {
         start: Snapshot<N, Erased<N>>,
         scope: &Scope<N>,
     ) -> Explored {
-        scope.budget.refuse_limits(self.world.scenario());
-        if let Some(schedule) = self.told_schedule() {
+        scope.budget.assert_within_limits(self.world.scenario());
+        if let Some(schedule) = self.schedule_from_env() {
             self.follow(scope, &schedule, |_| ());
             self.fail("the schedule of LAB_SCHEDULE breaks no invariant".to_owned());
         }
-        let calls_of_script = start.calls.len();
-        let seen = match explore_from(start, scope) {
-            Ok(seen) => seen,
-            Err(why) => self.fail(why.to_string()),
+        let script_calls = start.calls.len();
+        let explored = match explore_from(start, scope) {
+            Ok(explored) => explored,
+            Err(err) => self.fail(err.to_string()),
         };
-        match &seen.verdict {
-            Verdict::Exhausted | Verdict::Unknown(_) => seen,
+        match &explored.verdict {
+            Verdict::Exhausted | Verdict::Unknown(_) => explored,
             Verdict::Violated(found) => {
                 if found.violation.invariant == INDEPENDENT_CLONES {
                     self.world.fail(found.node, found.violation.clone());
-                    self.go_on();
+                    self.unwind_if_failed();
                 }
                 let places = self.world.scenario().places.iter();
                 let nodes: Vec<_> = places
-                    .map(|p| format!("{} is {}", p.addr.0, p.name))
+                    .map(|place| format!("{} is {}", place.addr.0, place.name))
                     .collect();
                 crate::printed::remark(&format!("{found}\nwhere {}", nodes.join(", ")));
                 self.follow(scope, &found.schedule, |_| ());
                 if found.violation.invariant == EVERY_OPERATION_ANSWERED {
-                    self.world.check_answers(calls_of_script);
+                    self.world.check_answers(script_calls);
                 }
                 self.world.end();
-                self.go_on();
+                self.unwind_if_failed();
                 let text = format!(
                     "the explorer found a failure but can't reproduce it, so either your code is not deterministic or a clone shares state. {}. {CLONE_ADVICE}",
                     self.world.scenario().replay_advice
@@ -133,16 +140,16 @@ impl<N: Node> Script<N> {
         }
     }
 
-    fn told_schedule(&mut self) -> Option<Vec<Choice>> {
+    fn schedule_from_env(&mut self) -> Option<Vec<Choice>> {
         let path = std::env::var_os("LAB_SCHEDULE")?;
         let text = match std::fs::read_to_string(&path) {
             Ok(text) => text,
-            Err(why) => self.fail(format!("cannot read the schedule {path:?}: {why}")),
+            Err(err) => self.fail(format!("cannot read the schedule {path:?}: {err}")),
         };
-        let lines = text.lines().map(str::trim).filter(|l| !l.is_empty());
+        let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         match lines.map(str::parse).collect() {
             Ok(schedule) => Some(schedule),
-            Err(why) => self.fail(format!("{path:?}: {why}")),
+            Err(err) => self.fail(format!("{path:?}: {err}")),
         }
     }
 
@@ -152,12 +159,12 @@ impl<N: Node> Script<N> {
     pub fn follow(&mut self, scope: &Scope<N>, schedule: &[Choice], mut after: impl FnMut(&Self)) {
         self.world.hold_all();
         let mut clients = vec![(0, None); scope.clients.len()];
-        let mut left = schedule;
+        let mut remaining = schedule;
         let mut nth = 0;
-        while let [choice, rest @ ..] = left {
+        while let [choice, rest @ ..] = remaining {
             nth += 1;
-            self.world.shift_trace(shift(scope, left, nth));
-            match passes(scope, &choice.act) {
+            self.world.shift_trace(trace_offset(scope, remaining, nth));
+            match duration_micros(scope, &choice.act) {
                 // No event happens in this time: timers that are due fire in steps of their own.
                 Some(len) => {
                     self.world.note_lasting_faults();
@@ -166,9 +173,9 @@ impl<N: Node> Script<N> {
                 }
                 None => self.step(scope, choice, &mut clients),
             }
-            self.go_on();
+            self.unwind_if_failed();
             after(self);
-            left = rest;
+            remaining = rest;
         }
     }
 
@@ -179,8 +186,8 @@ impl<N: Node> Script<N> {
         choice: &Choice,
         clients: &mut [(usize, Option<node::OpId>)],
     ) {
-        if let Some(node) = self.steps_at(choice, scope, clients) {
-            self.prepare(node, choice);
+        if let Some(node) = self.acting_node(choice, scope, clients) {
+            self.script_next_handler(node, choice);
         }
         match &choice.act {
             Act::Deliver {
@@ -190,21 +197,25 @@ impl<N: Node> Script<N> {
                 stays,
             } => {
                 if *stays {
-                    self.double(*from, *to, msg);
+                    self.duplicate_held(*from, *to, msg);
                 }
-                self.deliver(*from, *to, |m| format!("{m:?}") == *msg);
+                self.deliver(*from, *to, |held| format!("{held:?}") == *msg);
             }
-            Act::Lose { from, to, msg } => self.lose(*from, *to, |m| format!("{m:?}") == *msg),
+            Act::Lose { from, to, msg } => {
+                self.lose(*from, *to, |held| format!("{held:?}") == *msg)
+            }
             Act::Fire { node, timer } => {
                 let pending = self.timers(*node).into_iter();
-                let timer = pending.into_iter().find(|t| format!("{t:?}") == *timer);
+                let timer = pending
+                    .into_iter()
+                    .find(|pending| format!("{pending:?}") == *timer);
                 match timer.cloned() {
                     Some(timer) => self.fire(*node, &timer),
                     None => self.fail(format!("`{choice}`: no such timer is pending")),
                 }
             }
             Act::Tick => {}
-            Act::Outside(what) => self.outside(*what),
+            Act::Outside(event) => self.outside(*event),
             Act::Ask { client, .. } => {
                 let asks = scope.clients.get(*client).zip(clients.get_mut(*client));
                 match asks.and_then(|(asks, (asked, open))| Some((asks.get(*asked)?, asked, open)))
@@ -216,7 +227,7 @@ impl<N: Node> Script<N> {
                     None => self.fail(format!("`{choice}`: the scope has no such operation")),
                 }
             }
-            Act::Cancel { client } => match clients.get(*client).and_then(|c| c.1) {
+            Act::Cancel { client } => match clients.get(*client).and_then(|state| state.1) {
                 Some(id) => self.cancel(id),
                 None => self.fail(format!("`{choice}`: that client hasn't sent a request")),
             },
@@ -236,7 +247,7 @@ impl<N: Node> Script<N> {
     }
 
     /// The node whose handler runs in this step, or whose held effects leave.
-    fn steps_at(
+    fn acting_node(
         &self,
         choice: &Choice,
         scope: &Scope<N>,
@@ -257,7 +268,7 @@ impl<N: Node> Script<N> {
     }
 
     /// Sets up how the next handler of `node` goes.
-    fn prepare(&mut self, node: Addr, choice: &Choice) {
+    fn script_next_handler(&mut self, node: Addr, choice: &Choice) {
         let execution = &choice.execution;
         let mut script = HandlerScript {
             interruption: execution.interruption,
@@ -282,9 +293,9 @@ impl<N: Node> Script<N> {
     }
 
     /// The network makes a copy of a message that waits.
-    fn double(&mut self, from: Addr, to: Addr, msg: &str) {
+    fn duplicate_held(&mut self, from: Addr, to: Addr, msg: &str) {
         let (a, b) = (self.place(from) as u16, self.place(to) as u16);
         let net = self.world.net_mut();
-        net.copy_held(a, b, &|m| format!("{m:?}") == msg);
+        net.copy_held(a, b, &|held| format!("{held:?}") == msg);
     }
 }

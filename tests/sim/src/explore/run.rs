@@ -4,8 +4,8 @@ use super::draft::Draft;
 use super::draws::Branches;
 use super::execution::{BadSync, Execution};
 use super::expand::{Broken, Explorer, Next, Pick, Visit};
-use super::keep::ways_to_keep;
-use super::state::{Rest, State};
+use super::keep::crash_outcomes;
+use super::state::{Counters, State};
 use crate::assumption::too_many_effects;
 use crate::check::{Checker, Violation};
 use crate::clock::Clock;
@@ -31,15 +31,15 @@ pub(super) enum Job<N: Node> {
 #[derive(Clone, Copy)]
 pub(super) struct Base {
     /// The index of the message that is no longer in flight.
-    pub(super) gone: Option<usize>,
-    pub(super) rest: Rest,
+    pub(super) consumed: Option<usize>,
+    pub(super) counters: Counters,
 }
 
 impl Base {
     pub(super) fn of<N: Node, C>(state: &State<N, C>) -> Self {
         Base {
-            gone: None,
-            rest: state.rest,
+            consumed: None,
+            counters: state.counters,
         }
     }
 }
@@ -56,7 +56,7 @@ pub(super) struct Move<'a, N: Node, C> {
 }
 
 /// A machine after its handler, and how its effects are to go.
-struct Ran<'a, N: Node> {
+struct Handled<'a, N: Node> {
     machine: Machine<N>,
     effects: Vec<Effect<N::Msg, N::Ret>>,
     timers: &'a [TimerChange<N::Timer>],
@@ -66,14 +66,14 @@ struct Sink<'a, N: Node> {
     sends: &'a mut Vec<(Addr, N::Msg)>,
     rets: &'a mut Vec<(OpId, N::Ret, bool)>,
     syncs: usize,
-    bad: Option<(usize, BadSync)>,
+    bad_sync: Option<(usize, BadSync)>,
 }
 
 impl<N: Node> EffectSink<N> for Sink<'_, N> {
     fn sync_outcome(&mut self, _file: &FileName) -> SyncOutcome {
         let nth = self.syncs;
         self.syncs += 1;
-        match self.bad {
+        match self.bad_sync {
             Some((i, BadSync::Slow)) if i == nth => SyncOutcome::Slow,
             Some((i, BadSync::Failed)) if i == nth => SyncOutcome::Failed,
             _ => SyncOutcome::Durable,
@@ -97,7 +97,7 @@ impl<N: Node> Explorer<N> {
         base: Base,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        let now = self.ground.now(&state.rest);
+        let now = self.setup.now(&state.counters);
         let mut clock = state.hosts[host].clock;
         if let Job::Boot { .. } = job {
             clock.reset(now);
@@ -111,12 +111,12 @@ impl<N: Node> Explorer<N> {
             now,
             clock,
         };
-        let scope = &self.ground.scope;
-        let seed = scope.one_draw.then_some(state.hosts[host].core);
+        let scope = &self.setup.scope;
+        let seed = scope.one_draw.then_some(state.hosts[host].core_hash);
         let mut random = Branches::new(scope.tick.map(|tick| tick.len), seed);
         loop {
             random.rewind();
-            self.once(&step, &mut random, visit)?;
+            self.run_handler(&step, &mut random, visit)?;
             if !random.advance() {
                 return ControlFlow::Continue(());
             }
@@ -124,7 +124,7 @@ impl<N: Node> Explorer<N> {
     }
 
     /// One way of drawing, and all ways of carrying out what the handler asks for.
-    fn once<C: Checker<N>>(
+    fn run_handler<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
         random: &mut Branches,
@@ -152,7 +152,7 @@ impl<N: Node> Explorer<N> {
             ..Execution::default()
         };
         let flow = match result {
-            Err(panic) if stops(&self.ground.stops, &panic) => {
+            Err(panic) if stops(&self.setup.stops, &panic) => {
                 panics::forgive(&panic);
                 out.effects.clear();
                 // These still hold the messages and answers of the previous step.
@@ -165,17 +165,17 @@ impl<N: Node> Explorer<N> {
                 let violation = panic.violation(at.me, "");
                 self.fail(step, &execution, violation, Some(panic), visit)
             }
-            Ok(()) if out.effects.len() > self.ground.max_effects => {
+            Ok(()) if out.effects.len() > self.setup.max_effects => {
                 let violation = too_many_effects(at.me, out.effects.len());
                 self.fail(step, &execution, violation, None, visit)
             }
             Ok(()) => {
-                let ran = Ran {
+                let handled = Handled {
                     machine,
                     effects: std::mem::take(&mut out.effects),
                     timers: &out.timers,
                 };
-                self.ways(step, ran, &mut execution, visit)
+                self.execute_with_each_fault(step, handled, &mut execution, visit)
             }
         };
         self.out = out;
@@ -190,18 +190,18 @@ impl<N: Node> Explorer<N> {
         panic: Option<Panic>,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        let node = self.ground.addrs[step.host];
+        let node = self.setup.addrs[step.host];
         let draft = Draft::new(step.state, step.base);
         let broken = Broken {
             violation,
             node,
             panic,
         };
-        self.offer(step, execution, draft, Some(broken), false, visit)
+        self.visit_successor(step, execution, draft, Some(broken), false, visit)
     }
 
     /// One successor of the state goes to the search.
-    pub(super) fn offer<C: Checker<N>>(
+    pub(super) fn visit_successor<C: Checker<N>>(
         &self,
         step: &Move<'_, N, C>,
         execution: &Execution,
@@ -217,19 +217,19 @@ impl<N: Node> Explorer<N> {
             broken: broken.map(Box::new),
             idle,
         };
-        visit(&self.ground, next)
+        visit(&self.setup, next)
     }
 
     /// Executes the effects in each way that the budget allows: completely, with a crash, with a pause, or with a slow or
     /// failed sync.
-    fn ways<C: Checker<N>>(
+    fn execute_with_each_fault<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
-        ran: Ran<'_, N>,
+        handled: Handled<'_, N>,
         execution: &mut Execution,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        let left = step.base.rest.left;
+        let left = step.base.counters.left;
         if [
             left.crashes_in_handler,
             left.pauses,
@@ -237,45 +237,45 @@ impl<N: Node> Explorer<N> {
             left.failed_syncs,
         ] == [0; 4]
         {
-            return self.execute(step, ran, execution, visit);
+            return self.execute(step, handled, execution, visit);
         }
         // While a sync is running, effects wait behind it, so all crash points of the list have the same result.
-        let waits = ran.machine.is_syncing();
-        let held = ran.machine.held().filter(is_sync).count();
-        let own = ran.effects.iter().filter(is_sync).count();
+        let is_syncing = handled.machine.is_syncing();
+        let held_syncs = handled.machine.held().filter(is_sync).count();
+        let new_syncs = handled.effects.iter().filter(is_sync).count();
         let syncs = match step.job {
-            Job::FinishSync => held.saturating_sub(1),
-            Job::Resume if !waits => held,
-            Job::Boot { .. } | Job::Input(_) if !waits => own,
+            Job::FinishSync => held_syncs.saturating_sub(1),
+            Job::Resume if !is_syncing => held_syncs,
+            Job::Boot { .. } | Job::Input(_) if !is_syncing => new_syncs,
             _ => 0,
         };
-        let effects = match waits {
-            true => count_effects(&ran.effects).min(1),
-            false => count_effects(&ran.effects),
+        let effects = match is_syncing {
+            true => count_effects(&handled.effects).min(1),
+            false => count_effects(&handled.effects),
         };
-        let trouble = |on: u8, n: usize| if on > 0 { n } else { 0 };
-        let again = Ran {
-            machine: ran.machine.clone(),
-            effects: ran.effects.clone(),
-            timers: ran.timers,
+        let if_budgeted = |budget: u8, count: usize| if budget > 0 { count } else { 0 };
+        let template = Handled {
+            machine: handled.machine.clone(),
+            effects: handled.effects.clone(),
+            timers: handled.timers,
         };
-        self.execute(step, ran, execution, visit)?;
-        for k in 0..trouble(left.crashes_in_handler, effects) {
+        self.execute(step, handled, execution, visit)?;
+        for k in 0..if_budgeted(left.crashes_in_handler, effects) {
             execution.interruption = Interruption::CrashAfter(k);
-            self.execute(step, again.copy(), execution, visit)?;
+            self.execute(step, template.copy(), execution, visit)?;
         }
-        for k in 0..trouble(left.pauses, effects) {
+        for k in 0..if_budgeted(left.pauses, effects) {
             execution.interruption = Interruption::PauseAfter(k);
-            self.execute(step, again.copy(), execution, visit)?;
+            self.execute(step, template.copy(), execution, visit)?;
         }
         execution.interruption = Interruption::Never;
-        for i in 0..trouble(left.slow_syncs, syncs) {
+        for i in 0..if_budgeted(left.slow_syncs, syncs) {
             execution.sync = Some((i, BadSync::Slow));
-            self.execute(step, again.copy(), execution, visit)?;
+            self.execute(step, template.copy(), execution, visit)?;
         }
-        for i in 0..trouble(left.failed_syncs, syncs) {
+        for i in 0..if_budgeted(left.failed_syncs, syncs) {
             execution.sync = Some((i, BadSync::Failed));
-            self.execute(step, again.copy(), execution, visit)?;
+            self.execute(step, template.copy(), execution, visit)?;
         }
         execution.sync = None;
         ControlFlow::Continue(())
@@ -285,18 +285,18 @@ impl<N: Node> Explorer<N> {
     fn execute<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
-        ran: Ran<'_, N>,
+        handled: Handled<'_, N>,
         execution: &mut Execution,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         self.sends.clear();
         self.rets.clear();
-        let (mut machine, mut effects) = (ran.machine, ran.effects);
+        let (mut machine, mut effects) = (handled.machine, handled.effects);
         let mut sink = Sink {
             sends: &mut self.sends,
             rets: &mut self.rets,
             syncs: 0,
-            bad: execution.sync,
+            bad_sync: execution.sync,
         };
         let progress = match step.job {
             Job::Boot { .. } | Job::Input(_) => {
@@ -313,9 +313,9 @@ impl<N: Node> Explorer<N> {
         effects.clear();
         self.spare = effects;
         if let Progress::Done | Progress::Held = progress {
-            return self.settle(step, machine, ran.timers, execution, visit);
+            return self.settle(step, machine, handled.timers, execution, visit);
         }
-        self.crash(step, &machine, ran.timers, execution, visit)
+        self.crash(step, &machine, handled.timers, execution, visit)
     }
 
     /// Crashes the machine, in each way in which its disk can keep what is not durable.
@@ -329,7 +329,7 @@ impl<N: Node> Explorer<N> {
     ) -> ControlFlow<()> {
         // Messages that have left are under way whatever the disk keeps.
         let sends = std::mem::take(&mut self.sends);
-        for kept in ways_to_keep(&machine.disk, self.ground.scope.torn) {
+        for kept in crash_outcomes(&machine.disk, self.setup.scope.torn) {
             self.sends.clone_from(&sends);
             let mut machine = machine.clone();
             machine.crash(|file, _| {
@@ -344,9 +344,9 @@ impl<N: Node> Explorer<N> {
     }
 }
 
-impl<N: Node> Ran<'_, N> {
+impl<N: Node> Handled<'_, N> {
     fn copy(&self) -> Self {
-        Ran {
+        Handled {
             machine: self.machine.clone(),
             effects: self.effects.clone(),
             timers: self.timers,

@@ -212,29 +212,32 @@ impl Budget {
     ///
     /// # Panics
     /// If it could then break a limit that the scenario has set for its faults.
-    pub(crate) fn refuse_limits<N: Node>(&self, scenario: &Scenario<N>) {
+    pub(crate) fn assert_within_limits<N: Node>(&self, scenario: &Scenario<N>) {
         let faults = &scenario.faults;
-        let refuse = |setting: String| {
+        let reject = |setting: String| {
             panic!(
                 "the explorer can't honor `{setting}`: lower the scope's budget, or explore the scenario with `Faults::none()`"
             )
         };
         let stops = [self.crashes, self.crashes_in_handler, self.pauses].map(usize::from);
         if scenario.places.len().min(stops.iter().sum()) > faults.max_down {
-            refuse(format!("max_down: {}", faults.max_down));
+            reject(format!("max_down: {}", faults.max_down));
         }
         if usize::from(self.amnesias) > faults.max_amnesia {
-            refuse(format!("max_amnesia: {}", faults.max_amnesia));
+            reject(format!("max_amnesia: {}", faults.max_amnesia));
         }
         for (kind, nodes) in &faults.only {
-            let spares_a_node = scenario.places.iter().any(|it| !nodes.contains(&it.addr));
-            if spares_a_node && self.of(*kind) > 0 {
-                refuse(format!("only({kind:?}, ..)"));
+            let spares_a_node = scenario
+                .places
+                .iter()
+                .any(|place| !nodes.contains(&place.addr));
+            if spares_a_node && self.for_kind(*kind) > 0 {
+                reject(format!("only({kind:?}, ..)"));
             }
         }
     }
 
-    fn of(&self, kind: FaultKind) -> u8 {
+    fn for_kind(&self, kind: FaultKind) -> u8 {
         match kind {
             FaultKind::Drop => self.drops,
             FaultKind::Duplicate => self.duplicates,

@@ -1,12 +1,12 @@
 //! Breadth-first search, and the way back from a violation to its schedule.
 
-use super::audit::{PassedOver, Sample};
+use super::audit::{Sample, Skipped};
 use super::choice::Choice;
 use super::draft::Draft;
 use super::expand::{Broken, Explorer, Next, Pick};
 use super::fasthash::Already;
 use super::run::{Base, Job};
-use super::state::{Ground, HostState, Pending, Rest, State};
+use super::state::{Counters, HostState, PendingTimer, Setup, State};
 use super::{BadPrefix, Budget, Counterexample, Explored, Scope, Verdict};
 use crate::check::{Checker, Event, Step};
 use crate::clock::Clock;
@@ -33,19 +33,19 @@ pub(super) struct Search<N: Node, C> {
     pub(super) seen: HashSet<u64, BuildHasherDefault<Already>>,
     pub(super) clients: usize,
     /// A sample of the states that were skipped as already seen.
-    pub(super) passed_over: Sample<PassedOver<N, C>>,
+    pub(super) skipped: Sample<Skipped<N, C>>,
 }
 
 /// Where the search found a broken invariant.
 struct Found {
-    before: u32,
+    state_id: u32,
     /// `None` if [`Checker::at_end`] found the violation.
     nth: Option<u32>,
     broken: Box<Broken>,
 }
 
 /// A step of a prefix, what comes of it, and what it breaks.
-type Meant<N, C> = (Choice, State<N, C>, Option<Box<Broken>>);
+type PrefixStep<N, C> = (Choice, State<N, C>, Option<Box<Broken>>);
 
 const ROOT: u32 = 0;
 
@@ -55,7 +55,7 @@ const STATES_PER_DISCARD: u32 = 32;
 impl<N: Node, C: Checker<N>> Search<N, C> {
     /// Begins at a script's current state.
     pub(super) fn from_snapshot(scope: &Scope<N>, snapshot: Snapshot<N, C>) -> Self {
-        let mut ground = Ground {
+        let mut setup = Setup {
             scope: scope.clone(),
             addrs: snapshot.machines.iter().map(Machine::addr).collect(),
             start: snapshot.now.as_micros(),
@@ -70,36 +70,36 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             must_answer: snapshot.must_answer && scope.at_end,
             success: snapshot.success,
         };
-        let now = ground.start;
+        let now = setup.start;
         let mut hosts = Vec::new();
         for (machine, clock) in snapshot.machines.into_iter().zip(snapshot.clocks) {
             let mut timers: Vec<_> = snapshot
                 .timers
                 .iter()
                 .filter(|(addr, ..)| *addr == machine.addr())
-                .map(|(_, timer, due)| Pending {
+                .map(|(_, timer, due)| PendingTimer {
                     timer: timer.clone(),
                     due: scope.tick.map_or(LocalTime::default(), |_| *due),
                 })
                 .collect();
-            crate::sort::few(&mut timers, Pending::lt);
+            crate::sort::few(&mut timers, PendingTimer::lt);
             hosts.push(Rc::new(HostState::new(machine, clock, timers, now, None)));
         }
-        let rest = Rest::new(scope.budget);
+        let counters = Counters::new(scope.budget);
         // The search would restart a node that the script has retired.
-        for call in &ground.calls {
+        for call in &setup.calls {
             if let Some(answer) = call.answer() {
-                ground.refuse_retirement(&rest, call.id, answer);
+                setup.assert_no_retirement(&counters, call.id, answer);
             }
         }
-        let mut root = State::new(hosts, Vec::new(), snapshot.checker, rest);
+        let mut root = State::new(hosts, Vec::new(), snapshot.checker, counters);
         for (from, to, msg) in snapshot.messages {
             let mut draft = Draft::new(&root, Base::of(&root));
-            draft.send(&ground, from, &mut vec![(to, msg)]);
+            draft.send(&setup, from, &mut vec![(to, msg)]);
             root = draft.state();
         }
-        ground.cut = snapshot.cut;
-        Search::new(ground, root)
+        setup.cut = snapshot.cut;
+        Search::new(setup, root)
     }
 
     /// Begins where all nodes of `scenario` have just booted, in order, with least draws.
@@ -108,9 +108,9 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         scenario: &Scenario<N>,
         checker: C,
     ) -> Result<Self, Box<Broken>> {
-        let ground = Ground {
+        let setup = Setup {
             scope: scope.clone(),
-            addrs: scenario.places.iter().map(|p| p.addr).collect(),
+            addrs: scenario.places.iter().map(|place| place.addr).collect(),
             start: 0,
             cut: Vec::new(),
             calls: Vec::new(),
@@ -128,25 +128,25 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             let clock = Clock::default();
             Rc::new(HostState::new(machine, clock, Vec::new(), 0, None))
         });
-        let rest = Rest::new(Budget::NONE);
-        let root = State::new(hosts.collect(), Vec::new(), checker, rest);
-        let mut search = Search::new(ground, root);
+        let counters = Counters::new(Budget::NONE);
+        let root = State::new(hosts.collect(), Vec::new(), checker, counters);
+        let mut search = Search::new(setup, root);
         for host in 0..search.root.hosts.len() {
             search.boot(host)?;
         }
-        search.root.rest = Rest::new(scope.budget);
+        search.root.counters = Counters::new(scope.budget);
         Ok(search)
     }
 
-    fn new(ground: Ground<N>, root: State<N, C>) -> Self {
+    fn new(setup: Setup<N>, root: State<N, C>) -> Self {
         Search {
-            clients: ground.scope.clients.len(),
-            explorer: Explorer::new(ground),
+            clients: setup.scope.clients.len(),
+            explorer: Explorer::new(setup),
             root,
             prefix: Vec::new(),
             from: Vec::new(),
             seen: HashSet::default(),
-            passed_over: Sample::default(),
+            skipped: Sample::default(),
         }
     }
 
@@ -173,10 +173,10 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
 
     /// Follows the scope's prefix; a violation on the way is a counterexample already.
     fn follow_prefix(&mut self) -> Result<Option<Counterexample>, BadPrefix> {
-        for text in self.explorer.ground.scope.prefix.clone() {
-            let wanted: Choice = text.parse().map_err(|e| BadPrefix {
+        for text in self.explorer.setup.scope.prefix.clone() {
+            let wanted: Choice = text.parse().map_err(|err| BadPrefix {
                 step: text.clone(),
-                why: format!("{e}"),
+                why: format!("{err}"),
             })?;
             let (choice, state, broken) = self.find(&wanted).map_err(|why| BadPrefix {
                 step: text.clone(),
@@ -192,19 +192,19 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
     }
 
     /// The one possible next step that matches `wanted`.
-    fn find(&mut self, wanted: &Choice) -> Result<Meant<N, C>, String> {
+    fn find(&mut self, wanted: &Choice) -> Result<PrefixStep<N, C>, String> {
         let mut exact = None;
-        let mut close = Vec::new();
+        let mut partial_matches = Vec::new();
         let mut possible = Vec::new();
         let root = &self.root;
-        let _ = self.explorer.expand(root, &mut |ground, next| {
-            let choice = ground.choice(root, next.pick, next.execution);
+        let _ = self.explorer.expand(root, &mut |setup, next| {
+            let choice = setup.choice(root, next.pick, next.execution);
             if choice == *wanted {
                 exact = Some((choice, next.draft.state(), next.broken));
                 return ControlFlow::Break(());
             }
-            if wanted.may_mean(&choice) {
-                close.push((choice, next.draft.state(), next.broken));
+            if wanted.abbreviates(&choice) {
+                partial_matches.push((choice, next.draft.state(), next.broken));
             } else {
                 possible.push(choice.to_string());
             }
@@ -213,14 +213,14 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         if let Some(found) = exact {
             return Ok(found);
         }
-        match close.len() {
-            1 => Ok(close.remove(0)),
+        match partial_matches.len() {
+            1 => Ok(partial_matches.remove(0)),
             0 => Err(format!(
                 "that can't happen here; possible steps: {}",
                 possible.join(", ")
             )),
             _ => {
-                let all: Vec<_> = close
+                let all: Vec<_> = partial_matches
                     .iter()
                     .map(|(choice, ..)| choice.to_string())
                     .collect();
@@ -234,99 +234,99 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         if let Some(found) = self.follow_prefix()? {
             return Ok(self.explored(0, Verdict::Violated(found)));
         }
-        self.explorer.thrifty = true;
-        let seen = self.search();
-        if seen.passed() && self.is_mistaken() {
-            self.trust_no_hash();
+        self.explorer.skips_idle_steps = true;
+        let explored = self.search();
+        if explored.passed() && self.has_confused_states() {
+            self.switch_to_input_hashes();
             return Ok(self.search());
         }
-        Ok(seen)
+        Ok(explored)
     }
 
     fn search(&mut self) -> Explored {
         let printed = Printed::from_here();
-        let explored = self.levels(printed);
+        let explored = self.breadth_first(printed);
         printed.discard();
         explored
     }
 
-    fn levels(&mut self, printed: Printed) -> Explored {
-        let mut now = vec![(ROOT, self.root.copy())];
+    fn breadth_first(&mut self, printed: Printed) -> Explored {
+        let mut level = vec![(ROOT, self.root.copy())];
         self.from.push((ROOT, 0));
         let first = Draft::new(&self.root, Base::of(&self.root));
         self.seen.insert(first.fingerprint(self.clients));
         let mut depth = 0;
-        while !now.is_empty() {
-            let mut later = Vec::new();
-            for (id, state) in now.drain(..) {
+        while !level.is_empty() {
+            let mut next_level = Vec::new();
+            for (id, state) in level.drain(..) {
                 if id % STATES_PER_DISCARD == 0 {
                     printed.discard();
                 }
-                if let Some(found) = self.level(id, &state, &mut later) {
-                    let counterexample = self.shared_state().unwrap_or_else(|| {
+                if let Some(found) = self.expand_state(id, &state, &mut next_level) {
+                    let counterexample = self.find_shared_state().unwrap_or_else(|| {
                         let path = self.path(&found);
                         self.counterexample(path, *found.broken)
                     });
                     return self.explored(depth + 1, Verdict::Violated(counterexample));
                 }
-                let limit = self.explorer.ground.scope.limit;
+                let limit = self.explorer.setup.scope.limit;
                 if self.seen.len() > limit {
-                    let mut why =
+                    let mut reason =
                         format!("more than {limit} states, seen up to {depth} steps deep");
-                    if self.root.hosts.iter().any(|host| host.past.is_some()) {
-                        why += " (the node's own `Hash` treats different states as equal: derive it instead)";
+                    if self.root.hosts.iter().any(|host| host.input_hash.is_some()) {
+                        reason += " (the node's own `Hash` treats different states as equal: derive it instead)";
                     }
-                    return self.explored(depth, Verdict::Unknown(why));
+                    return self.explored(depth, Verdict::Unknown(reason));
                 }
             }
-            now = later;
-            depth += usize::from(!now.is_empty());
+            level = next_level;
+            depth += usize::from(!level.is_empty());
         }
         self.explored(depth, Verdict::Exhausted)
     }
 
-    /// Visits what follows one state; new states go to `later`.
-    fn level(
+    /// Visits what follows one state; new states go to `next_level`.
+    fn expand_state(
         &mut self,
         id: u32,
         state: &State<N, C>,
-        later: &mut Vec<(u32, State<N, C>)>,
+        next_level: &mut Vec<(u32, State<N, C>)>,
     ) -> Option<Found> {
-        let (seen, from, clients) = (&mut self.seen, &mut self.from, self.clients);
-        let passed_over = &mut self.passed_over;
+        let (seen, parents, clients) = (&mut self.seen, &mut self.from, self.clients);
+        let skipped = &mut self.skipped;
         let mut found = None;
         let mut nth = 0;
-        let mut over = true;
+        let mut is_final = true;
         let _ = self
             .explorer
-            .expand(state, &mut |ground, next: Next<'_, N, C>| {
+            .expand(state, &mut |setup, next: Next<'_, N, C>| {
                 if next.idle {
-                    let now = ground.now(&next.draft.rest);
-                    passed_over.offer(|| PassedOver::idle(next.draft, now));
+                    let now = setup.now(&next.draft.counters);
+                    skipped.offer(|| Skipped::idle(next.draft, now));
                     return ControlFlow::Continue(());
                 }
-                over &= !next.pick.is_benign();
+                is_final &= !next.pick.is_benign();
                 if let Some(broken) = next.broken {
-                    let before = id;
+                    let state_id = id;
                     found = Some(Found {
-                        before,
+                        state_id,
                         nth: Some(nth),
                         broken,
                     });
                     return ControlFlow::Break(());
                 }
                 if seen.insert(next.draft.fingerprint(clients)) {
-                    later.push((from.len() as u32, next.draft.state()));
-                    from.push((id, nth));
+                    next_level.push((parents.len() as u32, next.draft.state()));
+                    parents.push((id, nth));
                 } else {
-                    passed_over.offer(|| PassedOver::seen(next.draft));
+                    skipped.offer(|| Skipped::seen(next.draft));
                 }
                 nth += 1;
                 ControlFlow::Continue(())
             });
-        if over && found.is_none() && self.explorer.ground.scope.at_end {
+        if is_final && found.is_none() && self.explorer.setup.scope.at_end {
             found = self.at_end(state).map(|broken| Found {
-                before: id,
+                state_id: id,
                 nth: None,
                 broken,
             });
@@ -335,18 +335,18 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
     }
 
     fn at_end(&self, state: &State<N, C>) -> Option<Box<Broken>> {
-        let ground = &self.explorer.ground;
-        let now = ground.now(&state.rest);
-        let node = *ground.addrs.first()?;
-        let window = super::state::Window {
-            addrs: &ground.addrs,
+        let setup = &self.explorer.setup;
+        let now = setup.now(&state.counters);
+        let node = *setup.addrs.first()?;
+        let view = super::state::StateView {
+            addrs: &setup.addrs,
             hosts: &state.hosts,
             stepped: None,
             now,
         };
-        let step = Step::new(SimTime(now), node, Event::End, &window);
-        let of_checker = || state.checker.clone().at_end(&step).err();
-        let violation = ground.unanswered(state).or_else(of_checker)?;
+        let step = Step::new(SimTime(now), node, Event::End, &view);
+        let run_checker = || state.checker.clone().at_end(&step).err();
+        let violation = setup.unanswered(state).or_else(run_checker)?;
         let node = violation.nodes.first().copied().unwrap_or(node);
         Some(Box::new(Broken {
             violation,
@@ -358,29 +358,29 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
     /// The choices from the root to what was found.
     fn path(&mut self, found: &Found) -> Vec<Choice> {
         let mut steps: Vec<u32> = found.nth.into_iter().collect();
-        let mut at = found.before;
+        let mut at = found.state_id;
         while at != ROOT {
-            let (before, nth) = self.from[at as usize];
+            let (state_id, nth) = self.from[at as usize];
             steps.push(nth);
-            at = before;
+            at = state_id;
         }
         let mut state = self.root.copy();
         let mut path = Vec::new();
         for nth in steps.into_iter().rev() {
-            let mut left = nth;
+            let mut to_skip = nth;
             let mut taken = None;
-            let _ = self.explorer.expand(&state, &mut |ground, next| {
+            let _ = self.explorer.expand(&state, &mut |setup, next| {
                 if next.idle {
                     return ControlFlow::Continue(());
                 }
-                if left == 0 {
+                if to_skip == 0 {
                     taken = Some((
-                        ground.choice(&state, next.pick, next.execution),
+                        setup.choice(&state, next.pick, next.execution),
                         next.draft.state(),
                     ));
                     return ControlFlow::Break(());
                 }
-                left -= 1;
+                to_skip -= 1;
                 ControlFlow::Continue(())
             });
             let (choice, next) = taken.expect(
@@ -407,7 +407,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             states: self.seen.len(),
             steps: self.explorer.steps,
             tally: Tally {
-                asked: self.explorer.ground.asks(),
+                asked: self.explorer.setup.asks(),
                 succeeded: self.explorer.succeeded,
             },
             depth,

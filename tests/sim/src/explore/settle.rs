@@ -1,11 +1,11 @@
 //! After a node's step: builds the state with the node's new machine, and runs the checkers.
 
-use super::draft::{Draft, is_plain};
+use super::draft::{Draft, is_fault_free};
 use super::execution::{BadSync, Execution};
 use super::expand::{Broken, Explorer, Pick, Visit};
 use super::fasthash::fingerprint;
 use super::run::{Job, Move};
-use super::state::{HostState, Pending, Rest};
+use super::state::{Counters, HostState, PendingTimer};
 use crate::check::{Checker, Event, Step, Violation};
 use crate::machine::{Interruption, Machine};
 use crate::time::SimTime;
@@ -24,10 +24,10 @@ impl<N: Node> Explorer<N> {
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         self.steps += 1;
-        let mut rest = step.base.rest;
-        pay(&mut rest, execution);
-        let up = machine.is_up();
-        let timers = match up {
+        let mut counters = step.base.counters;
+        charge_budget(&mut counters, execution);
+        let is_up = machine.is_up();
+        let timers = match is_up {
             true => {
                 let before = &step.state.hosts[step.host].timers;
                 let mut timers = Vec::with_capacity(before.len() + changes.len());
@@ -35,47 +35,58 @@ impl<N: Node> Explorer<N> {
                 if let Pick::Fire { timer, .. } = step.pick {
                     timers.remove(timer);
                 }
-                let ticks = self.ground.scope.tick.is_some();
+                let ticks = self.setup.scope.tick.is_some();
                 let now = ticks.then(|| step.clock.local(step.now));
                 changed_timers(timers, changes, now)
             }
             false => Vec::new(),
         };
         let mut draft = Draft::new(step.state, step.base);
-        draft.rest = rest;
-        let past = step.state.hosts[step.host].past;
-        let past = past.map(|past| if up { step.lived(past, execution) } else { 0 });
-        let host = HostState::new(machine, step.clock, timers, step.now, past);
+        draft.counters = counters;
+        let input_hash = step.state.hosts[step.host].input_hash;
+        let input_hash = input_hash.map(|input_hash| {
+            if is_up {
+                step.next_input_hash(input_hash, execution)
+            } else {
+                0
+            }
+        });
+        let host = HostState::new(machine, step.clock, timers, step.now, input_hash);
         draft.step(step.host, host);
-        let node = self.ground.addrs[step.host];
+        let node = self.setup.addrs[step.host];
         let result = self
-            .ground
+            .setup
             .known(node, &self.sends)
             .and_then(|()| self.encode_sends(node))
-            .and_then(|()| self.tell(step, &mut draft, execution));
+            .and_then(|()| self.run_checkers(step, &mut draft, execution));
         let broken = result.err().map(|violation| Broken {
             violation,
             node,
             panic: None,
         });
-        if let Some(good) = self.ground.success {
-            self.succeeded += self.rets.iter().filter(|(_, ret, _)| good(ret)).count() as u64;
+        if let Some(is_success) = self.setup.success {
+            self.succeeded += self
+                .rets
+                .iter()
+                .filter(|(_, ret, _)| is_success(ret))
+                .count() as u64;
         }
-        let idle = self.thrifty && broken.is_none() && self.is_idle(step, &draft, execution);
-        draft.send(&self.ground, node, &mut self.sends);
-        self.offer(step, execution, draft, broken, idle, visit)
+        let idle =
+            self.skips_idle_steps && broken.is_none() && self.is_idle(step, &draft, execution);
+        draft.send(&self.setup, node, &mut self.sends);
+        self.visit_successor(step, execution, draft, broken, idle, visit)
     }
 
     /// Checks each different message once, if the scenario runs over the wire.
     fn encode_sends(&mut self, sender: Addr) -> Result<(), Violation> {
-        if !self.ground.wire {
+        if !self.setup.wire {
             return Ok(());
         }
         for (_, msg) in &self.sends {
-            let print = fingerprint(msg);
-            if !self.encoded.contains(&print) {
-                crate::wire::cross(sender, msg, &mut Vec::new())?;
-                self.encoded.insert(print);
+            let hash = fingerprint(msg);
+            if !self.encoded.contains(&hash) {
+                crate::wire::round_trip(sender, msg, &mut Vec::new())?;
+                self.encoded.insert(hash);
             }
         }
         Ok(())
@@ -90,8 +101,8 @@ impl<N: Node> Explorer<N> {
         after: &Draft<'_, N, C>,
         execution: &Execution,
     ) -> bool {
-        let scope = &self.ground.scope;
-        let optional = match step.pick {
+        let scope = &self.setup.scope;
+        let is_optional = match step.pick {
             Pick::Deliver { .. } => !scope.prompt,
             Pick::Fire { .. } => scope.tick.is_none(),
             _ => false,
@@ -99,116 +110,116 @@ impl<N: Node> Explorer<N> {
         let Some((old, new)) = after.both() else {
             return false;
         };
-        optional
+        is_optional
             && !scope.at_end
             && self.sends.is_empty()
             && self.rets.is_empty()
-            && is_plain(execution)
-            && new.core == old.core
+            && is_fault_free(execution)
+            && new.core_hash == old.core_hash
             && new.timers.iter().all(|timer| old.timers.contains(timer))
             && (new.timers.len() == old.timers.len() || matches!(step.pick, Pick::Fire { .. }))
             && *after.checker() == step.state.checker
     }
 
     /// Shows the checkers what happened, in the simulator's order.
-    fn tell<C: Checker<N>>(
+    fn run_checkers<C: Checker<N>>(
         &self,
         step: &Move<'_, N, C>,
         draft: &mut Draft<'_, N, C>,
         execution: &Execution,
     ) -> Result<(), Violation> {
-        let ground = &self.ground;
-        let node = ground.addrs[step.host];
-        let (mut checker, mut rest) = (step.state.checker.clone(), draft.rest);
-        let window = draft.window(ground, step.now);
-        let up = draft.both().is_some_and(|(_, host)| host.machine.is_up());
-        let stalled = up && matches!(execution.interruption, Interruption::PauseAfter(_));
-        let mut look = |event| checker.after(&Step::new(SimTime(step.now), node, event, &window));
+        let setup = &self.setup;
+        let node = setup.addrs[step.host];
+        let (mut checker, mut counters) = (step.state.checker.clone(), draft.counters);
+        let view = draft.window(setup, step.now);
+        let is_up = draft.both().is_some_and(|(_, host)| host.machine.is_up());
+        let is_paused = is_up && matches!(execution.interruption, Interruption::PauseAfter(_));
+        let mut check = |event| checker.after(&Step::new(SimTime(step.now), node, event, &view));
         match &step.job {
-            Job::Boot { .. } => look(Event::Boot)?,
+            Job::Boot { .. } => check(Event::Boot)?,
             Job::Input(Input::Message(from, msg)) => {
-                let msg = ground.watches.then_some(msg);
-                look(Event::Message { from: *from, msg })?;
+                let msg = setup.watches.then_some(msg);
+                check(Event::Message { from: *from, msg })?;
             }
-            Job::Input(Input::Timer(timer)) => look(Event::Timer(timer))?,
-            Job::Input(Input::Op(id, op)) => look(Event::Op { id: *id, op })?,
-            Job::Input(Input::Cancel(id)) => look(Event::Cancel(*id))?,
-            Job::Pause => look(Event::Pause)?,
-            Job::Resume | Job::FinishSync => look(Event::Resume)?,
+            Job::Input(Input::Timer(timer)) => check(Event::Timer(timer))?,
+            Job::Input(Input::Op(id, op)) => check(Event::Op { id: *id, op })?,
+            Job::Input(Input::Cancel(id)) => check(Event::Cancel(*id))?,
+            Job::Pause => check(Event::Pause)?,
+            Job::Resume | Job::FinishSync => check(Event::Resume)?,
             Job::Crash => {}
         }
-        if ground.watches {
+        if setup.watches {
             for (to, msg) in &self.sends {
-                look(Event::Sent { to: *to, msg })?;
+                check(Event::Sent { to: *to, msg })?;
             }
         }
         for (id, ret, last) in &self.rets {
             if *last {
-                ground.refuse_retirement(&rest, *id, ret);
+                setup.assert_no_retirement(&counters, *id, ret);
             }
-            if ground.answered(&mut rest, node, *id, *last)? {
-                look(Event::Ret {
+            if setup.record_response(&mut counters, node, *id, *last)? {
+                check(Event::Ret {
                     id: *id,
                     ret,
                     last: *last,
                 })?;
             }
         }
-        if !up {
-            look(Event::Crash)?;
-            ground.hang_up(&mut rest, node);
+        if !is_up {
+            check(Event::Crash)?;
+            setup.stop_waiting(&mut counters, node);
         }
-        if stalled {
-            look(Event::Pause)?;
+        if is_paused {
+            check(Event::Pause)?;
         }
         draft.looked(checker);
-        draft.rest = rest;
+        draft.counters = counters;
         Ok(())
     }
 }
 
 impl<N: Node, C> Move<'_, N, C> {
     /// A hash of the node's history of inputs after this step. The node's state is a function of this history.
-    fn lived(&self, past: u64, execution: &Execution) -> u64 {
+    fn next_input_hash(&self, input_hash: u64, execution: &Execution) -> u64 {
         let disk = fingerprint(&self.state.hosts[self.host].machine.disk);
         let job = match &self.job {
             Job::Boot { erased } => fingerprint(&(*erased, disk)),
             Job::Input(input) => fingerprint(input),
             Job::Pause | Job::Resume | Job::FinishSync | Job::Crash => 0,
         };
-        fingerprint(&(past, job, self.now, &execution.draws, execution.sync))
+        fingerprint(&(input_hash, job, self.now, &execution.draws, execution.sync))
     }
 }
 
 /// Takes the faults of a handler from the budget.
-fn pay(rest: &mut Rest, execution: &Execution) {
+fn charge_budget(counters: &mut Counters, execution: &Execution) {
     match execution.interruption {
         Interruption::Never => {}
-        Interruption::CrashAfter(_) => rest.left.crashes_in_handler -= 1,
-        Interruption::PauseAfter(_) => rest.left.pauses -= 1,
+        Interruption::CrashAfter(_) => counters.left.crashes_in_handler -= 1,
+        Interruption::PauseAfter(_) => counters.left.pauses -= 1,
     }
     match execution.sync {
         None => {}
-        Some((_, BadSync::Slow)) => rest.left.slow_syncs -= 1,
-        Some((_, BadSync::Failed)) => rest.left.failed_syncs -= 1,
+        Some((_, BadSync::Slow)) => counters.left.slow_syncs -= 1,
+        Some((_, BadSync::Failed)) => counters.left.failed_syncs -= 1,
     }
 }
 
 /// The pending timers after a handler's changes.
 fn changed_timers<T: Ord + Clone>(
-    mut timers: Vec<Pending<T>>,
+    mut timers: Vec<PendingTimer<T>>,
     changes: &[TimerChange<T>],
     now: Option<LocalTime>,
-) -> Vec<Pending<T>> {
+) -> Vec<PendingTimer<T>> {
     for change in changes {
         let (TimerChange::Set(timer, _) | TimerChange::Cancel(timer)) = change;
-        timers.retain(|p| p.timer != *timer);
+        timers.retain(|pending| pending.timer != *timer);
         if let TimerChange::Set(timer, after) = change {
             let due = now.map_or(LocalTime::default(), |now| now + *after);
             let timer = timer.clone();
-            timers.push(Pending { timer, due });
+            timers.push(PendingTimer { timer, due });
         }
     }
-    crate::sort::few(&mut timers, Pending::lt);
+    crate::sort::few(&mut timers, PendingTimer::lt);
     timers
 }

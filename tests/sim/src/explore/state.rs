@@ -26,7 +26,7 @@ pub(super) struct Packet<M> {
 
 /// A timer and when it is due; in untimed mode always at 0.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Pending<T> {
+pub(super) struct PendingTimer<T> {
     pub(super) timer: T,
     pub(super) due: LocalTime,
 }
@@ -36,12 +36,12 @@ pub(super) struct HostState<N: Node> {
     pub(super) machine: Machine<N>,
     pub(super) clock: Clock,
     /// Sorted.
-    pub(super) timers: Vec<Pending<N::Timer>>,
+    pub(super) timers: Vec<PendingTimer<N::Timer>>,
     pub(super) view: Option<N::View>,
     /// A hash of the node's inputs since its start. It is set if the node's own `Hash` cannot be trusted.
-    pub(super) past: Option<u64>,
+    pub(super) input_hash: Option<u64>,
     /// The hash without the timers and the view.
-    pub(super) core: u64,
+    pub(super) core_hash: u64,
     pub(super) hash: u64,
 }
 
@@ -50,22 +50,22 @@ impl<N: Node> HostState<N> {
     pub(super) fn new(
         machine: Machine<N>,
         clock: Clock,
-        timers: Vec<Pending<N::Timer>>,
+        timers: Vec<PendingTimer<N::Timer>>,
         now: u64,
-        past: Option<u64>,
+        input_hash: Option<u64>,
     ) -> Self {
         let mut hasher = FastHasher::default();
-        match past {
+        match input_hash {
             None => machine.hash(&mut hasher),
-            Some(past) => machine.hash_with(past, &mut hasher),
+            Some(input_hash) => machine.hash_with(input_hash, &mut hasher),
         }
         clock.hash(&mut hasher);
-        let core = hasher.finish();
+        let core_hash = hasher.finish();
         timers.hash(&mut hasher);
         HostState {
-            core,
+            core_hash,
             view: machine.view(clock.local(now)),
-            past,
+            input_hash,
             machine,
             clock,
             timers,
@@ -104,7 +104,7 @@ impl ClientState {
 
 /// The small fields of a state, which are copied and not shared.
 #[derive(Clone, Copy)]
-pub(super) struct Rest {
+pub(super) struct Counters {
     pub(super) left: Budget,
     pub(super) tick: u32,
     /// Operations asked since the start, by all clients.
@@ -114,19 +114,19 @@ pub(super) struct Rest {
     /// Those that had an answer before their last one, as bits. Only [`Ground::must_answer`] needs them.
     pub(super) partly_answered: u64,
     /// The calls of the script that had their last answer since the start, as bits: see [`Ground::answered_in_script`].
-    told: u64,
+    script_done: u64,
     pub(super) clients: [ClientState; MAX_CLIENTS],
 }
 
-impl Rest {
-    pub(super) fn new(left: Budget) -> Self {
-        Rest {
-            left,
+impl Counters {
+    pub(super) fn new(budget: Budget) -> Self {
+        Counters {
+            left: budget,
             tick: 0,
             asked: 0,
             done: 0,
             partly_answered: 0,
-            told: 0,
+            script_done: 0,
             clients: Default::default(),
         }
     }
@@ -134,15 +134,15 @@ impl Rest {
     /// A client asks its next operation.
     pub(super) fn ask(&mut self, client: usize) {
         self.asked += 1;
-        let mine = &mut self.clients[client];
-        mine.asked += 1;
-        mine.open = self.asked;
+        let state = &mut self.clients[client];
+        state.asked += 1;
+        state.open = self.asked;
     }
 
     pub(super) fn hash_into(&self, hasher: &mut FastHasher, clients: usize) {
         self.left.hash(hasher);
         hasher.write_u64(u64::from(self.tick) << 32 | u64::from(self.asked));
-        hasher.write_u64(self.told);
+        hasher.write_u64(self.script_done);
         if clients > 0 {
             hasher.write_u64(self.done);
             hasher.write_u64(self.partly_answered);
@@ -151,7 +151,7 @@ impl Rest {
     }
 
     /// A client does not wait any more.
-    pub(super) fn hang_up(&mut self, client: usize) {
+    pub(super) fn stop_waiting(&mut self, client: usize) {
         self.clients[client].open = 0;
     }
 }
@@ -161,7 +161,7 @@ pub(super) struct State<N: Node, C> {
     /// Sorted by hash.
     pub(super) net: Vec<Rc<Packet<N::Msg>>>,
     pub(super) checker: C,
-    pub(super) rest: Rest,
+    pub(super) counters: Counters,
     /// The sums of the hosts' and messages' hashes: a step changes a sum by what it changed.
     pub(super) hosts_sum: u64,
     pub(super) net_sum: u64,
@@ -172,7 +172,7 @@ impl<N: Node, C> State<N, C> {
         hosts: Vec<Rc<HostState<N>>>,
         net: Vec<Rc<Packet<N::Msg>>>,
         checker: C,
-        rest: Rest,
+        counters: Counters,
     ) -> Self {
         let sum = |hashes: &mut dyn Iterator<Item = u64>| hashes.fold(0, u64::wrapping_add);
         State {
@@ -181,7 +181,7 @@ impl<N: Node, C> State<N, C> {
             hosts,
             net,
             checker,
-            rest,
+            counters,
         }
     }
 }
@@ -189,12 +189,12 @@ impl<N: Node, C> State<N, C> {
 impl<N: Node, C: Clone> State<N, C> {
     pub(super) fn copy(&self) -> Self {
         let (hosts, net) = (self.hosts.clone(), self.net.clone());
-        State::new(hosts, net, self.checker.clone(), self.rest)
+        State::new(hosts, net, self.checker.clone(), self.counters)
     }
 }
 
 /// What does not change from state to state.
-pub(super) struct Ground<N: Node> {
+pub(super) struct Setup<N: Node> {
     pub(super) scope: Scope<N>,
     pub(super) addrs: Vec<Addr>,
     /// True time at the start, in microseconds.
@@ -217,10 +217,10 @@ pub(super) struct Ground<N: Node> {
     pub(super) success: Option<IsGood<N>>,
 }
 
-impl<N: Node> Ground<N> {
-    pub(super) fn now(&self, rest: &Rest) -> u64 {
+impl<N: Node> Setup<N> {
+    pub(super) fn now(&self, counters: &Counters) -> u64 {
         let tick = self.scope.tick.map_or(0, |tick| micros(tick.len));
-        self.start + u64::from(rest.tick) * tick
+        self.start + u64::from(counters.tick) * tick
     }
 
     /// How many operations clients may ask, if it is known which answers are a success.
@@ -235,12 +235,12 @@ impl<N: Node> Ground<N> {
     }
 
     pub(super) fn place(&self, addr: Addr) -> Option<usize> {
-        self.addrs.iter().position(|a| *a == addr)
+        self.addrs.iter().position(|other| *other == addr)
     }
 }
 
 /// What checkers see of a state.
-pub(super) struct Window<'a, N: Node> {
+pub(super) struct StateView<'a, N: Node> {
     pub(super) addrs: &'a [Addr],
     pub(super) hosts: &'a [Rc<HostState<N>>],
     /// The host that has just taken a step. It replaces its entry in `hosts`.
@@ -248,17 +248,17 @@ pub(super) struct Window<'a, N: Node> {
     pub(super) now: u64,
 }
 
-impl<N: Node> Window<'_, N> {
+impl<N: Node> StateView<'_, N> {
     fn host(&self, addr: Addr) -> Option<&HostState<N>> {
-        let place = self.addrs.iter().position(|a| *a == addr)?;
+        let index = self.addrs.iter().position(|other| *other == addr)?;
         match self.stepped {
-            Some((stepped, host)) if stepped == place => Some(host),
-            _ => Some(&self.hosts[place]),
+            Some((stepped, host)) if stepped == index => Some(host),
+            _ => Some(&self.hosts[index]),
         }
     }
 }
 
-impl<N: Node> Look<N> for Window<'_, N> {
+impl<N: Node> Look<N> for StateView<'_, N> {
     fn addrs(&self) -> &[Addr] {
         self.addrs
     }
@@ -274,63 +274,67 @@ impl<N: Node> Look<N> for Window<'_, N> {
             .map_or(LocalTime::default(), |host| host.clock.local(self.now))
     }
     fn calls(&self) -> &[Call<N::Op, N::Ret>] {
-        refuse("`Linearizable`, `Progress` or another checker that reads `step.calls()`")
+        reject_checker("`Linearizable`, `Progress` or another checker that reads `step.calls()`")
     }
     fn counts(&self, _: Addr) -> Counts {
-        refuse("a checker that reads `step.counts(..)`")
+        reject_checker("a checker that reads `step.counts(..)`")
     }
 }
 
 /// An empty history would let the checker pass whatever the nodes do.
-fn refuse(checker: &str) -> ! {
+fn reject_checker(checker: &str) -> ! {
     panic!(
         "the explorer doesn't keep a history, so it can't run {checker}. Write `test.judge(&[scenario], checker, 200)` with a scenario \
          that has clients, or explore with a checker that reads only `step.event` and the views"
     )
 }
 
-impl<N: Node> Ground<N> {
+impl<N: Node> Setup<N> {
     /// Records an answer to an operation. Returns whether a client still waits for it.
-    pub(super) fn answered(
+    pub(super) fn record_response(
         &self,
-        rest: &mut Rest,
+        counters: &mut Counters,
         node: Addr,
         id: OpId,
         last: bool,
     ) -> Result<bool, Violation> {
-        let before = self.calls.len() as u64;
+        let script_calls = self.calls.len() as u64;
         let number = id.number();
-        if number < before && id == OpId::external(number) {
-            return self.answered_in_script(rest, node, number as usize, last);
+        if number < script_calls && id == OpId::external(number) {
+            return self.record_script_response(counters, node, number as usize, last);
         }
         let asked = number
-            .checked_sub(before)
+            .checked_sub(script_calls)
             .and_then(|n| u8::try_from(n).ok());
-        let known = asked.filter(|n| *n < rest.asked && id == OpId::external(number));
+        let known = asked.filter(|n| *n < counters.asked && id == OpId::external(number));
         let Some(asked) = known else {
-            let text = format!("{node} answers {id:?}, which no client asked for");
-            return Err(Violation::new("the kit: answers to questions", text).at([node]));
+            let message = format!("{node} answers {id:?}, which no client asked for");
+            return Err(Violation::new("the kit: answers to questions", message).at([node]));
         };
         let bit = 1_u64 << asked;
-        if rest.done & bit != 0 {
-            return Err(twice(node, number));
+        if counters.done & bit != 0 {
+            return Err(answered_twice(node, number));
         }
-        let Some(client) = rest.clients.iter_mut().find(|c| c.open() == Some(asked)) else {
+        let Some(client) = counters
+            .clients
+            .iter_mut()
+            .find(|client| client.open() == Some(asked))
+        else {
             return Ok(false);
         };
         if last {
             client.open = 0;
-            rest.done |= bit;
+            counters.done |= bit;
         } else if self.must_answer {
-            rest.partly_answered |= bit;
+            counters.partly_answered |= bit;
         }
         Ok(true)
     }
 
     /// As [`Ground::answered`], for a call of the script that came before.
-    fn answered_in_script(
+    fn record_script_response(
         &self,
-        rest: &mut Rest,
+        counters: &mut Counters,
         node: Addr,
         number: usize,
         last: bool,
@@ -341,20 +345,22 @@ impl<N: Node> Ground<N> {
         }
         // Only calls that were open at the start have a bit: a script may have made hundreds. Open calls after the 64th
         // have no bit.
-        let open = self.calls[..number].iter().filter(|c| !c.done && !c.gone);
+        let open = self.calls[..number]
+            .iter()
+            .filter(|call| !call.done && !call.gone);
         let bit = 1_u64.checked_shl(open.count() as u32).unwrap_or(0);
-        if call.done || rest.told & bit != 0 {
-            return Err(twice(node, number as u64));
+        if call.done || counters.script_done & bit != 0 {
+            return Err(answered_twice(node, number as u64));
         }
         if last {
-            rest.told |= bit;
+            counters.script_done |= bit;
         }
         Ok(true)
     }
 
     /// A node has crashed, so its clients no longer wait for its answers.
-    pub(super) fn hang_up(&self, rest: &mut Rest, node: Addr) {
-        for (client, asks) in rest.clients.iter_mut().zip(&self.scope.clients) {
+    pub(super) fn stop_waiting(&self, counters: &mut Counters, node: Addr) {
+        for (client, asks) in counters.clients.iter_mut().zip(&self.scope.clients) {
             let asked = usize::from(client.asked).checked_sub(1);
             if asked.is_some_and(|i| asks[i].0 == node) {
                 client.open = 0;
@@ -363,7 +369,7 @@ impl<N: Node> Ground<N> {
     }
 }
 
-fn twice(node: Addr, number: u64) -> Violation {
-    let text = format!("{node} sends two final responses to operation {number}");
-    Violation::new("the kit: one last answer", text).at([node])
+fn answered_twice(node: Addr, number: u64) -> Violation {
+    let message = format!("{node} sends two final responses to operation {number}");
+    Violation::new("the kit: one last answer", message).at([node])
 }

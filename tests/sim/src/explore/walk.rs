@@ -30,7 +30,7 @@ impl Sight {
         now: LocalTime,
         timers: impl Iterator<Item = N::Timer>,
     ) -> (String, Vec<String>, u64) {
-        let mut timers: Vec<String> = timers.map(|t| format!("{t:?}")).collect();
+        let mut timers: Vec<String> = timers.map(|timer| format!("{timer:?}")).collect();
         crate::sort::few(&mut timers, String::lt);
         let view = format!("{:?}", machine.view(now));
         (view, timers, fingerprint(machine))
@@ -52,38 +52,38 @@ pub fn wander<N: Node, C: Checker<N>>(
     let mut state = search.root.copy();
     let mut path = Vec::new();
     for step in 0..len as u64 {
-        let mut ways = 0;
+        let mut successors = 0;
         let _ = search.explorer.expand(&state, &mut |_, _| {
-            ways += 1;
+            successors += 1;
             ControlFlow::Continue(())
         });
-        let mut left = Draw::new(seed, step).below(ways);
+        let mut to_skip = Draw::new(seed, step).below(successors);
         let mut taken = None;
-        let _ = search.explorer.expand(&state, &mut |ground, next| {
-            if left == 0 {
-                let choice = ground.choice(&state, next.pick, next.execution);
-                let now = ground.now(&next.draft.rest);
+        let _ = search.explorer.expand(&state, &mut |setup, next| {
+            if to_skip == 0 {
+                let choice = setup.choice(&state, next.pick, next.execution);
+                let now = setup.now(&next.draft.counters);
                 taken = Some((choice, next.draft.state(), now, next.broken.is_some()));
                 return ControlFlow::Break(());
             }
-            left -= 1;
+            to_skip -= 1;
             ControlFlow::Continue(())
         });
-        let Some((choice, next, now, broken)) = taken else {
+        let Some((choice, next, now, is_broken)) = taken else {
             break;
         };
-        if broken {
+        if is_broken {
             break;
         }
         state = next;
-        path.push((choice, seen(&state, now)));
+        path.push((choice, sight_of(&state, now)));
     }
     path
 }
 
-fn seen<N: Node, C>(state: &State<N, C>, now: u64) -> Sight {
+fn sight_of<N: Node, C>(state: &State<N, C>, now: u64) -> Sight {
     let node = |host: &super::state::HostState<N>| {
-        let timers = host.timers.iter().map(|p| p.timer.clone());
+        let timers = host.timers.iter().map(|pending| pending.timer.clone());
         Sight::node(&host.machine, host.clock.local(now), timers)
     };
     Sight {
@@ -91,9 +91,9 @@ fn seen<N: Node, C>(state: &State<N, C>, now: u64) -> Sight {
         messages: state
             .net
             .iter()
-            .map(|p| {
-                let to = state.hosts[p.to].machine.addr();
-                format!("{}>{to} {:?}", p.from, p.msg)
+            .map(|packet| {
+                let to = state.hosts[packet.to].machine.addr();
+                format!("{}>{to} {:?}", packet.from, packet.msg)
             })
             .collect(),
     }

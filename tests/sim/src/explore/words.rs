@@ -3,10 +3,10 @@
 use super::choice::{Act, Choice};
 use super::execution::Execution;
 use super::expand::Pick;
-use super::state::{Ground, State};
+use super::state::{Setup, State};
 use node::Node;
 
-impl<N: Node> Ground<N> {
+impl<N: Node> Setup<N> {
     /// The words for what happened in `state`.
     pub(super) fn choice<C>(
         &self,
@@ -14,7 +14,7 @@ impl<N: Node> Ground<N> {
         pick: Pick,
         execution: &Execution,
     ) -> Choice {
-        let link = |packet: usize| {
+        let describe_packet = |packet: usize| {
             let message = &state.net[packet];
             (
                 message.from,
@@ -24,7 +24,7 @@ impl<N: Node> Ground<N> {
         };
         let act = match pick {
             Pick::Deliver { packet, stays } => {
-                let (from, to, msg) = link(packet);
+                let (from, to, msg) = describe_packet(packet);
                 Act::Deliver {
                     from,
                     to,
@@ -33,7 +33,7 @@ impl<N: Node> Ground<N> {
                 }
             }
             Pick::Lose { packet } => {
-                let (from, to, msg) = link(packet);
+                let (from, to, msg) = describe_packet(packet);
                 Act::Lose { from, to, msg }
             }
             Pick::Fire { host, timer } => Act::Fire {
@@ -42,7 +42,7 @@ impl<N: Node> Ground<N> {
             },
             Pick::Tick => Act::Tick,
             Pick::Ask { client } => {
-                let asked = usize::from(state.rest.clients[client].asked);
+                let asked = usize::from(state.counters.clients[client].asked);
                 let (node, op) = &self.scope.clients[client][asked];
                 Act::Ask {
                     client,

@@ -136,10 +136,10 @@ impl Test {
             one_draw: true,
             ..scope.clone()
         };
-        let seen = self.script(scenario, checker, |w| {
-            w.explore_up_to_the_limit(w.boot_again(), &scope)
+        let explored = self.script(scenario, checker, |script| {
+            script.explore_up_to_the_limit(script.boot_again(), &scope)
         });
-        self.checks += seen.states as u64;
+        self.checks += explored.states as u64;
     }
 
     /// Reports a cost, and fails the test if it is above the budget. `name` includes the unit: `messages per operation`. If it

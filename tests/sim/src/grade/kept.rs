@@ -5,7 +5,7 @@ use crate::report::Settings;
 use std::cell::Cell;
 
 thread_local! {
-    static WANTED: Cell<Option<KeptRun>> = const { Cell::new(None) };
+    static PENDING_RUN: Cell<Option<KeptRun>> = const { Cell::new(None) };
 }
 
 /// One run of a graded test, with its clients and its promises. `cargo lab replay --save NAME` writes such a test.
@@ -36,7 +36,7 @@ impl KeptRun {
     pub fn with(mut self, faults: &str) -> KeptRun {
         match parse_keys(faults) {
             Ok(keys) => self.faults.extend(keys),
-            Err(why) => panic!("{why}"),
+            Err(err) => panic!("{err}"),
         }
         self
     }
@@ -47,14 +47,14 @@ impl KeptRun {
     /// If it breaks a promise.
     pub fn check(self) {
         let test = self.test;
-        WANTED.set(Some(self));
+        PENDING_RUN.set(Some(self));
         test();
     }
 }
 
 /// Narrows the settings to the run that this thread checks, if any. The options of a replay come first.
 pub(super) fn narrow(settings: &mut Settings) -> bool {
-    let Some(run) = WANTED.take() else {
+    let Some(run) = PENDING_RUN.take() else {
         return false;
     };
     settings.part = Some(run.part);

@@ -36,7 +36,7 @@ impl<T> Usable<T> {
         self.obstacle = self.obstacle.take().or(obstacle);
     }
 
-    fn why_none(&self) -> Option<&T> {
+    fn reason_if_unusable(&self) -> Option<&T> {
         self.obstacle.as_ref().filter(|_| !self.has_any)
     }
 }
@@ -63,9 +63,10 @@ impl Review {
         has_calls: bool,
     ) {
         let faults = &scenario.faults;
-        self.nodes.extend(scenario.places.iter().map(|it| it.addr));
+        self.nodes
+            .extend(scenario.places.iter().map(|place| place.addr));
         self.checkers.add(checker.blind_spot(scenario, has_calls));
-        for retries in scenario.clients.iter().flat_map(|it| &it.retries) {
+        for retries in scenario.clients.iter().flat_map(|client| &client.retries) {
             self.add_list("`among`".into(), &retries.nodes);
         }
         let mut rates = rates(faults);
@@ -76,7 +77,7 @@ impl Review {
                 let settings = search.settings;
                 self.add_list("`sharing`".into(), settings.shared.as_slice());
                 self.add_rate("to_the_end", settings.share_to_end);
-                rates.extend(of_search(settings.crashes));
+                rates.extend(search_rates(settings.crashes));
             }
             None => {}
         }
@@ -102,7 +103,7 @@ impl Review {
             }
             let obstacle = limits.obstacle(kind);
             self.faults
-                .add(obstacle.map(|why| format!("`{name}` is ruled out by {why}")));
+                .add(obstacle.map(|reason| format!("`{name}` is ruled out by {reason}")));
         }
     }
 
@@ -126,21 +127,21 @@ impl Review {
                 "`{name}` has the rate {rate}, but a rate is a probability from 0 to 1. For 5%, write 0.05"
             ));
         }
-        let has_node = |list: &[Addr]| list.iter().any(|it| self.nodes.contains(it));
+        let has_node = |list: &[Addr]| list.iter().any(|addr| self.nodes.contains(addr));
         if let Some((setting, list)) = self.lists.iter().find(|(_, list)| !has_node(list)) {
             return Some(format!(
                 "{setting} names only addresses that no node has ({}), so these runs don't test what you asked for. \
                  The nodes are {}",
-                listed(list),
-                listed(&self.nodes)
+                format_addrs(list),
+                format_addrs(&self.nodes)
             ));
         }
-        if let Some(why) = self.checkers.why_none() {
-            return Some(format!("these runs prove nothing, because {why}"));
+        if let Some(reason) = self.checkers.reason_if_unusable() {
+            return Some(format!("these runs prove nothing, because {reason}"));
         }
-        self.faults.why_none().map(|why| {
+        self.faults.reason_if_unusable().map(|reason| {
             format!(
-                "none of the faults that this test asks for can happen: {why}. Change that setting, or use `Faults::none()`"
+                "none of the faults that this test asks for can happen: {reason}. Change that setting, or use `Faults::none()`"
             )
         })
     }
@@ -148,8 +149,8 @@ impl Review {
 
 impl Limits<'_> {
     fn targets(&self, kind: FaultKind) -> Option<&[Addr]> {
-        let listed = self.only.iter().find(|(limited, _)| *limited == kind);
-        listed.map(|(_, nodes)| &nodes[..])
+        let format_addrs = self.only.iter().find(|(limited, _)| *limited == kind);
+        format_addrs.map(|(_, nodes)| &nodes[..])
     }
 
     /// The setting under which no fault of this kind can happen.
@@ -207,7 +208,7 @@ fn rates<N: Node>(faults: &Faults<N>) -> Vec<Rate> {
 }
 
 /// The faults of a search's phases, which happen whatever the rates in [`Faults`] are.
-fn of_search(crashes: bool) -> [Rate; 5] {
+fn search_rates(crashes: bool) -> [Rate; 5] {
     [
         ("search", FaultKind::Partition, 1.0),
         ("search", FaultKind::Pause, 1.0),
@@ -218,7 +219,7 @@ fn of_search(crashes: bool) -> [Rate; 5] {
 }
 
 /// `Addr(1), Addr(2)`, without repetitions.
-fn listed(addrs: &[Addr]) -> String {
+fn format_addrs(addrs: &[Addr]) -> String {
     let mut numbers = Vec::from_iter(addrs.iter().map(|addr| addr.0));
     numbers.sort_unstable();
     numbers.dedup();

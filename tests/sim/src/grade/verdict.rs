@@ -12,10 +12,10 @@ const SWALLOWED: &str =
 
 impl Test {
     /// Why a test without a failure proves nothing. A replay of one seed or one schedule is exempt.
-    fn vacuous(&self) -> Option<String> {
-        let partial = self.settings.seed.is_some() || self.settings.schedule.is_some();
+    fn vacuous_reason(&self) -> Option<String> {
+        let is_replay = self.settings.seed.is_some() || self.settings.schedule.is_some();
         let why = self.review.mistake().or(self.tally.shows_nothing());
-        why.filter(|_| !partial)
+        why.filter(|_| !is_replay)
     }
 
     /// The verdict. A failure that was noted counts before anything that came after it.
@@ -23,15 +23,15 @@ impl Test {
         self,
         panic: Option<Panic>,
         stray: Option<Panic>,
-        place: String,
+        test_location: String,
     ) -> Record {
         let invariant = self.invariant.to_string();
-        let nothing = match self.checks {
+        let vacuous = match self.checks {
             0 => {
                 let text = "the test finished without checking anything";
                 Some((Verdict::Unknown, text.to_string()))
             }
-            _ => self.vacuous().map(|text| (Verdict::Failed, text)),
+            _ => self.vacuous_reason().map(|text| (Verdict::Failed, text)),
         };
         let failed = self.failed.or_else(|| {
             let is_swallowed = panic.is_none();
@@ -42,20 +42,20 @@ impl Test {
             Some(failed)
         });
         let failed = failed.or_else(|| {
-            let (verdict, message) = nothing?;
+            let (verdict, message) = vacuous?;
             Some(Failed {
                 verdict,
                 message,
-                location: Some(place),
+                location: Some(test_location),
                 ..Failed::panicked(invariant.clone(), &Panic::default())
             })
         });
         let passed = failed.is_none();
-        let replay = failed.as_ref().and_then(|f| match f.verdict {
+        let replay = failed.as_ref().and_then(|failed| match failed.verdict {
             Verdict::Todo | Verdict::Passed => None,
             // A check of plain values has no events to replay.
             _ if !self.traced => None,
-            _ => self.settings.replay(self.lab, f.seed, &f.kept),
+            _ => self.settings.replay(self.lab, failed.seed, &failed.kept),
         });
         let failed = failed.unwrap_or_else(|| Failed::panicked(invariant, &Panic::default()));
         Record {

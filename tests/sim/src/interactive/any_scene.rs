@@ -21,7 +21,7 @@ pub trait AnyScene {
     fn retrace(&self, trace: &Trace) -> (Vec<Choice>, Vec<String>);
     /// Plays a path as a check of the test. `name` is that of a saved path.
     #[track_caller]
-    fn play(&self, t: &mut Test, lab: &str, path: Vec<Choice>, name: Option<&str>);
+    fn play(&self, test: &mut Test, lab: &str, path: Vec<Choice>, name: Option<&str>);
 }
 
 impl<N: Node> AnyScene for Scene<N> {
@@ -38,20 +38,20 @@ impl<N: Node> AnyScene for Scene<N> {
     }
 
     fn misfit(&self, trace: &Trace) -> Option<(bool, usize)> {
-        let has = |lane: &crate::trace::Lane| {
+        let has_node = |lane: &crate::trace::Lane| {
             let mut places = self.places().iter();
             places.any(|p| p.addr.0 == lane.id && p.role == lane.role)
         };
         let misfit = (self.scenario.title != trace.title, self.places().len());
-        trace.nodes.iter().all(has).then_some(misfit)
+        trace.nodes.iter().all(has_node).then_some(misfit)
     }
 
     fn retrace(&self, trace: &Trace) -> (Vec<Choice>, Vec<String>) {
         retrace::follow(self, trace)
     }
 
-    fn play(&self, t: &mut Test, lab: &str, path: Vec<Choice>, name: Option<&str>) {
-        saved::play(t, lab, &InteractiveRun::on(self, path), name);
+    fn play(&self, test: &mut Test, lab: &str, path: Vec<Choice>, name: Option<&str>) {
+        saved::play(test, lab, &InteractiveRun::on(self, path), name);
     }
 }
 

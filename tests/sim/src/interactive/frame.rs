@@ -1,7 +1,7 @@
 //! [`Frame`]: where a path leads, for a page.
 
 use super::offer::{self, Offer};
-use super::{FOLLOW, Playback, Scene};
+use super::{PATH_ERROR, Playback, Scene};
 use crate::explore::Choice;
 use crate::explore::fasthash::fingerprint;
 use crate::machine::Machine;
@@ -84,7 +84,7 @@ pub struct Parted {
 }
 
 /// What was observed at a path's end, before the world was dropped.
-pub(super) struct Seen {
+pub(super) struct EndState {
     pub(super) now: u64,
     pub(super) hash: u64,
     states: Vec<&'static str>,
@@ -93,22 +93,22 @@ pub(super) struct Seen {
 }
 
 /// What every node shows.
-pub(super) fn views<N: Node>(w: &Script<N>) -> Vec<Option<Value>> {
-    let view = |addr: &Addr| serde_json::to_value(w.view(*addr)?).ok();
-    w.world.addrs().iter().map(view).collect()
+pub(super) fn views<N: Node>(script: &Script<N>) -> Vec<Option<Value>> {
+    let view = |addr: &Addr| serde_json::to_value(script.view(*addr)?).ok();
+    script.world.addrs().iter().map(view).collect()
 }
 
-impl Seen {
-    pub(super) fn of<N: Node>(scene: &Scene<N>, w: &Script<N>) -> Self {
-        let (now, sight) = (w.snapshot(), w.sight());
+impl EndState {
+    pub(super) fn of<N: Node>(scene: &Scene<N>, script: &Script<N>) -> Self {
+        let (now, sight) = (script.snapshot(), script.sight());
         let micros = now.now.as_micros();
         let hash = fingerprint(&(&sight.nodes, &sight.messages, &now.cut, micros));
-        Seen {
+        EndState {
             now: micros,
             hash,
             states: now.machines.iter().map(state).collect(),
-            views: views(w),
-            offers: offer::offers(scene, w, &now),
+            views: views(script),
+            offers: offer::offers(scene, script, &now),
         }
     }
 }
@@ -122,45 +122,45 @@ fn state<N: Node>(machine: &Machine<N>) -> &'static str {
     }
 }
 
-pub(super) fn frame<N: Node>(scene: &Scene<N>, wanted: &[Choice], playback: Playback) -> Frame {
+pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playback) -> Frame {
     let Playback {
         played,
         taken,
-        mut said,
-        seen,
+        mut sentences,
+        end_state,
         before,
         panic,
-        refused,
+        rejection,
         ..
     } = playback;
     let mut trace = played.trace;
     let failure = played.failure;
-    let stuck = failure
+    let is_stuck = failure
         .as_ref()
-        .is_some_and(|f| f.violation.invariant == FOLLOW)
+        .is_some_and(|failure| failure.violation.invariant == PATH_ERROR)
         && panic.is_none();
     let broken = failure
         .as_ref()
-        .filter(|_| !stuck)
-        .map(|f| broken(f, panic.as_ref()));
-    let why = match (&failure, refused) {
-        (Some(f), _) if stuck => Some(f.violation.message.clone()),
-        (None, refused) => refused,
+        .filter(|_| !is_stuck)
+        .map(|failure| broken(failure, panic.as_ref()));
+    let why = match (&failure, rejection) {
+        (Some(failure), _) if is_stuck => Some(failure.violation.message.clone()),
+        (None, rejection) => rejection,
         _ => None,
     };
     let parted = why.and_then(|why| {
-        let step = wanted.get(taken)?.to_string();
+        let step = path.get(taken)?.to_string();
         let after = taken;
         Some(Parted { after, step, why })
     });
-    if stuck {
+    if is_stuck {
         trace.violation = None;
     }
     // The step that broke something was begun and not ended.
-    let shown = wanted.len().min(taken + usize::from(broken.is_some()));
-    said.truncate(shown);
-    let (now, hash, mut offers) = match &seen {
-        Some(seen) => (seen.now, seen.hash, seen.offers.clone()),
+    let shown = path.len().min(taken + usize::from(broken.is_some()));
+    sentences.truncate(shown);
+    let (now, hash, mut offers) = match &end_state {
+        Some(end_state) => (end_state.now, end_state.hash, end_state.offers.clone()),
         None => (0, 0, Vec::new()),
     };
     if broken.is_some() {
@@ -169,15 +169,19 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, wanted: &[Choice], playback: Play
     Frame {
         scene: scene.name.to_owned(),
         title: scene.scenario.title.clone(),
-        path: wanted[..shown].iter().map(Choice::to_string).collect(),
-        said,
+        path: path[..shown].iter().map(Choice::to_string).collect(),
+        said: sentences,
         now,
         hash: format!("{hash:016x}"),
-        nodes: nodes(scene, seen.as_ref(), &before),
+        nodes: nodes(scene, end_state.as_ref(), &before),
         offers,
         broken,
         parted,
-        watched: scene.watched.iter().map(|w| (*w).to_owned()).collect(),
+        watched: scene
+            .watched
+            .iter()
+            .map(|name| (*name).to_owned())
+            .collect(),
         figure: figure(&trace, "by-hand"),
         trace,
     }
@@ -187,32 +191,34 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, wanted: &[Choice], playback: Play
 fn broken(failure: &Failure, panic: Option<&Panic>) -> Broken {
     let panic = panic.or(failure.panic.as_ref());
     let todo = panic.and_then(Panic::todo);
-    let said = &failure.violation;
+    let violation = &failure.violation;
     Broken {
         invariant: match panic {
             Some(_) => "no panic".to_owned(),
-            None => said.invariant.clone(),
+            None => violation.invariant.clone(),
         },
-        message: panic.map_or_else(|| said.message.clone(), |p| p.message.clone()),
+        message: panic.map_or_else(|| violation.message.clone(), |panic| panic.message.clone()),
         todo: todo.map(str::to_owned),
-        place: panic.and_then(|p| p.location.clone()),
+        place: panic.and_then(|panic| panic.location.clone()),
     }
 }
 
 fn nodes<N: Node>(
     scene: &Scene<N>,
-    seen: Option<&Seen>,
+    end_state: Option<&EndState>,
     before: &[Option<Value>],
 ) -> Vec<NodeSeen> {
-    let place = |i: usize| {
+    let describe_node = |i: usize| {
         let place = &scene.places()[i];
         NodeSeen {
             id: place.addr.0,
             name: place.name.clone(),
-            state: seen.map_or("not started", |s| s.states[i]).to_owned(),
-            view: seen.and_then(|s| s.views[i].clone()),
+            state: end_state
+                .map_or("not started", |end| end.states[i])
+                .to_owned(),
+            view: end_state.and_then(|end| end.views[i].clone()),
             before: before.get(i).cloned().flatten(),
         }
     };
-    (0..scene.places().len()).map(place).collect()
+    (0..scene.places().len()).map(describe_node).collect()
 }

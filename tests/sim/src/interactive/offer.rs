@@ -63,7 +63,7 @@ pub struct Deed {
     pub handler: bool,
 }
 
-fn deed(word: &str, acts: impl IntoIterator<Item = Act>) -> Deed {
+fn button(word: &str, acts: impl IntoIterator<Item = Act>) -> Deed {
     let acts: Vec<Act> = acts.into_iter().collect();
     let handler = acts.last().is_some_and(|act| {
         matches!(
@@ -78,7 +78,7 @@ fn deed(word: &str, acts: impl IntoIterator<Item = Act>) -> Deed {
     }
 }
 
-fn offer(topic: Topic, node: Addr, text: String) -> Offer {
+fn empty_card(topic: Topic, node: Addr, text: String) -> Offer {
     Offer {
         topic,
         node: node.0,
@@ -95,45 +95,57 @@ fn offer(topic: Topic, node: Addr, text: String) -> Offer {
 /// All that can happen next: messages in the order of their sending, timers in that of their firing, then the rest.
 pub(super) fn offers<N: Node>(
     scene: &Scene<N>,
-    w: &Script<N>,
-    now: &Snapshot<N, Erased<N>>,
+    script: &Script<N>,
+    snapshot: &Snapshot<N, Erased<N>>,
 ) -> Vec<Offer> {
-    let mut all = messages(scene, w, now);
-    all.extend(timers(scene, w, now));
-    all.extend(asks(scene, now));
-    all.extend(calls(scene, now));
-    all.extend(now.machines.iter().map(|m| node(scene, now, m)));
+    let mut cards = messages(scene, script, snapshot);
+    cards.extend(timers(scene, script, snapshot));
+    cards.extend(asks(scene, snapshot));
+    cards.extend(calls(scene, snapshot));
+    cards.extend(
+        snapshot
+            .machines
+            .iter()
+            .map(|machine| node(scene, snapshot, machine)),
+    );
     if let Some(wait) = scene.wait {
-        let mut time = offer(Topic::Time, Addr(0), "time".to_owned());
+        let mut time = empty_card(Topic::Time, Addr(0), "time".to_owned());
         for len in [wait, wait * 10] {
             let act = Act::Outside(Outside::Wait(len));
             let word = format!("Let {} pass", words::time(len));
-            time.deeds.push(deed(&word, [act]));
+            time.deeds.push(button(&word, [act]));
         }
-        all.push(time);
+        cards.push(time);
     }
-    all
+    cards
 }
 
-fn machine<N: Node, C>(now: &Snapshot<N, C>, node: Addr) -> Option<&Machine<N>> {
-    now.machines.iter().find(|m| m.addr() == node)
+fn machine<N: Node, C>(snapshot: &Snapshot<N, C>, node: Addr) -> Option<&Machine<N>> {
+    snapshot
+        .machines
+        .iter()
+        .find(|machine| machine.addr() == node)
 }
 
-fn is_ready<N: Node, C>(now: &Snapshot<N, C>, node: Addr) -> bool {
-    machine(now, node).is_some_and(|m| m.is_up() && !m.is_paused())
+fn is_ready<N: Node, C>(snapshot: &Snapshot<N, C>, node: Addr) -> bool {
+    machine(snapshot, node).is_some_and(|machine| machine.is_up() && !machine.is_paused())
 }
 
-fn messages<N: Node>(scene: &Scene<N>, w: &Script<N>, now: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
-    let mut found: Vec<Offer> = Vec::new();
-    let mut places: BTreeMap<(Addr, Addr, String), usize> = BTreeMap::new();
-    for (from, to, msg) in w.waiting() {
+fn messages<N: Node>(
+    scene: &Scene<N>,
+    script: &Script<N>,
+    snapshot: &Snapshot<N, Erased<N>>,
+) -> Vec<Offer> {
+    let mut cards: Vec<Offer> = Vec::new();
+    let mut card_indices: BTreeMap<(Addr, Addr, String), usize> = BTreeMap::new();
+    for (from, to, msg) in script.waiting() {
         let key = (from, to, format!("{msg:?}"));
-        if let Some(place) = places.get(&key) {
-            found[*place].count += 1;
+        if let Some(index) = card_indices.get(&key) {
+            cards[*index].count += 1;
             continue;
         }
         let label = (scene.scenario.show.msg)(msg);
-        let mut card = offer(Topic::Message, to, label.text);
+        let mut card = empty_card(Topic::Message, to, label.text);
         card.from = Some(from.0);
         card.class = Some(label.class);
         let deliver = |stays| Act::Deliver {
@@ -142,122 +154,140 @@ fn messages<N: Node>(scene: &Scene<N>, w: &Script<N>, now: &Snapshot<N, Erased<N
             msg: key.2.clone(),
             stays,
         };
-        if is_ready(now, to) {
-            card.deeds.push(deed("Deliver", [deliver(false)]));
+        if is_ready(snapshot, to) {
+            card.deeds.push(button("Deliver", [deliver(false)]));
             card.deeds
-                .push(deed("Deliver, keep a copy", [deliver(true)]));
+                .push(button("Deliver, keep a copy", [deliver(true)]));
         } else {
-            let up = machine(now, to).is_some_and(Machine::is_up);
-            let state = if up { "paused" } else { "down" };
+            let is_up = machine(snapshot, to).is_some_and(Machine::is_up);
+            let state = if is_up { "paused" } else { "down" };
             card.remark = Some(format!("its receiver is {state}"));
         }
         let msg = key.2.clone();
-        card.deeds.push(deed("Drop", [Act::Lose { from, to, msg }]));
-        places.insert(key, found.len());
-        found.push(card);
+        card.deeds
+            .push(button("Drop", [Act::Lose { from, to, msg }]));
+        card_indices.insert(key, cards.len());
+        cards.push(card);
     }
-    found
+    cards
 }
 
-fn timers<N: Node>(scene: &Scene<N>, w: &Script<N>, now: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
-    let ready = now
+fn timers<N: Node>(
+    scene: &Scene<N>,
+    script: &Script<N>,
+    snapshot: &Snapshot<N, Erased<N>>,
+) -> Vec<Offer> {
+    let ready = snapshot
         .timers
         .iter()
-        .filter(|(node, _, _)| is_ready(now, *node));
-    let mut found: Vec<Offer> = ready
+        .filter(|(node, _, _)| is_ready(snapshot, *node));
+    let mut cards: Vec<Offer> = ready
         .map(|(node, timer, local)| {
             let text = (scene.scenario.show.timer)(timer);
-            let mut card = offer(Topic::Timer, *node, text);
+            let mut card = empty_card(Topic::Timer, *node, text);
             let fire = Act::Fire {
                 node: *node,
                 timer: format!("{timer:?}"),
             };
-            let at = w.true_time(*node, *local).as_micros();
-            let due = i64::try_from(at).unwrap_or(i64::MAX) - now.now.as_micros() as i64;
+            let at = script.true_time(*node, *local).as_micros();
+            let due = i64::try_from(at).unwrap_or(i64::MAX) - snapshot.now.as_micros() as i64;
             card.due = scene.wait.map(|_| due);
             card.deeds.push(match card.due {
                 Some(due) if due > 0 => {
                     let wait = Outside::Wait(Duration::from_micros(due.unsigned_abs()));
-                    deed("Wait, then fire", [Act::Outside(wait), fire])
+                    button("Wait, then fire", [Act::Outside(wait), fire])
                 }
-                _ => deed("Fire", [fire]),
+                _ => button("Fire", [fire]),
             });
             card
         })
         .collect();
-    found.sort_by_key(|card| card.due);
-    found
+    cards.sort_by_key(|card| card.due);
+    cards
 }
 
-fn asks<N: Node>(scene: &Scene<N>, now: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
-    let may = scene.asks.iter().filter(|(node, _)| is_ready(now, *node));
+fn asks<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
+    let may = scene
+        .asks
+        .iter()
+        .filter(|(node, _)| is_ready(snapshot, *node));
     may.map(|(node, op)| {
-        let mut card = offer(Topic::Ask, *node, (scene.scenario.show.op)(op));
+        let mut card = empty_card(Topic::Ask, *node, (scene.scenario.show.op)(op));
         let ask = Act::Ask {
             client: scene.place(*node).unwrap_or_default(),
             node: *node,
             op: format!("{op:?}"),
         };
-        card.deeds.push(deed("Ask", [ask]));
+        card.deeds.push(button("Ask", [ask]));
         card
     })
     .collect()
 }
 
 /// The last call of each node's client, if it waits.
-fn calls<N: Node>(scene: &Scene<N>, now: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
-    let mut found = Vec::new();
+fn calls<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
+    let mut cards = Vec::new();
     for (client, place) in scene.places().iter().enumerate() {
-        let last = now.calls.iter().rev().find(|c| c.node == place.addr);
-        let Some(call) = last.filter(|c| !c.done && !c.gone && is_ready(now, c.node)) else {
+        let last = snapshot
+            .calls
+            .iter()
+            .rev()
+            .find(|call| call.node == place.addr);
+        let Some(call) =
+            last.filter(|call| !call.done && !call.gone && is_ready(snapshot, call.node))
+        else {
             continue;
         };
-        let mut card = offer(Topic::Call, place.addr, (scene.scenario.show.op)(&call.op));
+        let mut card = empty_card(Topic::Call, place.addr, (scene.scenario.show.op)(&call.op));
         card.deeds
-            .push(deed("The client goes away", [Act::Cancel { client }]));
-        found.push(card);
+            .push(button("The client goes away", [Act::Cancel { client }]));
+        cards.push(card);
     }
-    found
+    cards
 }
 
-fn node<N: Node>(scene: &Scene<N>, now: &Snapshot<N, Erased<N>>, machine: &Machine<N>) -> Offer {
+fn node<N: Node>(
+    scene: &Scene<N>,
+    snapshot: &Snapshot<N, Erased<N>>,
+    machine: &Machine<N>,
+) -> Offer {
     let addr = machine.addr();
-    let mut card = offer(Topic::Node, addr, scene.name_of(addr));
-    let mut may = |word: &str, act: Act| card.deeds.push(deed(word, [act]));
+    let mut card = empty_card(Topic::Node, addr, scene.name_of(addr));
+    let mut add_button = |word: &str, act: Act| card.deeds.push(button(word, [act]));
     if machine.is_up() {
-        may("Crash", Act::Crash(addr));
+        add_button("Crash", Act::Crash(addr));
         match machine.is_paused() {
-            true => may("Resume", Act::Resume(addr)),
-            false => may("Pause", Act::Pause(addr)),
+            true => add_button("Resume", Act::Resume(addr)),
+            false => add_button("Pause", Act::Pause(addr)),
         }
         if machine.is_syncing() {
-            may("Let the sync end", Act::FinishSync(addr));
+            add_button("Let the sync end", Act::FinishSync(addr));
         }
     } else {
-        may("Restart", Act::Restart(addr));
-        may("Restart with an empty disk", Act::Amnesia(addr));
+        add_button("Restart", Act::Restart(addr));
+        add_button("Restart with an empty disk", Act::Amnesia(addr));
     }
     let touches = |link: &&(Addr, Addr)| link.0 == addr || link.1 == addr;
     let (cut, links) = (
-        now.cut.iter().filter(touches).count(),
-        2 * (now.machines.len() - 1),
+        snapshot.cut.iter().filter(touches).count(),
+        2 * (snapshot.machines.len() - 1),
     );
     if cut < links {
-        may("Cut off", Act::Outside(Outside::Isolate(addr)));
+        add_button("Cut off", Act::Outside(Outside::Isolate(addr)));
     }
     if cut > 0 {
-        may("Connect again", Act::Outside(Outside::Rejoin(addr)));
+        add_button("Connect again", Act::Outside(Outside::Rejoin(addr)));
     }
     let unsynced: Vec<_> = machine.disk.pending().collect();
     if machine.is_up() && !unsynced.is_empty() {
-        let whole = |(name, ops): &(&node::driver::FileName, &[node::driver::DiskOp])| {
+        let keep_all = |(name, ops): &(&node::driver::FileName, &[node::driver::DiskOp])| {
             let whole = ops.len();
             ((*name).clone(), crate::disk::Kept { whole, torn: 0 })
         };
         let choice = Choice {
             act: Act::Crash(addr),
             execution: Execution {
-                kept: unsynced.iter().map(whole).collect(),
+                kept: unsynced.iter().map(keep_all).collect(),
                 ..Execution::default()
             },
         };

@@ -10,23 +10,23 @@ pub(super) struct Plan<'p, N: Node> {
     /// A scope whose clients ask the path's operations, in the path's order.
     pub(super) scope: Scope<N>,
     /// Why the next step is not valid.
-    pub(super) refused: Option<String>,
+    pub(super) rejection: Option<String>,
 }
 
 /// The limit on a client's index. No scene has this many nodes, so a larger index is a mistake in the path.
-const MOST_CLIENTS: usize = 64;
+const MAX_CLIENTS: usize = 64;
 
 pub(super) fn plan<'p, N: Node>(scene: &Scene<N>, path: &'p [Choice]) -> Plan<'p, N> {
     let mut scope = Scope::new();
-    let mut refused = None;
+    let mut rejection = None;
     let mut len = path.len();
     for (i, choice) in path.iter().enumerate() {
-        if let Err(why) = admit(scene, &mut scope, &choice.act) {
-            (refused, len) = (Some(why), i);
+        if let Err(reason) = add_step(scene, &mut scope, &choice.act) {
+            (rejection, len) = (Some(reason), i);
             break;
         }
     }
-    if path.iter().any(|c| c.act == Act::Tick)
+    if path.iter().any(|choice| choice.act == Act::Tick)
         && let Some(wait) = scene.wait
     {
         scope = scope.ticks(wait, u32::MAX);
@@ -34,24 +34,35 @@ pub(super) fn plan<'p, N: Node>(scene: &Scene<N>, path: &'p [Choice]) -> Plan<'p
     Plan {
         steps: &path[..len],
         scope,
-        refused,
+        rejection,
     }
 }
 
-fn admit<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Result<(), String> {
-    if let Some(stranger) = nodes(act).into_iter().find(|n| scene.place(*n).is_none()) {
-        return Err(format!("the scene has no node {stranger}"));
+fn add_step<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Result<(), String> {
+    if let Some(unknown) = mentioned_nodes(act)
+        .into_iter()
+        .find(|addr| scene.place(*addr).is_none())
+    {
+        return Err(format!("the scene has no node {unknown}"));
     }
     let Act::Ask { client, node, op } = act else {
         return Ok(());
     };
-    if *client >= MOST_CLIENTS {
+    if *client >= MAX_CLIENTS {
         return Err(format!("the scene has no client {client}"));
     }
-    let mine = || scene.asks.iter().filter(|(n, _)| n == node).map(|(_, o)| o);
-    let text = |o: &N::Op| format!("{o:?}");
-    let known = mine().find(|o| text(o) == *op);
-    let Some(known) = known.or_else(|| mine().find(|o| text(o).starts_with(op.as_str()))) else {
+    let offered = || {
+        scene
+            .asks
+            .iter()
+            .filter(|(addr, _)| addr == node)
+            .map(|(_, offer)| offer)
+    };
+    let text = |offer: &N::Op| format!("{offer:?}");
+    let known = offered().find(|offer| text(offer) == *op);
+    let Some(known) =
+        known.or_else(|| offered().find(|offer| text(offer).starts_with(op.as_str())))
+    else {
         return Err(format!("the scene's clients do not ask {node} for {op}"));
     };
     while scope.clients.len() <= *client {
@@ -61,7 +72,7 @@ fn admit<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Result<(
     Ok(())
 }
 
-fn nodes(act: &Act) -> Vec<Addr> {
+fn mentioned_nodes(act: &Act) -> Vec<Addr> {
     match act {
         Act::Deliver { from, to, .. } | Act::Lose { from, to, .. } => vec![*from, *to],
         Act::Fire { node, .. } | Act::Ask { node, .. } => vec![*node],
@@ -71,7 +82,7 @@ fn nodes(act: &Act) -> Vec<Addr> {
         | Act::Pause(node)
         | Act::Resume(node)
         | Act::FinishSync(node) => vec![*node],
-        Act::Outside(what) => what.nodes(),
+        Act::Outside(event) => event.nodes(),
         Act::Tick | Act::Cancel { .. } => Vec::new(),
     }
 }

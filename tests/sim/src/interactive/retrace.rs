@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A shorter wait between two events of the recorded run is left out: each would be a step of its own.
-const NEAR_MICROS: u64 = 5_000;
+const MIN_WAIT_MICROS: u64 = 5_000;
 /// The longest path that is made.
-const MOST_STEPS: usize = 300;
+const MAX_STEPS: usize = 300;
 
 /// Follows `trace` in the scene that fits it best. Returns the scene's index among `scenes`, the path, and what was left
 /// out of it; `None` if no scene has the run's nodes.
@@ -23,11 +23,11 @@ pub fn retrace(
     trace: &Trace,
 ) -> Option<(usize, Vec<Choice>, Vec<String>)> {
     let misfits = scenes.iter().map(|scene| scene.as_ref().misfit(trace));
-    let (_, at) = (misfits.enumerate())
-        .filter_map(|(at, misfit)| Some((misfit?, at)))
+    let (_, index) = (misfits.enumerate())
+        .filter_map(|(index, misfit)| Some((misfit?, index)))
         .min()?;
-    let (path, left_out) = scenes[at].as_ref().retrace(trace);
-    Some((at, path, left_out))
+    let (path, left_out) = scenes[index].as_ref().retrace(trace);
+    Some((index, path, left_out))
 }
 
 pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, Vec<String>) {
@@ -38,19 +38,18 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
     };
     let sentences = Narrator::sentences(trace);
     for (i, event) in trace.events.iter().enumerate() {
-        if follower.run.path.len() >= MOST_STEPS {
+        if follower.run.path.len() >= MAX_STEPS {
             let rest = trace.events.len() - i;
-            let text =
-                format!("the last {rest} events: you can explore at most {MOST_STEPS} steps");
+            let text = format!("the last {rest} events: you can explore at most {MAX_STEPS} steps");
             follower.left_out.push(text);
             break;
         }
-        let left = follower.left_out.len();
-        let goes_on = follower.event(event, &trace.events[i + 1..]);
-        if let Some(text) = follower.left_out.get_mut(left) {
+        let next_note = follower.left_out.len();
+        let can_continue = follower.event(event, &trace.events[i + 1..]);
+        if let Some(text) = follower.left_out.get_mut(next_note) {
             text.clone_from(&sentences[i]);
         }
-        if !goes_on {
+        if !can_continue {
             break;
         }
     }
@@ -91,23 +90,23 @@ impl<'t, N: Node> Follower<'_, 't, N> {
     }
 
     fn step(&mut self, event: &Event, rest: &[Event]) -> bool {
-        let Some(mut seen) = self.run.playback(0).seen else {
+        let Some(mut end_state) = self.run.playback(0).end_state else {
             return false;
         };
-        if event.t > seen.now + NEAR_MICROS && event.k != Kind::Timer {
-            let wait = Outside::Wait(Duration::from_micros(event.t - seen.now));
+        if event.t > end_state.now + MIN_WAIT_MICROS && event.k != Kind::Timer {
+            let wait = Outside::Wait(Duration::from_micros(event.t - end_state.now));
             self.push(Act::Outside(wait));
-            match self.run.playback(0).seen {
-                Some(later) => seen = later,
+            match self.run.playback(0).end_state {
+                Some(later) => end_state = later,
                 None => return false,
             }
         }
         let steps = match event.k {
             Kind::Part => vec![self.link(event, Outside::Part)],
             Kind::Heal => vec![self.link(event, Outside::Heal)],
-            _ => self.among(&seen.offers, event, rest),
+            _ => self.matching_steps(&end_state.offers, event, rest),
         };
-        if steps.is_empty() && !is_silent(event) {
+        if steps.is_empty() && !needs_no_step(event) {
             self.left_out.push(String::new());
         }
         let parsed = steps.iter().filter_map(|step| step.parse().ok());
@@ -124,13 +123,13 @@ impl<'t, N: Node> Follower<'_, 't, N> {
         self.run.path.push(Choice { act, execution });
     }
 
-    fn link(&self, event: &Event, how: fn(Addr, Addr) -> Outside) -> String {
-        how(Addr(event.n), Addr(event.to.unwrap_or_default())).to_string()
+    fn link(&self, event: &Event, change: fn(Addr, Addr) -> Outside) -> String {
+        change(Addr(event.n), Addr(event.to.unwrap_or_default())).to_string()
     }
 
     /// The steps of the offer that matches the event.
-    fn among(&self, offers: &[Offer], event: &Event, rest: &[Event]) -> Vec<String> {
-        let (topic, words): (_, &[&str]) = match event.k {
+    fn matching_steps(&self, offers: &[Offer], event: &Event, rest: &[Event]) -> Vec<String> {
+        let (topic, labels): (_, &[&str]) = match event.k {
             Kind::Recv => (Topic::Message, &["Deliver"]),
             Kind::Drop => (Topic::Message, &["Drop"]),
             Kind::Timer => (Topic::Timer, &["Fire", "Wait, then fire"]),
@@ -151,29 +150,33 @@ impl<'t, N: Node> Follower<'_, 't, N> {
             Some((_, sent)) if topic == Topic::Message => sent.to,
             _ => Some(event.n),
         };
-        let same = |o: &&Offer| (o.topic, o.from, Some(o.node)) == (topic, from, node);
-        let mine = || offers.iter().filter(same);
-        let exact = mine().find(|o| topic == Topic::Node || o.text == *text);
+        let is_candidate =
+            |offer: &&Offer| (offer.topic, offer.from, Some(offer.node)) == (topic, from, node);
+        let candidates = || offers.iter().filter(is_candidate);
+        let exact = candidates().find(|offer| topic == Topic::Node || offer.text == *text);
         // `write first` for `write x`.
-        let first = |text: &str| text.split(' ').next().map(str::to_owned);
-        let found = exact.or_else(|| mine().find(|o| first(&o.text) == first(text)));
-        let again = |id: &Option<u64>| id.and_then(|id| self.sent.get(&id)).map(|s| s.0);
-        let comes_again = event.k == Kind::Recv
-            && rest
-                .iter()
-                .any(|e| e.k == Kind::Recv && again(&e.id) == sent.map(|s| s.0));
-        let deeds = found.map_or(&[][..], |o| &o.deeds);
-        let wanted = |word: &str| deeds.iter().find(|d| d.word == word);
-        let deed = if comes_again {
-            wanted("Deliver, keep a copy")
+        let first_word = |text: &str| text.split(' ').next().map(str::to_owned);
+        let found = exact
+            .or_else(|| candidates().find(|offer| first_word(&offer.text) == first_word(text)));
+        let original_id = |id: &Option<u64>| id.and_then(|id| self.sent.get(&id)).map(|s| s.0);
+        let arrives_again = event.k == Kind::Recv
+            && rest.iter().any(|later| {
+                later.k == Kind::Recv && original_id(&later.id) == sent.map(|entry| entry.0)
+            });
+        let buttons = found.map_or(&[][..], |offer| &offer.deeds);
+        let find_button = |label: &str| buttons.iter().find(|button| button.word == label);
+        let button = if arrives_again {
+            find_button("Deliver, keep a copy")
         } else {
-            words.iter().find_map(|word| wanted(word))
+            labels.iter().find_map(|label| find_button(label))
         };
-        deed.map(|d| d.steps.clone()).unwrap_or_default()
+        button
+            .map(|button| button.steps.clone())
+            .unwrap_or_default()
     }
 }
 
 /// What happens by itself, or has happened already: the first start, a message lost on a cut link.
-fn is_silent(event: &Event) -> bool {
+fn needs_no_step(event: &Event) -> bool {
     matches!(event.k, Kind::Up | Kind::Drop)
 }

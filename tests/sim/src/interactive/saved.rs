@@ -11,40 +11,45 @@ use node::Node;
 ///
 /// Every scene is started as well, so that a scene whose nodes do not boot is noticed.
 #[track_caller]
-pub fn saved(t: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
-    let all = || scenes.iter().map(AsRef::as_ref);
-    let only = std::env::var("LAB_PATH").ok();
-    if only.is_none() {
-        for scene in all() {
-            scene.play(t, lab, Vec::new(), None);
+pub fn saved(test: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
+    let all_scenes = || scenes.iter().map(AsRef::as_ref);
+    let selected = std::env::var("LAB_PATH").ok();
+    if selected.is_none() {
+        for scene in all_scenes() {
+            scene.play(test, lab, Vec::new(), None);
             let offers = scene.look(Vec::new(), 0).offers.len();
-            t.check(
+            test.check(
                 offers > 0,
                 format!("scene {}: something can happen", scene.name()),
             );
         }
     }
     let paths = Regressions::paths(lab);
-    let wanted = |one: &&Regression| only.as_ref().is_none_or(|only| one.test == *only);
-    for one in paths.iter().filter(wanted) {
-        let Some(scene) = all().find(|s| Some(s.name()) == one.scene.as_deref()) else {
+    let is_selected = |entry: &&Regression| {
+        selected
+            .as_ref()
+            .is_none_or(|selected| entry.test == *selected)
+    };
+    for entry in paths.iter().filter(is_selected) {
+        let Some(scene) = all_scenes().find(|scene| Some(scene.name()) == entry.scene.as_deref())
+        else {
             println!(
                 "{}: its scene no longer exists, so delete this saved run",
-                one.test
+                entry.test
             );
             continue;
         };
-        let steps = one.steps.iter().flatten().map(|step| step.parse());
+        let steps = entry.steps.iter().flatten().map(|step| step.parse());
         match steps.collect::<Result<Vec<Choice>, _>>() {
-            Ok(path) => scene.play(t, lab, path, Some(&one.test)),
-            Err(why) => println!("{}: {why}", one.test),
+            Ok(path) => scene.play(test, lab, path, Some(&entry.test)),
+            Err(err) => println!("{}: {err}", entry.test),
         }
     }
 }
 
 #[track_caller]
 pub(super) fn play<N: Node>(
-    t: &mut Test,
+    test: &mut Test,
     lab: &str,
     run: &InteractiveRun<'_, N>,
     name: Option<&str>,
@@ -62,7 +67,7 @@ pub(super) fn play<N: Node>(
     }
     let failure = playback.played.failure.filter(|_| frame.broken.is_some());
     let replay = name.map(|name| format!("cargo lab replay {lab} {name}"));
-    t.account(
+    test.account(
         playback.played.checks,
         &frame.trace,
         &playback.facts,

@@ -50,7 +50,10 @@ impl<N: Node> Scene<N> {
     }
 
     pub(super) fn place(&self, node: Addr) -> Option<usize> {
-        self.scenario.places.iter().position(|p| p.addr == node)
+        self.scenario
+            .places
+            .iter()
+            .position(|place| place.addr == node)
     }
 
     pub(super) fn places(&self) -> &[Place<N>] {

@@ -10,7 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The environment's name for the file of the question; the answer is written beside it.
-const VARIABLE: &str = "LAB_INTERACTIVE";
+const QUESTION_FILE_VAR: &str = "LAB_INTERACTIVE";
 
 /// What the runner asks.
 #[derive(Deserialize)]
@@ -37,7 +37,7 @@ struct Answer {
     nonce: String,
     /// For what is saved.
     kit: u32,
-    scenes: Vec<About>,
+    scenes: Vec<SceneInfo>,
     frame: Option<Frame>,
     /// What a path does not have of the recorded run that it was made of.
     left_out: Vec<String>,
@@ -45,7 +45,7 @@ struct Answer {
 }
 
 #[derive(Serialize)]
-struct About {
+struct SceneInfo {
     name: String,
     title: String,
 }
@@ -55,37 +55,37 @@ struct About {
 /// # Panics
 /// Without one: this is no test.
 pub fn serve(scenes: &[impl AsRef<dyn AnyScene>]) {
-    let Some(file) = std::env::var_os(VARIABLE).map(PathBuf::from) else {
+    let Some(file) = std::env::var_os(QUESTION_FILE_VAR).map(PathBuf::from) else {
         panic!("this is the back end of `cargo lab explore`: run that command instead");
     };
     panics::install();
-    let question: Question = match read(&file) {
+    let question: Question = match read_question(&file) {
         Ok(question) => question,
-        Err(why) => panic!("{}: {why}", file.display()),
+        Err(err) => panic!("{}: {err}", file.display()),
     };
     let nonce = question.nonce.clone();
-    let (frame, left_out, error) = match answer(scenes, &question) {
+    let (frame, left_out, error) = match build_frame(scenes, &question) {
         Ok((frame, left_out)) => (Some(frame), left_out, None),
-        Err(why) => (None, Vec::new(), Some(why)),
+        Err(err) => (None, Vec::new(), Some(err)),
     };
-    let about = |scene: &dyn AnyScene| About {
+    let info = |scene: &dyn AnyScene| SceneInfo {
         name: scene.name().to_owned(),
         title: scene.title().to_owned(),
     };
     let answer = Answer {
         nonce,
         kit: KIT_VERSION,
-        scenes: scenes.iter().map(|scene| about(scene.as_ref())).collect(),
+        scenes: scenes.iter().map(|scene| info(scene.as_ref())).collect(),
         frame,
         left_out,
         error,
     };
     let text = serde_json::to_string(&answer).expect("an answer is plain data");
-    let aside = file.with_extension("part");
-    let written = crate::files::replace(&file.with_extension("answer"), &aside, &text);
-    if let Err(why) = written {
+    let temp_path = file.with_extension("part");
+    let written = crate::files::replace(&file.with_extension("answer"), &temp_path, &text);
+    if let Err(err) = written {
         panic!(
-            "cannot write the response next to {}: {why}",
+            "cannot write the response next to {}: {err}",
             file.display()
         );
     }
@@ -93,31 +93,32 @@ pub fn serve(scenes: &[impl AsRef<dyn AnyScene>]) {
 
 // Inline for the same reason as `Trace::from_json`.
 #[inline]
-fn read(file: &Path) -> Result<Question, String> {
-    let text = fs::read_to_string(file).map_err(|why| why.to_string())?;
-    serde_json::from_str(&text).map_err(|why| why.to_string())
+fn read_question(file: &Path) -> Result<Question, String> {
+    let text = fs::read_to_string(file).map_err(|err| err.to_string())?;
+    serde_json::from_str(&text).map_err(|err| err.to_string())
 }
 
-fn answer(
+fn build_frame(
     scenes: &[impl AsRef<dyn AnyScene>],
     question: &Question,
 ) -> Result<(Frame, Vec<String>), String> {
     if let Some(file) = &question.trace {
-        let text = fs::read_to_string(file).map_err(|why| format!("{}: {why}", file.display()))?;
-        let trace = Trace::from_json(&text).map_err(|why| format!("{}: {why}", file.display()))?;
-        let Some((at, path, left_out)) = retrace(scenes, &trace) else {
-            let names: Vec<&str> = trace.nodes.iter().map(|n| n.name.as_str()).collect();
+        let text = fs::read_to_string(file).map_err(|err| format!("{}: {err}", file.display()))?;
+        let trace = Trace::from_json(&text).map_err(|err| format!("{}: {err}", file.display()))?;
+        let Some((index, path, left_out)) = retrace(scenes, &trace) else {
+            let names: Vec<&str> = trace.nodes.iter().map(|lane| lane.name.as_str()).collect();
             return Err(format!(
                 "no scene in this lab has the same nodes as that run ({}): start from a scene instead",
                 names.join(", ")
             ));
         };
-        return Ok((scenes[at].as_ref().look(path, 1), left_out));
+        return Ok((scenes[index].as_ref().look(path, 1), left_out));
     }
-    let all = || scenes.iter().map(AsRef::as_ref);
-    let Some(scene) = all().find(|s| question.scene.is_empty() || s.name() == question.scene)
+    let all_scenes = || scenes.iter().map(AsRef::as_ref);
+    let Some(scene) =
+        all_scenes().find(|scene| question.scene.is_empty() || scene.name() == question.scene)
     else {
-        let names: Vec<&str> = all().map(AnyScene::name).collect();
+        let names: Vec<&str> = all_scenes().map(AnyScene::name).collect();
         return Err(format!(
             "there is no scene {:?}; the scenes are: {}",
             question.scene,
@@ -125,6 +126,6 @@ fn answer(
         ));
     };
     let path: Result<Vec<Choice>, _> = question.path.iter().map(|step| step.parse()).collect();
-    let path = path.map_err(|why| why.to_string())?;
+    let path = path.map_err(|err| err.to_string())?;
     Ok((scene.look(path, question.newest), Vec::new()))
 }

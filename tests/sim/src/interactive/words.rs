@@ -8,11 +8,11 @@ use node::{Addr, Node};
 use std::time::Duration;
 
 /// The sentence of a step that is about to be taken.
-pub(super) fn sentence<N: Node>(scene: &Scene<N>, w: &Script<N>, choice: &Choice) -> String {
+pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &Choice) -> String {
     let name = |node: &Addr| scene.name_of(*node);
     let show = &scene.scenario.show;
-    let said = |from: &Addr, to: &Addr, msg: &str| {
-        let all = w.waiting();
+    let message_label = |from: &Addr, to: &Addr, msg: &str| {
+        let all = script.waiting();
         let found = all
             .iter()
             .find(|(f, t, m)| (f, t) == (from, to) && format!("{m:?}") == *msg);
@@ -25,24 +25,24 @@ pub(super) fn sentence<N: Node>(scene: &Scene<N>, w: &Script<N>, choice: &Choice
             msg,
             stays,
         } => {
-            let more = if *stays {
+            let suffix = if *stays {
                 ", and a copy stays under way"
             } else {
                 ""
             };
             let (to_name, from_name) = (name(to), name(from));
             format!(
-                "{to_name} receives “{}” from {from_name}{more}",
-                said(from, to, msg)
+                "{to_name} receives “{}” from {from_name}{suffix}",
+                message_label(from, to, msg)
             )
         }
         Act::Lose { from, to, msg } => {
             let (to_name, from_name) = (name(to), name(from));
-            let what = said(from, to, msg);
-            format!("the network loses “{what}” from {from_name} to {to_name}")
+            let label = message_label(from, to, msg);
+            format!("the network loses “{label}” from {from_name} to {to_name}")
         }
         Act::Fire { node, timer } => {
-            let pending = w.timers(*node).into_iter();
+            let pending = script.timers(*node).into_iter();
             let found = pending.into_iter().find(|t| format!("{t:?}") == *timer);
             let text = found.map_or_else(|| timer.clone(), show.timer);
             format!("the timer “{text}” of {} fires", name(node))
@@ -53,20 +53,21 @@ pub(super) fn sentence<N: Node>(scene: &Scene<N>, w: &Script<N>, choice: &Choice
             let text = found.map_or_else(|| op.clone(), |(_, o)| (show.op)(o));
             format!("a client asks {} to {text}", name(node))
         }
-        other => quiet(scene, other),
+        other => simple_sentence(scene, other),
     };
-    text + &execution(choice)
+    text + &describe_execution(choice)
 }
 
 /// The sentence of a step that can be described without the world's state.
-fn quiet<N: Node>(scene: &Scene<N>, act: &Act) -> String {
+fn simple_sentence<N: Node>(scene: &Scene<N>, act: &Act) -> String {
     let name = |node: &Addr| scene.name_of(*node);
     match act {
         Act::Tick => format!("{} pass", time(scene.wait.unwrap_or_default())),
         Act::Cancel { client } => {
             let place = scene.places().get(*client);
-            let whose = place.map_or_else(|| format!("client {client}"), |p| p.name.clone());
-            format!("the client of {whose} goes away")
+            let owner =
+                place.map_or_else(|| format!("client {client}"), |place| place.name.clone());
+            format!("the client of {owner} goes away")
         }
         Act::Crash(node) => format!("{} crashes", name(node)),
         Act::Restart(node) => format!("{} starts again", name(node)),
@@ -90,19 +91,24 @@ fn quiet<N: Node>(scene: &Scene<N>, act: &Act) -> String {
     }
 }
 
-fn effects(count: usize) -> String {
+fn count_effects(count: usize) -> String {
     match count {
         1 => "1 effect".to_string(),
         _ => format!("{count} effects"),
     }
 }
 
-fn execution(choice: &Choice) -> String {
+fn describe_execution(choice: &Choice) -> String {
     let mut text = match choice.execution.interruption {
         Interruption::Never => String::new(),
-        Interruption::CrashAfter(k) => format!("; it crashes after {} of its handler", effects(k)),
-        Interruption::PauseAfter(k) => {
-            format!("; it is paused after {} of its handler", effects(k))
+        Interruption::CrashAfter(count) => {
+            format!("; it crashes after {} of its handler", count_effects(count))
+        }
+        Interruption::PauseAfter(count) => {
+            format!(
+                "; it is paused after {} of its handler",
+                count_effects(count)
+            )
         }
     };
     match choice.execution.sync {

@@ -5,22 +5,22 @@ use node::Addr;
 use std::collections::BTreeMap;
 
 /// In microseconds.
-const SECOND: u64 = 1_000_000;
+const MICROS_PER_SECOND: u64 = 1_000_000;
 /// A node is busy if it sends this number of messages in a second.
-const BUSY: usize = 50;
+const MIN_BUSY_MESSAGES: usize = 50;
 /// The most kinds of messages in one line.
-const MOST_KINDS: usize = 4;
+const MAX_KINDS: usize = 4;
 
 /// The report's lines about the second before `until`. There are none unless the node is busy and the trace has all messages.
 pub(super) fn busy_lines(trace: &Trace, node: Addr, name: &str, until: u64) -> Vec<String> {
-    let last_second = until.saturating_sub(SECOND)..=until;
-    let is_recent = |it: &&Event| it.k == Kind::Send && last_second.contains(&it.t);
+    let last_second = until.saturating_sub(MICROS_PER_SECOND)..=until;
+    let is_recent = |event: &&Event| event.k == Kind::Send && last_second.contains(&event.t);
     let messages = || trace.events.iter().filter(is_recent);
-    let sent = || messages().filter(|it| it.n == node.0);
-    if trace.folded + trace.left_out > 0 || sent().count() < BUSY {
+    let sent = || messages().filter(|event| event.n == node.0);
+    if trace.folded + trace.left_out > 0 || sent().count() < MIN_BUSY_MESSAGES {
         return Vec::new();
     }
-    let incoming = messages().filter(|it| it.to == Some(node.0));
+    let incoming = messages().filter(|event| event.to == Some(node.0));
     vec![
         format!("In the last second, {name} is busy:"),
         format!("  it sends {}", tally(sent())),
@@ -39,9 +39,9 @@ fn tally<'t>(messages: impl Iterator<Item = &'t Event>) -> String {
     }
     let mut kinds = Vec::from_iter(counts);
     kinds.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
-    let shown = kinds.iter().take(MOST_KINDS);
+    let shown = kinds.iter().take(MAX_KINDS);
     let mut parts = Vec::from_iter(shown.map(|(kind, count)| format!("{count} × {kind}")));
-    if kinds.len() > MOST_KINDS {
+    if kinds.len() > MAX_KINDS {
         parts.push("…".into());
     }
     parts.join(", ")
@@ -49,9 +49,11 @@ fn tally<'t>(messages: impl Iterator<Item = &'t Event>) -> String {
 
 /// A label's first word, and the first variant inside it.
 fn kind_of(label: &str) -> String {
-    let mut words = label.split(|it: char| !it.is_alphabetic());
-    let outer = words.find(|it| !it.is_empty()).unwrap_or("a value");
-    match words.find(|it| it.starts_with(char::is_uppercase) && !["Some", "None"].contains(it)) {
+    let mut words = label.split(|ch: char| !ch.is_alphabetic());
+    let outer = words.find(|word| !word.is_empty()).unwrap_or("a value");
+    match words
+        .find(|word| word.starts_with(char::is_uppercase) && !["Some", "None"].contains(word))
+    {
         Some(inner) => format!("{outer} {inner}"),
         None => outer.to_string(),
     }

@@ -1,6 +1,6 @@
 //! [`Counts`] and [`Costs`]: what nodes send and write, and how long their clients wait.
 
-use super::operation::of_run;
+use super::operation::scenario_operations;
 use crate::runs::Outcome;
 use crate::scenario::Scenario;
 use node::Node;
@@ -21,7 +21,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    fn with(self, other: Counts, combine: fn(u64, u64) -> u64) -> Counts {
+    fn zip_with(self, other: Counts, combine: fn(u64, u64) -> u64) -> Counts {
         Counts {
             messages: combine(self.messages, other.messages),
             bytes: combine(self.bytes, other.bytes),
@@ -34,14 +34,14 @@ impl Counts {
 impl Add for Counts {
     type Output = Counts;
     fn add(self, other: Counts) -> Counts {
-        self.with(other, u64::add)
+        self.zip_with(other, u64::add)
     }
 }
 
 impl Sub for Counts {
     type Output = Counts;
     fn sub(self, earlier: Counts) -> Counts {
-        self.with(earlier, u64::sub)
+        self.zip_with(earlier, u64::sub)
     }
 }
 
@@ -67,13 +67,14 @@ pub struct Costs {
 
 impl Costs {
     pub(crate) fn add<N: Node>(&mut self, scenario: &Scenario<N>, outcome: &Outcome<N>) {
-        let before = self.latencies.len();
-        for operation in of_run(scenario, &outcome.calls) {
+        let run_start = self.latencies.len();
+        for operation in scenario_operations(scenario, &outcome.calls) {
             let asked = operation.first.asked.as_micros();
             self.latencies
                 .extend(operation.answer.map(|answer| answer.at.as_micros() - asked));
         }
-        self.longest.extend(self.latencies[before..].iter().max());
+        self.longest
+            .extend(self.latencies[run_start..].iter().max());
         (self.runs, self.operations) = (self.runs + 1, self.latencies.len() as u64);
         self.nodes.resize(
             self.nodes.len().max(outcome.counts.len()),

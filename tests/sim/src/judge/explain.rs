@@ -1,7 +1,7 @@
 //! The report of a failure that was judged from outside: the operations that contradict each other, and the faults that remain.
 
 use super::busy::busy_lines;
-use super::operation::{Operation, of_run};
+use super::operation::{Operation, scenario_operations};
 use crate::call::Call;
 use crate::scenario::Scenario;
 use crate::shrink::Shrunk;
@@ -10,9 +10,9 @@ use crate::trace::{Fault, Trace, clock_text};
 use node::Node;
 
 /// The report lists at most this number of operations, and of faults.
-const MOST: usize = 8;
+const MAX_LISTED: usize = 8;
 /// The most faults beside what a busy node repeats.
-const MOST_IF_BUSY: usize = 3;
+const MAX_FAULTS_IF_BUSY: usize = 3;
 pub(crate) const FAULTS_HEADING: &str = "The faults that remain after shrinking:";
 
 /// Adds the history and the faults to the message of a focused scenario's failure.
@@ -29,7 +29,7 @@ pub(crate) fn explain<N: Node>(
     let calls = &calls[..calls.partition_point(|call| call.asked <= until)];
     let mut rows = Vec::new();
     let mut busy = Vec::new();
-    for mut operation in of_run(scenario, calls) {
+    for mut operation in scenario_operations(scenario, calls) {
         if !named.contains(&operation.id()) {
             // A checker that names only a retry takes it for an operation of its own.
             let first = Some(operation.id());
@@ -47,33 +47,42 @@ pub(crate) fn explain<N: Node>(
         }
         rows.push(row);
     }
-    write(found, &rows, &busy, trace.map_or(&[], |it| &it.faults));
+    append_report(
+        found,
+        &rows,
+        &busy,
+        trace.map_or(&[], |trace| &trace.faults),
+    );
 }
 
-fn write(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fault]) {
-    let earlier = rows.len().saturating_sub(MOST);
+fn append_report(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fault]) {
+    let omitted = rows.len().saturating_sub(MAX_LISTED);
     let mut lines = vec![found.failure.violation.message.clone()];
-    if earlier > 0 {
-        lines.push(format!("  … {earlier} earlier operations"));
+    if omitted > 0 {
+        lines.push(format!("  … {omitted} earlier operations"));
     }
-    lines.extend(history(&rows[earlier..]));
+    lines.extend(timeline(&rows[omitted..]));
     let until = found.failure.at.as_micros();
     let faults = &faults[..faults.partition_point(|fault| fault.t <= until)];
     lines.extend_from_slice(busy);
     // A busy run uses up the budget of shrinking, so most of a long list has not been shown to matter.
-    let most = if busy.is_empty() { MOST } else { MOST_IF_BUSY };
+    let max_faults = if busy.is_empty() {
+        MAX_LISTED
+    } else {
+        MAX_FAULTS_IF_BUSY
+    };
     if !faults.is_empty() {
         lines.push(FAULTS_HEADING.to_string());
     }
-    for (number, fault) in (1..=most).zip(faults) {
+    for (number, fault) in (1..=max_faults).zip(faults) {
         lines.push(format!(
             "  {number}. at {}, {}",
             clock_text(fault.t),
             fault.text
         ));
     }
-    if faults.len() > most {
-        lines.push(format!("  … and {} more", faults.len() - most));
+    if faults.len() > max_faults {
+        lines.push(format!("  … and {} more", faults.len() - max_faults));
     }
     found.failure.violation.message = lines.join("\n");
 }
@@ -86,42 +95,46 @@ struct Row {
 }
 
 /// The operation as it was at the time `until`.
-fn row<N: Node>(scenario: &Scenario<N>, it: &Operation<'_, N::Op, N::Ret>, until: SimTime) -> Row {
-    let answer = it.answer.filter(|answer| answer.at <= until);
+fn row<N: Node>(
+    scenario: &Scenario<N>,
+    operation: &Operation<'_, N::Op, N::Ret>,
+    until: SimTime,
+) -> Row {
+    let answer = operation.answer.filter(|answer| answer.at <= until);
     let end = match answer {
         Some(ret) => {
             let (value, node) = (
                 (scenario.show.ret)(&ret.value),
-                scenario.name_of(it.last.node),
+                scenario.name_of(operation.last.node),
             );
             format!("→ {value} from {node} at {}", ret.at)
         }
-        None => format!("→ no answer, asked at {}", it.first.asked),
+        None => format!("→ no answer, asked at {}", operation.first.asked),
     };
-    let client = it
+    let client = operation
         .first
         .client
         .map_or("", |client| &scenario.clients[client as usize].name);
-    let mut text = format!("{client}: {} {end}", (scenario.show.op)(it.op()));
-    if it.first.retry_of.is_some() {
+    let mut text = format!("{client}: {} {end}", (scenario.show.op)(operation.op()));
+    if operation.first.retry_of.is_some() {
         text += ", a retry";
-    } else if it.tries > 1 {
-        text += &format!(", {} tries", it.tries);
+    } else if operation.tries > 1 {
+        text += &format!(", {} tries", operation.tries);
     }
     Row {
-        asked: it.first.asked_order,
+        asked: operation.first.asked_order,
         answered: answer.map(|ret| ret.order),
         text: scenario.with_names(&text),
     }
 }
 
 /// One line for each operation. Its bar shows the order of the beginnings and the answers, not their times.
-fn history(rows: &[Row]) -> Vec<String> {
+fn timeline(rows: &[Row]) -> Vec<String> {
     let ends = |row: &Row| [Some(row.asked), row.answered];
-    let mut moments: Vec<u64> = rows.iter().flat_map(ends).flatten().collect();
-    crate::sort::by_key(&mut moments, |moment| *moment);
-    let column = |order: u64| 2 * moments.partition_point(|moment| *moment < order);
-    let width = 2 * moments.len() + 1;
+    let mut positions: Vec<u64> = rows.iter().flat_map(ends).flatten().collect();
+    crate::sort::by_key(&mut positions, |position| *position);
+    let column = |order: u64| 2 * positions.partition_point(|position| *position < order);
+    let width = 2 * positions.len() + 1;
     let line = |row: &Row| {
         let from = column(row.asked);
         let bar = match row.answered {

@@ -12,7 +12,7 @@ use node::{Node, OpId};
 use std::hash::Hash;
 
 /// The budget of each search that only shortens an explanation.
-const EXPLAINING: u64 = 100_000;
+const MAX_EXPLANATION_STEPS: u64 = 100_000;
 
 /// A specification for [`Linearizable`].
 pub trait Service: Model + Clone + Eq + Hash + 'static {
@@ -65,42 +65,45 @@ impl<N: Node, S: Service<Op = N::Op, Ret = N::Ret>> Checker<N> for Linearizable<
                 .or_default()
                 .push(operation);
         }
-        let judge = |(_, operations)| {
-            Search {
+        let check_key = |(_, operations)| {
+            KeyHistory {
                 model: &self.0,
                 calls: step.calls(),
                 operations,
             }
-            .violation_with_any(&merged.later_answers, step.is_traced())
+            .violation_with_any_response(&merged.later_answers, step.is_traced())
         };
-        let found = keys.into_iter().filter_map(judge);
+        let found = keys.into_iter().filter_map(check_key);
         let first = found.min_by_key(|violation| (violation.unknown, violation.broken_at));
         first.map_or(Ok(()), Err)
     }
 }
 
 /// The operations of one key.
-struct Search<'s, S: Service> {
+struct KeyHistory<'s, S: Service> {
     model: &'s S,
     calls: &'s [Call<S::Op, S::Ret>],
     operations: Vec<Operation<'s, S::Op, S::Ret>>,
 }
 
-impl<'s, S: Service<Op: Clone, Ret: Clone>> Search<'s, S> {
+impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
     /// Checks the history as it is, and then with each later answer in the place of its operation's earliest one.
-    fn violation_with_any(
+    fn violation_with_any_response(
         mut self,
         later_answers: &[(OpId, &'s Ret<S::Ret>)],
-        explains: bool,
+        should_explain: bool,
     ) -> Option<Violation> {
-        if let Some(violation) = self.violation(explains) {
+        if let Some(violation) = self.violation(should_explain) {
             return Some(violation);
         }
         later_answers.iter().find_map(|(id, later)| {
-            let place = self.operations.iter().position(|it| it.id() == *id)?;
-            let earliest = self.operations[place].answer.replace(later);
-            let violation = self.violation(explains);
-            self.operations[place].answer = earliest;
+            let index = self
+                .operations
+                .iter()
+                .position(|operation| operation.id() == *id)?;
+            let earliest = self.operations[index].answer.replace(later);
+            let violation = self.violation(should_explain);
+            self.operations[index].answer = earliest;
             violation
         })
     }
@@ -111,23 +114,23 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> Search<'s, S> {
         let begun = self
             .operations
             .iter()
-            .take_while(|it| it.first.asked_order <= end);
-        let history = begun.enumerate().map(|(place, it)| {
-            let answer = it
+            .take_while(|operation| operation.first.asked_order <= end);
+        let history = begun.enumerate().map(|(index, operation)| {
+            let answer = operation
                 .answer
-                .filter(|ret| ret.order <= end && !forgotten.contains(&place));
+                .filter(|ret| ret.order <= end && !forgotten.contains(&index));
             // `History::from_times` orders by `at`, and the order of the run has no ties.
-            let at = |order| Instant {
+            let instant = |order| Instant {
                 place: order,
                 at: order,
             };
             history::Operation {
-                id: it.id().number(),
-                client: it.first.client.unwrap_or_default(),
-                op: it.op().clone(),
-                invoked: at(it.first.asked_order),
+                id: operation.id().number(),
+                client: operation.first.client.unwrap_or_default(),
+                op: operation.op().clone(),
+                invoked: instant(operation.first.asked_order),
                 returned: answer.map(|ret| Told {
-                    when: at(ret.order),
+                    when: instant(ret.order),
                     ret: ret.value.clone(),
                 }),
                 more: Vec::new(),
@@ -136,36 +139,36 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> Search<'s, S> {
         linear::check(self.model, &History::from_times(history), budget)
     }
 
-    fn violation(&self, explains: bool) -> Option<Violation> {
-        let none = Set::new();
-        match self.check(u64::MAX, &none, linear::STEPS) {
+    fn violation(&self, should_explain: bool) -> Option<Violation> {
+        let none_forgotten = Set::new();
+        match self.check(u64::MAX, &none_forgotten, linear::STEPS) {
             Verdict::Linearizable { .. } => return None,
             Verdict::NotLinearizable(_) => {}
-            Verdict::Unknown(at) => {
-                let text = format!(
+            Verdict::Unknown(stuck) => {
+                let message = format!(
                     "unknown (not a pass): too many operations on key {} overlap, so the judge can't try every order. \
                      Until an operation gets a response, it overlaps with all the others: look for one that waits a long time",
-                    at.key
+                    stuck.key
                 );
-                return Some(Violation::unknown(S::INVARIANT, text));
+                return Some(Violation::unknown(S::INVARIANT, message));
             }
         }
         let answered = self.operations.iter().enumerate();
         let mut answers: Vec<_> = answered
-            .filter_map(|(place, it)| Some((it.answer?, place)))
+            .filter_map(|(index, operation)| Some((operation.answer?, index)))
             .collect();
         crate::sort::by_key(&mut answers, |(answer, _)| answer.order);
         let is_wrong = |end| {
             matches!(
-                self.check(end, &none, linear::STEPS),
+                self.check(end, &none_forgotten, linear::STEPS),
                 Verdict::NotLinearizable(_)
             )
         };
-        let right = answers.partition_point(|(answer, _)| !is_wrong(answer.order));
-        let (answer, wrong) = *answers.get(right).or(answers.last())?;
+        let first_wrong = answers.partition_point(|(answer, _)| !is_wrong(answer.order));
+        let (answer, wrong) = *answers.get(first_wrong).or(answers.last())?;
         let mut needed = vec![wrong];
-        if explains {
-            let earlier = answers[..right].iter().rev().map(|(_, place)| *place);
+        if should_explain {
+            let earlier = answers[..first_wrong].iter().rev().map(|(_, index)| *index);
             needed.extend(self.needed(answer.order, earlier));
         }
         let operation = &self.operations[wrong];
@@ -173,12 +176,12 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> Search<'s, S> {
         let answered = calls.find(|call| call.rets.iter().any(|ret| ret.order == answer.order));
         let node = answered.unwrap_or(operation.last).node;
         let (op, ret) = (operation.op(), &answer.value);
-        let text = format!(
+        let message = format!(
             "{node} answers {op:?} with {ret:?}, and no order of the operations so far gives this answer"
         );
-        let calls = needed.into_iter().map(|place| self.operations[place].id());
+        let calls = needed.into_iter().map(|index| self.operations[index].id());
         Some(
-            Violation::new(S::INVARIANT, text)
+            Violation::new(S::INVARIANT, message)
                 .at([node])
                 .about(calls)
                 .since(answer.at),
@@ -189,15 +192,15 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> Search<'s, S> {
     /// may still take effect, so the contradiction that remains is a real one.
     fn needed(&self, end: u64, earlier: impl Iterator<Item = usize>) -> Vec<usize> {
         let (mut forgotten, mut needed) = (Set::new(), Vec::new());
-        for place in earlier {
-            forgotten.insert(place);
-            match self.check(end, &forgotten, EXPLAINING) {
+        for index in earlier {
+            forgotten.insert(index);
+            match self.check(end, &forgotten, MAX_EXPLANATION_STEPS) {
                 Verdict::NotLinearizable(_) => continue,
-                Verdict::Linearizable { .. } => needed.push(place),
+                Verdict::Linearizable { .. } => needed.push(index),
                 // Each forgotten answer doubles the search. The older answers stay, and are not shown.
                 Verdict::Unknown(_) => break,
             }
-            forgotten.remove(&place);
+            forgotten.remove(&index);
         }
         needed
     }

@@ -60,24 +60,28 @@ pub(super) fn merge<O: PartialEq, R>(
     calls: &[Call<O, R>],
     try_again: impl Fn(Option<u32>, &R) -> bool,
 ) -> Merged<'_, O, R> {
-    let mut all: Vec<Operation<'_, O, R>> = Vec::new();
+    let mut merged: Vec<Operation<'_, O, R>> = Vec::new();
     let mut later_answers = Vec::new();
     for call in calls {
         let answer = call
             .rets
             .last()
             .filter(|ret| call.done && !try_again(call.client, &ret.value));
-        let earlier = all.iter_mut().rev();
-        let same = match (call.client, call.retry_of) {
+        let earlier = merged.iter_mut().rev();
+        let retried = match (call.client, call.retry_of) {
             (Some(_), None) => None,
-            (Some(_), Some(first)) => earlier.into_iter().find(|it| it.id() == first),
+            (Some(_), Some(first)) => earlier
+                .into_iter()
+                .find(|operation| operation.id() == first),
             (None, _) if call.process & INDEPENDENT != 0 => None,
-            (None, _) => earlier.into_iter().find(|it| {
-                let was_answered = it.answer.is_some_and(|ret| ret.order < call.asked_order);
-                *it.op() == call.op && !was_answered
+            (None, _) => earlier.into_iter().find(|operation| {
+                let was_answered = operation
+                    .answer
+                    .is_some_and(|ret| ret.order < call.asked_order);
+                *operation.op() == call.op && !was_answered
             }),
         };
-        match same {
+        match retried {
             Some(operation) => {
                 operation.last = call;
                 operation.tries += 1;
@@ -91,7 +95,7 @@ pub(super) fn merge<O: PartialEq, R>(
                     _ => operation.answer = operation.answer.or(answer),
                 }
             }
-            None => all.push(Operation {
+            None => merged.push(Operation {
                 first: call,
                 last: call,
                 tries: 1,
@@ -100,19 +104,19 @@ pub(super) fn merge<O: PartialEq, R>(
         }
     }
     Merged {
-        operations: all,
+        operations: merged,
         later_answers,
     }
 }
 
 /// The operations of a scenario's run. Each client has its own rule for the answers that ask for a retry.
-pub(crate) fn of_run<'c, N: node::Node>(
+pub(crate) fn scenario_operations<'c, N: node::Node>(
     scenario: &crate::Scenario<N>,
     calls: &'c [Call<N::Op, N::Ret>],
 ) -> Vec<Operation<'c, N::Op, N::Ret>> {
     merge(calls, |client, ret| {
         let retries = client.and_then(|client| scenario.clients[client as usize].retries.as_ref());
-        retries.is_some_and(|it| (it.try_again)(ret))
+        retries.is_some_and(|retries| (retries.try_again)(ret))
     })
     .operations
 }

@@ -1,7 +1,7 @@
 //! [`Progress`]: operations are answered once the faults have ended.
 
 use super::NO_CALLS;
-use super::operation::{of_run, operations};
+use super::operation::{operations, scenario_operations};
 use crate::check::{Checker, Step, Violation};
 use crate::scenario::{Client, Scenario};
 use crate::time::{SimTime, micros};
@@ -43,10 +43,11 @@ impl<N: Node> Checker<N> for Progress {
         if !has_calls {
             return Some(NO_CALLS);
         }
-        let insists = |it: &Client<N>| it.retries.as_ref().is_some_and(|it| it.most == u32::MAX);
+        let retries_forever =
+            |it: &Client<N>| it.retries.as_ref().is_some_and(|it| it.most == u32::MAX);
         let needs_answers = scenario.must_answer
             || !scenario.asks_after_faults.is_zero()
-            || scenario.clients.iter().any(insists);
+            || scenario.clients.iter().any(retries_forever);
         (!needs_answers).then_some(
             "`Progress` excuses every operation: no client retries forever, and none asks after the faults. Call `retrying` \
              after you add the clients, or use `asking_after_faults`",
@@ -57,10 +58,10 @@ impl<N: Node> Checker<N> for Progress {
         let Some(scenario) = step.scenario() else {
             return self.check_script(step);
         };
-        let calm = SimTime(micros(scenario.horizon));
+        let faults_end = SimTime(micros(scenario.horizon));
         let is_too_short = scenario.quiet < self.within;
-        for operation in of_run(scenario, step.calls()) {
-            let deadline = operation.first.asked.max(calm) + self.within;
+        for operation in scenario_operations(scenario, step.calls()) {
+            let deadline = operation.first.asked.max(faults_end) + self.within;
             let has_time_left = deadline > step.now && !is_too_short;
             if has_time_left || operation.answer.is_some_and(|answer| answer.at <= deadline) {
                 continue;
@@ -68,30 +69,32 @@ impl<N: Node> Checker<N> for Progress {
             let (node, client) = (operation.last.node, operation.first.client);
             let retries =
                 client.and_then(|client| scenario.clients[client as usize].retries.as_ref());
-            let abandons = retries.is_none_or(|retries| retries.most < u32::MAX);
-            let stays = retries.is_none_or(|retries| retries.next_node(node) == node);
-            if (abandons && operation.first.asked < calm) || (stays && step.is_gone(node)) {
+            let may_give_up = retries.is_none_or(|retries| retries.most < u32::MAX);
+            let cannot_fail_over = retries.is_none_or(|retries| retries.next_node(node) == node);
+            if (may_give_up && operation.first.asked < faults_end)
+                || (cannot_fail_over && step.is_gone(node))
+            {
                 continue;
             }
             let (op, asked, within) = (operation.op(), operation.first.asked, self.within);
             if is_too_short {
-                let text = format!(
+                let message = format!(
                     "unknown (not a pass): {op:?} has no answer, but the run is too short for a deadline of {within:?}. \
                      Write `scenario.lasting(ms({}), ms({}))`",
                     scenario.horizon.as_millis(),
                     2 * within.as_millis()
                 );
-                return Err(Violation::unknown(self.invariant, text));
+                return Err(Violation::unknown(self.invariant, message));
             }
-            let when = if asked >= calm {
+            let when = if asked >= faults_end {
                 format!("{within:?} after its first try")
             } else if step.has_had_faults() {
-                format!("{within:?} after {calm}, when all faults had ended")
+                format!("{within:?} after {faults_end}, when all faults had ended")
             } else {
                 format!("at its deadline, {deadline}")
             };
-            let text = format!("{op:?} was first asked at {asked}, and has no answer {when}");
-            let violation = Violation::new(self.invariant, text).at([node]);
+            let message = format!("{op:?} was first asked at {asked}, and has no answer {when}");
+            let violation = Violation::new(self.invariant, message).at([node]);
             return Err(violation.about([operation.id()]).since(deadline));
         }
         Ok(())
@@ -108,12 +111,12 @@ impl Progress {
             if is_excused || is_answered || deadline > step.now {
                 continue;
             }
-            let text = format!(
+            let message = format!(
                 "{:?} was asked at {}, and has no answer after {:?} without a fault. If the node may drop a request, retry it \
                  or write `run.cancel(id)`",
                 call.op, call.asked, self.within
             );
-            let violation = Violation::new(self.invariant, text).at([call.node]);
+            let violation = Violation::new(self.invariant, message).at([call.node]);
             return Err(violation.about([call.id]).since(deadline));
         }
         Ok(())

@@ -34,7 +34,7 @@ impl Tag {
     ];
 
     /// The kind of its keys, the word in their names, and how many numbers follow it.
-    fn form(self) -> (FaultKind, &'static str, usize) {
+    fn syntax(self) -> (FaultKind, &'static str, usize) {
         match self {
             Tag::Start => (FaultKind::Scene, "at", 3),
             Tag::Operation => (FaultKind::Scene, "op", 5),
@@ -47,8 +47,8 @@ impl Tag {
     }
 
     pub(crate) fn key(self, a: u32, numbers: &[u32], n: u64) -> FaultKey {
-        let (kind, word, _) = self.form();
-        let mut name = word.to_string();
+        let (kind, keyword, _) = self.syntax();
+        let mut name = keyword.to_string();
         for number in numbers {
             name += &format!(".{number}");
         }
@@ -59,14 +59,14 @@ impl Tag {
     pub(crate) fn read(key: &FaultKey) -> Option<(Tag, Vec<u32>)> {
         let name = key.name.to_string();
         let mut parts = name.split('.');
-        let word = parts.next()?;
-        let numbers: Vec<u32> = parts.map(|it| it.parse().ok()).collect::<Option<_>>()?;
-        let form = (key.kind, word, numbers.len());
-        let tag = Tag::ALL.into_iter().find(|tag| tag.form() == form)?;
+        let keyword = parts.next()?;
+        let numbers: Vec<u32> = parts.map(|part| part.parse().ok()).collect::<Option<_>>()?;
+        let syntax = (key.kind, keyword, numbers.len());
+        let tag = Tag::ALL.into_iter().find(|tag| tag.syntax() == syntax)?;
         Some((tag, numbers))
     }
 
     pub(crate) fn marks(self, key: &FaultKey) -> bool {
-        key.kind == self.form().0 && Tag::read(key).is_some_and(|(tag, _)| tag == self)
+        key.kind == self.syntax().0 && Tag::read(key).is_some_and(|(tag, _)| tag == self)
     }
 }

@@ -6,7 +6,7 @@ use crate::history::Operation;
 use std::collections::HashSet;
 
 /// How a turn of one key's search ended.
-pub(super) enum End {
+pub(super) enum TurnResult {
     Ordered,
     /// Everything was tried.
     NoOrder,
@@ -16,16 +16,16 @@ pub(super) enum End {
 
 /// An index into the linked list of the requests and answers that are still to be placed. The list has a sentinel at each
 /// end, so removing and reinserting an operation needs no special cases.
-type At = usize;
-const HEAD: At = 0;
+type ListIndex = usize;
+const HEAD: ListIndex = 0;
 
 /// Where the search looks for the next operation to place.
 #[derive(Clone, Copy)]
 enum Cursor {
     /// Among the answered operations, here in the list.
-    Answered(At),
+    Answered(ListIndex),
     /// Among the unanswered operations: the index of the next one, and the position before which it must have been asked.
-    Lost(usize, u64),
+    Unanswered(usize, u64),
 }
 
 struct Placed<S> {
@@ -42,11 +42,11 @@ pub(super) struct Search<'a, M: Model> {
     answered: usize,
     /// For each list element: its operation, and whether it is the answer.
     events: Vec<(usize, bool)>,
-    next: Vec<At>,
-    prev: Vec<At>,
+    next: Vec<ListIndex>,
+    prev: Vec<ListIndex>,
     /// For each answered operation: the elements of its request and its answer.
-    elements: Vec<(At, At)>,
-    set: Set,
+    elements: Vec<(ListIndex, ListIndex)>,
+    set: PlacedSet,
     state: M::State,
     path: Vec<Placed<M::State>>,
     placed: usize,
@@ -57,7 +57,7 @@ pub(super) struct Search<'a, M: Model> {
     best: Option<(usize, usize, M::State)>,
 }
 
-fn in_order(events: &mut [(u64, usize, bool)]) {
+fn sort_events(events: &mut [(u64, usize, bool)]) {
     events.sort_unstable();
 }
 
@@ -67,29 +67,30 @@ impl<'a, M: Model> Search<'a, M> {
         start: M::State,
         operations: &[&'a Operation<M::Op, M::Ret>],
     ) -> Self {
-        let (mut sorted, lost): (Vec<&'a Operation<_, _>>, Vec<_>) =
-            operations.iter().partition(|o| o.returned.is_some());
+        let (mut sorted, unanswered): (Vec<&'a Operation<_, _>>, Vec<_>) = operations
+            .iter()
+            .partition(|operation| operation.returned.is_some());
         let answered = sorted.len();
-        sorted.extend(lost);
+        sorted.extend(unanswered);
         let mut order: Vec<(u64, usize, bool)> = Vec::with_capacity(2 * answered);
         for (i, operation) in sorted[..answered].iter().enumerate() {
             order.push((operation.invoked.place, i, false));
             order.push((operation.end(), i, true));
         }
-        in_order(&mut order);
+        sort_events(&mut order);
         let len = order.len() + 2;
         let mut elements = vec![(0, 0); answered];
         let mut events = vec![(usize::MAX, true)];
-        for (at, &(_, i, answer)) in order.iter().enumerate() {
-            events.push((i, answer));
-            match answer {
+        for (at, &(_, i, is_response)) in order.iter().enumerate() {
+            events.push((i, is_response));
+            match is_response {
                 false => elements[i].0 = at + 1,
                 true => elements[i].1 = at + 1,
             }
         }
         Search {
             model,
-            set: Set::new(answered, sorted.len() - answered),
+            set: PlacedSet::new(answered, sorted.len() - answered),
             operations: sorted,
             answered,
             events,
@@ -105,21 +106,21 @@ impl<'a, M: Model> Search<'a, M> {
         }
     }
 
-    /// Searches for at most `most` further steps, and returns how many it took.
-    pub(super) fn run(&mut self, most: u64) -> (u64, End) {
+    /// Searches for at most `max_steps` further steps, and returns how many it took.
+    pub(super) fn run(&mut self, max_steps: u64) -> (u64, TurnResult) {
         let mut steps = 0;
         let mut cursor = self.cursor;
         while self.placed < self.answered {
-            let Some((operation, resume)) = self.candidate(&mut cursor) else {
+            let Some((operation, resume)) = self.next_candidate(&mut cursor) else {
                 match self.path.pop() {
-                    Some(last) => cursor = self.take_back(last),
-                    None => return (steps, End::NoOrder),
+                    Some(last) => cursor = self.backtrack(last),
+                    None => return (steps, TurnResult::NoOrder),
                 }
                 continue;
             };
-            if steps == most {
+            if steps == max_steps {
                 self.cursor = cursor;
-                return (steps, End::Paused);
+                return (steps, TurnResult::Paused);
             }
             steps += 1;
             cursor = match self.place(operation, resume) {
@@ -127,27 +128,27 @@ impl<'a, M: Model> Search<'a, M> {
                 false => resume,
             };
         }
-        (steps, End::Ordered)
+        (steps, TurnResult::Ordered)
     }
 
     /// The next operation that may come now, and where to look after it.
-    fn candidate(&mut self, cursor: &mut Cursor) -> Option<(usize, Cursor)> {
+    fn next_candidate(&mut self, cursor: &mut Cursor) -> Option<(usize, Cursor)> {
         if let Cursor::Answered(at) = *cursor {
-            let (operation, answer) = self.events[at];
-            if !answer {
+            let (operation, is_response) = self.events[at];
+            if !is_response {
                 return Some((operation, Cursor::Answered(self.next[at])));
             }
             // Nothing that was asked after this answer may come before it.
-            self.remember();
+            self.update_best();
             let first = self.answered;
-            *cursor = Cursor::Lost(first, self.operations[operation].end());
+            *cursor = Cursor::Unanswered(first, self.operations[operation].end());
         }
-        let Cursor::Lost(mut i, limit) = *cursor else {
+        let Cursor::Unanswered(mut i, limit) = *cursor else {
             unreachable!("set just above")
         };
         while i < self.operations.len() && self.operations[i].invoked.place < limit {
             if !self.set.contains(i) {
-                return Some((i, Cursor::Lost(i + 1, limit)));
+                return Some((i, Cursor::Unanswered(i + 1, limit)));
             }
             i += 1;
         }
@@ -156,12 +157,12 @@ impl<'a, M: Model> Search<'a, M> {
 
     /// Places `operation` if its answer is right here and this has not been tried.
     fn place(&mut self, operation: usize, resume: Cursor) -> bool {
-        let asked = self.operations[operation];
-        let Some(after) = self.model.apply(&self.state, &asked.op, asked.ret()) else {
+        let details = self.operations[operation];
+        let Some(after) = self.model.apply(&self.state, &details.op, details.ret()) else {
             return false;
         };
-        let lost = operation >= self.answered;
-        if lost && after == self.state {
+        let is_unanswered = operation >= self.answered;
+        if is_unanswered && after == self.state {
             return false; // Any order with this operation is also valid without it.
         }
         self.set.insert(operation);
@@ -169,17 +170,17 @@ impl<'a, M: Model> Search<'a, M> {
             self.set.remove(operation);
             return false;
         }
-        if !lost {
+        if !is_unanswered {
             self.placed += 1;
-            let (question, answer) = self.elements[operation];
-            self.unlink(question);
-            self.unlink(answer);
+            let (request, response) = self.elements[operation];
+            self.unlink(request);
+            self.unlink(response);
         }
         let before = std::mem::replace(&mut self.state, after);
         // If any order begins here, then one that begins with this read does.
-        let only_reads = |ret| self.model.only_reads(&asked.op, ret);
-        let resume = match asked.ret().is_some_and(only_reads) {
-            true => Cursor::Lost(self.operations.len(), 0),
+        let only_reads = |ret| self.model.only_reads(&details.op, ret);
+        let resume = match details.ret().is_some_and(only_reads) {
+            true => Cursor::Unanswered(self.operations.len(), 0),
             false => resume,
         };
         self.path.push(Placed {
@@ -190,33 +191,33 @@ impl<'a, M: Model> Search<'a, M> {
         true
     }
 
-    fn take_back(&mut self, last: Placed<M::State>) -> Cursor {
+    fn backtrack(&mut self, last: Placed<M::State>) -> Cursor {
         self.state = last.before;
         self.set.remove(last.operation);
         if last.operation < self.answered {
             self.placed -= 1;
-            let (question, answer) = self.elements[last.operation];
+            let (request, response) = self.elements[last.operation];
             // Relink in the opposite order, or an element would point to a removed one.
-            self.relink(answer);
-            self.relink(question);
+            self.relink(response);
+            self.relink(request);
         }
         last.resume
     }
 
-    fn unlink(&mut self, at: At) {
-        let (before, after) = (self.prev[at], self.next[at]);
-        self.next[before] = after;
-        self.prev[after] = before;
+    fn unlink(&mut self, at: ListIndex) {
+        let (prev, next) = (self.prev[at], self.next[at]);
+        self.next[prev] = next;
+        self.prev[next] = prev;
     }
 
-    fn relink(&mut self, at: At) {
-        let (before, after) = (self.prev[at], self.next[at]);
-        self.next[before] = at;
-        self.prev[after] = at;
+    fn relink(&mut self, at: ListIndex) {
+        let (prev, next) = (self.prev[at], self.next[at]);
+        self.next[prev] = at;
+        self.prev[next] = at;
     }
 
     /// Keeps how far this came, if no other attempt came farther.
-    fn remember(&mut self) {
+    fn update_best(&mut self) {
         if self
             .best
             .as_ref()
@@ -233,20 +234,20 @@ impl<'a, M: Model> Search<'a, M> {
 
     /// How far a search came that has found no order. `steps` are those of all keys.
     pub(super) fn stuck(mut self, key: &M::Key, steps: u64) -> Stuck {
-        self.remember();
+        self.update_best();
         let (placed, operation, state) = self.best.expect("an operation was left");
-        let asked = self.operations[operation];
+        let details = self.operations[operation];
         let text = format!(
             "operation {} of client {}, {:?} → {:?}, finds the state {:?}",
-            asked.id,
-            asked.client,
-            asked.op,
-            asked.ret().expect("it was answered"),
+            details.id,
+            details.client,
+            details.op,
+            details.ret().expect("it was answered"),
             state
         );
         Stuck {
             key: format!("{key:?}"),
-            operation: asked.id,
+            operation: details.id,
             placed,
             of: self.answered,
             steps,
@@ -259,30 +260,30 @@ impl<'a, M: Model> Search<'a, M> {
 ///
 /// Most early operations are placed, and no late ones. So a key holds only the words between them, and is one or two words
 /// long for a history of any length.
-struct Set {
+struct PlacedSet {
     answered: Vec<u64>,
-    lost: Vec<u64>,
-    first_lost: usize,
+    unanswered: Vec<u64>,
+    first_unanswered: usize,
     /// No word before this one has a gap.
     low: usize,
     /// No word after this one has a member.
     high: usize,
 }
 
-impl Set {
-    fn new(answered: usize, lost: usize) -> Self {
-        Set {
+impl PlacedSet {
+    fn new(answered: usize, unanswered: usize) -> Self {
+        PlacedSet {
             answered: vec![0; answered.div_ceil(64).max(1)],
-            lost: vec![0; lost.div_ceil(64)],
-            first_lost: answered,
+            unanswered: vec![0; unanswered.div_ceil(64)],
+            first_unanswered: answered,
             low: 0,
             high: 0,
         }
     }
 
     fn word(&mut self, operation: usize) -> (&mut u64, u64) {
-        match operation.checked_sub(self.first_lost) {
-            Some(i) => (&mut self.lost[i / 64], 1 << (i % 64)),
+        match operation.checked_sub(self.first_unanswered) {
+            Some(i) => (&mut self.unanswered[i / 64], 1 << (i % 64)),
             None => (&mut self.answered[operation / 64], 1 << (operation % 64)),
         }
     }
@@ -295,7 +296,7 @@ impl Set {
     fn insert(&mut self, operation: usize) {
         let (word, bit) = self.word(operation);
         *word |= bit;
-        if operation < self.first_lost {
+        if operation < self.first_unanswered {
             self.high = self.high.max(operation / 64);
             while self.low < self.high && self.answered[self.low] == u64::MAX {
                 self.low += 1;
@@ -306,7 +307,7 @@ impl Set {
     fn remove(&mut self, operation: usize) {
         let (word, bit) = self.word(operation);
         *word &= !bit;
-        if operation < self.first_lost {
+        if operation < self.first_unanswered {
             self.low = self.low.min(operation / 64);
             while self.high > self.low && self.answered[self.high] == 0 {
                 self.high -= 1;
@@ -316,9 +317,9 @@ impl Set {
 
     fn key(&self) -> Box<[u64]> {
         let window = &self.answered[self.low..=self.high];
-        let mut key = Vec::with_capacity(1 + self.lost.len() + window.len());
+        let mut key = Vec::with_capacity(1 + self.unanswered.len() + window.len());
         key.push(self.low as u64);
-        key.extend_from_slice(&self.lost);
+        key.extend_from_slice(&self.unanswered);
         key.extend_from_slice(window);
         key.into_boxed_slice()
     }

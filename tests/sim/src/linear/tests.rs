@@ -36,13 +36,13 @@ impl Model for Kv {
         0
     }
     fn apply(&self, state: &u8, op: &Op, ret: Option<&Ret>) -> Option<u8> {
-        let (after, right) = match *op {
+        let (after, expected) = match *op {
             Op::Get(_) => (*state, Ret::Value(*state)),
             Op::Put(_, value) => (value, Ret::Done(true)),
             Op::Cas(_, old, new) if *state == old => (new, Ret::Done(true)),
             Op::Cas(..) => (*state, Ret::Done(false)),
         };
-        ret.is_none_or(|ret| *ret == right).then_some(after)
+        ret.is_none_or(|ret| *ret == expected).then_some(after)
     }
     fn only_reads(&self, op: &Op, ret: &Ret) -> bool {
         matches!(op, Op::Get(_)) || *ret == Ret::Done(false)
@@ -103,10 +103,10 @@ fn many_overlapping_reads_take_few_steps() {
 #[test]
 fn a_stale_read_is_named() {
     let verdict = judge([put(0, 1, 1), put(2, 3, 2), get(4, 5, 1)]);
-    let Verdict::NotLinearizable(at) = &verdict else {
+    let Verdict::NotLinearizable(stuck) = &verdict else {
         panic!("{verdict}")
     };
-    assert_eq!((at.operation, at.placed, at.of), (2, 2, 3));
+    assert_eq!((stuck.operation, stuck.placed, stuck.of), (2, 2, 3));
     assert!(
         verdict.to_string().contains("Get(0) → Value(1)"),
         "{verdict}"
@@ -136,7 +136,7 @@ fn a_dropped_unanswered_write_would_accuse_a_right_store() {
 }
 
 /// Many writes at once, and a read of a value that no client wrote: all orders have to be tried.
-fn undecidable() -> impl Iterator<Item = Row> {
+fn intractable() -> impl Iterator<Item = Row> {
     let swaps = (0..40).map(|i| (i, Some(1000), Op::Cas(0, i as u8, 99), None));
     let writes = (0..24).map(|i| put(0, 1000, i as u8 + 1));
     writes.chain(swaps).chain([get(0, 1000, 200)])
@@ -144,12 +144,12 @@ fn undecidable() -> impl Iterator<Item = Row> {
 
 #[test]
 fn a_budget_that_runs_out_is_unknown_and_no_pass() {
-    let verdict = check(&Kv, &history(undecidable()), 100_000);
-    let Verdict::Unknown(at) = &verdict else {
+    let verdict = check(&Kv, &history(intractable()), 100_000);
+    let Verdict::Unknown(stuck) = &verdict else {
         panic!("{verdict}")
     };
     assert!(!verdict.passed());
-    assert_eq!(at.steps, 100_000);
+    assert_eq!(stuck.steps, 100_000);
     assert!(
         verdict.to_string().contains("24 of 25 answered operations"),
         "{verdict}"
@@ -160,57 +160,61 @@ fn a_budget_that_runs_out_is_unknown_and_no_pass() {
 fn a_hard_key_does_not_hide_the_contradiction_in_a_later_one() {
     let wrong = (0, Some(1), Op::Get(1), Some(Ret::Value(7)));
     for budget in [100, STEPS] {
-        let verdict = check(&Kv, &history(undecidable().chain([wrong])), budget);
-        let Verdict::NotLinearizable(at) = verdict else {
+        let verdict = check(&Kv, &history(intractable().chain([wrong])), budget);
+        let Verdict::NotLinearizable(stuck) = verdict else {
             panic!("{verdict}")
         };
-        assert_eq!(at.key, "1");
+        assert_eq!(stuck.key, "1");
     }
 }
 
 #[test]
 fn a_search_continues_where_its_turn_has_ended() {
-    let rows = long(30_000, 2, 5, 50);
+    let rows = valid_rows(30_000, 2, 5, 50);
     let steps = |rows: Vec<Row>| match judge(rows) {
         Verdict::Linearizable { steps } => steps,
         verdict => panic!("{verdict}"),
     };
-    let of_key = |key| {
+    let rows_for_key = |key| {
         rows.iter()
             .filter(|row| Kv.key(&row.2) == key)
             .copied()
             .collect()
     };
-    let alone = [0, 1].map(|key| steps(of_key(key)));
-    assert!(alone.iter().all(|steps| *steps > TURN), "{alone:?}");
+    let alone = [0, 1].map(|key| steps(rows_for_key(key)));
+    assert!(
+        alone.iter().all(|steps| *steps > MAX_STEPS_PER_TURN),
+        "{alone:?}"
+    );
     assert_eq!(steps(rows), alone[0] + alone[1]);
 }
 
 #[test]
 fn keys_do_not_disturb_each_other_and_the_bad_one_is_named() {
-    let on = |key, row: Row| match row {
-        (from, to, Op::Put(_, v), ret) => (from, to, Op::Put(key, v), ret),
+    let with_key = |key, row: Row| match row {
+        (from, to, Op::Put(_, value), ret) => (from, to, Op::Put(key, value), ret),
         (from, to, _, ret) => (from, to, Op::Get(key), ret),
     };
-    let rows = (0..10).flat_map(|key| [on(key, put(0, 1, key)), on(key, get(2, 3, key))]);
+    let rows =
+        (0..10).flat_map(|key| [with_key(key, put(0, 1, key)), with_key(key, get(2, 3, key))]);
     assert!(judge(rows.clone()).passed());
-    let verdict = judge(rows.chain([on(3, get(5, 6, 4))]));
-    let Verdict::NotLinearizable(at) = verdict else {
+    let verdict = judge(rows.chain([with_key(3, get(5, 6, 4))]));
+    let Verdict::NotLinearizable(stuck) = verdict else {
         panic!("{verdict}")
     };
-    assert_eq!(at.key, "3");
+    assert_eq!(stuck.key, "3");
 }
 
 /// The answers of a correct store to `clients` clients that never wait: each operation takes place at a moment within its
 /// interval. A few answers are lost.
-fn long(operations: u64, keys: u64, clients: u64, lost_every: u64) -> Vec<Row> {
+fn valid_rows(operations: u64, keys: u64, clients: u64, lost_every: u64) -> Vec<Row> {
     let mut state = vec![0_u8; keys as usize];
     let mut rows = Vec::new();
     for i in 0..operations {
-        let dice = crate::explore::fasthash::fingerprint(&i);
-        let key = dice % keys;
-        let value = (dice >> 8) as u8;
-        let (op, ret) = match (dice >> 20) % 3 {
+        let bits = crate::explore::fasthash::fingerprint(&i);
+        let key = bits % keys;
+        let value = (bits >> 8) as u8;
+        let (op, ret) = match (bits >> 20) % 3 {
             0 => (Op::Get(key as u8), Ret::Value(state[key as usize])),
             1 => {
                 state[key as usize] = value;
@@ -223,8 +227,8 @@ fn long(operations: u64, keys: u64, clients: u64, lost_every: u64) -> Vec<Row> {
             }
         };
         let (before, after) = (
-            (dice >> 32) % (8 * clients / 2),
-            (dice >> 44) % (8 * clients / 2),
+            (bits >> 32) % (8 * clients / 2),
+            (bits >> 44) % (8 * clients / 2),
         );
         let moment = 1000 + i * 8;
         let answered = lost_every == 0 || i % lost_every != 0;
@@ -241,7 +245,7 @@ fn long(operations: u64, keys: u64, clients: u64, lost_every: u64) -> Vec<Row> {
 #[test]
 fn ten_thousand_operations_are_judged() {
     for (clients, lost) in [(10, 0), (25, 0), (10, 100)] {
-        let history = history(long(10_000, 10, clients, lost));
+        let history = history(valid_rows(10_000, 10, clients, lost));
         let start = std::time::Instant::now();
         let verdict = check(&Kv, &history, STEPS);
         println!(
@@ -253,31 +257,34 @@ fn ten_thousand_operations_are_judged() {
 }
 
 /// Whether some order of all answered and some unanswered operations is right, by trying them all.
-fn brute_force(rows: &[Row], done: u32, state: u8) -> bool {
-    let left = |i: &usize| done & (1 << i) == 0;
-    let open = |i: &usize| rows[*i].3.is_none();
-    if (0..rows.len()).filter(left).all(|i| open(&i)) {
+fn brute_force(rows: &[Row], placed: u32, state: u8) -> bool {
+    let is_unplaced = |i: &usize| placed & (1 << i) == 0;
+    let is_unanswered = |i: &usize| rows[*i].3.is_none();
+    if (0..rows.len())
+        .filter(is_unplaced)
+        .all(|i| is_unanswered(&i))
+    {
         return true;
     }
-    (0..rows.len()).filter(left).any(|i| {
+    (0..rows.len()).filter(is_unplaced).any(|i| {
         let (asked, _, op, ret) = rows[i];
-        let after_another = (0..rows.len())
-            .filter(left)
-            .any(|j| !open(&j) && rows[j].1.expect("answered") < asked);
-        !after_another
+        let must_wait = (0..rows.len())
+            .filter(is_unplaced)
+            .any(|j| !is_unanswered(&j) && rows[j].1.expect("answered") < asked);
+        !must_wait
             && Kv
                 .apply(&state, &op, ret.as_ref())
-                .is_some_and(|after| brute_force(rows, done | 1 << i, after))
+                .is_some_and(|after| brute_force(rows, placed | 1 << i, after))
     })
 }
 
 fn row() -> impl Strategy<Value = Row> {
     let op = prop_oneof![
         Just(Op::Get(0)),
-        (0..3_u8).prop_map(|v| Op::Put(0, v)),
+        (0..3_u8).prop_map(|value| Op::Put(0, value)),
         (0..3_u8, 0..3_u8).prop_map(|(a, b)| Op::Cas(0, a, b)),
     ];
-    (0..12_u64, 0..6_u64, op, 0..3_u8, 0..5_u8).prop_map(|(from, long, op, answer, lost)| {
+    (0..12_u64, 0..6_u64, op, 0..3_u8, 0..5_u8).prop_map(|(from, duration, op, answer, lost)| {
         let ret = match op {
             Op::Get(_) => Ret::Value(answer),
             Op::Put(..) => Ret::Done(true),
@@ -286,7 +293,7 @@ fn row() -> impl Strategy<Value = Row> {
         let answered = lost > 0;
         (
             from,
-            answered.then_some(from + long),
+            answered.then_some(from + duration),
             op,
             answered.then_some(ret),
         )

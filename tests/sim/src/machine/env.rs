@@ -7,14 +7,14 @@ use node::driver::{DiskOp, Env, FileName, Origin};
 use std::ops::Range;
 use std::time::Duration;
 
-pub(super) struct HandlerEnv<'a, D> {
+pub(super) struct HandlerEnv<'a, R> {
     pub(super) disk: &'a mut Shared<Disk>,
-    pub(super) random: &'a mut D,
+    pub(super) random: &'a mut R,
     pub(super) origins: &'a mut Option<Vec<Origin>>,
     pub(super) is_damaged: bool,
 }
 
-impl<D: RandomSource> Env for HandlerEnv<'_, D> {
+impl<R: RandomSource> Env for HandlerEnv<'_, R> {
     fn read(&self, file: &str) -> Option<&[u8]> {
         self.disk.read(file)
     }

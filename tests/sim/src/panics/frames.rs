@@ -3,13 +3,13 @@
 use super::tidy;
 
 /// The most lines that a report names.
-const MOST: usize = 3;
+const MAX_CALLERS: usize = 3;
 
 const SIMULATOR: &str = "tests/sim/src/";
 const REGISTRY: &str = "/registry/src/";
 
-fn is_library(place: &str) -> bool {
-    let folders = [
+fn is_library(location: &str) -> bool {
+    let directories = [
         "/rustc/",
         "/rustlib/",
         REGISTRY,
@@ -17,10 +17,10 @@ fn is_library(place: &str) -> bool {
         "labs/node/src/",
         SIMULATOR,
     ];
-    let top_folders = ["library/", "vendor/", "/rust/deps/"];
-    let relative = place.trim_start_matches("./");
-    folders.iter().any(|it| place.contains(it))
-        || top_folders.iter().any(|it| relative.starts_with(it))
+    let top_directories = ["library/", "vendor/", "/rust/deps/"];
+    let relative = location.trim_start_matches("./");
+    directories.iter().any(|dir| location.contains(dir))
+        || top_directories.iter().any(|dir| relative.starts_with(dir))
 }
 
 /// Cargo gives the compiler a relative path only for the files of the workspace.
@@ -29,45 +29,48 @@ pub(super) fn is_outside_of_workspace(location: &str) -> bool {
 }
 
 /// `core/src/time.rs:12`, `raft-0.7.0/src/raft.rs:34`
-pub(super) fn shortened(place: &str) -> &str {
-    let inner = match place.split_once(REGISTRY) {
+pub(super) fn shortened(location: &str) -> &str {
+    let inner = match location.split_once(REGISTRY) {
         Some((_, in_registry)) => in_registry.split_once('/'),
-        None => place.split_once("library/").filter(|_| is_library(place)),
+        None => location
+            .split_once("library/")
+            .filter(|_| is_library(location)),
     };
-    inner.map_or(place, |(_, inner)| inner)
+    inner.map_or(location, |(_, inner)| inner)
 }
 
 /// The innermost line of each of the user's files, between the panic at `location` and the simulator.
-pub(super) fn users_lines(backtrace: &str, location: &str) -> Vec<String> {
-    let mut places: Vec<String> = backtrace
+pub(super) fn users_lines(backtrace: &str, panic_location: &str) -> Vec<String> {
+    let mut locations: Vec<String> = backtrace
         .lines()
         .filter_map(|line| line.trim_start().strip_prefix("at "))
-        .map(|place| without_column(place).replace('\\', "/"))
-        .skip_while(|place| is_library(place))
-        .take_while(|place| !place.contains(SIMULATOR))
-        .filter(|place| !is_library(place))
+        .map(|location| without_column(location).replace('\\', "/"))
+        .skip_while(|location| is_library(location))
+        .take_while(|location| !location.contains(SIMULATOR))
+        .filter(|location| !is_library(location))
         .map(tidy)
-        .filter(|place| place != location)
+        .filter(|location| location != panic_location)
         .collect();
     // These are in the package under test. The others may be a library that it names by its path.
-    if places.iter().any(|place| place.starts_with("./")) {
-        places.retain(|place| place.starts_with("./"));
+    if locations.iter().any(|location| location.starts_with("./")) {
+        locations.retain(|location| location.starts_with("./"));
     }
-    places.dedup_by(|one, other| without_number(one) == without_number(other));
-    let innermost = places.iter().take(MOST);
+    locations.dedup_by(|a, b| strip_trailing_number(a) == strip_trailing_number(b));
+    let innermost = locations.iter().take(MAX_CALLERS);
     innermost
-        .map(|place| place.trim_start_matches("./").to_string())
+        .map(|location| location.trim_start_matches("./").to_string())
         .collect()
 }
 
 /// Windows has no columns.
-fn without_column(place: &str) -> &str {
-    let shorter = without_number(place).filter(|it| without_number(it).is_some());
-    shorter.unwrap_or(place)
+fn without_column(location: &str) -> &str {
+    let shorter =
+        strip_trailing_number(location).filter(|rest| strip_trailing_number(rest).is_some());
+    shorter.unwrap_or(location)
 }
 
-fn without_number(place: &str) -> Option<&str> {
-    let (rest, number) = place.rsplit_once(':')?;
+fn strip_trailing_number(location: &str) -> Option<&str> {
+    let (rest, number) = location.rsplit_once(':')?;
     number.parse::<u32>().is_ok().then_some(rest)
 }
 
@@ -98,7 +101,7 @@ mod tests {
 
     #[test]
     fn only_the_place_of_a_library_is_shortened() {
-        for (place, short) in [
+        for (location, short) in [
             (
                 "/rustc/598/library/core/src/time.rs:1",
                 "core/src/time.rs:1",
@@ -109,8 +112,8 @@ mod tests {
             ),
             ("src/library/books.rs:3", "src/library/books.rs:3"),
         ] {
-            assert_eq!(shortened(place), short);
-            assert_eq!(is_outside_of_workspace(place), place != short);
+            assert_eq!(shortened(location), short);
+            assert_eq!(is_outside_of_workspace(location), location != short);
         }
     }
 }

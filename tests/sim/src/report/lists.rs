@@ -16,23 +16,23 @@ pub(super) fn wrapped(message: &str) -> String {
 }
 
 fn wrapped_item(line: &str) -> String {
-    let text = line.trim_start_matches(|it: char| " [=].".contains(it) || it.is_ascii_digit());
+    let text = line.trim_start_matches(|ch: char| " [=].".contains(ch) || ch.is_ascii_digit());
     let marker = &line[..line.len() - text.len()];
     let indent = marker.len().min(COLUMNS / 2);
-    let (mut broken, mut used) = (marker.to_string(), marker.len());
+    let (mut output, mut column) = (marker.to_string(), marker.len());
     for (nth, word) in text.split(' ').enumerate() {
         let length = word.chars().count();
-        if nth > 0 && used + 1 + length > COLUMNS {
-            broken += &format!("\n{:indent$}", "");
-            used = indent;
+        if nth > 0 && column + 1 + length > COLUMNS {
+            output += &format!("\n{:indent$}", "");
+            column = indent;
         } else if nth > 0 {
-            broken.push(' ');
-            used += 1;
+            output.push(' ');
+            column += 1;
         }
-        broken += word;
-        used += length;
+        output += word;
+        column += length;
     }
-    broken
+    output
 }
 
 #[cfg(test)]
@@ -44,10 +44,10 @@ mod tests {
         let words = "a → bcdef ".repeat(7);
         let verdict = format!("{words}is one sentence");
         let message = format!("{verdict}\n  [=]   {words}the end\n  1. {words}the very end");
-        let wanted = format!(
+        let expected = format!(
             "{verdict}\n  [=]   {}\n        the end\n  1. {words}the\n     very end",
             words.trim_end()
         );
-        assert_eq!(wrapped(&message), wanted);
+        assert_eq!(wrapped(&message), expected);
     }
 }

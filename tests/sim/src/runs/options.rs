@@ -37,14 +37,14 @@ impl RunOptions {
     }
 
     /// Whether the run records its trace and its facts. That makes it several times slower.
-    pub fn traced(mut self, is_wanted: bool) -> Self {
-        self.spec.trace = is_wanted;
+    pub fn traced(mut self, enabled: bool) -> Self {
+        self.spec.trace = enabled;
         self
     }
 
     /// Whether the run computes [`Outcome::hash`](super::Outcome::hash).
-    pub fn hashed(mut self, is_wanted: bool) -> Self {
-        self.spec.hash = is_wanted;
+    pub fn hashed(mut self, enabled: bool) -> Self {
+        self.spec.hash = enabled;
         self
     }
 

@@ -65,7 +65,7 @@ impl<N: Node> Retries<N> {
     /// The node of the try that follows a try at `failed`.
     pub(crate) fn next_node(&self, failed: Addr) -> Addr {
         match self.nodes.iter().position(|node| *node == failed) {
-            Some(place) => self.nodes[(place + 1) % self.nodes.len()],
+            Some(index) => self.nodes[(index + 1) % self.nodes.len()],
             None => failed,
         }
     }
@@ -122,7 +122,10 @@ impl<'a, N: Node> Turn<'a, N> {
     /// This client's calls so far, newest first.
     pub fn past(&self) -> impl Iterator<Item = &'a Call<N::Op, N::Ret>> + use<'a, N> {
         let me = Some(self.client);
-        self.calls.iter().rev().filter(move |c| c.client == me)
+        self.calls
+            .iter()
+            .rev()
+            .filter(move |call| call.client == me)
     }
     /// The calls of all clients so far, oldest first. With them, clients can react to each other.
     pub fn calls(&self) -> &'a [Call<N::Op, N::Ret>] {
@@ -133,7 +136,7 @@ impl<'a, N: Node> Turn<'a, N> {
         self.past().next().and_then(Call::answer)
     }
     /// One of `choices`, drawn at random. Use a different `which` for each draw of one turn.
-    pub fn one_of<'c, T>(&self, which: u64, choices: &'c [T]) -> &'c T {
+    pub fn one_of<'call, T>(&self, which: u64, choices: &'call [T]) -> &'call T {
         &choices[self.draw.again(which).below(choices.len() as u64) as usize]
     }
 }

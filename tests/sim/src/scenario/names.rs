@@ -11,32 +11,36 @@ impl<N: Node> Scenario<N> {
         for place in &self.places {
             names.push((place.addr, place.name.as_str()));
         }
-        with_names(&names, text, self.focused)
+        replace_addresses(&names, text, self.focused)
     }
 }
 
-fn with_names(names: &[(Addr, &str)], text: &str, only_names: bool) -> String {
-    let mut told = vec![only_names; names.len()];
+fn replace_addresses(names: &[(Addr, &str)], text: &str, only_names: bool) -> String {
+    let mut is_introduced = vec![only_names; names.len()];
     let mut out = String::with_capacity(text.len() + 32);
     let mut rest = text;
-    while let Some(at) = rest.find('n') {
-        let digits = rest[at + 1..].bytes().take_while(u8::is_ascii_digit);
-        let end = at + 1 + digits.count();
-        let alone = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric() && c != '_');
-        let before = rest[..at].chars().next_back().or(out.chars().next_back());
-        let whole = alone(before) && before != Some('(') && alone(rest[end..].chars().next());
-        let of = |(addr, name): &(Addr, &str)| {
-            addr.to_string() == rest[at..end] && **name != rest[at..end]
+    while let Some(start) = rest.find('n') {
+        let digits = rest[start + 1..].bytes().take_while(u8::is_ascii_digit);
+        let end = start + 1 + digits.count();
+        let is_boundary = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric() && c != '_');
+        let before = rest[..start]
+            .chars()
+            .next_back()
+            .or(out.chars().next_back());
+        let is_standalone =
+            is_boundary(before) && before != Some('(') && is_boundary(rest[end..].chars().next());
+        let is_match = |(addr, name): &(Addr, &str)| {
+            addr.to_string() == rest[start..end] && **name != rest[start..end]
         };
-        out.push_str(&rest[..at]);
-        match names.iter().position(of) {
-            Some(place) if whole => {
-                out.push_str(names[place].1);
-                if !std::mem::replace(&mut told[place], true) {
-                    out.push_str(&format!(" ({})", &rest[at..end]));
+        out.push_str(&rest[..start]);
+        match names.iter().position(is_match) {
+            Some(index) if is_standalone => {
+                out.push_str(names[index].1);
+                if !std::mem::replace(&mut is_introduced[index], true) {
+                    out.push_str(&format!(" ({})", &rest[start..end]));
                 }
             }
-            _ => out.push_str(&rest[at..end]),
+            _ => out.push_str(&rest[start..end]),
         }
         rest = &rest[end..];
     }

@@ -28,16 +28,16 @@ impl<N: Node> Script<N> {
         }
         self.world.crash_keeping(i, |file, _| keep(file));
         self.world.show_crash(i, "");
-        self.go_on();
+        self.unwind_if_failed();
     }
-    /// In its next handler that asks for more than `k` effects, the node crashes after the first
-    /// `k` of them; the disk keeps what was synced. Messages among those `k` effects still arrive.
+    /// In its next handler that asks for more than `count` effects, the node crashes after the first
+    /// `count` of them; the disk keeps what was synced. Messages among those `count` effects still arrive.
     #[track_caller]
-    pub fn crash_at_effect(&mut self, addr: Addr, k: usize) {
-        let i = self.up(addr);
+    pub fn crash_at_effect(&mut self, addr: Addr, count: usize) {
+        let i = self.require_up(addr);
         self.world
             .host_mut(i)
-            .interrupt_next(Interruption::CrashAfter(k));
+            .interrupt_next(Interruption::CrashAfter(count));
     }
     /// The node restarts after a crash. It gets the messages that are still in flight, even those sent before the crash.
     #[track_caller]
@@ -47,7 +47,7 @@ impl<N: Node> Script<N> {
             self.fail(format!("{addr} is up; it should be down here"));
         }
         self.world.boot(i);
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// The message with which the node stopped itself (see [`crate::Scenario::stops_on`]); `None` if it did not, or has
     /// restarted since.
@@ -77,31 +77,31 @@ impl<N: Node> Script<N> {
     /// late. Messages that it has already sent still arrive.
     #[track_caller]
     pub fn pause(&mut self, addr: Addr) {
-        let i = self.up(addr);
+        let i = self.require_up(addr);
         self.world.pause(i);
-        self.go_on();
+        self.unwind_if_failed();
     }
-    /// In its next handler that asks for more than `k` effects, the node is paused after the first
-    /// `k`; the others leave on resume.
+    /// In its next handler that asks for more than `count` effects, the node is paused after the first
+    /// `count`; the others leave on resume.
     #[track_caller]
-    pub fn pause_at_effect(&mut self, addr: Addr, k: usize) {
-        let i = self.up(addr);
+    pub fn pause_at_effect(&mut self, addr: Addr, count: usize) {
+        let i = self.require_up(addr);
         self.world
             .host_mut(i)
-            .interrupt_next(Interruption::PauseAfter(k));
+            .interrupt_next(Interruption::PauseAfter(count));
     }
     /// The node resumes. Its held effects leave, and then it handles the waiting messages and timers in the order in which they came.
     #[track_caller]
     pub fn resume(&mut self, addr: Addr) {
-        let i = self.up(addr);
+        let i = self.require_up(addr);
         self.world.resume(i);
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// As [`Script::resume`], but the timers that have come due fire a millisecond later. So the messages and operations that have
     /// waited overtake them, as they can in a real process.
     #[track_caller]
     pub fn resume_with_late_timers(&mut self, addr: Addr) {
-        let i = self.up(addr);
+        let i = self.require_up(addr);
         self.world.delay_timers(i);
         self.resume(addr);
     }
@@ -114,14 +114,14 @@ impl<N: Node> Script<N> {
     /// The slow sync succeeds, and the effects that waited for it leave now. If the node is paused, they leave when it resumes.
     #[track_caller]
     pub fn finish_sync(&mut self, addr: Addr) {
-        let i = self.up(addr);
+        let i = self.require_up(addr);
         if !self.world.host(i).machine().is_syncing() {
             self.fail(format!(
                 "{addr} has no sync in progress; it should have one here"
             ));
         }
         self.world.finish_sync(i);
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// The node's next sync fails. A slow sync that's already in progress isn't affected.
     #[track_caller]
@@ -132,15 +132,15 @@ impl<N: Node> Script<N> {
     #[track_caller]
     pub fn leave_room(&mut self, addr: Addr, bytes: u64) {
         let disk = self.host(addr).disk_mut();
-        let room = disk.used_bytes().saturating_add(bytes);
-        disk.set_capacity(room);
+        let capacity = disk.used_bytes().saturating_add(bytes);
+        disk.set_capacity(capacity);
     }
     /// The wall clock of the node steps by `micros` microseconds. Pending timers don't move.
     #[track_caller]
     pub fn step_wall(&mut self, addr: Addr, micros: i64) {
         let i = self.place(addr);
         self.world.step_wall(i, micros);
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// The clocks of the node run `ppm` parts per million fast from here on (slow if negative). Pending timers follow the new
     /// rate for the time that they have left.
@@ -148,7 +148,7 @@ impl<N: Node> Script<N> {
     pub fn set_rate(&mut self, addr: Addr, ppm: i32) {
         let i = self.place(addr);
         self.world.set_rate(i, ppm);
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// Sets the results of the node's next `set_timer_within` draws, in order. Each stays within its range. Pending timers
     /// don't move.

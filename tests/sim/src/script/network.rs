@@ -19,9 +19,9 @@ impl<N: Node> Script<N> {
     /// flight still arrive by themselves.
     #[track_caller]
     pub fn hold_all(&mut self) {
-        let n = self.world.addrs().len() as u16;
-        for from in 0..n {
-            for to in 0..n {
+        let nodes = self.world.addrs().len() as u16;
+        for from in 0..nodes {
+            for to in 0..nodes {
                 self.world.net_mut().hold(from, to);
             }
         }
@@ -36,9 +36,9 @@ impl<N: Node> Script<N> {
     /// As [`Script::release`] for all links.
     #[track_caller]
     pub fn release_all(&mut self) {
-        let n = self.world.addrs().len() as u16;
-        for from in 0..n {
-            for to in 0..n {
+        let nodes = self.world.addrs().len() as u16;
+        for from in 0..nodes {
+            for to in 0..nodes {
                 self.world.net_mut().release(from, to);
             }
         }
@@ -47,27 +47,27 @@ impl<N: Node> Script<N> {
     pub fn waiting(&self) -> Vec<(Addr, Addr, &N::Msg)> {
         self.world.net().held()
     }
-    /// Delivers the first held message from `from` to `to` that `which` accepts, right now and even if the link is cut. The test
+    /// Delivers the first held message from `from` to `to` that `predicate` accepts, right now and even if the link is cut. The test
     /// fails if there is none. A message in flight doesn't count.
     #[track_caller]
-    pub fn deliver(&mut self, from: Addr, to: Addr, which: impl Fn(&N::Msg) -> bool) {
-        let (a, b) = self.link(from, to);
-        if !self.world.deliver_held(a, b, &which) {
-            self.none_waits(from, to);
+    pub fn deliver(&mut self, from: Addr, to: Addr, predicate: impl Fn(&N::Msg) -> bool) {
+        let (sender, receiver) = self.link(from, to);
+        if !self.world.deliver_held(sender, receiver, &predicate) {
+            self.fail_no_such_message(from, to);
         }
-        self.go_on();
+        self.unwind_if_failed();
     }
-    /// Loses the first held message from `from` to `to` that `which` accepts. The test fails if there is none. A message in flight
+    /// Loses the first held message from `from` to `to` that `predicate` accepts. The test fails if there is none. A message in flight
     /// doesn't count.
     #[track_caller]
-    pub fn lose(&mut self, from: Addr, to: Addr, which: impl Fn(&N::Msg) -> bool) {
-        let (a, b) = self.link(from, to);
-        if !self.world.lose_held(a, b, &which) {
-            self.none_waits(from, to);
+    pub fn lose(&mut self, from: Addr, to: Addr, predicate: impl Fn(&N::Msg) -> bool) {
+        let (sender, receiver) = self.link(from, to);
+        if !self.world.lose_held(sender, receiver, &predicate) {
+            self.fail_no_such_message(from, to);
         }
     }
     #[track_caller]
-    fn none_waits(&mut self, from: Addr, to: Addr) {
+    fn fail_no_such_message(&mut self, from: Addr, to: Addr) {
         self.fail(format!(
             "no such message is waiting from {from} to {to}; these are: {:?}",
             self.waiting()
@@ -104,14 +104,14 @@ impl<N: Node> Script<N> {
         if !self.world.net().is_cut(from, to) {
             self.world.cut_link(from, to);
         }
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// Messages that `from` sends to `to` from now on get through again. Lost messages stay lost, and a held link stays held.
     #[track_caller]
     pub fn heal_link(&mut self, from: Addr, to: Addr) {
         let (from, to) = self.link(from, to);
         self.world.heal_link(from, to);
-        self.go_on();
+        self.unwind_if_failed();
     }
     /// Cuts all links of `addr`, in both directions. As with [`Script::cut_link`], messages that are already in flight still arrive.
     #[track_caller]
@@ -142,21 +142,21 @@ impl<N: Node> Script<N> {
     /// As [`Script::heal_link`] for all links.
     #[track_caller]
     pub fn heal(&mut self) {
-        let n = self.world.addrs().len() as u16;
-        for from in 0..n {
-            for to in 0..n {
+        let nodes = self.world.addrs().len() as u16;
+        for from in 0..nodes {
+            for to in 0..nodes {
                 self.world.heal_link(from, to);
             }
         }
-        self.go_on();
+        self.unwind_if_failed();
     }
-    /// How many messages from `from` to `to` that `which` accepts were sent so far, whether or not they arrived.
-    pub fn count_sent(&self, from: Addr, to: Addr, which: impl Fn(&N::Msg) -> bool) -> usize {
-        self.count_sent_of(from, to, &which)
+    /// How many messages from `from` to `to` that `predicate` accepts were sent so far, whether or not they arrived.
+    pub fn count_sent(&self, from: Addr, to: Addr, predicate: impl Fn(&N::Msg) -> bool) -> usize {
+        self.count_sent_dyn(from, to, &predicate)
     }
-    fn count_sent_of(&self, from: Addr, to: Addr, which: &dyn Fn(&N::Msg) -> bool) -> usize {
+    fn count_sent_dyn(&self, from: Addr, to: Addr, predicate: &dyn Fn(&N::Msg) -> bool) -> usize {
         let (from, to) = self.link(from, to);
         let sent = self.world.net().sent(from, to);
-        sent.iter().filter(|m| which(m)).count()
+        sent.iter().filter(|msg| predicate(msg)).count()
     }
 }

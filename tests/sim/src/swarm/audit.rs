@@ -1,6 +1,6 @@
 //! Before a swarm reports a failure, it checks its assumptions: runs repeat, and clones are independent.
 
-use super::{Seeds, TWICE};
+use super::{SwarmRunner, TWICE};
 use crate::assumption::{self, CLONE_ADVICE};
 use crate::check::{Checker, Violation};
 use crate::erased::Erased;
@@ -15,7 +15,7 @@ use std::sync::Arc;
 /// How often the failing run is repeated, and how many of the swarm's first runs are.
 const REPEATS: usize = 4;
 
-impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
+impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
     /// `replayed` is how the traced replay of `found` has ended.
     pub(super) fn broken_assumption(
         &self,
@@ -34,7 +34,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             "a run failed, and an earlier seed no longer gives the same run."
         } else if let Some(violation) = self.dependent_clones(found.seed) {
             return Some(violation);
-        } else if replayed.is_none_or(|it| it.violation.invariant != *invariant) {
+        } else if replayed.is_none_or(|failure| failure.violation.invariant != *invariant) {
             if scenario.search.is_some() {
                 advice += &format!(". {CLONE_ADVICE}");
             }
@@ -98,7 +98,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
         let other = (0..TWICE)
             .map(|_| run().0)
             .find(|other| other.events != trace.events);
-        let (evidence, node, at) = difference(&trace, other);
+        let (evidence, node, at) = describe_divergence(&trace, other);
         let violation = assumption::not_deterministic(&evidence, scenario.replay_advice).at([node]);
         self.swarm.hits += 1;
         self.swarm.found = Some(Shrunk {
@@ -120,25 +120,29 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
     }
 }
 
-fn difference(one: &Trace, two: Option<Trace>) -> (String, Addr, SimTime) {
-    let Some(two) = two else {
+fn describe_divergence(first: &Trace, second: Option<Trace>) -> (String, Addr, SimTime) {
+    let Some(second) = second else {
         let evidence = "the same seed ran twice, and the two runs differed.";
         return (evidence.to_string(), Addr(0), SimTime(0));
     };
-    let sentences = (Narrator::sentences(one), Narrator::sentences(&two));
-    let parts = one.events.iter().zip(&two.events).position(|(a, b)| a != b);
-    let at = parts.unwrap_or(one.events.len().min(two.events.len()));
-    let tell = |list: &[String]| list.get(at).cloned().unwrap_or("the end".to_string());
-    let (a, b) = (tell(&sentences.0), tell(&sentences.1));
-    let event = one.events.get(at).or(two.events.get(at));
-    let (node, time) = event.map_or((0, 0), |e| (e.n, e.t));
-    let how = if a == b {
+    let sentences = (Narrator::sentences(first), Narrator::sentences(&second));
+    let mismatch = first
+        .events
+        .iter()
+        .zip(&second.events)
+        .position(|(a, b)| a != b);
+    let index = mismatch.unwrap_or(first.events.len().min(second.events.len()));
+    let sentence = |list: &[String]| list.get(index).cloned().unwrap_or("the end".to_string());
+    let (a, b) = (sentence(&sentences.0), sentence(&sentences.1));
+    let event = first.events.get(index).or(second.events.get(index));
+    let (node, time) = event.map_or((0, 0), |event| (event.n, event.t));
+    let comparison = if a == b {
         format!("Both runs have: {a} But the state after it differs.")
     } else {
         format!("First run: {a} Second run: {b}")
     };
     let evidence = format!(
-        "the same seed ran twice, and the runs diverged at event {at}, {}. {how}",
+        "the same seed ran twice, and the runs diverged at event {index}, {}. {comparison}",
         SimTime(time)
     );
     (evidence, Addr(node), SimTime(time))

@@ -6,11 +6,11 @@ use crate::internal::text::{ceil_char_boundary, floor_char_boundary};
 use std::collections::BTreeMap;
 
 /// A value of at most this number of bytes is shown whole, and not by its parts.
-const SHORT: usize = 44;
+const MAX_UNSPLIT_BYTES: usize = 44;
 /// The most bytes of a value in a change.
-const LONGEST: usize = 2_000;
+const MAX_VALUE_BYTES: usize = 2_000;
 /// The most changes of one event. One message of gossip can change several fields for each of 50 servers.
-const MOST: usize = 400;
+const MAX_CHANGES: usize = 400;
 
 /// The last text of a value, in the notation of `Debug` or in JSON.
 #[derive(Clone, Default)]
@@ -37,55 +37,60 @@ impl Fields {
 pub(crate) fn changes(old: &str, new: &str) -> Vec<Change> {
     let mut found = Vec::new();
     compare("", old, new, &mut found);
-    if found.len() > MOST {
-        let more = format!("{} more changes", found.len() - MOST);
-        found.truncate(MOST);
+    if found.len() > MAX_CHANGES {
+        let more = format!("{} more changes", found.len() - MAX_CHANGES);
+        found.truncate(MAX_CHANGES);
         found.push(change("…", None, Some(&more)));
     }
     found
 }
 
 /// One splice for each changed field, the last one first, because a large field between two small ones has seldom changed.
-fn splice(offset: usize, old: &str, new: &str, found: &mut Vec<Splice>) {
-    if let (Some(a), Some(b)) = (parts(old), parts(new))
-        && !a.name.is_empty()
-        && (a.name, a.open, a.items.len()) == (b.name, b.open, b.items.len())
+fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
+    if let (Some(old_parts), Some(new_parts)) = (parts(old), parts(new))
+        && !old_parts.name.is_empty()
+        && (old_parts.name, old_parts.open, old_parts.items.len())
+            == (new_parts.name, new_parts.open, new_parts.items.len())
     {
         let start = |whole: &str, item: &str| item.as_ptr().addr() - whole.as_ptr().addr();
-        let (mut end, mut new_end, before) = (old.len(), new.len(), found.len());
-        let mut is_alike = true;
-        for (x, y) in a.items.iter().zip(&b.items).rev() {
-            let (from, new_from) = (start(old, x), start(new, y));
-            is_alike &= old[from + x.len()..end] == new[new_from + y.len()..new_end];
-            let (key, value) = entry(x)
-                .zip(entry(y))
-                .map_or((false, (*x, *y)), |(x, y)| (true, (x.1, y.1)));
-            is_alike &= !key || x[..start(x, value.0)] == y[..start(y, value.1)];
+        let (mut end, mut new_end, before) = (old.len(), new.len(), splices.len());
+        let mut only_values_differ = true;
+        for (old_item, new_item) in old_parts.items.iter().zip(&new_parts.items).rev() {
+            let (from, new_from) = (start(old, old_item), start(new, new_item));
+            only_values_differ &=
+                old[from + old_item.len()..end] == new[new_from + new_item.len()..new_end];
+            let (key, value) = entry(old_item)
+                .zip(entry(new_item))
+                .map_or((false, (*old_item, *new_item)), |(old_item, new_item)| {
+                    (true, (old_item.1, new_item.1))
+                });
+            only_values_differ &= !key
+                || old_item[..start(old_item, value.0)] == new_item[..start(new_item, value.1)];
             if value.0 != value.1 {
-                splice(offset + start(old, value.0), value.0, value.1, found);
+                splice(offset + start(old, value.0), value.0, value.1, splices);
             }
             (end, new_end) = (from, new_from);
         }
-        if is_alike && old[..end] == new[..new_end] {
+        if only_values_differ && old[..end] == new[..new_end] {
             return;
         }
-        found.truncate(before);
+        splices.truncate(before);
     }
     let starts = old.bytes().zip(new.bytes());
     let head = floor_char_boundary(old, starts.take_while(|(a, b)| a == b).count());
     let ends = old[head..].bytes().rev().zip(new[head..].bytes().rev());
     let end = ceil_char_boundary(old, old.len() - ends.take_while(|(a, b)| a == b).count());
     let inserted = &new[head..new.len() - (old.len() - end)];
-    found.push(Splice(offset + head, end - head, inserted.to_string()));
+    splices.push(Splice(offset + head, end - head, inserted.to_string()));
 }
 
 pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change {
-    let bounded = |text: &str| match text.len() > LONGEST {
+    let shortened = |text: &str| match text.len() > MAX_VALUE_BYTES {
         true => {
-            let end = ceil_char_boundary(text, text.len() - LONGEST / 2);
+            let end = ceil_char_boundary(text, text.len() - MAX_VALUE_BYTES / 2);
             format!(
                 "{} … {}",
-                &text[..floor_char_boundary(text, LONGEST / 2)],
+                &text[..floor_char_boundary(text, MAX_VALUE_BYTES / 2)],
                 &text[end..]
             )
         }
@@ -93,8 +98,8 @@ pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change
     };
     Change {
         path: path.trim_start_matches('.').to_string(),
-        was: was.map(bounded),
-        now: now.map(bounded),
+        was: was.map(shortened),
+        now: now.map(shortened),
     }
 }
 
@@ -102,38 +107,60 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
     if old == new {
         return;
     }
-    let is_short = old.len().max(new.len()) <= SHORT && !path.is_empty();
+    let is_short = old.len().max(new.len()) <= MAX_UNSPLIT_BYTES && !path.is_empty();
     let both = parts(old).zip(parts(new));
-    let Some((a, b)) = both.filter(|(a, b)| (a.name, a.open) == (b.name, b.open) && !is_short)
-    else {
+    let Some((old_parts, new_parts)) = both.filter(|(old_parts, new_parts)| {
+        (old_parts.name, old_parts.open) == (new_parts.name, new_parts.open) && !is_short
+    }) else {
         return found.push(change(path, Some(old), Some(new)));
     };
-    if let (b'{', Some(x), Some(y)) = (a.open, entries(&a), entries(&b)) {
-        return compare_entries(path, !a.name.is_empty(), [&x, &y], found);
+    if let (b'{', Some(old_entries), Some(new_entries)) =
+        (old_parts.open, entries(&old_parts), entries(&new_parts))
+    {
+        return compare_entries(
+            path,
+            !old_parts.name.is_empty(),
+            [&old_entries, &new_entries],
+            found,
+        );
     }
-    let pairs = || a.items.iter().zip(&b.items);
-    let (removed, added) = (missing(&a.items, &b.items), missing(&b.items, &a.items));
+    let pairs = || old_parts.items.iter().zip(&new_parts.items);
+    let (removed, added) = (
+        missing(&old_parts.items, &new_parts.items),
+        missing(&new_parts.items, &old_parts.items),
+    );
     // In a queue, all items move. In a table, they stay in their places.
-    let stay = pairs().filter(|(x, y)| x != y).count() <= removed.len();
-    if a.items.len() == b.items.len() && (a.open == b'(' || a.open == b'[' && stay) {
-        for (place, (x, y)) in pairs().enumerate() {
-            let below = match a.open {
-                b'(' if a.items.len() == 1 => path.to_string(),
-                b'(' => format!("{path}.{place}"),
-                _ => format!("{path}[{place}]"),
+    let items_stay_put = pairs()
+        .filter(|(old_item, new_item)| old_item != new_item)
+        .count()
+        <= removed.len();
+    if old_parts.items.len() == new_parts.items.len()
+        && (old_parts.open == b'(' || old_parts.open == b'[' && items_stay_put)
+    {
+        for (index, (old_item, new_item)) in pairs().enumerate() {
+            let child_path = match old_parts.open {
+                b'(' if old_parts.items.len() == 1 => path.to_string(),
+                b'(' => format!("{path}.{index}"),
+                _ => format!("{path}[{index}]"),
             };
-            compare(&below, x, y, found);
+            compare(&child_path, old_item, new_item, found);
         }
         return;
     }
-    let same = pairs().take_while(|(x, y)| x == y).count();
-    let (was, now) = (a.items[same..].join(", "), b.items[same..].join(", "));
-    if a.open == b'[' && (was.is_empty() || now.is_empty() || removed.len() + added.len() == 0) {
-        let [was, now] = [&was, &now].map(|it| Some(it.as_str()).filter(|it| !it.is_empty()));
-        let from = if same == 0 {
+    let common_len = pairs().take_while(|(x, y)| x == y).count();
+    let (was, now) = (
+        old_parts.items[common_len..].join(", "),
+        new_parts.items[common_len..].join(", "),
+    );
+    if old_parts.open == b'['
+        && (was.is_empty() || now.is_empty() || removed.len() + added.len() == 0)
+    {
+        let [was, now] =
+            [&was, &now].map(|text| Some(text.as_str()).filter(|text| !text.is_empty()));
+        let from = if common_len == 0 {
             String::new()
         } else {
-            format!("[{same}..]")
+            format!("[{common_len}..]")
         };
         return found.push(change(&format!("{path}{from}"), was, now));
     }
@@ -162,23 +189,23 @@ fn compare_entries(
     [old, new]: [&Entries<'_>; 2],
     found: &mut Vec<Change>,
 ) {
-    let below = |key: &str| match is_struct {
+    let child_path = |key: &str| match is_struct {
         true => format!("{path}.{key}"),
         false => format!("{path}[{key}]"),
     };
-    let mut left = BTreeMap::new();
-    for (place, (key, _)) in old.iter().enumerate() {
-        left.insert(*key, place);
+    let mut unmatched = BTreeMap::new();
+    for (index, (key, _)) in old.iter().enumerate() {
+        unmatched.insert(*key, index);
     }
     for (key, now) in new {
-        match left.remove(key).map(|place| old[place].1) {
+        match unmatched.remove(key).map(|index| old[index].1) {
             Some(was) if was == *now => {}
-            Some(was) => compare(&below(key), was, now, found),
-            None => found.push(change(&below(key), None, Some(now))),
+            Some(was) => compare(&child_path(key), was, now, found),
+            None => found.push(change(&child_path(key), None, Some(now))),
         }
     }
-    for (key, was) in old.iter().filter(|(key, _)| left.contains_key(key)) {
-        found.push(change(&below(key), Some(was), None));
+    for (key, was) in old.iter().filter(|(key, _)| unmatched.contains_key(key)) {
+        found.push(change(&child_path(key), Some(was), None));
     }
 }
 
@@ -203,10 +230,10 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn told(old: &str, new: &str) -> String {
-        let text = |it: &Change| {
-            let [was, now] = [&it.was, &it.now].map(|it| it.as_deref().unwrap_or("-"));
-            format!("{}: {was} > {now}", it.path)
+    fn describe_changes(old: &str, new: &str) -> String {
+        let text = |change: &Change| {
+            let [was, now] = [&change.was, &change.now].map(|side| side.as_deref().unwrap_or("-"));
+            format!("{}: {was} > {now}", change.path)
         };
         changes(old, new)
             .iter()
@@ -218,7 +245,7 @@ mod tests {
     #[test]
     fn a_change_is_named_by_its_path() {
         let long = "\"a string with a comma, a colon: and a bracket }\"";
-        for (old, new, wanted) in [
+        for (old, new, expected) in [
             ("A(B { x: 1, y: '}' })", "A(B { x: 2, y: '}' })", "x: 1 > 2"),
             (
                 "S { m: {(1, n2): T { s: $, p: Held }} }",
@@ -263,8 +290,8 @@ mod tests {
             ("no { brackets", "at ) all", ": no { brackets > at ) all"),
         ] {
             assert_eq!(
-                told(&old.replace('$', long), &new.replace('$', long)),
-                wanted
+                describe_changes(&old.replace('$', long), &new.replace('$', long)),
+                expected
             );
         }
     }

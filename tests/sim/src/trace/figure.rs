@@ -27,7 +27,13 @@ pub fn figure(trace: &Trace, name: &str) -> String {
         let (sentence, changes) = narrator.tell(event);
         let changes: Vec<_> = changes
             .iter()
-            .map(|c| format!("{} = {}", field_name(&c.field), value_text(&c.now)))
+            .map(|change| {
+                format!(
+                    "{} = {}",
+                    field_name(&change.field),
+                    value_text(&change.now)
+                )
+            })
             .collect();
         let changes = if changes.is_empty() {
             String::new()
@@ -43,12 +49,12 @@ pub fn figure(trace: &Trace, name: &str) -> String {
         ));
     }
     line("</ol>".to_owned());
-    if let Some(broken) = &trace.violation {
+    if let Some(violation) = &trace.violation {
         line(format!(
             r#"<p class="trace-violation"><strong>{} is broken at {}:</strong> {}</p>"#,
-            escape(&broken.invariant),
-            clock_text(broken.t),
-            escape(&broken.message)
+            escape(&violation.invariant),
+            clock_text(violation.t),
+            escape(&violation.message)
         ));
     }
     line("</div>".to_owned());
@@ -58,15 +64,15 @@ pub fn figure(trace: &Trace, name: &str) -> String {
 /// Escapes `text` for HTML. Braces are escaped too, because mdBook looks for `{{#include}}` in included text as well.
 pub fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
+    for ch in text.chars() {
+        match ch {
             '&' => out.push_str("&amp;"),
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
             '{' => out.push_str("&#123;"),
             '\n' | '\r' => out.push(' '),
-            _ => out.push(letter),
+            _ => out.push(ch),
         }
     }
     out

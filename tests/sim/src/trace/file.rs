@@ -27,15 +27,16 @@ impl Trace {
 
     /// The file's text: one line an event, so that a change of a committed trace can be read as a diff.
     pub fn to_json(&self) -> String {
-        let text = |part: Result<String, serde_json::Error>| part.expect("a trace is plain data");
-        let head = text(serde_json::to_string(&self.head()));
+        let expect_json =
+            |result: Result<String, serde_json::Error>| result.expect("a trace is plain data");
+        let head = expect_json(serde_json::to_string(&self.head()));
         let mut out = head
             .strip_suffix("]}")
             .expect("the events come last")
             .to_owned();
         for (i, event) in self.events.iter().enumerate() {
             out.push_str(if i == 0 { "\n" } else { ",\n" });
-            out.push_str(&text(serde_json::to_string(event)));
+            out.push_str(&expect_json(serde_json::to_string(event)));
         }
         out.push_str("\n]}\n");
         out

@@ -73,13 +73,13 @@ pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
 }
 
 /// The links in both directions between two sides, of `total` nodes. The smaller side comes first.
-fn between(one: &[&Lane], other: &[&Lane], total: usize) -> String {
-    if one.len() > other.len() {
-        between(other, one, total)
-    } else if one.len() + other.len() == total && other.len() > 1 {
-        format!("between {} and the others", names(one))
+fn between(a: &[&Lane], b: &[&Lane], total: usize) -> String {
+    if a.len() > b.len() {
+        between(b, a, total)
+    } else if a.len() + b.len() == total && b.len() > 1 {
+        format!("between {} and the others", names(a))
     } else {
-        format!("between {} and {}", names(one), names(other))
+        format!("between {} and {}", names(a), names(b))
     }
 }
 

@@ -92,7 +92,7 @@ impl<'t> Narrator<'t> {
     }
 
     fn sentence(&mut self, event: &Event) -> String {
-        let who = capital(&self.name(event.n));
+        let who = capitalize(&self.name(event.n));
         let to = || {
             event
                 .to
@@ -133,10 +133,13 @@ impl<'t> Narrator<'t> {
             Kind::Sync => format!("{who} has the file {text} safely on disk."),
             Kind::Crash => format!(
                 "{who} crashes{}",
-                tail(text, "and loses what was not safely on disk")
+                sentence_ending(text, "and loses what was not safely on disk")
             ),
-            Kind::Up => self.start(event, &who),
-            Kind::Pause => format!("{who} stands still{}", tail(text, "and does not notice")),
+            Kind::Up => self.boot_sentence(event, &who),
+            Kind::Pause => format!(
+                "{who} stands still{}",
+                sentence_ending(text, "and does not notice")
+            ),
             Kind::Resume => format!("{who} goes on, as if no time had passed."),
             Kind::Part => format!("The link from {} to {} is cut.", self.name(event.n), to()),
             Kind::Heal => format!(
@@ -159,7 +162,7 @@ impl<'t> Narrator<'t> {
         }
     }
 
-    fn start(&mut self, event: &Event, who: &str) -> String {
+    fn boot_sentence(&mut self, event: &Event, who: &str) -> String {
         if self.booted.contains(&event.n) {
             return format!("{who} starts again, with what its disk kept.");
         }
@@ -181,15 +184,15 @@ impl<'t> Narrator<'t> {
 pub(crate) fn notes(trace: &Trace) -> String {
     let (mut narrator, mut text) = (Narrator::new(trace), String::new());
     for event in &trace.events {
-        let is_the_simulators = event.d.as_ref().is_some_and(|detail| detail.begins);
-        if matches!(event.k, Kind::Note | Kind::Print) && !is_the_simulators {
+        let is_from_simulator = event.d.as_ref().is_some_and(|detail| detail.begins);
+        if matches!(event.k, Kind::Note | Kind::Print) && !is_from_simulator {
             text += &format!("{:>12}  {}\n", clock_text(event.t), narrator.tell(event).0);
         }
     }
     text
 }
 
-fn tail(text: &str, otherwise: &str) -> String {
+fn sentence_ending(text: &str, otherwise: &str) -> String {
     if text.is_empty() {
         format!(" {otherwise}.")
     } else {
@@ -197,27 +200,27 @@ fn tail(text: &str, otherwise: &str) -> String {
     }
 }
 
-fn capital(name: &str) -> String {
-    let mut letters = name.chars();
-    letters.next().map_or_else(String::new, |first| {
-        first.to_uppercase().chain(letters).collect()
+fn capitalize(name: &str) -> String {
+    let mut chars = name.chars();
+    chars.next().map_or_else(String::new, |first| {
+        first.to_uppercase().chain(chars).collect()
     })
 }
 
 /// A value of Rust as a reader says it: `AddVoter(n4)` is `add voter n4`.
 pub fn in_words(value: &impl Debug) -> String {
     let mut text = String::new();
-    for letter in format!("{value:?}").chars() {
-        match letter {
+    for ch in format!("{value:?}").chars() {
+        match ch {
             '(' => text.push(' '),
             ')' => {}
-            _ if letter.is_uppercase() => {
+            _ if ch.is_uppercase() => {
                 if text.ends_with(char::is_lowercase) {
                     text.push(' ');
                 }
-                text.extend(letter.to_lowercase());
+                text.extend(ch.to_lowercase());
             }
-            _ => text.push(letter),
+            _ => text.push(ch),
         }
     }
     text
@@ -236,12 +239,12 @@ pub fn value_text(value: &Value) -> String {
         Value::Null => "–".to_owned(),
         Value::String(text) => text.clone(),
         Value::Array(items) if items.is_empty() => "none".to_owned(),
-        Value::Array(items) => items.iter().map(item).collect::<Vec<_>>().join("; "),
+        Value::Array(items) => items.iter().map(item_text).collect::<Vec<_>>().join("; "),
         Value::Object(fields) if fields.is_empty() => "none".to_owned(),
         Value::Object(fields) => {
             let fields: Vec<_> = fields
                 .iter()
-                .map(|(name, value)| part(name, value))
+                .map(|(name, value)| field_text(name, value))
                 .collect();
             fields.join(" · ")
         }
@@ -252,7 +255,7 @@ pub fn value_text(value: &Value) -> String {
 }
 
 /// One of a list; a pair is an entry of a map.
-fn item(value: &Value) -> String {
+fn item_text(value: &Value) -> String {
     match value.as_array().map(Vec::as_slice) {
         Some([key, value]) => format!("{}: {}", value_text(key), value_text(value)),
         _ => value_text(value),
@@ -264,7 +267,7 @@ pub(super) fn field_name(name: &str) -> String {
     name.replace('_', " ")
 }
 
-fn part(name: &str, value: &Value) -> String {
+fn field_text(name: &str, value: &Value) -> String {
     let text = match value {
         Value::String(text) => return text.clone(),
         Value::Array(items) if items.len() > 1 => format!("[{}]", value_text(value)),

@@ -14,14 +14,17 @@ pub struct Parts<'t> {
 
 /// `None` for a number, a string, a word, and for what a hand-written `Debug` has made of a value.
 pub fn parts(text: &str) -> Option<Parts<'_>> {
-    let start = text.find(|letter: char| !letter.is_alphanumeric() && letter != '_')?;
+    let start = text.find(|ch: char| !ch.is_alphanumeric() && ch != '_')?;
     let name = &text[..start];
     let rest = text[start..].trim_start();
-    let open = *rest.as_bytes().first().filter(|it| b"{[(".contains(it))?;
+    let open = *rest
+        .as_bytes()
+        .first()
+        .filter(|byte| b"{[(".contains(byte))?;
     let mut items = Vec::new();
     let mut rest = &rest[1..];
     loop {
-        let end = next_outside(rest, b',')?;
+        let end = find_top_level(rest, b',')?;
         let item = rest[..end].trim();
         if !item.is_empty() {
             items.push(item);
@@ -35,39 +38,42 @@ pub fn parts(text: &str) -> Option<Parts<'_>> {
 
 /// The name and the value of a field, or the key and the value of an entry.
 pub fn entry(item: &str) -> Option<(&str, &str)> {
-    let colon = next_outside(item, b':')?;
+    let colon = find_top_level(item, b':')?;
     let value = item[colon..].strip_prefix(':')?;
     (!value.starts_with(':')).then(|| (item[..colon].trim(), value.trim()))
 }
 
-/// The place of the first `sign` or closing bracket that is outside of all brackets, strings and characters.
-fn next_outside(text: &str, sign: u8) -> Option<usize> {
+/// The place of the first `delimiter` or closing bracket that is outside of all brackets, strings and characters.
+fn find_top_level(text: &str, delimiter: u8) -> Option<usize> {
     let bytes = text.as_bytes();
     let mut depth = 0_usize;
-    let mut at = 0;
-    while at < bytes.len() {
-        match bytes[at] {
-            b'"' => at = end_of_string(bytes, at),
-            b'\'' if bytes.get(at + 1) == Some(&b'\\') && bytes.get(at + 3) == Some(&b'\'') => {
-                at += 3
+    let mut offset = 0;
+    while offset < bytes.len() {
+        match bytes[offset] {
+            b'"' => offset = end_of_string(bytes, offset),
+            b'\''
+                if bytes.get(offset + 1) == Some(&b'\\')
+                    && bytes.get(offset + 3) == Some(&b'\'') =>
+            {
+                offset += 3
             }
-            b'\'' if bytes.get(at + 2) == Some(&b'\'') => at += 2,
+            b'\'' if bytes.get(offset + 2) == Some(&b'\'') => offset += 2,
             b'{' | b'[' | b'(' => depth += 1,
             b'}' | b']' | b')' if depth > 0 => depth -= 1,
-            b'}' | b']' | b')' => return Some(at),
-            byte if byte == sign && depth == 0 => return Some(at),
+            b'}' | b']' | b')' => return Some(offset),
+            byte if byte == delimiter && depth == 0 => return Some(offset),
             _ => {}
         }
-        at += 1;
+        offset += 1;
     }
     None
 }
 
 /// The place of the quote that ends the string which begins at `start`, or the end of the text.
 pub fn end_of_string(bytes: &[u8], start: usize) -> usize {
-    let mut at = start + 1;
-    while at < bytes.len() && bytes[at] != b'"' {
-        at += if bytes[at] == b'\\' { 2 } else { 1 };
+    let mut offset = start + 1;
+    while offset < bytes.len() && bytes[offset] != b'"' {
+        offset += if bytes[offset] == b'\\' { 2 } else { 1 };
     }
-    at.min(bytes.len())
+    offset.min(bytes.len())
 }

@@ -88,7 +88,7 @@ fn another_version_is_refused_by_name() {
 #[test]
 fn every_event_has_one_sentence() {
     let trace = sample();
-    let told = Narrator::sentences(&trace);
+    let sentences = Narrator::sentences(&trace);
     let expected = [
         "Server starts.",
         "Client A asks server: “acquire <a> {{#x}}”.",
@@ -98,20 +98,20 @@ fn every_event_has_one_sentence() {
         "Server crashes and loses what was not safely on disk.",
         "Server starts again, with what its disk kept.",
     ];
-    assert_eq!(told, expected);
+    assert_eq!(sentences, expected);
 }
 
 #[test]
 fn a_change_knows_what_was_before() {
     let trace = sample();
     let mut narrator = Narrator::new(&trace);
-    let told: Vec<_> = trace
+    let changes: Vec<_> = trace
         .events
         .iter()
         .map(|event| narrator.tell(event).1)
         .collect();
     assert_eq!(
-        told[3],
+        changes[3],
         [ViewChange {
             field: "holder".to_owned(),
             before: Some(json!(null)),
@@ -138,14 +138,14 @@ fn a_figure_is_one_block_of_escaped_html() {
 #[test]
 fn times_and_values_are_for_people() {
     let times = [0, 402_500, 999_999, 1_000_000, 12_004_000].map(clock_text);
-    let wanted = [
+    let expected = [
         "0.000 ms",
         "402.500 ms",
         "999.999 ms",
         "1000.000 ms",
         "12004.000 ms",
     ];
-    assert_eq!(times, wanted);
+    assert_eq!(times, expected);
     assert_eq!(
         value_text(&json!({"a": [1, {"b": true}], "c": null, "d": []})),
         "a [1; b yes] · c – · d none"
@@ -165,10 +165,10 @@ fn a_terminal_gets_a_line_an_event_and_the_violation() {
     trace.kept = ["late:1>0#7", "cut:0.Expire#2", "cut:1>0#7+"]
         .map(str::to_owned)
         .to_vec();
-    let shown = text(&trace);
+    let output = text(&trace);
     let events = sample().events.len();
-    assert!(shown.lines().count() > events + 1, "{shown}");
-    assert!(shown.contains("holder = A"), "{shown}");
+    assert!(output.lines().count() > events + 1, "{output}");
+    assert!(output.contains("holder = A"), "{output}");
     for line in [
         "nodes: server (n0), client A (n1)",
         "left out: messages that changed nothing, such as heartbeats (2)",
@@ -176,10 +176,10 @@ fn a_terminal_gets_a_line_an_event_and_the_violation() {
         "cut:0.Expire#2  a crash while server handles Expire 2",
         "cut:1>0#7+  a crash while server handles the copy of message 7 from client A to server",
     ] {
-        assert!(shown.contains(line), "{shown}");
+        assert!(output.contains(line), "{output}");
     }
     assert!(
-        shown.contains("3000.000 ms  BROKEN: D-I1 ServiceMutex: "),
-        "{shown}"
+        output.contains("3000.000 ms  BROKEN: D-I1 ServiceMutex: "),
+        "{output}"
     );
 }

@@ -14,16 +14,16 @@ use keys::fault_text;
 pub fn text(trace: &Trace) -> String {
     let mut out = format!("  {}\n", trace.title);
     let mut narrator = Narrator::new(trace);
-    let called = |id: u32| format!("{} (n{id})", narrator.name(id));
-    let nodes: Vec<_> = trace.nodes.iter().map(|lane| called(lane.id)).collect();
+    let label = |id: u32| format!("{} (n{id})", narrator.name(id));
+    let nodes: Vec<_> = trace.nodes.iter().map(|lane| label(lane.id)).collect();
     out += &format!("  nodes: {}\n", nodes.join(", "));
     // A focused trace has skipped many operations, and they explain nothing.
-    let is_told = |kept: &&String| trace.folded == 0 || !kept.starts_with("skip:");
-    for kept in trace.kept.iter().filter(is_told) {
-        let words = kept
+    let is_listed = |kept: &&String| trace.folded == 0 || !kept.starts_with("skip:");
+    for kept in trace.kept.iter().filter(is_listed) {
+        let description = kept
             .parse()
             .map(|key| fault_text(key, |id| narrator.name(id)));
-        out += &format!("  kept: {kept}  {}\n", words.unwrap_or_default());
+        out += &format!("  kept: {kept}  {}\n", description.unwrap_or_default());
     }
     if trace.left_out > 0 {
         let count = trace.left_out;
@@ -45,11 +45,11 @@ pub fn text(trace: &Trace) -> String {
             line(format!("  {:>12}    {field} = {now}", ""));
         }
     }
-    if let Some(broken) = &trace.violation {
-        let (at, invariant) = (clock_text(broken.t), &broken.invariant);
+    if let Some(violation) = &trace.violation {
+        let (at, invariant) = (clock_text(violation.t), &violation.invariant);
         line(format!(
             "  {at:>12}  BROKEN: {invariant}: {}",
-            broken.message
+            violation.message
         ));
     }
     out

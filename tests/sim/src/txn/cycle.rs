@@ -24,25 +24,28 @@ const RT: u8 = 1 << Edge::Rt as u8;
 
 #[derive(Clone)]
 pub(super) struct Graph {
-    counts: Vec<bool>,
+    committed: Vec<bool>,
     /// For each transaction: those after it, with the set of reasons.
-    after: Vec<BTreeMap<usize, u8>>,
+    successors: Vec<BTreeMap<usize, u8>>,
 }
 
 impl Graph {
-    /// An empty graph. `counts` says for each transaction whether it takes part.
-    pub(super) fn new(counts: Vec<bool>) -> Self {
-        let after = vec![BTreeMap::new(); counts.len()];
-        Graph { counts, after }
+    /// An empty graph. `committed` says for each transaction whether it takes part.
+    pub(super) fn new(committed: Vec<bool>) -> Self {
+        let successors = vec![BTreeMap::new(); committed.len()];
+        Graph {
+            committed,
+            successors,
+        }
     }
 
-    pub(super) fn counts(&self) -> &[bool] {
-        &self.counts
+    pub(super) fn committed(&self) -> &[bool] {
+        &self.committed
     }
 
     pub(super) fn add(&mut self, from: usize, to: usize, edge: Edge) {
-        if from != to && self.counts[from] && self.counts[to] {
-            *self.after[from].entry(to).or_default() |= 1 << edge as u8;
+        if from != to && self.committed[from] && self.committed[to] {
+            *self.successors[from].entry(to).or_default() |= 1 << edge as u8;
         }
     }
 
@@ -51,7 +54,7 @@ impl Graph {
     pub(super) fn with_real_time<K, V>(mut self, txns: &[Txn<K, V>]) -> Self {
         // An end at the same moment as a beginning overlaps with it: beginnings first.
         let mut events: Vec<(u64, bool, usize)> = Vec::new();
-        for (i, txn) in txns.iter().enumerate().filter(|(i, _)| self.counts[*i]) {
+        for (i, txn) in txns.iter().enumerate().filter(|(i, _)| self.committed[*i]) {
             events.push((txn.begun, false, i));
             if let Some(end) = txn.ended {
                 events.push((end, true, i));
@@ -59,16 +62,16 @@ impl Graph {
         }
         events.sort_unstable();
         let mut latest: Vec<usize> = Vec::new();
-        let mut before: Vec<Vec<usize>> = vec![Vec::new(); txns.len()];
-        for (_, ended, i) in events {
-            if ended {
-                latest.retain(|earlier| !before[i].contains(earlier));
+        let mut predecessors: Vec<Vec<usize>> = vec![Vec::new(); txns.len()];
+        for (_, is_end, i) in events {
+            if is_end {
+                latest.retain(|earlier| !predecessors[i].contains(earlier));
                 latest.push(i);
             } else {
                 for &earlier in &latest {
                     self.add(earlier, i, Edge::Rt);
                 }
-                before[i] = latest.clone();
+                predecessors[i] = latest.clone();
             }
         }
         self
@@ -83,25 +86,25 @@ impl Graph {
         real_time: bool,
         found: &mut Vec<Anomaly>,
     ) {
-        let time = if real_time { RT } else { 0 };
-        for knot in self.knots(WW | WR | RW | time, |_| true) {
-            let within: BTreeSet<usize> = knot.into_iter().collect();
+        let rt_mask = if real_time { RT } else { 0 };
+        for component in self.components(WW | WR | RW | rt_mask, |_| true) {
+            let within: BTreeSet<usize> = component.into_iter().collect();
             for kind in [Name::G0, Name::G1c, Name::GSingle, Name::G2Item] {
                 let mask = match kind {
                     Name::G0 => WW,
                     Name::G1c => WW | WR,
                     _ => WW | WR | RW,
-                } | time;
-                let right = |walk: &Walk| {
-                    (walk.time == real_time)
+                } | rt_mask;
+                let is_match = |walk: &Walk| {
+                    (walk.has_rt == real_time)
                         && match kind {
                             Name::G0 => true,
-                            Name::G1c => walk.wr,
-                            Name::GSingle => walk.rw == 1,
-                            _ => walk.rw >= 2,
+                            Name::G1c => walk.has_wr,
+                            Name::GSingle => walk.rw_count == 1,
+                            _ => walk.rw_count >= 2,
                         }
                 };
-                if let Some(steps) = self.shortest(&within, mask, right) {
+                if let Some(steps) = self.shortest_cycle(&within, mask, is_match) {
                     found.push(anomaly(kind, real_time, &steps, txns));
                     break;
                 }
@@ -110,27 +113,29 @@ impl Graph {
     }
 
     fn edges(&self, from: usize, mask: u8) -> impl Iterator<Item = (usize, Edge)> {
-        self.after[from].iter().flat_map(move |(&to, &reasons)| {
-            [Edge::Ww, Edge::Wr, Edge::Rw, Edge::Rt]
-                .into_iter()
-                .filter(move |edge| reasons & mask & (1 << *edge as u8) != 0)
-                .map(move |edge| (to, edge))
-        })
+        self.successors[from]
+            .iter()
+            .flat_map(move |(&to, &reasons)| {
+                [Edge::Ww, Edge::Wr, Edge::Rw, Edge::Rt]
+                    .into_iter()
+                    .filter(move |edge| reasons & mask & (1 << *edge as u8) != 0)
+                    .map(move |edge| (to, edge))
+            })
     }
 
     /// The strongly connected components with more than one member (Kosaraju's algorithm, without recursion).
-    fn knots(&self, mask: u8, within: impl Fn(usize) -> bool) -> Vec<Vec<usize>> {
-        let n = self.after.len();
+    fn components(&self, mask: u8, within: impl Fn(usize) -> bool) -> Vec<Vec<usize>> {
+        let n = self.successors.len();
         let next = |from: usize| -> Vec<usize> {
             self.edges(from, mask)
                 .map(|(to, _)| to)
                 .filter(|to| within(*to))
                 .collect()
         };
-        let mut before = vec![Vec::new(); n];
+        let mut predecessors = vec![Vec::new(); n];
         for from in (0..n).filter(|i| within(*i)) {
             for to in next(from) {
-                before[to].push(from);
+                predecessors[to].push(from);
             }
         }
         let mut finished = Vec::new();
@@ -141,77 +146,82 @@ impl Graph {
             }
         }
         let mut seen = vec![false; n];
-        let mut knots = Vec::new();
+        let mut components = Vec::new();
         for &root in finished.iter().rev() {
             if !std::mem::replace(&mut seen[root], true) {
-                let mut knot = Vec::new();
-                depth_first(root, &|i| before[i].clone(), &mut seen, &mut knot);
-                if knot.len() > 1 {
-                    knots.push(knot);
+                let mut component = Vec::new();
+                depth_first(
+                    root,
+                    &|i| predecessors[i].clone(),
+                    &mut seen,
+                    &mut component,
+                );
+                if component.len() > 1 {
+                    components.push(component);
                 }
             }
         }
-        knots
+        components
     }
 
-    /// The shortest closed walk over edges of `mask` for which `right` holds.
-    fn shortest(
+    /// The shortest closed walk over edges of `mask` for which `is_match` holds.
+    fn shortest_cycle(
         &self,
         within: &BTreeSet<usize>,
         mask: u8,
-        right: impl Fn(&Walk) -> bool,
+        is_match: impl Fn(&Walk) -> bool,
     ) -> Option<Vec<(usize, Edge)>> {
         let mut best: Option<Vec<(usize, Edge)>> = None;
-        let knots = self.knots(mask, |i| within.contains(&i));
-        let starts: BTreeSet<usize> = knots.into_iter().flatten().collect();
+        let components = self.components(mask, |i| within.contains(&i));
+        let starts: BTreeSet<usize> = components.into_iter().flatten().collect();
         for start in starts {
-            let longest = best.as_ref().map_or(usize::MAX, |b| b.len() - 1);
-            let found = self.walk_home(start, within, mask, longest, &right);
+            let max_len = best.as_ref().map_or(usize::MAX, |cycle| cycle.len() - 1);
+            let found = self.shortest_cycle_through(start, within, mask, max_len, &is_match);
             best = found.or(best);
         }
         best
     }
 
-    /// Breadth-first from `start` back to it, in at most `longest` steps.
-    fn walk_home(
+    /// Breadth-first from `start` back to it, in at most `max_len` steps.
+    fn shortest_cycle_through(
         &self,
         start: usize,
         within: &BTreeSet<usize>,
         mask: u8,
-        longest: usize,
-        right: impl Fn(&Walk) -> bool,
+        max_len: usize,
+        is_match: impl Fn(&Walk) -> bool,
     ) -> Option<Vec<(usize, Edge)>> {
         let first = Walk {
             at: start,
-            rw: 0,
-            wr: false,
-            time: false,
+            rw_count: 0,
+            has_wr: false,
+            has_rt: false,
         };
-        let mut came: BTreeMap<Walk, (Walk, Edge)> = BTreeMap::new();
+        let mut parents: BTreeMap<Walk, (Walk, Edge)> = BTreeMap::new();
         let mut queue = VecDeque::from([(first, 0)]);
         while let Some((walk, len)) = queue.pop_front() {
-            if len == longest {
+            if len == max_len {
                 return None;
             }
             for (to, edge) in self.edges(walk.at, mask) {
                 if !within.contains(&to) {
                     continue;
                 }
-                let mut after = walk.step(edge);
-                after.at = to;
-                if to == start && right(&after) {
+                let mut next = walk.step(edge);
+                next.at = to;
+                if to == start && is_match(&next) {
                     let mut steps = vec![(walk.at, edge)];
                     let mut at = walk;
-                    while let Some((from, edge)) = came.get(&at) {
+                    while let Some((from, edge)) = parents.get(&at) {
                         steps.push((from.at, *edge));
                         at = *from;
                     }
                     steps.reverse();
                     return Some(steps);
                 }
-                if after != first && !came.contains_key(&after) {
-                    came.insert(after, (walk, edge));
-                    queue.push_back((after, len + 1));
+                if next != first && !parents.contains_key(&next) {
+                    parents.insert(next, (walk, edge));
+                    queue.push_back((next, len + 1));
                 }
             }
         }
@@ -224,18 +234,18 @@ impl Graph {
 struct Walk {
     at: usize,
     /// The number of anti-dependencies; 2 means 2 or more.
-    rw: u8,
-    wr: bool,
-    time: bool,
+    rw_count: u8,
+    has_wr: bool,
+    has_rt: bool,
 }
 
 impl Walk {
     fn step(mut self, edge: Edge) -> Self {
         match edge {
             Edge::Ww => {}
-            Edge::Wr => self.wr = true,
-            Edge::Rw => self.rw = (self.rw + 1).min(2),
-            Edge::Rt => self.time = true,
+            Edge::Wr => self.has_wr = true,
+            Edge::Rw => self.rw_count = (self.rw_count + 1).min(2),
+            Edge::Rt => self.has_rt = true,
         }
         self
     }
@@ -248,8 +258,8 @@ fn depth_first(
     finished: &mut Vec<usize>,
 ) {
     let mut stack = vec![(root, next(root))];
-    while let Some((at, left)) = stack.last_mut() {
-        match left.pop() {
+    while let Some((at, unvisited)) = stack.last_mut() {
+        match unvisited.pop() {
             Some(to) if !std::mem::replace(&mut seen[to], true) => stack.push((to, next(to))),
             Some(_) => {}
             None => {

@@ -3,16 +3,16 @@
 use super::*;
 use proptest::prelude::*;
 
-type T = Txn<char, u32>;
+type TestTxn = Txn<char, u32>;
 
-fn a(key: char, value: u32) -> Mop<char, u32> {
+fn append(key: char, value: u32) -> Mop<char, u32> {
     Mop::Append(key, value)
 }
-fn r(key: char, list: &[u32]) -> Mop<char, u32> {
+fn read(key: char, list: &[u32]) -> Mop<char, u32> {
     Mop::Read(key, list.to_vec())
 }
 /// A committed transaction that overlaps with all others.
-fn t(mops: impl IntoIterator<Item = Mop<char, u32>>) -> T {
+fn txn(mops: impl IntoIterator<Item = Mop<char, u32>>) -> TestTxn {
     Txn {
         mops: mops.into_iter().collect(),
         end: End::Committed,
@@ -20,26 +20,38 @@ fn t(mops: impl IntoIterator<Item = Mop<char, u32>>) -> T {
         ended: Some(100),
     }
 }
-fn at(begun: u64, ended: u64, mops: impl IntoIterator<Item = Mop<char, u32>>) -> T {
+fn timed(begun: u64, ended: u64, mops: impl IntoIterator<Item = Mop<char, u32>>) -> TestTxn {
     Txn {
         begun,
         ended: Some(ended),
-        ..t(mops)
+        ..txn(mops)
     }
 }
-fn ended(end: End, txn: T) -> T {
+fn with_end(end: End, txn: TestTxn) -> TestTxn {
     Txn { end, ..txn }
 }
-fn names(txns: &[T]) -> Vec<Name> {
-    anomalies(txns, false).into_iter().map(|a| a.name).collect()
+fn anomaly_names(txns: &[TestTxn]) -> Vec<Name> {
+    anomalies(txns, false)
+        .into_iter()
+        .map(|anomaly| anomaly.name)
+        .collect()
 }
 
 #[test]
 fn a_serial_history_is_good_at_every_level() {
     let txns = [
-        at(0, 1, [a('x', 1), r('x', &[1])]),
-        at(2, 3, [r('x', &[1]), a('x', 2), a('y', 3), r('x', &[1, 2])]),
-        at(4, 5, [r('y', &[3]), r('x', &[1, 2]), r('z', &[])]),
+        timed(0, 1, [append('x', 1), read('x', &[1])]),
+        timed(
+            2,
+            3,
+            [
+                read('x', &[1]),
+                append('x', 2),
+                append('y', 3),
+                read('x', &[1, 2]),
+            ],
+        ),
+        timed(4, 5, [read('y', &[3]), read('x', &[1, 2]), read('z', &[])]),
     ];
     assert_eq!(check(&txns, Level::StrictSerializable), Ok(()));
     assert_eq!(anomalies(&txns, true), []);
@@ -48,36 +60,42 @@ fn a_serial_history_is_good_at_every_level() {
 #[test]
 fn a_write_cycle_is_g0() {
     let txns = [
-        t([a('x', 1), a('y', 1)]),
-        t([a('x', 2), a('y', 2)]),
-        t([r('x', &[1, 2])]),
-        t([r('y', &[2, 1])]),
+        txn([append('x', 1), append('y', 1)]),
+        txn([append('x', 2), append('y', 2)]),
+        txn([read('x', &[1, 2])]),
+        txn([read('y', &[2, 1])]),
     ];
-    assert!(names(&txns).contains(&Name::G0));
+    assert!(anomaly_names(&txns).contains(&Name::G0));
     assert!(check(&txns, Level::ReadUncommitted).is_err());
 }
 
 #[test]
 fn what_an_aborted_transaction_wrote_is_g1a() {
     let txns = [
-        ended(End::Aborted, t([a('x', 1)])),
-        t([r('x', &[1]), a('x', 2)]),
+        with_end(End::Aborted, txn([append('x', 1)])),
+        txn([read('x', &[1]), append('x', 2)]),
     ];
-    assert_eq!(names(&txns), [Name::G1a]);
+    assert_eq!(anomaly_names(&txns), [Name::G1a]);
     assert_eq!(check(&txns, Level::ReadUncommitted), Ok(()));
     assert!(check(&txns, Level::ReadCommitted).is_err());
 }
 
 #[test]
 fn what_was_about_to_be_overwritten_is_g1b() {
-    let txns = [t([a('x', 1), a('x', 2)]), t([r('x', &[1])])];
-    assert!(names(&txns).contains(&Name::G1b));
+    let txns = [
+        txn([append('x', 1), append('x', 2)]),
+        txn([read('x', &[1])]),
+    ];
+    assert!(anomaly_names(&txns).contains(&Name::G1b));
 }
 
 #[test]
 fn two_that_saw_each_other_are_g1c() {
-    let txns = [t([a('x', 1), r('y', &[2])]), t([a('y', 2), r('x', &[1])])];
-    assert_eq!(names(&txns), [Name::G1c]);
+    let txns = [
+        txn([append('x', 1), read('y', &[2])]),
+        txn([append('y', 2), read('x', &[1])]),
+    ];
+    assert_eq!(anomaly_names(&txns), [Name::G1c]);
     let text = check(&txns, Level::ReadCommitted).unwrap_err().to_string();
     assert!(
         text.starts_with("G1c (circular information flow): T0 is read by T1 is read by T0"),
@@ -88,14 +106,17 @@ fn two_that_saw_each_other_are_g1c() {
 #[test]
 fn a_lost_update_and_read_skew_are_g_single() {
     let lost = [
-        t([a('x', 1)]),
-        t([r('x', &[1]), a('x', 2)]),
-        t([r('x', &[1]), a('x', 3)]),
-        t([r('x', &[1, 2, 3])]),
+        txn([append('x', 1)]),
+        txn([read('x', &[1]), append('x', 2)]),
+        txn([read('x', &[1]), append('x', 3)]),
+        txn([read('x', &[1, 2, 3])]),
     ];
-    assert_eq!(names(&lost), [Name::GSingle]);
-    let skew = [t([a('x', 1), a('y', 1)]), t([r('x', &[]), r('y', &[1])])];
-    assert_eq!(names(&skew), [Name::GSingle]);
+    assert_eq!(anomaly_names(&lost), [Name::GSingle]);
+    let skew = [
+        txn([append('x', 1), append('y', 1)]),
+        txn([read('x', &[]), read('y', &[1])]),
+    ];
+    assert_eq!(anomaly_names(&skew), [Name::GSingle]);
     assert_eq!(check(&skew, Level::ReadCommitted), Ok(()));
     assert!(check(&skew, Level::Snapshot).is_err());
 }
@@ -103,10 +124,10 @@ fn a_lost_update_and_read_skew_are_g_single() {
 #[test]
 fn write_skew_is_g2_item_and_snapshot_isolation_allows_it() {
     let txns = [
-        t([r('x', &[]), r('y', &[]), a('x', 1)]),
-        t([r('x', &[]), r('y', &[]), a('y', 1)]),
+        txn([read('x', &[]), read('y', &[]), append('x', 1)]),
+        txn([read('x', &[]), read('y', &[]), append('y', 1)]),
     ];
-    assert_eq!(names(&txns), [Name::G2Item]);
+    assert_eq!(anomaly_names(&txns), [Name::G2Item]);
     assert_eq!(check(&txns, Level::Snapshot), Ok(()));
     let anomaly = check(&txns, Level::Serializable).unwrap_err();
     assert_eq!(anomaly.txns, [0, 1]);
@@ -114,47 +135,56 @@ fn write_skew_is_g2_item_and_snapshot_isolation_allows_it() {
 
 #[test]
 fn reads_that_contradict_each_other_and_values_from_nowhere_are_incompatible() {
-    let writes = || [t([a('x', 1)]), t([a('x', 2)])];
-    let reads = [t([r('x', &[1, 2])]), t([r('x', &[2])])];
-    let txns: Vec<T> = writes().into_iter().chain(reads).collect();
-    assert!(names(&txns).contains(&Name::Incompatible));
-    assert_eq!(names(&[t([r('x', &[9])])]), [Name::Incompatible]);
-    let twice: Vec<T> = writes()
+    let writes = || [txn([append('x', 1)]), txn([append('x', 2)])];
+    let reads = [txn([read('x', &[1, 2])]), txn([read('x', &[2])])];
+    let txns: Vec<TestTxn> = writes().into_iter().chain(reads).collect();
+    assert!(anomaly_names(&txns).contains(&Name::Incompatible));
+    assert_eq!(
+        anomaly_names(&[txn([read('x', &[9])])]),
+        [Name::Incompatible]
+    );
+    let twice: Vec<TestTxn> = writes()
         .into_iter()
-        .chain([t([r('x', &[1, 2, 1])])])
+        .chain([txn([read('x', &[1, 2, 1])])])
         .collect();
-    assert!(names(&twice).contains(&Name::Incompatible));
+    assert!(anomaly_names(&twice).contains(&Name::Incompatible));
 }
 
 #[test]
 fn a_transaction_sees_what_it_did_itself() {
-    assert_eq!(names(&[t([a('x', 1), r('x', &[])])]), [Name::Internal]);
-    let changed = [t([a('x', 1)]), t([r('x', &[]), r('x', &[1])])];
-    assert_eq!(names(&changed), [Name::Internal]);
+    assert_eq!(
+        anomaly_names(&[txn([append('x', 1), read('x', &[])])]),
+        [Name::Internal]
+    );
+    let changed = [
+        txn([append('x', 1)]),
+        txn([read('x', &[]), read('x', &[1])]),
+    ];
+    assert_eq!(anomaly_names(&changed), [Name::Internal]);
 }
 
 #[test]
 fn an_unknown_end_counts_when_it_was_seen_and_not_otherwise() {
     let seen = [
-        ended(End::Unknown, t([a('x', 1), a('y', 1)])),
-        t([r('x', &[1])]),
-        t([r('x', &[1]), r('y', &[])]),
+        with_end(End::Unknown, txn([append('x', 1), append('y', 1)])),
+        txn([read('x', &[1])]),
+        txn([read('x', &[1]), read('y', &[])]),
     ];
-    assert_eq!(names(&seen), [Name::GSingle]);
+    assert_eq!(anomaly_names(&seen), [Name::GSingle]);
     let unseen = [
-        ended(End::Unknown, t([a('x', 1), a('y', 1)])),
-        t([r('x', &[]), r('y', &[])]),
+        with_end(End::Unknown, txn([append('x', 1), append('y', 1)])),
+        txn([read('x', &[]), read('y', &[])]),
     ];
-    assert_eq!(names(&unseen), []);
+    assert_eq!(anomaly_names(&unseen), []);
 }
 
 #[test]
 fn a_stale_read_breaks_only_the_strict_level() {
-    let txns = [at(0, 1, [a('x', 1)]), at(2, 3, [r('x', &[])])];
+    let txns = [timed(0, 1, [append('x', 1)]), timed(2, 3, [read('x', &[])])];
     assert_eq!(check(&txns, Level::Serializable), Ok(()));
     let anomaly = check(&txns, Level::StrictSerializable).unwrap_err();
     assert_eq!((anomaly.name, anomaly.real_time), (Name::GSingle, true));
-    let overlapping = [at(0, 2, [a('x', 1)]), at(2, 3, [r('x', &[])])];
+    let overlapping = [timed(0, 2, [append('x', 1)]), timed(2, 3, [read('x', &[])])];
     assert_eq!(check(&overlapping, Level::StrictSerializable), Ok(()));
 }
 
@@ -166,8 +196,8 @@ fn two_thousand_transactions_are_judged() {
         let key = |k: u32| char::from(b'a' + (k % 10) as u8);
         let (x, y) = (i * 7 % 10, i * 3 % 10);
         lists[x as usize].push(i);
-        let mops = [a(key(x), i), r(key(y), &lists[y as usize])];
-        txns.push(at(u64::from(10 * i), u64::from(10 * i + 35), mops));
+        let mops = [append(key(x), i), read(key(y), &lists[y as usize])];
+        txns.push(timed(u64::from(10 * i), u64::from(10 * i + 35), mops));
         if lists[x as usize].len() > 20 {
             lists[x as usize].clear();
         }
@@ -176,27 +206,27 @@ fn two_thousand_transactions_are_judged() {
     let start = std::time::Instant::now();
     assert!(check(&txns, Level::StrictSerializable).is_err());
     println!("2000 transactions, a broken store: {:?}", start.elapsed());
-    let whole: Vec<T> = txns.into_iter().take(150).collect();
-    assert_eq!(check(&whole, Level::StrictSerializable), Ok(()));
+    let before_loss: Vec<TestTxn> = txns.into_iter().take(150).collect();
+    assert_eq!(check(&before_loss, Level::StrictSerializable), Ok(()));
 }
 
 /// Whether some serial order of the committed transactions explains every read, by trying them all. Those without a
 /// known end may take part or not.
-fn brute_force(txns: &[T], done: u32, lists: &[Vec<u32>; 2], real_time: bool) -> bool {
-    let left = |i: usize| done & (1 << i) == 0;
-    if (0..txns.len()).all(|i| !left(i) || txns[i].end != End::Committed) {
+fn brute_force(txns: &[TestTxn], placed: u32, lists: &[Vec<u32>; 2], real_time: bool) -> bool {
+    let is_unplaced = |i: usize| placed & (1 << i) == 0;
+    if (0..txns.len()).all(|i| !is_unplaced(i) || txns[i].end != End::Committed) {
         return true;
     }
     (0..txns.len()).any(|i| {
-        if !left(i) || txns[i].end == End::Aborted {
+        if !is_unplaced(i) || txns[i].end == End::Aborted {
             return false;
         }
-        let late = |j: usize| {
-            left(j)
+        let must_precede = |j: usize| {
+            is_unplaced(j)
                 && txns[j].end == End::Committed
                 && txns[j].ended.is_some_and(|end| end < txns[i].begun)
         };
-        if real_time && (0..txns.len()).any(late) {
+        if real_time && (0..txns.len()).any(must_precede) {
             return false;
         }
         let mut lists = lists.clone();
@@ -204,27 +234,27 @@ fn brute_force(txns: &[T], done: u32, lists: &[Vec<u32>; 2], real_time: bool) ->
             match mop {
                 Mop::Append(key, value) => lists[usize::from(*key == 'y')].push(*value),
                 Mop::Read(key, list) => {
-                    let right = lists[usize::from(*key == 'y')] == *list;
-                    if txns[i].end == End::Committed && !right {
+                    let is_consistent = lists[usize::from(*key == 'y')] == *list;
+                    if txns[i].end == End::Committed && !is_consistent {
                         return false;
                     }
                 }
             }
         }
-        brute_force(txns, done | 1 << i, &lists, real_time)
+        brute_force(txns, placed | 1 << i, &lists, real_time)
     })
 }
 
 /// Transactions that a store with no isolation, or with little, might run: operations of all of them in any order,
 /// reads that see the present or the past, some ends unknown.
-fn store() -> impl Strategy<Value = Vec<T>> {
+fn histories() -> impl Strategy<Value = Vec<TestTxn>> {
     let step = (0..4_usize, 0..5_u8, 0..2_u8, 0..8_usize);
     (
         proptest::collection::vec(step, 0..11),
         proptest::collection::vec(0..8_u8, 4),
     )
         .prop_map(|(steps, ends)| {
-            let mut txns: Vec<T> = ends
+            let mut txns: Vec<TestTxn> = ends
                 .iter()
                 .map(|end| Txn {
                     mops: Vec::new(),
@@ -249,10 +279,10 @@ fn store() -> impl Strategy<Value = Vec<T>> {
                 txn.mops.push(match kind {
                     0..2 => {
                         list.push(now as u32);
-                        a(name, now as u32)
+                        append(name, now as u32)
                     }
-                    2 => r(name, &list[..list.len().saturating_sub(past)]),
-                    _ => r(name, list),
+                    2 => read(name, &list[..list.len().saturating_sub(past)]),
+                    _ => read(name, list),
                 });
             }
             txns.retain(|txn| !txn.mops.is_empty());
@@ -264,7 +294,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 6000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn it_agrees_with_trying_every_serial_order(txns in store()) {
+    fn it_agrees_with_trying_every_serial_order(txns in histories()) {
         for (level, real_time) in [(Level::Serializable, false), (Level::StrictSerializable, true)] {
             let found = check(&txns, level);
             prop_assert_eq!(found.is_ok(), brute_force(&txns, 0, &Default::default(), real_time), "{:?}", found);

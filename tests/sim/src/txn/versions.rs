@@ -17,7 +17,7 @@ pub(super) struct Versions<K, V> {
     /// For each key the longest list that a read showed.
     order: Map<K, Vec<V>>,
     /// For each transaction, whether it counts: it has committed, or its end is unknown and a read saw its writes.
-    counts: Vec<bool>,
+    committed: Vec<bool>,
 }
 
 impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
@@ -41,37 +41,37 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         let mut versions = Versions {
             writers,
             order: Map::new(),
-            counts: txns.iter().map(|t| t.end == End::Committed).collect(),
+            committed: txns.iter().map(|txn| txn.end == End::Committed).collect(),
         };
         for (i, txn) in txns.iter().enumerate() {
             if txn.end == End::Committed {
-                versions.one_txn(i, txn, found);
+                versions.add_txn(i, txn, found);
             }
         }
         versions
     }
 
     /// Replays one transaction against itself, and takes its reads of others' writes into the order.
-    fn one_txn(&mut self, i: usize, txn: &Txn<K, V>, found: &mut Vec<Anomaly>) {
+    fn add_txn(&mut self, i: usize, txn: &Txn<K, V>, found: &mut Vec<Anomaly>) {
         // What the transaction must see from now on: the list it read, and what it appended itself.
         let mut seen: Map<&K, Vec<V>> = Map::new();
-        let mut own: Map<&K, Vec<V>> = Map::new();
+        let mut own_appends: Map<&K, Vec<V>> = Map::new();
         for mop in &txn.mops {
             let (key, list) = match mop {
                 Mop::Append(key, value) => {
                     match seen.get_mut(&key) {
                         Some(list) => list.push(value.clone()),
-                        None => own.entry(key).or_default().push(value.clone()),
+                        None => own_appends.entry(key).or_default().push(value.clone()),
                     }
                     continue;
                 }
                 Mop::Read(key, list) => (key, list),
             };
-            let right = match seen.get(key) {
+            let is_consistent = match seen.get(key) {
                 Some(expected) => expected == list,
-                None => own.get(key).is_none_or(|tail| list.ends_with(tail)),
+                None => own_appends.get(key).is_none_or(|tail| list.ends_with(tail)),
             };
-            if !right {
+            if !is_consistent {
                 let text = format!(
                     "T{i} read {list:?} at {key:?}, which is not what it had read and written there before"
                 );
@@ -79,22 +79,22 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
                 return;
             }
             if !seen.contains_key(&key) {
-                let tail = own.get(key).map_or(0, Vec::len);
-                self.one_read(i, key, &list[..list.len() - tail], found);
+                let tail = own_appends.get(key).map_or(0, Vec::len);
+                self.add_read(i, key, &list[..list.len() - tail], found);
                 seen.insert(key, list.clone());
             }
         }
     }
 
     /// A first read of a key: what other transactions left there.
-    fn one_read(&mut self, i: usize, key: &K, list: &[V], found: &mut Vec<Anomaly>) {
+    fn add_read(&mut self, i: usize, key: &K, list: &[V], found: &mut Vec<Anomaly>) {
         for value in list {
             let Some(writer) = self.writers.get(&(key.clone(), value.clone())) else {
                 let text = format!("T{i} read {value:?} at {key:?}, which nobody appended");
                 found.push(anomaly(Name::Incompatible, vec![i], text));
                 continue;
             };
-            self.counts[writer.txn] = true;
+            self.committed[writer.txn] = true;
         }
         let distinct: Set<_> = list.iter().collect();
         if distinct.len() < list.len() {
@@ -119,15 +119,15 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
     pub(super) fn graph(mut self, txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Graph {
         for (i, txn) in txns.iter().enumerate() {
             if txn.end == End::Aborted {
-                self.counts[i] = false;
+                self.committed[i] = false;
             }
         }
-        let mut graph = Graph::new(self.counts.clone());
+        let mut graph = Graph::new(self.committed.clone());
         let unseen = self.unseen();
-        self.write_edges(&unseen, &mut graph);
+        self.add_write_edges(&unseen, &mut graph);
         for (i, txn) in txns.iter().enumerate() {
             if txn.end == End::Committed {
-                self.read_edges(i, txn, &unseen, &mut graph, found);
+                self.add_read_edges(i, txn, &unseen, &mut graph, found);
             }
         }
         graph
@@ -143,7 +143,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
             .collect();
         let mut unseen: Map<&K, Set<usize>> = Map::new();
         for ((key, value), writer) in &self.writers {
-            if self.counts[writer.txn] && !seen.contains(&(key, value)) {
+            if self.committed[writer.txn] && !seen.contains(&(key, value)) {
                 unseen.entry(key).or_default().insert(writer.txn);
             }
         }
@@ -154,12 +154,12 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         self.writers.get(&(key.clone(), value.clone())).copied()
     }
 
-    fn write_edges(&self, unseen: &Map<&K, Set<usize>>, graph: &mut Graph) {
+    fn add_write_edges(&self, unseen: &Map<&K, Set<usize>>, graph: &mut Graph) {
         for (key, list) in &self.order {
             let writers: Vec<usize> = list
                 .iter()
-                .filter_map(|v| self.writer(key, v))
-                .map(|w| w.txn)
+                .filter_map(|value| self.writer(key, value))
+                .map(|writer| writer.txn)
                 .collect();
             for pair in writers.windows(2) {
                 graph.add(pair[0], pair[1], Edge::Ww);
@@ -172,7 +172,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         }
     }
 
-    fn read_edges(
+    fn add_read_edges(
         &self,
         i: usize,
         txn: &Txn<K, V>,
@@ -180,7 +180,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         graph: &mut Graph,
         found: &mut Vec<Anomaly>,
     ) {
-        let mut done = Set::new();
+        let mut read_keys = Set::new();
         let mut appended = Map::<&K, usize>::new();
         for mop in &txn.mops {
             let (key, list) = match mop {
@@ -190,12 +190,12 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
                 }
                 Mop::Read(key, list) => (key, list),
             };
-            if !done.insert(key) {
+            if !read_keys.insert(key) {
                 continue;
             }
-            let own = appended.get(key).copied().unwrap_or(0).min(list.len());
-            let list = &list[..list.len() - own];
-            self.bad_writers(i, key, list, graph.counts(), found);
+            let own_len = appended.get(key).copied().unwrap_or(0).min(list.len());
+            let list = &list[..list.len() - own_len];
+            self.report_aborted_reads(i, key, list, graph.committed(), found);
             if let Some(writer) = list.last().and_then(|value| self.writer(key, value)) {
                 graph.add(writer.txn, i, Edge::Wr);
                 if !writer.last && writer.txn != i {
@@ -223,17 +223,17 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
     }
 
     /// The aborted reads among one read's values.
-    fn bad_writers(
+    fn report_aborted_reads(
         &self,
         i: usize,
         key: &K,
         list: &[V],
-        counts: &[bool],
+        committed: &[bool],
         found: &mut Vec<Anomaly>,
     ) {
         for value in list {
             if let Some(writer) = self.writer(key, value)
-                && !counts[writer.txn]
+                && !committed[writer.txn]
             {
                 let text = format!(
                     "T{i} read {value:?} at {key:?}, which the aborted T{} had appended",

@@ -16,11 +16,11 @@ use node::Node;
 /// In the place of an invariant: the run has ended because it waits for the next choice.
 pub(super) const TAKEN_OVER: &str = "taken over by hand";
 /// The most idle clients whose next operation is offered.
-const CLIENTS: usize = 4;
+const MAX_OFFERED_CLIENTS: usize = 4;
 
 /// A message is named by its id, and a node, a timer or a client by its index.
 #[derive(Clone, Copy)]
-enum Move {
+enum Action {
     Deliver(u64),
     DeliverCopy(u64),
     Lose(u64),
@@ -38,16 +38,16 @@ enum Move {
 }
 
 #[derive(Default)]
-struct Menu(Vec<Offer>, Vec<Move>);
+struct Menu(Vec<Offer>, Vec<Action>);
 
 impl Menu {
-    fn add(&mut self, subject: std::fmt::Arguments<'_>, actions: &[(&str, Move)]) {
-        for (verb, what) in actions {
+    fn add(&mut self, subject: std::fmt::Arguments<'_>, actions: &[(&str, Action)]) {
+        for (verb, action) in actions {
             self.0.push(Offer {
                 subject: subject.to_string(),
                 deed: verb.to_string(),
             });
-            self.1.push(*what);
+            self.1.push(*action);
         }
     }
 }
@@ -55,13 +55,16 @@ impl Menu {
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Called between two events. Returns true if the reader has taken over here, and the run has thereby ended.
     #[inline]
-    pub(super) fn may_take_over(&mut self) -> bool {
+    pub(super) fn try_take_over(&mut self) -> bool {
         self.core.net.recorder.is_some() && self.take_over()
     }
 
     #[inline(never)]
     fn take_over(&mut self) -> bool {
-        let Some(choices) = self.recorder().and_then(|it| it.lines.due_choices()) else {
+        let Some(choices) = self
+            .recorder()
+            .and_then(|recorder| recorder.lines.due_choices())
+        else {
             return false;
         };
         self.core.net.injector.disabled = true;
@@ -70,12 +73,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.catch_up(i);
         }
         let (mut menu, mut chosen) = (self.menu(), Vec::new());
-        for place in choices.iter().map(|number| number.wrapping_sub(1)) {
-            if self.failed() || place >= menu.1.len() {
+        for index in choices.iter().map(|number| number.wrapping_sub(1)) {
+            if self.failed() || index >= menu.1.len() {
                 break;
             }
-            chosen.push(menu.0.swap_remove(place));
-            self.carry_out(menu.1[place]);
+            chosen.push(menu.0.swap_remove(index));
+            self.carry_out(menu.1[index]);
             menu = self.menu();
         }
         self.check_so_far();
@@ -90,7 +93,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     fn menu(&self) -> Menu {
-        use Move::*;
+        use Action::*;
         let (scenario, net, mut menu) = (self.scenario(), self.net(), Menu::default());
         let name = |i: usize| &scenario.places[i].name;
         let times = [
@@ -122,7 +125,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .idle_clients()
             .unwrap_or_default()
             .into_iter()
-            .take(CLIENTS)
+            .take(MAX_OFFERED_CLIENTS)
         {
             if let Some(ask) = self.next_ask(client) {
                 let (who, op) = (
@@ -139,7 +142,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     fn offer_nodes(&self, menu: &mut Menu) {
-        use Move::*;
+        use Action::*;
         let scenario = self.scenario();
         let name = |i: usize| &scenario.places[i].name;
         for (i, host) in self.core.hosts.iter().enumerate() {
@@ -178,24 +181,24 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         (self.scenario().clients[client as usize].next)(&self.next_turn(client, draw))
     }
 
-    fn carry_out(&mut self, what: Move) {
+    fn carry_out(&mut self, action: Action) {
         let nodes = self.core.hosts.len();
-        match what {
-            Move::Deliver(id) | Move::DeliverCopy(id) | Move::Lose(id) => {
+        match action {
+            Action::Deliver(id) | Action::DeliverCopy(id) | Action::Lose(id) => {
                 let net = &mut self.core.net;
                 let Some(mut packet) = net.take_in_flight(id) else {
                     return;
                 };
-                if let Move::Lose(_) = what {
+                if let Action::Lose(_) = action {
                     return net.lose(&packet);
                 }
-                if let Move::DeliverCopy(_) = what {
+                if let Action::DeliverCopy(_) = action {
                     let copy = net.copy(&packet);
-                    net.put(std::mem::replace(&mut packet, copy), 0);
+                    net.schedule(std::mem::replace(&mut packet, copy), 0);
                 }
                 self.deliver(packet.to.into(), Waiting::Message(packet));
             }
-            Move::Fire(i, nth) => {
+            Action::Fire(i, nth) => {
                 let Some((timer, due)) = self.host(i).due_timers().nth(nth) else {
                     return;
                 };
@@ -203,21 +206,21 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.postpone_all(due.max(self.now()));
                 self.fire(i, &timer);
             }
-            Move::Crash(i) => {
+            Action::Crash(i) => {
                 self.crash_keeping(i, |_, _| Kept::SYNCED);
-                self.tell(i, Kind::Crash, String::new());
+                self.trace_event(i, Kind::Crash, String::new());
                 self.after(i, Event::Crash);
             }
-            Move::Restart(i) => self.boot(i),
-            Move::Pause(i) => self.pause(i),
-            Move::Resume(i) => self.resume(i),
-            Move::FinishSync(i) => self.finish_sync(i),
-            Move::Isolate(_) | Move::Heal => {
+            Action::Restart(i) => self.boot(i),
+            Action::Pause(i) => self.pause(i),
+            Action::Resume(i) => self.resume(i),
+            Action::FinishSync(i) => self.finish_sync(i),
+            Action::Isolate(_) | Action::Heal => {
                 for link in 0..nodes * nodes {
                     let (from, to) = (link / nodes, link % nodes);
-                    match what {
-                        Move::Isolate(i) if (from == i) == (to == i) => {}
-                        Move::Isolate(_) => self.cut_link(from as u16, to as u16),
+                    match action {
+                        Action::Isolate(i) if (from == i) == (to == i) => {}
+                        Action::Isolate(_) => self.cut_link(from as u16, to as u16),
                         _ => {
                             while self.net().is_cut(from as u16, to as u16) {
                                 self.heal_link(from as u16, to as u16)
@@ -226,12 +229,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     }
                 }
             }
-            Move::Ask(client) => {
+            Action::Ask(client) => {
                 if let Some(ask) = self.next_ask(client) {
                     self.prompt(client, ask);
                 }
             }
-            Move::Run(time) => {
+            Action::Run(time) => {
                 let until = self.now() + time;
                 while !self.failed() && self.advance(until) {}
                 if !self.failed() {
@@ -243,14 +246,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Lets the time pass without an event. What was due before is late.
     pub(super) fn postpone_all(&mut self, until: u64) {
-        let (queue, mut late) = (&mut self.core.net.queue, Vec::new());
-        while let Some((_, what)) = queue.pop_until(until) {
-            late.extend((!matches!(what, Scheduled::Timer { .. })).then_some(what));
+        let (queue, mut overdue) = (&mut self.core.net.queue, Vec::new());
+        while let Some((_, event)) = queue.pop_until(until) {
+            overdue.extend((!matches!(event, Scheduled::Timer { .. })).then_some(event));
         }
-        late.into_iter().for_each(|what| queue.push(until, what));
-        for (place, host) in (0..).zip(&mut self.core.hosts) {
+        overdue
+            .into_iter()
+            .for_each(|event| queue.push(until, event));
+        for (index, host) in (0..).zip(&mut self.core.hosts) {
             host.unqueue_timers(until);
-            host.requeue_timers(place, until, queue);
+            host.requeue_timers(index, until, queue);
         }
         self.skip_to(until);
     }

@@ -23,7 +23,7 @@ pub(super) enum Cause<'a, T> {
 
 /// The kind of a [`Cause`], as far as a search tells them apart.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Why {
+pub(super) enum CauseKind {
     Boot,
     Client,
     Timer,
@@ -49,15 +49,15 @@ const NAMED: u32 = 1 << 31;
 impl<T: Hash + Debug> Cause<'_, T> {
     /// The handler's key, without its count for timers and boots.
     pub(super) fn at(&self, node: u32) -> HandlerKey {
-        let named = |what: u64| NAMED | (mix(what) >> 33) as u32;
-        let slot = |what: u64, client: Option<u32>| {
-            named(what << 32 | u64::from(client.unwrap_or(u32::MAX)))
+        let named = |tag: u64| NAMED | (mix(tag) >> 33) as u32;
+        let for_client = |tag: u64, client: Option<u32>| {
+            named(tag << 32 | u64::from(client.unwrap_or(u32::MAX)))
         };
         let (a, b, n) = match self {
             Cause::Message { from, nth } => (*from, node, u64::from(*nth)),
             Cause::Boot => (node, named(1), 0),
-            Cause::Op(client, nth) => (node, slot(2, *client), u64::from(*nth)),
-            Cause::Cancel(client, nth) => (node, slot(3, *client), u64::from(*nth)),
+            Cause::Op(client, nth) => (node, for_client(2, *client), u64::from(*nth)),
+            Cause::Cancel(client, nth) => (node, for_client(3, *client), u64::from(*nth)),
             Cause::Timer(timer) => {
                 let mut digest = Digest::default();
                 timer.hash(&mut digest);
@@ -67,34 +67,35 @@ impl<T: Hash + Debug> Cause<'_, T> {
         HandlerKey { a, b, n }
     }
 
-    pub(super) fn why(&self) -> Why {
+    pub(super) fn why(&self) -> CauseKind {
         match self {
-            Cause::Boot => Why::Boot,
-            Cause::Op(..) => Why::Client,
-            Cause::Timer(_) => Why::Timer,
-            _ => Why::Other,
+            Cause::Boot => CauseKind::Boot,
+            Cause::Op(..) => CauseKind::Client,
+            Cause::Timer(_) => CauseKind::Timer,
+            _ => CauseKind::Other,
         }
     }
 
     fn name(&self) -> Name {
-        let who = |client: &Option<u32>| client.map_or("script".to_string(), |c| c.to_string());
+        let client_label =
+            |client: &Option<u32>| client.map_or("script".to_string(), |index| index.to_string());
         match self {
             Cause::Boot => Name::of("boot"),
             Cause::Message { .. } => Name::NONE,
             Cause::Timer(timer) => Name::of(&format!("{timer:?}")),
-            Cause::Op(client, _) => Name::of(&format!("client{}", who(client))),
-            Cause::Cancel(client, _) => Name::of(&format!("cancel{}", who(client))),
+            Cause::Op(client, _) => Name::of(&format!("client{}", client_label(client))),
+            Cause::Cancel(client, _) => Name::of(&format!("cancel{}", client_label(client))),
         }
     }
 
     /// The key of a fault in this handler.
-    pub(super) fn fault(&self, kind: FaultKind, at: HandlerKey) -> FaultKey {
+    pub(super) fn fault(&self, kind: FaultKind, key: HandlerKey) -> FaultKey {
         if let Cause::Message { from, nth } = self {
             let copy = if nth & COPY != 0 { FaultKey::COPY } else { 0 };
             let n = u64::from(nth & !COPY) | copy;
-            return FaultKey::link(kind, *from, at.b, n);
+            return FaultKey::link(kind, *from, key.b, n);
         }
-        FaultKey::handler(kind, at.a, self.name(), at.n)
+        FaultKey::handler(kind, key.a, self.name(), key.n)
     }
 }
 

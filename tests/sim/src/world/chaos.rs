@@ -7,7 +7,7 @@ use crate::machine::Interruption;
 use crate::time::micros;
 use crate::trace::{Kind, clock_text};
 use crate::world::World;
-use crate::world::fault_words::Sequel;
+use crate::world::fault_words::FollowUp;
 use crate::world::injector::draw_within;
 use crate::world::queue::Scheduled;
 use crate::world::stream;
@@ -19,19 +19,19 @@ pub(super) struct Chaos {
     /// Each with the index of the node that it strikes, if its key does not name this node.
     pub(super) planned: Vec<(FaultKey, Option<u16>)>,
     pub(super) partitions: Vec<Vec<(u16, u16)>>,
-    pub(super) erased: usize,
+    pub(super) erased_disks: usize,
     /// Whether a clock that drifts does so as far as the scenario allows.
     pub(super) drifts_to_the_bound: bool,
     /// See [`Search::with_late_timers`](crate::judge::Search::with_late_timers).
     pub(super) has_late_timers: bool,
     /// What the fault that is being injected will do later.
-    sequel: Option<Sequel>,
+    follow_up: Option<FollowUp>,
 }
 
 /// An aimed fault interrupts a handler after fewer effects than this.
-const AIMED_EFFECTS: u64 = 4;
+const AIMED_CRASH_POINTS: u64 = 4;
 
-const PER_NODE: [FaultKind; 5] = [
+const PER_NODE_FAULTS: [FaultKind; 5] = [
     FaultKind::Crash,
     FaultKind::Amnesia,
     FaultKind::Step,
@@ -58,7 +58,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 }
                 self.core.net.inject(key);
                 self.core.hosts[i].clock.set_ppm(0, ppm as i32);
-                self.tell(i, Kind::Clock, rate_text(ppm as i32));
+                self.trace_event(i, Kind::Clock, rate_text(ppm as i32));
             }
         }
         self.plan_outages();
@@ -67,12 +67,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.queue.push(horizon, Scheduled::Quiet);
     }
 
-    pub(super) fn scheduled(&mut self, what: Scheduled) {
-        match what {
+    pub(super) fn scheduled(&mut self, event: Scheduled) {
+        match event {
             Scheduled::Deliver(_) | Scheduled::Timer { .. } => {}
             Scheduled::Slot(slot) => self.slot(slot),
-            Scheduled::Fault(n) => {
-                let (key, host) = self.core.chaos.planned[n as usize];
+            Scheduled::Fault(index) => {
+                let (key, host) = self.core.chaos.planned[index as usize];
                 let first_event = self.recorded_events();
                 let partitions = self.core.chaos.partitions.len();
                 if !self.core.net.injector.disabled && self.inject(key, host) {
@@ -83,34 +83,34 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     }
                 }
             }
-            Scheduled::Heal(n) => self.heal_partition(n as usize),
+            Scheduled::Heal(index) => self.heal_partition(index as usize),
             Scheduled::Restart { host, epoch } => {
-                let s = &self.core.hosts[usize::from(host)];
-                if s.epoch == epoch && !s.machine.is_up() && !s.gone {
+                let target = &self.core.hosts[usize::from(host)];
+                if target.epoch == epoch && !target.machine.is_up() && !target.gone {
                     self.boot(host.into());
                 }
             }
             Scheduled::Resume { host, epoch } => {
-                let s = &self.core.hosts[usize::from(host)];
-                if s.epoch == epoch && s.machine.is_paused() {
+                let target = &self.core.hosts[usize::from(host)];
+                if target.epoch == epoch && target.machine.is_paused() {
                     self.resume(host.into());
                 }
             }
             Scheduled::SyncDone { host, epoch } => {
-                let s = &self.core.hosts[usize::from(host)];
-                if s.epoch == epoch && s.machine.is_syncing() {
+                let target = &self.core.hosts[usize::from(host)];
+                if target.epoch == epoch && target.machine.is_syncing() {
                     self.finish_sync(host.into());
                 }
             }
             Scheduled::Room(host) => {
                 let host = &mut self.core.hosts[usize::from(host)];
-                host.machine.disk.set_capacity(host.disk_room);
+                host.machine.disk.set_capacity(host.disk_capacity);
             }
             Scheduled::Turn(client) => self.turn(client),
             Scheduled::Ask(client) => self.client_asks(client),
             Scheduled::GiveUp(call) => self.give_up(call as usize),
             Scheduled::Retire(host) => self.retire(host.into()),
-            Scheduled::Quiet => self.quiet(),
+            Scheduled::Quiet => self.end_faults(),
         }
     }
 
@@ -124,7 +124,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             faults.pause,
             faults.full_disk,
         ];
-        for (kind, rate) in PER_NODE.into_iter().zip(rates) {
+        for (kind, rate) in PER_NODE_FAULTS.into_iter().zip(rates) {
             if rate <= 0.0 {
                 continue;
             }
@@ -190,18 +190,18 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             (FaultKind::LinkGone, Some(i)) => self.sever(i as u16, node::Addr(key.b)),
             (FaultKind::Crash, Some(i)) => self.crash_for(i, draw, false),
             (FaultKind::Amnesia, Some(i)) => {
-                self.core.chaos.erased < faults.max_amnesia && self.crash_for(i, draw, true)
+                self.core.chaos.erased_disks < faults.max_amnesia && self.crash_for(i, draw, true)
             }
             (FaultKind::Pause, Some(i)) => self.pause_for(i, draw),
-            (FaultKind::Step, Some(i)) => self.step_drawn(i, draw),
+            (FaultKind::Step, Some(i)) => self.step_wall_randomly(i, draw),
             (FaultKind::FullDisk, Some(i)) => {
                 let disk = &mut self.core.hosts[i].machine.disk;
                 let used = disk.used_bytes();
                 disk.set_capacity(used);
-                self.tell(i, Kind::Note, "its disk is full".to_string());
+                self.trace_event(i, Kind::Note, "its disk is full".to_string());
                 let at = self.core.net.now + micros(faults.slot);
                 self.core.net.queue.push(at, Scheduled::Room(i as u16));
-                self.core.chaos.sequel = Some(Sequel::EndsAt(at.min(self.horizon())));
+                self.core.chaos.follow_up = Some(FollowUp::EndsAt(at.min(self.horizon())));
                 true
             }
             _ => false,
@@ -216,7 +216,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let has_role = |i: &usize| {
             let host = &self.core.hosts[*i];
             let view = host.machine.view(host.clock.local(self.core.net.now));
-            view.is_some_and(|v| (aim.who)(&v)) && scenario.faults.may_strike(key.kind, host.addr())
+            view.is_some_and(|view| (aim.who)(&view))
+                && scenario.faults.may_strike(key.kind, host.addr())
         };
         let found = (0..n).map(|k| (start + k) % n).find(has_role);
         found.is_some_and(|i| self.strike(i, aim.with, draw))
@@ -226,7 +227,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     fn strike(&mut self, i: usize, with: Strike, draw: Draw) -> bool {
         let (scenario, n) = (self.core.scenario.clone(), self.core.hosts.len());
         let others: Vec<u16> = (0..n as u16).filter(|j| usize::from(*j) != i).collect();
-        let (out, into) = (
+        let (outgoing, incoming) = (
             others.iter().map(|j| (i as u16, *j)).collect::<Vec<_>>(),
             others.iter().map(|j| (*j, i as u16)).collect::<Vec<_>>(),
         );
@@ -234,46 +235,46 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             draw.again(stream::fault::PARTITION_TIME),
             &scenario.faults.partition_for,
         );
-        let k = draw
+        let effects = draw
             .again(stream::fault::AIMED_INTERRUPTION)
-            .below(AIMED_EFFECTS) as usize;
+            .below(AIMED_CRASH_POINTS) as usize;
         match with {
             Strike::Crash => self.crash_for(i, draw, false),
             Strike::Pause => self.pause_for(i, draw),
             Strike::CrashInHandler => {
-                self.may_take_down() && self.plan_interruption(i, Interruption::CrashAfter(k))
+                self.may_take_down() && self.plan_interruption(i, Interruption::CrashAfter(effects))
             }
             Strike::PauseInHandler => {
-                self.may_take_down() && self.plan_interruption(i, Interruption::PauseAfter(k))
+                self.may_take_down() && self.plan_interruption(i, Interruption::PauseAfter(effects))
             }
-            Strike::Isolate => self.partition_for([out, into].concat(), time),
-            Strike::Mute => self.partition_for(out, time),
-            Strike::Deafen => self.partition_for(into, time),
+            Strike::Isolate => self.partition_for([outgoing, incoming].concat(), time),
+            Strike::Mute => self.partition_for(outgoing, time),
+            Strike::Deafen => self.partition_for(incoming, time),
             Strike::SlowSync => {
                 let time = draw_within(
                     draw.again(stream::fault::AIMED_SYNC_TIME),
                     &scenario.faults.slow_for,
                 );
-                self.core.hosts[i].slow_next = Some(Some(time));
-                self.core.chaos.sequel = Some(Sequel::SlowSync(self.addr(i).0));
+                self.core.hosts[i].next_slow_sync = Some(Some(time));
+                self.core.chaos.follow_up = Some(FollowUp::SlowSync(self.addr(i).0));
                 true
             }
-            Strike::Step => self.step_drawn(i, draw),
-            Strike::Restart => self.restart_at_once(i, draw),
+            Strike::Step => self.step_wall_randomly(i, draw),
+            Strike::Restart => self.crash_and_restart(i, draw),
             Strike::PowerCut => self.power_cut(draw),
         }
     }
 
     fn plan_interruption(&mut self, i: usize, interruption: Interruption) -> bool {
         self.core.hosts[i].planned_interruption = Some(interruption);
-        self.core.chaos.sequel = Some(match interruption {
-            Interruption::CrashAfter(_) => Sequel::Interruption(self.addr(i).0, Kind::Crash),
-            _ => Sequel::Interruption(self.addr(i).0, Kind::Pause),
+        self.core.chaos.follow_up = Some(match interruption {
+            Interruption::CrashAfter(_) => FollowUp::Interruption(self.addr(i).0, Kind::Crash),
+            _ => FollowUp::Interruption(self.addr(i).0, Kind::Pause),
         });
         true
     }
 
-    fn step_drawn(&mut self, i: usize, draw: Draw) -> bool {
+    fn step_wall_randomly(&mut self, i: usize, draw: Draw) -> bool {
         let by = draw_within(
             draw.again(stream::fault::STEP_SIZE),
             &self.core.scenario.faults.wall_by,
@@ -285,11 +286,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     pub(crate) fn step_wall(&mut self, i: usize, by: i64) {
         self.core.hosts[i].clock.step_wall(by);
-        let (way, by) = (
+        let (direction, by) = (
             if by < 0 { "back" } else { "ahead" },
             clock_text(by.unsigned_abs()),
         );
-        self.clock_event(i, format!("the date steps {way} by {by}"));
+        self.clock_event(i, format!("the date steps {direction} by {by}"));
     }
 
     pub(crate) fn set_rate(&mut self, i: usize, ppm: i32) {
@@ -301,12 +302,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     fn clock_event(&mut self, i: usize, text: String) {
-        self.tell(i, Kind::Clock, text);
+        self.trace_event(i, Kind::Clock, text);
         self.after(i, Event::Clock);
     }
 
     /// Leaves a line in the trace; checkers do not see it.
-    pub(super) fn tell(&mut self, i: usize, kind: Kind, text: String) {
+    pub(super) fn trace_event(&mut self, i: usize, kind: Kind, text: String) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
             recorder.lines.begin_text(kind, now, addr, text);
@@ -322,23 +323,23 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Notes in the trace that a fault has caused all events from `first_event` on.
     pub(super) fn trace_fault(&mut self, key: FaultKey, first_event: usize) {
         let now = self.now();
-        let sequel = self.core.chaos.sequel.take();
+        let follow_up = self.core.chaos.follow_up.take();
         if let Some(recorder) = self.recorder() {
-            recorder.lines.fault(key, now, Some(first_event)).sequel = sequel;
+            recorder.lines.fault(key, now, Some(first_event)).follow_up = follow_up;
         }
     }
 
     /// Faults end: partitions heal, paused machines resume, slow syncs finish.
-    fn quiet(&mut self) {
+    fn end_faults(&mut self) {
         self.core.net.injector.disabled = true;
         for n in 0..self.core.chaos.partitions.len() {
             self.heal_partition(n);
         }
         for i in 0..self.core.hosts.len() {
             let host = &mut self.core.hosts[i];
-            host.machine.disk.set_capacity(host.disk_room);
+            host.machine.disk.set_capacity(host.disk_capacity);
             host.planned_interruption = None;
-            host.slow_next = None;
+            host.next_slow_sync = None;
             if self.failed() {
                 return;
             }
@@ -353,7 +354,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 }
 
 fn rate_text(ppm: i32) -> String {
-    let way = if ppm < 0 { "slow" } else { "fast" };
+    let direction = if ppm < 0 { "slow" } else { "fast" };
     let percent = f64::from(ppm.unsigned_abs()) / 10_000.0;
-    format!("it runs {percent} % too {way} from here on")
+    format!("it runs {percent} % too {direction} from here on")
 }

@@ -22,7 +22,7 @@ pub(super) struct Process<N: Node> {
     /// Its open call.
     open: Option<usize>,
     /// It begins no further operation by itself.
-    ended: bool,
+    is_suspended: bool,
     /// The operations that a shrunk run leaves out.
     skips: Vec<Range<u64>>,
     /// The first try of its present operation, and the number of tries that have failed.
@@ -40,16 +40,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn begin_clients(&mut self) {
         for number in 0..self.core.scenario.clients.len() {
             let kept = self.core.net.injector.kept.iter().flatten();
-            let is_own = |k: &&FaultKey| k.kind == FaultKind::Skip && k.a == number as u32;
-            let skips: Vec<FaultKey> = kept.filter(is_own).copied().collect();
+            let is_clients_skip =
+                |key: &&FaultKey| key.kind == FaultKind::Skip && key.a == number as u32;
+            let skips: Vec<FaultKey> = kept.filter(is_clients_skip).copied().collect();
             self.core.net.injector.injected.extend(&skips);
             self.core.clients.push(Process {
                 nth: 0,
                 number: number as u64,
                 next: None,
                 open: None,
-                ended: false,
-                skips: skips.iter().map(|k| u64::from(k.b)..k.n).collect(),
+                is_suspended: false,
+                skips: skips.iter().map(|key| u64::from(key.b)..key.n).collect(),
                 first_try: None,
                 failed_tries: 0,
             });
@@ -60,7 +61,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// A client decides on its next operation: after an answer, or when none can come any more.
     pub(super) fn turn(&mut self, client: u32) {
         let scenario = self.core.scenario.clone();
-        let count = self.core.clients.len() as u64;
+        let client_count = self.core.clients.len() as u64;
         let process = &mut self.core.clients[client as usize];
         if let Some(open) = process.open {
             let call = &self.core.net.calls[open];
@@ -68,7 +69,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 return;
             }
             if !call.done {
-                process.number += count;
+                process.number += client_count;
             }
             process.open = None;
             if let Some(retries) = &scenario.clients[client as usize].retries
@@ -80,9 +81,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             }
         }
         let end = micros(scenario.horizon + scenario.asks_after_faults);
-        let rest = |skip: &Range<u64>| skip.end == FaultKey::REST && skip.contains(&process.nth);
-        process.ended |= process.skips.iter().any(rest);
-        if process.ended || process.next.is_some() || self.core.net.now >= end {
+        let skips_the_rest =
+            |skip: &Range<u64>| skip.end == FaultKey::REST && skip.contains(&process.nth);
+        process.is_suspended |= process.skips.iter().any(skips_the_rest);
+        if process.is_suspended || process.next.is_some() || self.core.net.now >= end {
             return;
         }
         (process.first_try, process.failed_tries) = (None, 0);
@@ -92,7 +94,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let process = &mut self.core.clients[client as usize];
         process.nth += 1;
         let Some(ask) = ask else {
-            process.ended = true;
+            process.is_suspended = true;
             return;
         };
         let at = self.core.net.now + micros(ask.after);
@@ -101,13 +103,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     /// From here on, the clients retry, but begin an operation only when they are prompted.
-    pub(super) fn rest_clients(&mut self) {
-        self.core.clients.iter_mut().for_each(|it| it.ended = true);
+    pub(super) fn suspend_clients(&mut self) {
+        self.core
+            .clients
+            .iter_mut()
+            .for_each(|it| it.is_suspended = true);
     }
 
     pub(super) fn wake_clients(&mut self) {
         for (number, process) in (0..).zip(&mut self.core.clients) {
-            process.ended = false;
+            process.is_suspended = false;
             let net = &mut self.core.net;
             net.queue.push(net.now, Scheduled::Turn(number));
         }
@@ -178,7 +183,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     pub(super) fn client_asks(&mut self, client: u32) {
         let scenario = &self.core.scenario;
-        let retries = scenario.clients[client as usize].retries.is_some();
+        let has_retries = scenario.clients[client as usize].retries.is_some();
         let end = micros(scenario.horizon + scenario.asks_after_faults);
         let too_late = self.core.net.injector.disabled && self.core.net.now >= end;
         let process = &mut self.core.clients[client as usize];
@@ -201,7 +206,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return;
         }
         if !self.core.hosts[i].machine.is_up() {
-            if retries {
+            if has_retries {
                 return self.retry(client, ask.node, ask.op);
             }
             // The client waits until the node has restarted.
@@ -223,7 +228,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let Client {
             patience, retries, ..
         } = &self.core.scenario.clients[client as usize];
-        if let Some(patience) = retries.as_ref().map(|it| it.timeout).or(*patience) {
+        if let Some(patience) = retries
+            .as_ref()
+            .map(|retries| retries.timeout)
+            .or(*patience)
+        {
             let at = now + micros(patience);
             self.core.net.queue.push(at, Scheduled::GiveUp(call as u32));
         }

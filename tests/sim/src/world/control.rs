@@ -85,27 +85,27 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         is_pending
     }
 
-    /// Delivers the first held message of the link that `which` accepts; false if there is none.
+    /// Delivers the first held message of the link that `predicate` accepts; false if there is none.
     pub(crate) fn deliver_held(
         &mut self,
         from: u16,
         to: u16,
-        which: &dyn Fn(&N::Msg) -> bool,
+        predicate: &dyn Fn(&N::Msg) -> bool,
     ) -> bool {
-        let packet = self.core.net.take_held(from, to, which);
+        let packet = self.core.net.take_held(from, to, predicate);
         packet
             .map(|p| self.deliver(to.into(), Waiting::Message(p)))
             .is_some()
     }
 
-    /// Loses the first held message of the link that `which` accepts; false if there is none.
+    /// Loses the first held message of the link that `predicate` accepts; false if there is none.
     pub(crate) fn lose_held(
         &mut self,
         from: u16,
         to: u16,
-        which: &dyn Fn(&N::Msg) -> bool,
+        predicate: &dyn Fn(&N::Msg) -> bool,
     ) -> bool {
-        let packet = self.core.net.take_held(from, to, which);
+        let packet = self.core.net.take_held(from, to, predicate);
         packet.map(|p| self.core.net.lose(&p)).is_some()
     }
 
@@ -152,9 +152,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     ) -> Option<(Trace, Facts)> {
         let recorder = self.core.net.recorder.take()?;
         let scenario = &self.core.scenario;
-        let violation = failure.map(|f| (f.at.as_micros(), &f.violation));
-        let is_whole = scenario.detailed || scenario.draw.is_some();
-        let (mut trace, facts) = recorder.lines.finish(violation, kept, is_whole);
+        let violation = failure.map(|failure| (failure.at.as_micros(), &failure.violation));
+        let keeps_all_events = scenario.detailed || scenario.draw.is_some();
+        let (mut trace, facts) = recorder.lines.finish(violation, kept, keeps_all_events);
         if let Some(draw) = scenario.draw {
             // `collect` would compile a sort for each lab.
             let mut messages = BTreeMap::new();
@@ -165,7 +165,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             let recording = Recording {
                 messages: &messages,
                 calls: &self.core.net.calls,
-                violation: failure.map(|f| &f.violation),
+                violation: failure.map(|failure| &failure.violation),
                 focused: scenario.focused,
                 detailed: scenario.detailed,
             };

@@ -26,7 +26,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// True if one more node may be down or paused: see [`crate::Faults::max_down`].
     pub(super) fn may_take_down(&self) -> bool {
         let hosts = self.core.hosts.iter();
-        hosts.filter(|s| !s.is_ready()).count() < self.core.scenario.faults.max_down
+        hosts.filter(|host| !host.is_ready()).count() < self.core.scenario.faults.max_down
     }
 
     pub(super) fn crash_for(&mut self, i: usize, draw: Draw, erase: bool) -> bool {
@@ -37,10 +37,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         if erase {
             self.core.hosts[i].erased = true;
-            self.core.chaos.erased += 1;
+            self.core.chaos.erased_disks += 1;
         }
         self.crash(i, draw);
-        self.show_crash_until(i, if erase { "and its disk is lost" } else { "" }, draw);
+        self.show_crash_and_plan_restart(i, if erase { "and its disk is lost" } else { "" }, draw);
         true
     }
 
@@ -69,22 +69,22 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn pause(&mut self, i: usize) {
         self.ensure(self.is_up(i), "only a node that's up is paused");
         self.core.hosts[i].machine.pause();
-        self.paused(i, "");
+        self.show_pause(i, "");
     }
 
-    pub(super) fn paused(&mut self, i: usize, how: &str) {
+    pub(super) fn show_pause(&mut self, i: usize, description: &str) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
             recorder
                 .lines
-                .begin_text(Kind::Pause, now, addr, how.into());
+                .begin_text(Kind::Pause, now, addr, description.into());
         }
         self.after(i, Event::Pause);
     }
 
     /// A handler was paused between two of its effects.
     pub(super) fn paused_in_handler(&mut self, i: usize) {
-        self.paused(i, IN_HANDLER);
+        self.show_pause(i, IN_HANDLER);
         if !self.core.net.scripted {
             let draw = self.mid_handler_draw(i);
             self.resume_after(i, draw);
@@ -142,8 +142,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Whether the effects of the handler that just ran are interrupted, and where.
     pub(super) fn interruption(&mut self, i: usize, cause: &Cause<'_, N::Timer>) -> Interruption {
         let effects = self.core.effects();
-        if let Some(Interruption::CrashAfter(k) | Interruption::PauseAfter(k)) = self.core.hosts[i].planned_interruption
-            && k < effects
+        if let Some(Interruption::CrashAfter(count) | Interruption::PauseAfter(count)) = self.core.hosts[i].planned_interruption
+            && count < effects
             // Other nodes may have crashed since the interruption was planned. A script's interruption always happens.
             && (self.core.net.scripted || self.may_take_down())
         {
@@ -153,23 +153,26 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .unwrap_or_default();
         }
         let faults = &self.core.scenario.faults;
-        let (crash, pause) = (faults.crash_in_handler, faults.pause_in_handler);
+        let (crash_rate, pause_rate) = (faults.crash_in_handler, faults.pause_in_handler);
         let (host, injector) = (&self.core.hosts[i], &self.core.net.injector);
-        let mid_update = host.mid_update_crash_rate;
-        if self.core.net.scripted || injector.disabled || crash + pause + mid_update <= 0.0 {
+        let mid_update_rate = host.mid_update_crash_rate;
+        if self.core.net.scripted
+            || injector.disabled
+            || crash_rate + pause_rate + mid_update_rate <= 0.0
+        {
             return Interruption::Never;
         }
         // One draw for all, with thresholds: this is asked for every handler of a run.
         let (addr, handler_key) = (host.machine.addr(), host.handler_key);
         let draw = handler_key.draw(HANDLER, injector.seed);
-        let below = |word: u64, rate: f64| (word as f64) < rate * (1u64 << 32) as f64;
-        let (low, high) = (draw.bits() & 0xffff_ffff, draw.bits() >> 32);
-        let aimed = below(low, mid_update)
+        let hits = |roll: u64, rate: f64| (roll as f64) < rate * (1u64 << 32) as f64;
+        let (crash_roll, pause_roll) = (draw.bits() & 0xffff_ffff, draw.bits() >> 32);
+        let aimed = hits(crash_roll, mid_update_rate)
             .then(|| mid_update_point(&self.core.out.effects, draw))
             .flatten();
-        let kind = if aimed.is_some() || below(low, crash) {
+        let kind = if aimed.is_some() || hits(crash_roll, crash_rate) {
             FaultKind::CrashInHandler
-        } else if below(high, pause) {
+        } else if hits(pause_roll, pause_rate) {
             FaultKind::PauseInHandler
         } else {
             return Interruption::Never;
@@ -181,13 +184,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         self.core.net.inject(key);
         let draw = key.draw(self.core.net.injector.seed);
-        let k = aimed.unwrap_or(
+        let count = aimed.unwrap_or(
             draw.again(stream::fault::INTERRUPTION)
                 .below(effects as u64 + 1) as usize,
         );
         match kind {
-            FaultKind::CrashInHandler => Interruption::CrashAfter(k),
-            _ => Interruption::PauseAfter(k),
+            FaultKind::CrashInHandler => Interruption::CrashAfter(count),
+            _ => Interruption::PauseAfter(count),
         }
     }
 
@@ -238,17 +241,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     /// Shows a crash to the trace and the checkers, and schedules the restart.
-    pub(crate) fn show_crash(&mut self, i: usize, how: &str) {
+    pub(crate) fn show_crash(&mut self, i: usize, description: &str) {
         let draw = self.mid_handler_draw(i);
-        self.show_crash_until(i, how, draw);
+        self.show_crash_and_plan_restart(i, description, draw);
     }
 
-    pub(super) fn show_crash_until(&mut self, i: usize, how: &str, draw: Draw) {
+    pub(super) fn show_crash_and_plan_restart(&mut self, i: usize, description: &str, draw: Draw) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
             recorder
                 .lines
-                .begin_text(Kind::Crash, now, addr, how.into());
+                .begin_text(Kind::Crash, now, addr, description.into());
         }
         self.after(i, Event::Crash);
         let stopped = self.core.hosts[i].stopped.is_some();
@@ -270,19 +273,20 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 /// A number of effects after which a handler has synced or sent something, and has not yet done its last write or sync. `None` for
 /// most handlers, which write once, sync, and only then send.
 fn mid_update_point<M, R>(effects: &[Effect<M, R>], draw: Draw) -> Option<usize> {
-    let is_write = |it: &Effect<M, R>| matches!(it, Effect::Disk { .. });
-    let is_sync = |it: &Effect<M, R>| matches!(it, Effect::Sync { .. });
+    let is_write = |effect: &Effect<M, R>| matches!(effect, Effect::Disk { .. });
+    let is_sync = |effect: &Effect<M, R>| matches!(effect, Effect::Sync { .. });
     let last_write = effects.iter().rposition(is_write)?;
     let last = effects
         .iter()
         .rposition(is_sync)
         .unwrap_or(0)
         .max(last_write);
-    let leaves_a_mark = |at: &usize| match &effects[*at] {
+    let is_irreversible = |index: &usize| match &effects[*index] {
         Effect::Send { .. } | Effect::Ret { .. } => true,
-        other => is_sync(other) && *at < last_write,
+        other => is_sync(other) && *index < last_write,
     };
-    let marks = (0..last).filter(leaves_a_mark);
-    let at = marks.min_by_key(|at| draw.again(stream::handler::crash_point(*at)).bits())?;
-    Some(count_effects(&effects[..=at]))
+    let candidates = (0..last).filter(is_irreversible);
+    let index =
+        candidates.min_by_key(|index| draw.again(stream::handler::crash_point(*index)).bits())?;
+    Some(count_effects(&effects[..=index]))
 }

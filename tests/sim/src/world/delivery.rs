@@ -9,19 +9,19 @@ use crate::world::variant::variant_of;
 use node::Node;
 
 /// The share of the kinds of messages that a link loses, in a phase of a search that loses kinds.
-const LOST_KINDS: f64 = 0.3;
+const LOST_KIND_CHANCE: f64 = 0.3;
 
 impl<N: Node> Network<N> {
     #[inline]
-    pub(super) fn put(&mut self, packet: Packet<N::Msg>, delay: u64) {
+    pub(super) fn schedule(&mut self, packet: Packet<N::Msg>, delay: u64) {
         let mut at = self.now + delay;
-        if let Some(last) = &mut self.fifo {
+        if let Some(last_arrival) = &mut self.fifo {
             let link = usize::from(packet.from) * self.addrs.len() + usize::from(packet.to);
-            at = at.max(last[link]);
-            last[link] = at;
+            at = at.max(last_arrival[link]);
+            last_arrival[link] = at;
         }
-        let place = self.packets.insert(packet);
-        self.queue.push(at, Scheduled::Deliver(place));
+        let slot = self.packets.insert(packet);
+        self.queue.push(at, Scheduled::Deliver(slot));
     }
 
     pub(super) fn route_with_faults(
@@ -52,24 +52,27 @@ impl<N: Node> Network<N> {
         }
         let late = self.fifo.is_none() && (bits >> 42) & MASK < self.rates.late;
         if inject(self, FaultKind::Late, late) {
-            delay += self.late_from + draw.again(stream::message::LATENESS).below(self.late_span);
+            delay += self.min_lateness
+                + draw
+                    .again(stream::message::LATENESS)
+                    .below(self.lateness_span);
             self.remark("late");
         }
         let double = (bits >> 21) & MASK < self.rates.duplicate;
         if inject(self, FaultKind::Duplicate, double) {
             let later = delay
-                + self.late_from
+                + self.min_lateness
                 + draw
                     .again(stream::message::DUPLICATE_DELAY)
-                    .below(self.late_span);
+                    .below(self.lateness_span);
             let copy = self.copy(&packet);
             if self.fifo.is_some() {
-                self.put(packet, delay);
-                return self.put(copy, delay);
+                self.schedule(packet, delay);
+                return self.schedule(copy, delay);
             }
-            self.put(copy, later);
+            self.schedule(copy, later);
         }
-        self.put(packet, delay);
+        self.schedule(packet, delay);
     }
 
     /// Whether the link loses all messages of this kind at present.
@@ -77,7 +80,7 @@ impl<N: Node> Network<N> {
         self.rates.lost_kinds.is_some_and(|draw| {
             let link = u64::from(packet.from) << 16 | u64::from(packet.to);
             let kind = draw.again(variant_of(&packet.msg));
-            kind.again(link).chance(LOST_KINDS)
+            kind.again(link).chance(LOST_KIND_CHANCE)
         })
     }
 
@@ -108,18 +111,18 @@ impl<N: Node> Network<N> {
     /// Loses the messages that are on their way over a link that is cut.
     pub(super) fn lose_on_cut_links(&mut self) {
         let mut lost = Vec::new();
-        for (_, what) in self.queue.iter() {
-            if let Scheduled::Deliver(place) = what
-                && let Some(packet) = self.packets.get(place)
+        for (_, event) in self.queue.iter() {
+            if let Scheduled::Deliver(slot) = event
+                && let Some(packet) = self.packets.get(slot)
                 && self.is_cut(packet.from, packet.to)
             {
-                lost.push((packet.id, place));
+                lost.push((packet.id, slot));
             }
         }
         crate::sort::by_key(&mut lost, |(id, _)| *id);
-        for (_, place) in lost {
-            self.queue.cancel(Scheduled::Deliver(place));
-            if let Some(packet) = self.packets.take(place) {
+        for (_, slot) in lost {
+            self.queue.cancel(Scheduled::Deliver(slot));
+            if let Some(packet) = self.packets.take(slot) {
                 self.lose(&packet);
                 self.remark("the link is cut while it is on its way");
             }
@@ -132,8 +135,9 @@ impl<N: Node> Network<N> {
     }
 
     /// Encodes and decodes a message: what comes out must be what went in.
-    pub(super) fn cross(&mut self, from: u16, msg: N::Msg) -> N::Msg {
-        let received = crate::wire::cross(self.addrs[usize::from(from)], &msg, &mut self.bytes);
+    pub(super) fn round_trip(&mut self, from: u16, msg: N::Msg) -> N::Msg {
+        let received =
+            crate::wire::round_trip(self.addrs[usize::from(from)], &msg, &mut self.bytes);
         self.counts[usize::from(from)].bytes += self.bytes.len() as u64;
         received.unwrap_or_else(|violation| {
             self.fail(violation);

@@ -15,13 +15,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// The most bytes of `Debug` text that one run reads of its nodes. A run with more takes several seconds.
-const MOST_READ: usize = 400_000_000;
+const MAX_FORMATTED_BYTES: usize = 400_000_000;
 
 /// The number of a file's saved values that are remembered.
-const REMEMBERED: usize = 16;
+const MAX_OLD_VALUES: usize = 16;
 
 /// An effect or a timer that a handler has asked for, with its label.
-pub(super) enum Asked<'a> {
+pub(super) enum Requested<'a> {
     Send(Addr, String),
     Ret(OpId, String),
     Write(&'a FileName, &'a DiskOp),
@@ -32,7 +32,7 @@ pub(super) enum Asked<'a> {
 
 #[derive(Clone, Default)]
 pub(super) struct Details {
-    nodes: Map<u32, OfNode>,
+    nodes: Map<u32, NodeDetails>,
     read: usize,
 }
 
@@ -40,38 +40,43 @@ pub(super) struct Details {
 type Saved = (Arc<[u8]>, String);
 
 #[derive(Clone, Default)]
-struct OfNode {
+struct NodeDetails {
     fields: Fields,
     /// The last values that were saved in each file. A crash may go back to any of them.
     saved: Map<FileName, Vec<Saved>>,
     /// The effects that have not happened yet, in order.
-    waiting: VecDeque<Waiting>,
+    queued: VecDeque<QueuedEffect>,
     /// What the crash under way has done to the files: a sentence, and its facts.
     losses: Vec<(String, Damage)>,
 }
 
 #[derive(Clone)]
-struct Waiting {
+struct QueuedEffect {
     kind: Kind,
     detail: Detail,
     /// What a crash before it prevents.
-    what: String,
+    description: String,
     /// The first line of the handler that has asked for it, and its time.
     asked: (usize, u64),
 }
 
 impl Details {
     /// Notes in `head` how a handler has changed the fields of its node.
-    fn follow(&mut self, n: Addr, fields: &mut dyn FnMut() -> Option<String>, head: &mut Detail) {
-        if self.read < MOST_READ
+    fn track_fields(
+        &mut self,
+        addr: Addr,
+        fields: &mut dyn FnMut() -> Option<String>,
+        head: &mut Detail,
+    ) {
+        if self.read < MAX_FORMATTED_BYTES
             && let Some(mut text) = fields()
         {
             self.read += text.len();
-            if self.read >= MOST_READ {
+            if self.read >= MAX_FORMATTED_BYTES {
                 text = "(the fields are too large to follow any further)".into();
             }
             self.nodes
-                .entry(n.0)
+                .entry(addr.0)
                 .or_default()
                 .fields
                 .update(with_short_ids(text), head);
@@ -80,12 +85,12 @@ impl Details {
 
     /// If `event` is an effect, gives it the details of the moment at which its handler asked for it.
     pub(super) fn carried_out(&mut self, event: &mut Event, handler: usize) {
-        let waiting = &mut self.nodes.entry(event.n).or_default().waiting;
-        if let Some(place) = waiting.iter().position(|it| it.kind == event.k) {
-            event.d = waiting.drain(..=place).next_back().map(|it| {
+        let queued = &mut self.nodes.entry(event.n).or_default().queued;
+        if let Some(index) = queued.iter().position(|effect| effect.kind == event.k) {
+            event.d = queued.drain(..=index).next_back().map(|effect| {
                 Box::new(Detail {
-                    asked: (it.asked.0 != handler).then_some(it.asked.1),
-                    ..it.detail
+                    asked: (effect.asked.0 != handler).then_some(effect.asked.1),
+                    ..effect.detail
                 })
             });
         }
@@ -111,18 +116,24 @@ impl Lines {
     /// The value behind the label of the last event.
     pub(super) fn whole(&mut self, value: &dyn Debug) {
         if let Some(event) = self.last_event()
-            && let Some(whole) = behind_label(&event.m, value)
+            && let Some(whole) = full_text(&event.m, value)
         {
             event.detail().whole = whole;
         }
     }
 
     /// A call has reached a paused node.
-    pub(super) fn held(&mut self, t: u64, n: Addr, [id, first_try]: [OpId; 2], label: String) {
+    pub(super) fn held(
+        &mut self,
+        time: u64,
+        addr: Addr,
+        [id, first_try]: [OpId; 2],
+        label: String,
+    ) {
         if self.is_detailed() {
             self.facts.held_calls.push(HeldCall {
-                time: t + self.shift,
-                node: n.0,
+                time: time + self.shift,
+                node: addr.0,
                 id: id.number(),
                 first_try: first_try.number(),
                 label,
@@ -144,9 +155,9 @@ impl Lines {
     /// The handler of this group has returned. `clock` is what the node's own clock shows.
     pub(super) fn handled(
         &mut self,
-        (t, n, clock): (u64, Addr, u64),
+        (time, addr, clock): (u64, Addr, u64),
         fields: &mut dyn FnMut() -> Option<String>,
-        (asked, mut origins): (&[Asked<'_>], Vec<Origin>),
+        (requests, mut origins): (&[Requested<'_>], Vec<Origin>),
         disk: &Disk,
     ) {
         let (Some(details), Some(head)) = (&mut self.details, self.lines.get_mut(self.first))
@@ -155,68 +166,84 @@ impl Lines {
         };
         let (is_boot, head) = (head.event.k == Kind::Up, head.event.detail());
         head.time = Some(clock);
-        details.follow(n, fields, head);
-        let node = details.nodes.entry(n.0).or_default();
+        details.track_fields(addr, fields, head);
+        let node = details.nodes.entry(addr.0).or_default();
         let mut events = if is_boot {
             node.found(disk)
         } else {
             Vec::new()
         };
         // A test's wrapper only passes on the answer of the node inside it, perhaps under another id.
-        origins.retain(|it| {
-            !matches!(it.deed, Deed::Ret(_)) || !line_of(it.place).starts_with("tests/graded")
+        origins.retain(|origin| {
+            !matches!(origin.deed, Deed::Ret(_))
+                || !line_of(origin.place).starts_with("tests/graded")
         });
-        for (nth, one) in asked.iter().enumerate() {
-            let is_answer = |it: &Origin| matches!((it.deed, one), (Deed::Ret(_), Asked::Ret(..)));
-            let place = origins.iter().position(|it| it.deed == one.deed());
-            let origin = place
+        for (nth, request) in requests.iter().enumerate() {
+            let is_answer = |origin: &Origin| {
+                matches!((origin.deed, request), (Deed::Ret(_), Requested::Ret(..)))
+            };
+            let index = origins
+                .iter()
+                .position(|origin| origin.deed == request.deed());
+            let origin = index
                 .or_else(|| origins.iter().position(is_answer))
                 .map(|at| origins.remove(at));
             let mut detail = Detail {
                 at: origin
                     .as_ref()
-                    .map_or(String::new(), |it| line_of(it.place)),
+                    .map_or(String::new(), |origin| line_of(origin.place)),
                 ..Detail::default()
             };
-            let (kind, what) = match one {
-                Asked::Send(to, text) => (Kind::Send, format!("the message {text} to {to}")),
-                Asked::Ret(_, text) => (Kind::Ret, format!("the answer {text}")),
-                Asked::Write(file, op) => {
-                    node.write(file, op, origin.and_then(|it| it.value), &mut detail);
-                    detail.is_unsynced = !asked[nth..]
+            let (kind, description) = match request {
+                Requested::Send(to, text) => (Kind::Send, format!("the message {text} to {to}")),
+                Requested::Ret(_, text) => (Kind::Ret, format!("the answer {text}")),
+                Requested::Write(file, op) => {
+                    node.write(
+                        file,
+                        op,
+                        origin.and_then(|origin| origin.value),
+                        &mut detail,
+                    );
+                    detail.is_unsynced = !requests[nth..]
                         .iter()
-                        .any(|it| matches!(it, Asked::Sync(name) if name == file));
+                        .any(|later| matches!(later, Requested::Sync(name) if name == file));
                     (Kind::Write, format!("the write to {file:?}"))
                 }
-                Asked::Sync(file) => {
+                Requested::Sync(file) => {
                     if !node.has_file(file, disk) {
                         detail.remark = "there is no such file".into();
                     }
                     (Kind::Sync, format!("the end of the sync of {file:?}"))
                 }
-                Asked::Timer(text, timer, after) => {
-                    detail.whole = behind_label(text, timer).unwrap_or_default();
+                Requested::Timer(text, timer, after) => {
+                    detail.whole = full_text(text, timer).unwrap_or_default();
                     detail.time = after.map(micros);
                     let kind = after.map_or(Kind::Unset, |_| Kind::Set);
                     events.push((kind, text.clone(), detail));
                     continue;
                 }
             };
-            node.waiting.push_back(Waiting {
+            node.queued.push_back(QueuedEffect {
                 kind,
                 detail,
-                what,
-                asked: (self.first, t + self.shift),
+                description,
+                asked: (self.first, time + self.shift),
             });
         }
         for (kind, text, detail) in events {
-            let event = self.push(kind, t, n);
+            let event = self.push(kind, time, addr);
             (event.m, event.d) = (text, Some(Box::new(detail)));
         }
     }
 
     /// A crash keeps this part of the writes to `file` that were not synced.
-    pub(super) fn crash_keeps(&mut self, n: Addr, file: &FileName, pending: &[DiskOp], kept: Kept) {
+    pub(super) fn crash_keeps(
+        &mut self,
+        addr: Addr,
+        file: &FileName,
+        pending: &[DiskOp],
+        kept: Kept,
+    ) {
         let Some(details) = &mut self.details else {
             return;
         };
@@ -241,9 +268,9 @@ impl Lines {
             }
             Some(_) => format!("loses {}", writes(lost.len())),
         };
-        let node = details.nodes.entry(n.0).or_default();
+        let node = details.nodes.entry(addr.0).or_default();
         let damage = Damage {
-            node: n.0,
+            node: addr.0,
             file: file.to_string(),
             lost_writes: lost.len(),
             is_torn,
@@ -253,37 +280,43 @@ impl Lines {
     }
 
     /// Lists what the crash of the last event has destroyed.
-    pub(super) fn losses(&mut self, t: u64, n: Addr) {
+    pub(super) fn losses(&mut self, time: u64, addr: Addr) {
         let Some(details) = &mut self.details else {
             return;
         };
-        let node = details.nodes.entry(n.0).or_default();
-        let (losses, waiting) = (
+        let node = details.nodes.entry(addr.0).or_default();
+        let (losses, queued) = (
             std::mem::take(&mut node.losses),
-            std::mem::take(&mut node.waiting),
+            std::mem::take(&mut node.queued),
         );
         for (text, mut damage) in losses {
-            let event = self.push(Kind::Loss, t, n);
+            let event = self.push(Kind::Loss, time, addr);
             (event.m, event.detail().name) = (text, damage.file.clone());
             damage.time = event.t;
             if damage.lost_writes > 0 {
                 self.facts.damages.push(damage);
             }
         }
-        for Waiting { detail, what, .. } in waiting {
-            let event = self.push(Kind::Loss, t, n);
-            (event.m, event.detail().at) = (format!("comes before {what}"), detail.at);
+        for QueuedEffect {
+            detail,
+            description,
+            ..
+        } in queued
+        {
+            let event = self.push(Kind::Loss, time, addr);
+            (event.m, event.detail().at) = (format!("comes before {description}"), detail.at);
         }
     }
 }
 
-impl OfNode {
+impl NodeDetails {
     /// A file that was just removed counts, because its removal needs a sync too.
     fn has_file(&self, file: &FileName, disk: &Disk) -> bool {
-        let is_written = |it: &Waiting| it.kind == Kind::Write && it.detail.name == **file;
+        let is_written =
+            |effect: &QueuedEffect| effect.kind == Kind::Write && effect.detail.name == **file;
         disk.read(file).is_some()
             || disk.pending().any(|(name, _)| name == file)
-            || self.waiting.iter().any(is_written)
+            || self.queued.iter().any(is_written)
     }
 
     /// `value` is what `node::save` or `node::append_record` has written.
@@ -301,7 +334,7 @@ impl OfNode {
             Some((_, before)) => changes(before, value),
             None => vec![change("", None, Some(value))],
         };
-        saved.drain(..saved.len().saturating_sub(REMEMBERED));
+        saved.drain(..saved.len().saturating_sub(MAX_OLD_VALUES));
         saved.push((bytes.clone(), value.clone()));
     }
 
@@ -312,7 +345,7 @@ impl OfNode {
             let kept = saved
                 .iter()
                 .rposition(|(bytes, _)| disk.durable(file) == Some(bytes));
-            saved.truncate(kept.map_or(0, |place| place + 1));
+            saved.truncate(kept.map_or(0, |index| index + 1));
             let detail = Detail {
                 name: file.to_string(),
                 ..Detail::default()
@@ -327,20 +360,20 @@ impl OfNode {
     }
 }
 
-impl Asked<'_> {
+impl Requested<'_> {
     fn deed(&self) -> Deed {
         match self {
-            Asked::Send(..) => Deed::Send,
-            Asked::Ret(id, _) => Deed::Ret(*id),
-            Asked::Write(..) => Deed::Write,
-            Asked::Sync(_) => Deed::Sync,
-            Asked::Timer(..) => Deed::Timer,
+            Requested::Send(..) => Deed::Send,
+            Requested::Ret(id, _) => Deed::Ret(*id),
+            Requested::Write(..) => Deed::Write,
+            Requested::Sync(_) => Deed::Sync,
+            Requested::Timer(..) => Deed::Timer,
         }
     }
 }
 
 /// The text of a value, if its label differs from it. A lab that draws its own traces has no labels yet.
-fn behind_label(label: &str, value: &dyn Debug) -> Option<String> {
+fn full_text(label: &str, value: &dyn Debug) -> Option<String> {
     let whole = (!label.is_empty()).then(|| format!("{value:?}"))?;
     (whole != label).then_some(whole)
 }

@@ -20,7 +20,7 @@ pub(super) struct HostEffects<'a, N: Node> {
     pub(super) from: u16,
     pub(super) epoch: u16,
     pub(super) syncs: &'a mut u64,
-    pub(super) slow_next: &'a mut Option<Option<u64>>,
+    pub(super) next_slow_sync: &'a mut Option<Option<u64>>,
     pub(super) fail_next: &'a mut bool,
     pub(super) scripted_syncs: &'a mut VecDeque<SyncOutcome>,
     pub(super) postponement: &'a mut Postponement,
@@ -28,20 +28,20 @@ pub(super) struct HostEffects<'a, N: Node> {
 }
 
 impl<N: Node> HostEffects<'_, N> {
-    fn me(&self) -> Addr {
+    fn addr(&self) -> Addr {
         self.net.addrs[usize::from(self.from)]
     }
 
     fn fault(&mut self, kind: FaultKind, rate: f64) -> Option<Draw> {
-        let key = FaultKey::node(kind, self.me().0, *self.syncs);
-        if !self.net.injector.injects(key, rate) || !self.faults.may_strike(kind, self.me()) {
+        let key = FaultKey::node(kind, self.addr().0, *self.syncs);
+        if !self.net.injector.injects(key, rate) || !self.faults.may_strike(kind, self.addr()) {
             return None;
         }
         self.net.inject(key);
         Some(key.draw(self.net.injector.seed))
     }
 
-    fn done_after(&mut self, time: u64) -> SyncOutcome {
+    fn finish_sync_after(&mut self, time: u64) -> SyncOutcome {
         let (host, epoch) = (self.from, self.epoch);
         let at = self.net.now + time;
         self.net.queue.push(at, Scheduled::SyncDone { host, epoch });
@@ -59,8 +59,8 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         if std::mem::take(self.fail_next) {
             return SyncOutcome::Failed;
         }
-        match self.slow_next.take() {
-            Some(Some(time)) => return self.done_after(time),
+        match self.next_slow_sync.take() {
+            Some(Some(time)) => return self.finish_sync_after(time),
             Some(None) => return SyncOutcome::Slow,
             None => {}
         }
@@ -78,7 +78,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         }
         if let Some(draw) = self.fault(FaultKind::SlowSync, self.faults.slow_sync) {
             let time = draw_within(draw.again(stream::fault::SYNC_TIME), &self.faults.slow_for);
-            return self.done_after(time);
+            return self.finish_sync_after(time);
         }
         SyncOutcome::Durable
     }
@@ -98,9 +98,9 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
             file.hash(digest);
             op.hash(digest);
         }
-        let me = self.me();
+        let addr = self.addr();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.lines.wrote(self.net.now, me, file, op);
+            recorder.lines.wrote(self.net.now, addr, file, op);
         }
     }
 
@@ -108,16 +108,16 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         if let Some(digest) = &mut self.net.digest {
             file.hash(digest);
         }
-        let me = self.me();
+        let addr = self.addr();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.lines.synced(self.net.now, me, file);
+            recorder.lines.synced(self.net.now, addr, file);
         }
     }
 
     fn note(&mut self, text: String) {
-        let me = self.me();
+        let addr = self.addr();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.lines.note(self.net.now, me, text);
+            recorder.lines.note(self.net.now, addr, text);
         }
     }
 }

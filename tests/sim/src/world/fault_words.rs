@@ -11,7 +11,7 @@ use cuts::Cut;
 use std::ops::Range;
 
 /// The least number of losses, or of delays, on one link that are a series. The same holds for the strikes of one key.
-const SERIES: usize = 3;
+const MIN_SERIES_LEN: usize = 3;
 
 /// A fault that has happened, and its place among the lines.
 #[derive(Clone)]
@@ -19,7 +19,7 @@ pub(super) struct InjectedFault {
     /// Which fault it is.
     key: FaultKey,
     /// The other keys of a fault that has several: one for each link that a phase cuts.
-    further_keys: Vec<FaultKey>,
+    extra_keys: Vec<FaultKey>,
     /// True time in microseconds.
     time: u64,
     /// The first event of the handler that has run last.
@@ -28,12 +28,12 @@ pub(super) struct InjectedFault {
     events: Range<usize>,
     /// The links that it has cut.
     cut: Option<Cut>,
-    pub(super) sequel: Option<Sequel>,
+    pub(super) follow_up: Option<FollowUp>,
 }
 
 /// What a fault does later, where its own events do not tell.
 #[derive(Clone, Copy)]
-pub(super) enum Sequel {
+pub(super) enum FollowUp {
     /// A handler of the node with this id is interrupted by this event.
     Interruption(u32, Kind),
     /// The next sync of the node with this id is slow.
@@ -61,12 +61,12 @@ impl Lines {
         let events = since.unwrap_or(self.len())..self.len();
         self.faults.push(InjectedFault {
             key,
-            further_keys: Vec::new(),
+            extra_keys: Vec::new(),
             time,
             handler: self.first,
             cut: Cut::of(key, self.events(events.start)),
             events,
-            sequel: None,
+            follow_up: None,
         });
         self.faults.last_mut().expect("it was just added")
     }
@@ -85,13 +85,14 @@ impl Lines {
         let mut impacts = Vec::new();
         for group in self.fault_groups() {
             let impact = self.impact(&group);
-            let is_by_hand = !self.head.offers.is_empty() || !self.head.chosen.is_empty();
-            let lasts = |last: &&InjectedFault| {
+            let is_taken_over = !self.head.offers.is_empty() || !self.head.chosen.is_empty();
+            let outlasts_trace = |last: &&InjectedFault| {
                 self.end_of_cut(last)
                     .is_none_or(|end| end.event >= self.end)
             };
-            let is_in_force =
-                is_by_hand && group[0].events.start < self.end && group.last().is_some_and(lasts);
+            let is_in_force = is_taken_over
+                && group[0].events.start < self.end
+                && group.last().is_some_and(outlasts_trace);
             if impact.cuts_links && impact.lost.is_empty() && !is_in_force {
                 continue;
             }
@@ -115,17 +116,17 @@ impl Lines {
         let mut groups: Vec<Vec<&InjectedFault>> = Vec::new();
         for fault in self.faults.iter().filter(|fault| fault.key.is_fault()) {
             let series = fault.series();
-            let on_link = self.faults.iter().filter(|it| it.series() == series);
-            let is_series = series.is_some() && on_link.count() >= SERIES;
+            let on_link = self.faults.iter().filter(|other| other.series() == series);
+            let is_series = series.is_some() && on_link.count() >= MIN_SERIES_LEN;
             let recurs = self.recurs(fault);
-            let goes_on = |last: &&InjectedFault| {
+            let continues = |last: &&InjectedFault| {
                 (is_series && last.series() == series)
                     || (recurs && last.key == fault.key)
                     || fault.prolongs(last)
             };
             match groups
                 .iter_mut()
-                .find(|group| group.last().is_some_and(goes_on))
+                .find(|group| group.last().is_some_and(continues))
             {
                 Some(group) => group.push(fault),
                 None => groups.push(vec![fault]),
@@ -136,8 +137,8 @@ impl Lines {
 
     /// Whether the fault's key strikes again and again. Losses, delays and cuts have their own groups.
     fn recurs(&self, fault: &InjectedFault) -> bool {
-        let strikes = self.faults.iter().filter(|it| it.key == fault.key);
-        fault.series().is_none() && fault.cut.is_none() && strikes.count() >= SERIES
+        let occurrences = self.faults.iter().filter(|other| other.key == fault.key);
+        fault.series().is_none() && fault.cut.is_none() && occurrences.count() >= MIN_SERIES_LEN
     }
 
     /// The message that the fault loses or delays, or the copy that it makes.
@@ -163,7 +164,7 @@ impl Lines {
         let mut keys = Vec::new();
         for fault in group {
             keys.push(fault.key);
-            keys.extend(&fault.further_keys);
+            keys.extend(&fault.extra_keys);
             impact.lost.extend(self.lost_in_cut(fault));
         }
         if self.recurs(first) {
@@ -180,21 +181,22 @@ impl Lines {
                 _ => impact.paused.push(stop.n),
             }
         }
-        let shown = self.first_sign(first, &impact.lost);
+        let shown = self.first_visible_event(first, &impact.lost);
         impact.event = shown.map(|index| (self.event_at(index).k, self.id_at(index)));
         impact
     }
 
     /// The indices of the crashes or pauses that the fault has caused.
     fn stops(&self, fault: &InjectedFault) -> Vec<usize> {
-        let (node, kind) = match (fault.key.kind, fault.sequel) {
-            (_, Some(Sequel::Interruption(node, kind))) => {
+        let (node, kind) = match (fault.key.kind, fault.follow_up) {
+            (_, Some(FollowUp::Interruption(node, kind))) => {
                 // Any other crash cancels the interruption.
-                let is_it = |event: &Event| event.k == kind && event.m == IN_HANDLER;
-                let decides =
-                    |event: &Event| event.n == node && (is_it(event) || event.k == Kind::Crash);
+                let is_interruption = |event: &Event| event.k == kind && event.m == IN_HANDLER;
+                let decides = |event: &Event| {
+                    event.n == node && (is_interruption(event) || event.k == Kind::Crash)
+                };
                 let next = self.position(fault.events.start, &decides);
-                return Vec::from_iter(next.filter(|index| is_it(self.event_at(*index))));
+                return Vec::from_iter(next.filter(|index| is_interruption(self.event_at(*index))));
             }
             (FaultKind::CrashInHandler, _) => (self.event_at(fault.handler).n, Kind::Crash),
             (FaultKind::PauseInHandler, _) => (self.event_at(fault.handler).n, Kind::Pause),
@@ -205,31 +207,35 @@ impl Lines {
                 return fault.events.clone().filter(is_stop).collect();
             }
         };
-        Vec::from_iter(self.next_of(node, &[kind], fault.events.start))
+        Vec::from_iter(self.find_node_event(node, &[kind], fault.events.start))
     }
 
     /// The index of the event in which the fault shows first. `lost` are the messages that its cut has lost.
-    fn first_sign(&self, fault: &InjectedFault, lost: &[u64]) -> Option<usize> {
+    fn first_visible_event(&self, fault: &InjectedFault, lost: &[u64]) -> Option<usize> {
         let start = fault.events.start;
         if let Some(id) = self.message_id(fault) {
-            return self.of_message(Kind::Recv, id).or(start.checked_sub(1));
+            return self
+                .find_message_event(Kind::Recv, id)
+                .or(start.checked_sub(1));
         }
         if let Some(id) = lost.first() {
             // Another fault may have cut the same links already.
             let cut = fault
                 .events
                 .clone()
-                .find(|it| self.event_at(*it).k == Kind::Part);
-            return cut.or_else(|| self.of_message(Kind::Drop, *id));
+                .find(|index| self.event_at(*index).k == Kind::Part);
+            return cut.or_else(|| self.find_message_event(Kind::Drop, *id));
         }
         if let Some(stop) = self.stops(fault).first() {
             return Some(*stop);
         }
-        match (fault.key.kind, fault.sequel) {
+        match (fault.key.kind, fault.follow_up) {
             (FaultKind::SlowSync, _) => Some(fault.handler),
-            (FaultKind::PostponedSyncs, _) => self.next_of(fault.key.a, &[Kind::Up], start),
-            (_, Some(Sequel::SlowSync(node))) => self.next_of(node, &[Kind::Write], start),
-            (_, Some(Sequel::Interruption(..))) => None,
+            (FaultKind::PostponedSyncs, _) => self.find_node_event(fault.key.a, &[Kind::Up], start),
+            (_, Some(FollowUp::SlowSync(node))) => {
+                self.find_node_event(node, &[Kind::Write], start)
+            }
+            (_, Some(FollowUp::Interruption(..))) => None,
             _ => (start < self.len()).then_some(start),
         }
     }
@@ -248,11 +254,11 @@ impl Lines {
     }
 
     /// The index of the node's next event of one of these kinds.
-    fn next_of(&self, node: u32, kinds: &[Kind], from: usize) -> Option<usize> {
+    fn find_node_event(&self, node: u32, kinds: &[Kind], from: usize) -> Option<usize> {
         self.position(from, &|event| event.n == node && kinds.contains(&event.k))
     }
 
-    fn of_message(&self, kind: Kind, id: u64) -> Option<usize> {
+    fn find_message_event(&self, kind: Kind, id: u64) -> Option<usize> {
         self.position(0, &|event| event.k == kind && event.id == Some(id))
     }
 

@@ -58,11 +58,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         self.core.net.delivered += 1;
         let (nth, msg) = (packet.nth, packet.msg);
-        let kept = self.core.net.watched.is_some().then(|| msg.clone());
+        let watched_msg = self.core.net.watched.is_some().then(|| msg.clone());
         let from = self.core.net.addrs[usize::from(packet.from)];
         let cause = Cause::Message { from: from.0, nth };
         let progress = self.step(i, &cause, Input::Message(from, msg));
-        let msg = kept.as_ref();
+        let msg = watched_msg.as_ref();
         self.after(i, Event::Message { from, msg });
         self.finish(i, progress);
     }
@@ -84,11 +84,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// The node is handed the call `id`.
     pub(super) fn on_op(&mut self, i: usize, id: OpId) {
         let (now, addr) = (self.core.net.now, self.addr(i));
-        let place = id.number() as usize;
-        let call = &self.core.net.calls[place];
+        let index = id.number() as usize;
+        let call = &self.core.net.calls[index];
         let (op, cause) = (
             call.op.clone(),
-            Cause::Op(call.client, self.core.net.turns[place]),
+            Cause::Op(call.client, self.core.net.turns[index]),
         );
         let caller = (call.client, call.retry_of);
         if let Some(recorder) = self.recorder() {
@@ -104,9 +104,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if let Some(recorder) = self.recorder() {
             recorder.lines.left(now, addr, id.number());
         }
-        let place = id.number() as usize;
-        let client = self.core.net.calls[place].client;
-        let cause = Cause::Cancel(client, self.core.net.turns[place]);
+        let index = id.number() as usize;
+        let client = self.core.net.calls[index].client;
+        let cause = Cause::Cancel(client, self.core.net.turns[index]);
         let progress = self.step(i, &cause, Input::Cancel(id));
         self.after(i, Event::Cancel(id));
         self.finish(i, progress);
@@ -199,7 +199,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.crash_if_stopped(i, &progress);
                 return progress;
             }
-            self.panicked(i, panic);
+            self.fail_with_panic(i, panic);
             return Progress::Done;
         }
         if self.core.out.effects.len() > self.core.scenario.max_effects {
@@ -211,12 +211,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         } else {
             self.interruption(i, cause)
         };
-        let (place, now) = (i as u16, self.core.net.now);
+        let (index, now) = (i as u16, self.core.net.now);
         let Core {
             hosts, out, net, ..
         } = &mut self.core;
         if !out.timers.is_empty() {
-            hosts[i].change_timers(place, now, &mut out.timers, &mut net.queue);
+            hosts[i].change_timers(index, now, &mut out.timers, &mut net.queue);
         }
         if out.effects.is_empty() {
             return Progress::Done;
@@ -249,7 +249,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             from: i as u16,
             epoch: host.epoch,
             syncs: &mut host.syncs,
-            slow_next: &mut host.slow_next,
+            next_slow_sync: &mut host.next_slow_sync,
             fail_next: &mut host.fail_next_sync,
             scripted_syncs: &mut host.scripted_syncs,
             postponement: &mut host.postponement,
@@ -258,10 +258,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         run(&mut host.machine, &mut sink)
     }
 
-    pub(super) fn panicked(&mut self, i: usize, panic: Panic) {
+    pub(super) fn fail_with_panic(&mut self, i: usize, panic: Panic) {
         let addr = self.addr(i);
         // Only a traced run looks up the callers, because that is slow.
-        let circumstances = match self.recorder() {
+        let context = match self.recorder() {
             Some(recorder) if panic.is_in_library() => format!(
                 "{}, while it handled {}",
                 panic.callers(),
@@ -269,7 +269,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             ),
             _ => String::new(),
         };
-        self.fail(addr, panic.violation(addr, &circumstances));
+        self.fail(addr, panic.violation(addr, &context));
         self.core.panic.get_or_insert(panic);
     }
 
@@ -286,7 +286,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// After the checkers have seen the handler: shows the crash or pause that interrupted it.
     pub(super) fn finish(&mut self, i: usize, progress: Progress) {
         self.enter(Stage::Shown(i), Stage::Idle);
-        let is_shown = self.core.net.fresh.is_empty();
+        let is_shown = self.core.net.unchecked_rets.is_empty();
         self.ensure(is_shown, "the checkers see every response");
         match progress {
             Progress::Done | Progress::Held => {}
@@ -297,14 +297,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Progress::Stopped(Stop::SyncFailed(file)) => {
                 self.show_crash(i, &format!("at the failed sync of {file}"));
             }
-            Progress::Stopped(Stop::Said(why)) => {
-                self.show_crash(i, &format!("it stops itself and says: {why}"));
+            Progress::Stopped(Stop::Said(message)) => {
+                self.show_crash(i, &format!("it stops itself and says: {message}"));
             }
         }
         if std::mem::take(&mut self.core.paused_in_handler) {
             self.paused_in_handler(i);
         }
-        self.may_take_over();
+        self.try_take_over();
     }
 
     /// After held effects have left: shows it, and the crash if the machine stopped at one of them.

@@ -17,13 +17,13 @@ use std::time::Duration;
 
 /// A timer that is or was pending. Its entry stays reserved while the queue refers to it.
 #[derive(Clone)]
-pub(super) struct Pending<T> {
+pub(super) struct TimerSlot<T> {
     pub(super) timer: T,
     pub(super) active: bool,
     /// On the node's own clock.
     pub(super) due: LocalTime,
     /// The earliest true time at which the queue will ask for it; `u64::MAX` is never.
-    queued: u64,
+    queued_at: u64,
 }
 
 /// Input that waits for a paused node to resume.
@@ -50,10 +50,10 @@ impl<N: Node> Clone for Waiting<N> {
 pub(crate) struct Host<N: Node> {
     pub(super) machine: Machine<N>,
     pub(super) clock: Clock,
-    pub(super) timers: Vec<Pending<N::Timer>>,
+    pub(super) timers: Vec<TimerSlot<N::Timer>>,
     pub(super) waiting: VecDeque<Waiting<N>>,
     /// The number of timers in `waiting`. It is usually 0; otherwise each change of a timer searches `waiting`.
-    late: usize,
+    overdue_timers: usize,
     pub(super) random: HostRandomness,
     /// The handler that runs, or ran last.
     pub(super) handler_key: HandlerKey,
@@ -70,7 +70,7 @@ pub(crate) struct Host<N: Node> {
     /// In a search, the chance of a crash in a handler that writes after it has synced or sent.
     pub(super) mid_update_crash_rate: f64,
     /// The next sync is slow: until a script ends it, or for this number of microseconds.
-    pub(super) slow_next: Option<Option<u64>>,
+    pub(super) next_slow_sync: Option<Option<u64>>,
     pub(super) fail_next_sync: bool,
     /// From a schedule: the outcomes of the next syncs, and what the disk keeps at the next crash.
     pub(super) scripted_syncs: VecDeque<SyncOutcome>,
@@ -82,21 +82,21 @@ pub(crate) struct Host<N: Node> {
     /// The node never restarts.
     pub(super) gone: bool,
     pub(super) postponement: Postponement,
-    pub(super) disk_room: u64,
+    pub(super) disk_capacity: u64,
     /// The panic message with which the node stopped itself, if it has not started since.
     pub(super) stopped: Option<String>,
 }
 
 impl<N: Node> Host<N> {
-    pub(super) fn new(addr: Addr, cfg: Arc<N::Config>, room: u64, seed: Option<u64>) -> Self {
+    pub(super) fn new(addr: Addr, cfg: Arc<N::Config>, capacity: u64, seed: Option<u64>) -> Self {
         let mut machine = Machine::new(addr, cfg);
-        machine.disk.set_capacity(room);
+        machine.disk.set_capacity(capacity);
         Host {
             machine,
             clock: Clock::default(),
             timers: Vec::new(),
             waiting: VecDeque::new(),
-            late: 0,
+            overdue_timers: 0,
             random: HostRandomness::new(seed),
             handler_key: HandlerKey::default(),
             firings: Map::new(),
@@ -105,7 +105,7 @@ impl<N: Node> Host<N> {
             syncs: 0,
             planned_interruption: None,
             mid_update_crash_rate: 0.0,
-            slow_next: None,
+            next_slow_sync: None,
             fail_next_sync: false,
             scripted_syncs: VecDeque::new(),
             scripted_kept: Vec::new(),
@@ -113,7 +113,7 @@ impl<N: Node> Host<N> {
             erased: false,
             gone: false,
             postponement: Postponement::default(),
-            disk_room: room,
+            disk_capacity: capacity,
             stopped: None,
         }
     }
@@ -155,24 +155,28 @@ impl<N: Node> Host<N> {
     /// be cancelled or set again.
     pub(super) fn change_timers(
         &mut self,
-        place: u16,
+        index: u16,
         now: u64,
         changes: &mut Vec<TimerChange<N::Timer>>,
         queue: &mut Queue,
     ) {
         for change in changes.drain(..) {
-            if self.late > 0 {
+            if self.overdue_timers > 0 {
                 let (TimerChange::Set(timer, _) | TimerChange::Cancel(timer)) = &change;
                 let before = self.waiting.len();
                 self.waiting
-                    .retain(|w| !matches!(w, Waiting::Timer(late) if late == timer));
-                self.late -= before - self.waiting.len();
+                    .retain(|input| !matches!(input, Waiting::Timer(overdue) if overdue == timer));
+                self.overdue_timers -= before - self.waiting.len();
             }
             match change {
-                TimerChange::Set(timer, after) => self.set_timer(place, now, timer, after, queue),
+                TimerChange::Set(timer, after) => self.set_timer(index, now, timer, after, queue),
                 TimerChange::Cancel(timer) => {
-                    if let Some(p) = self.timers.iter_mut().find(|p| p.timer == timer) {
-                        p.active = false;
+                    if let Some(pending) = self
+                        .timers
+                        .iter_mut()
+                        .find(|pending| pending.timer == timer)
+                    {
+                        pending.active = false;
                     }
                 }
             }
@@ -181,46 +185,46 @@ impl<N: Node> Host<N> {
 
     fn set_timer(
         &mut self,
-        place: u16,
+        index: u16,
         now: u64,
         timer: N::Timer,
         after: Duration,
         queue: &mut Queue,
     ) {
         let due = self.clock.local(now) + after;
-        let entry = self.entry_of(timer);
+        let entry = self.slot_for(timer);
         let pending = &mut self.timers[entry];
         pending.active = true;
         pending.due = due;
         // A timer that is only moved later keeps its old place in the queue, and is put back when
         // it comes up: an election timer is moved by every heartbeat.
         let at = self.clock.true_time(due).as_micros().max(now);
-        if at < pending.queued {
-            pending.queued = at;
+        if at < pending.queued_at {
+            pending.queued_at = at;
             let entry = entry as u16;
-            queue.push(at, Scheduled::Timer { host: place, entry });
+            queue.push(at, Scheduled::Timer { host: index, entry });
         }
     }
 
-    fn entry_of(&mut self, timer: N::Timer) -> usize {
+    fn slot_for(&mut self, timer: N::Timer) -> usize {
         let mut free = None;
-        for (i, p) in self.timers.iter().enumerate() {
-            if p.timer == timer {
+        for (i, pending) in self.timers.iter().enumerate() {
+            if pending.timer == timer {
                 return i;
             }
-            if !p.active && p.queued == u64::MAX {
+            if !pending.active && pending.queued_at == u64::MAX {
                 free = Some(i);
             }
         }
-        let fresh = Pending {
+        let slot = TimerSlot {
             timer,
             active: false,
             due: LocalTime::default(),
-            queued: u64::MAX,
+            queued_at: u64::MAX,
         };
         match free {
-            Some(i) => self.timers[i] = fresh,
-            None => self.timers.push(fresh),
+            Some(i) => self.timers[i] = slot,
+            None => self.timers.push(slot),
         }
         free.unwrap_or(self.timers.len() - 1)
     }
@@ -229,7 +233,7 @@ impl<N: Node> Host<N> {
     #[inline]
     pub(super) fn timer_due(
         &mut self,
-        place: u16,
+        index: u16,
         entry: u16,
         now: u64,
         queue: &mut Queue,
@@ -238,16 +242,16 @@ impl<N: Node> Host<N> {
             .clock
             .true_time(self.timers.get(usize::from(entry))?.due);
         let pending = self.timers.get_mut(usize::from(entry))?;
-        if pending.queued != now {
+        if pending.queued_at != now {
             return None; // This event is stale: the timer is queued for another time.
         }
-        pending.queued = u64::MAX;
+        pending.queued_at = u64::MAX;
         if !pending.active {
             return None;
         }
         if at.as_micros() > now {
-            pending.queued = at.as_micros();
-            queue.push(at.as_micros(), Scheduled::Timer { host: place, entry });
+            pending.queued_at = at.as_micros();
+            queue.push(at.as_micros(), Scheduled::Timer { host: index, entry });
             return None;
         }
         pending.active = false;
@@ -255,21 +259,25 @@ impl<N: Node> Host<N> {
     }
 
     /// The clock's rate has changed: every pending timer is due at another true time.
-    pub(super) fn requeue_timers(&mut self, place: u16, now: u64, queue: &mut Queue) {
+    pub(super) fn requeue_timers(&mut self, index: u16, now: u64, queue: &mut Queue) {
         for (entry, pending) in self.timers.iter_mut().enumerate() {
             if pending.active {
                 let at = self.clock.true_time(pending.due).as_micros().max(now);
-                pending.queued = at;
+                pending.queued_at = at;
                 let entry = entry as u16;
-                queue.push(at, Scheduled::Timer { host: place, entry });
+                queue.push(at, Scheduled::Timer { host: index, entry });
             }
         }
     }
 
     /// The queue has dropped its events up to `until`. A canceled timer mustn't count on one of them when it's set again.
     pub(super) fn unqueue_timers(&mut self, until: u64) {
-        for pending in self.timers.iter_mut().filter(|it| it.queued <= until) {
-            pending.queued = u64::MAX;
+        for pending in self
+            .timers
+            .iter_mut()
+            .filter(|pending| pending.queued_at <= until)
+        {
+            pending.queued_at = u64::MAX;
         }
     }
 
@@ -280,38 +288,38 @@ impl<N: Node> Host<N> {
             pending.active = false;
         }
         self.waiting.clear();
-        self.late = 0;
+        self.overdue_timers = 0;
         self.postponement.is_waiting = false;
         self.planned_interruption = None;
     }
 
     /// Keeps input that arrives while the node is paused.
     pub(super) fn wait(&mut self, input: Waiting<N>) {
-        self.late += usize::from(matches!(input, Waiting::Timer(_)));
+        self.overdue_timers += usize::from(matches!(input, Waiting::Timer(_)));
         self.waiting.push_back(input);
     }
 
     pub(super) fn next_waiting(&mut self) -> Option<Waiting<N>> {
         let input = self.waiting.pop_front()?;
-        self.late -= usize::from(matches!(input, Waiting::Timer(_)));
+        self.overdue_timers -= usize::from(matches!(input, Waiting::Timer(_)));
         Some(input)
     }
 
     pub(super) fn has_overdue_timers(&self) -> bool {
-        self.late > 0
+        self.overdue_timers > 0
     }
 
     /// The timers that have come due in a pause fire only `after` this time, and in the same order.
     pub(super) fn delay_overdue_timers(
         &mut self,
-        place: u16,
+        index: u16,
         now: u64,
         after: Duration,
         queue: &mut Queue,
     ) {
         for input in self.take_waiting() {
             match input {
-                Waiting::Timer(timer) => self.set_timer(place, now, timer, after, queue),
+                Waiting::Timer(timer) => self.set_timer(index, now, timer, after, queue),
                 other => self.wait(other),
             }
         }
@@ -319,7 +327,7 @@ impl<N: Node> Host<N> {
 
     /// Removes all waiting input and returns it.
     pub(super) fn take_waiting(&mut self) -> VecDeque<Waiting<N>> {
-        self.late = 0;
+        self.overdue_timers = 0;
         std::mem::take(&mut self.waiting)
     }
 
@@ -340,12 +348,12 @@ impl<N: Node> Host<N> {
     pub(super) fn is_blank(&self) -> bool {
         let machine = &self.machine;
         let is_stalled = machine.is_paused() || machine.is_syncing() || machine.is_mid_step();
-        !is_stalled && self.waiting.is_empty() && self.timers.iter().all(|it| !it.active)
+        !is_stalled && self.waiting.is_empty() && self.timers.iter().all(|pending| !pending.active)
     }
 
     pub(super) fn counts_its_overdue_timers(&self) -> bool {
-        let is_timer = |it: &&Waiting<N>| matches!(it, Waiting::Timer(_));
-        self.late == self.waiting.iter().filter(is_timer).count()
+        let is_timer = |input: &&Waiting<N>| matches!(input, Waiting::Timer(_));
+        self.overdue_timers == self.waiting.iter().filter(is_timer).count()
     }
 
     /// `is_queued` says whether the queue asks for a timer's entry at a time.
@@ -354,10 +362,10 @@ impl<N: Node> Host<N> {
         now: u64,
         is_queued: &dyn Fn(u64, u16) -> bool,
     ) -> bool {
-        (0..).zip(&self.timers).all(|(entry, it)| {
-            let due = || self.clock.true_time(it.due).as_micros().max(now);
-            let is_in_time = !it.active || it.queued <= due();
-            is_in_time && (it.queued == u64::MAX || is_queued(it.queued, entry))
+        (0..).zip(&self.timers).all(|(entry, pending)| {
+            let due = || self.clock.true_time(pending.due).as_micros().max(now);
+            let is_in_time = !pending.active || pending.queued_at <= due();
+            is_in_time && (pending.queued_at == u64::MAX || is_queued(pending.queued_at, entry))
         })
     }
 }

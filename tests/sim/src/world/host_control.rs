@@ -32,7 +32,7 @@ impl<N: Node> Host<N> {
     /// Whether the node is down or stalled, or a script has ordered that it will be.
     pub(super) fn is_impaired(&self) -> bool {
         let is_stalled = self.machine.is_paused() || self.machine.is_syncing();
-        let will_stall = self.planned_interruption.is_some() || self.slow_next.is_some();
+        let will_stall = self.planned_interruption.is_some() || self.next_slow_sync.is_some();
         !self.machine.is_up() || is_stalled || will_stall
     }
     pub(crate) fn disk(&self) -> &Disk {
@@ -68,8 +68,8 @@ impl<N: Node> Host<N> {
     }
     /// The pending timers, and when each is due on the node's clock.
     pub(super) fn due_timers(&self) -> impl Iterator<Item = (&N::Timer, LocalTime)> {
-        let pending = self.timers.iter().filter(|p| p.active);
-        pending.map(|p| (&p.timer, p.due))
+        let pending = self.timers.iter().filter(|pending| pending.active);
+        pending.map(|pending| (&pending.timer, pending.due))
     }
     /// Input that waits for the paused node.
     pub(super) fn waiting(&self) -> impl Iterator<Item = &Waiting<N>> {
@@ -81,24 +81,27 @@ impl<N: Node> Host<N> {
         let found = self
             .timers
             .iter_mut()
-            .find(|p| p.active && p.timer == *timer);
+            .find(|pending| pending.active && pending.timer == *timer);
         found.map(|pending| pending.active = false).is_some()
     }
     /// A timer that came due in a pause is pending again, and due now.
     pub(super) fn put_back_timer(&mut self, timer: &N::Timer, now: u64) {
         let due = self.clock.local(now);
-        let known = self.timers.iter_mut().find(|p| p.timer == *timer);
+        let known = self
+            .timers
+            .iter_mut()
+            .find(|pending| pending.timer == *timer);
         let pending = known.expect("a timer that came due was set before");
         (pending.active, pending.due) = (true, due);
     }
 
     /// Plans this interruption for the next handler that has enough effects.
-    pub(crate) fn interrupt_next(&mut self, how: Interruption) {
-        self.planned_interruption = Some(how);
+    pub(crate) fn interrupt_next(&mut self, interruption: Interruption) {
+        self.planned_interruption = Some(interruption);
     }
     /// The next sync takes until the script finishes it.
     pub(crate) fn slow_next_sync(&mut self) {
-        self.slow_next = Some(None);
+        self.next_slow_sync = Some(None);
     }
     /// The next sync fails.
     pub(crate) fn fail_next_sync(&mut self) {
@@ -122,10 +125,10 @@ impl<N: Node> Host<N> {
     }
     /// Sets how the next handler goes, in place of all earlier orders.
     pub(crate) fn script_next(&mut self, script: HandlerScript) {
-        let never = script.interruption == Interruption::Never;
+        let is_uninterrupted = script.interruption == Interruption::Never;
         self.random.scripted_choices = script.choices.into();
         self.random.scripted_times = script.times.into();
-        self.planned_interruption = (!never).then_some(script.interruption);
+        self.planned_interruption = (!is_uninterrupted).then_some(script.interruption);
         self.scripted_syncs = script.syncs.into();
         self.scripted_kept = script.kept;
     }

@@ -64,6 +64,6 @@ impl FaultInjector {
 
 /// A duration in `range`, in microseconds.
 pub(super) fn draw_within(draw: Draw, range: &Range<Duration>) -> u64 {
-    let from = micros(range.start);
-    from + draw.below(micros(range.end).saturating_sub(from).max(1))
+    let start = micros(range.start);
+    start + draw.below(micros(range.end).saturating_sub(start).max(1))
 }

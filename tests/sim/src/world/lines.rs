@@ -17,7 +17,7 @@ use node::{Addr, OpId};
 use serde_json::{Map, Value};
 
 /// The most bytes that a trace keeps of what one handler prints.
-const MOST_PRINTED: u64 = 2_000;
+const MAX_PRINTED_BYTES: u64 = 2_000;
 
 #[derive(Clone)]
 pub(super) struct Line {
@@ -97,8 +97,10 @@ impl Lines {
 
     /// The reader's choices, once, as soon as the run has reached the event at which the reader takes over.
     pub(super) fn due_choices(&mut self) -> Option<Vec<usize>> {
-        let due = self.takeover.take_if(|it| it.after <= self.lines.len());
-        due.map(|it| it.choices)
+        let due = self
+            .takeover
+            .take_if(|takeover| takeover.after <= self.lines.len());
+        due.map(|takeover| takeover.choices)
     }
 
     /// Ends a run that the reader has taken over.
@@ -106,8 +108,8 @@ impl Lines {
         (self.head.chosen, self.head.offers, self.end) = (chosen, offers, self.len());
     }
 
-    pub(super) fn push(&mut self, k: Kind, t: u64, n: Addr) -> &mut Event {
-        let mut event = Event::new(k, t + self.shift, n.0);
+    pub(super) fn push(&mut self, kind: Kind, time: u64, node: Addr) -> &mut Event {
+        let mut event = Event::new(kind, time + self.shift, node.0);
         if let Some(details) = &mut self.details {
             details.carried_out(&mut event, self.first);
         }
@@ -118,18 +120,18 @@ impl Lines {
     }
 
     /// The event that begins a group: what a handler was called with, or a fault.
-    pub(super) fn begin(&mut self, k: Kind, t: u64, n: Addr) -> &mut Event {
+    pub(super) fn begin(&mut self, kind: Kind, time: u64, node: Addr) -> &mut Event {
         self.group += 1;
         self.first = self.lines.len();
-        self.push(k, t, n)
+        self.push(kind, time, node)
     }
 
-    pub(super) fn begin_text(&mut self, k: Kind, t: u64, n: Addr, text: String) {
-        let event = self.begin(k, t, n);
+    pub(super) fn begin_text(&mut self, kind: Kind, time: u64, node: Addr, text: String) {
+        let event = self.begin(kind, time, node);
         event.m = text;
-        match k {
+        match kind {
             Kind::Note => event.detail().begins = true,
-            Kind::Crash => self.losses(t, n),
+            Kind::Crash => self.losses(time, node),
             _ => {}
         }
     }
@@ -139,22 +141,22 @@ impl Lines {
     }
 
     /// Turns what the handler has printed into events.
-    pub(super) fn after_handler(&mut self, t: u64, n: Addr) {
-        let printed = std::mem::take(&mut self.printed).take(MOST_PRINTED);
+    pub(super) fn after_handler(&mut self, time: u64, node: Addr) {
+        let printed = std::mem::take(&mut self.printed).take(MAX_PRINTED_BYTES);
         for line in printed.lines() {
-            self.push(Kind::Print, t, n).m = line.to_string();
+            self.push(Kind::Print, time, node).m = line.to_string();
         }
-        if printed.len() as u64 >= MOST_PRINTED {
-            self.push(Kind::Print, t, n).m = "… (the rest is left out)".into();
+        if printed.len() as u64 >= MAX_PRINTED_BYTES {
+            self.push(Kind::Print, time, node).m = "… (the rest is left out)".into();
         }
     }
 
     /// The client of the call `id` has given up.
-    pub(super) fn left(&mut self, t: u64, n: Addr, id: u64) {
+    pub(super) fn left(&mut self, time: u64, node: Addr, id: u64) {
         self.begin_text(
             Kind::Note,
-            t,
-            n,
+            time,
+            node,
             format!("the client of operation {id} goes away"),
         );
         if self.is_detailed() {
@@ -164,8 +166,8 @@ impl Lines {
 
     pub(super) fn sent(
         &mut self,
-        t: u64,
-        (n, to): (Addr, Addr),
+        time: u64,
+        (node, to): (Addr, Addr),
         id: u64,
         label: Label,
         is_dull: bool,
@@ -173,53 +175,53 @@ impl Lines {
         if is_dull {
             self.dull.insert(id);
         }
-        let event = self.push(Kind::Send, t, n);
+        let event = self.push(Kind::Send, time, node);
         event.id = Some(id);
         event.to = Some(to.0);
         event.m = label.text;
         event.c = Some(label.class);
     }
 
-    pub(super) fn dup(&mut self, t: u64, n: Addr, of: u64, id: u64) {
+    pub(super) fn dup(&mut self, time: u64, node: Addr, of: u64, id: u64) {
         if self.dull.contains(&of) {
             self.dull.insert(id);
         }
-        let event = self.push(Kind::Dup, t, n);
+        let event = self.push(Kind::Dup, time, node);
         event.id = Some(id);
         event.of = Some(of);
     }
 
-    pub(super) fn lost(&mut self, t: u64, n: Addr, id: u64) {
-        self.push(Kind::Drop, t, n).id = Some(id);
+    pub(super) fn lost(&mut self, time: u64, node: Addr, id: u64) {
+        self.push(Kind::Drop, time, node).id = Some(id);
     }
 
-    pub(super) fn recv(&mut self, t: u64, n: Addr, id: u64) {
-        self.begin(Kind::Recv, t, n).id = Some(id);
+    pub(super) fn recv(&mut self, time: u64, node: Addr, id: u64) {
+        self.begin(Kind::Recv, time, node).id = Some(id);
     }
 
     pub(super) fn asked(
         &mut self,
-        t: u64,
-        n: Addr,
+        time: u64,
+        node: Addr,
         (id, text): (OpId, String),
         (client, first_try): (Option<u32>, Option<OpId>),
     ) {
         let name = client.map(|client| self.clients[client as usize].clone());
         let name = name.filter(|_| self.is_detailed());
-        let event = self.begin(Kind::Op, t, n);
+        let event = self.begin(Kind::Op, time, node);
         (event.id, event.m) = (Some(id.number()), text);
         if let Some(name) = name {
             (event.of, event.detail().name) = (first_try.map(OpId::number), name);
         }
     }
 
-    pub(super) fn answered(&mut self, t: u64, n: Addr, id: u64, text: String) {
-        let event = self.push(Kind::Ret, t, n);
+    pub(super) fn answered(&mut self, time: u64, node: Addr, id: u64, text: String) {
+        let event = self.push(Kind::Ret, time, node);
         event.id = Some(id);
         event.m = text;
     }
 
-    pub(super) fn wrote(&mut self, t: u64, n: Addr, file: &FileName, op: &DiskOp) {
+    pub(super) fn wrote(&mut self, time: u64, node: Addr, file: &FileName, op: &DiskOp) {
         let count = |bytes: u64| format!("{bytes} byte{}", if bytes == 1 { "" } else { "s" });
         let text = match op {
             DiskOp::Append(bytes) => format!(
@@ -232,7 +234,7 @@ impl Lines {
             DiskOp::Truncate(len) => format!("the file {file} cut down to {}", count(*len)),
             DiskOp::Remove => format!("that the file {file} is deleted"),
         };
-        self.push(Kind::Write, t, n).m = text;
+        self.push(Kind::Write, time, node).m = text;
         if let DiskOp::Truncate(length) = op {
             self.facts.truncations.push(Truncation {
                 event: self.last_event_id(),
@@ -252,26 +254,30 @@ impl Lines {
         self.power_cuts.push(self.len());
     }
 
-    pub(super) fn synced(&mut self, t: u64, n: Addr, file: &FileName) {
-        self.push(Kind::Sync, t, n).m = file.to_string();
+    pub(super) fn synced(&mut self, time: u64, node: Addr, file: &FileName) {
+        self.push(Kind::Sync, time, node).m = file.to_string();
     }
 
-    pub(super) fn note(&mut self, t: u64, n: Addr, text: String) {
-        self.push(Kind::Note, t, n).m = text;
+    pub(super) fn note(&mut self, time: u64, node: Addr, text: String) {
+        self.push(Kind::Note, time, node).m = text;
     }
 
-    pub(super) fn link(&mut self, k: Kind, t: u64, from: Addr, to: Addr) {
-        self.begin(k, t, from).to = Some(to.0);
+    pub(super) fn link(&mut self, kind: Kind, time: u64, from: Addr, to: Addr) {
+        self.begin(kind, time, from).to = Some(to.0);
     }
 
     /// What the node shows after this group's first event.
-    pub(super) fn shows(&mut self, n: Addr, view: Option<&View<'_>>, clock: &Clock) {
+    pub(super) fn shows(&mut self, node: Addr, view: Option<&View<'_>>, clock: &Clock) {
         let Some(line) = self.lines.get_mut(self.first) else {
             return;
         };
         if line.event.k == Kind::Crash {
-            self.views.remove(&n);
-            if self.bands.remove(&n).is_some_and(|b| !b.is_empty()) {
+            self.views.remove(&node);
+            if self
+                .bands
+                .remove(&node)
+                .is_some_and(|bands| !bands.is_empty())
+            {
                 line.event.b = Some(Vec::new());
             }
             return;
@@ -287,24 +293,24 @@ impl Lines {
             }
             Err(_) => return,
         };
-        let before = self.views.entry(n).or_default();
+        let before = self.views.entry(node).or_default();
         for (field, value) in &fields {
             if before.get(field) != Some(value) {
                 line.event.s.insert(field.clone(), value.clone());
             }
         }
-        for field in before.keys().filter(|f| !fields.contains_key(*f)) {
+        for field in before.keys().filter(|field| !fields.contains_key(*field)) {
             line.event.s.insert(field.clone(), Value::Null);
         }
         *before = fields;
         let bands: Vec<Band> = (view.bands)()
             .into_iter()
-            .map(|b| Band {
-                l: b.text,
-                u: b.until.map(|u| clock.true_time(u).as_micros()),
+            .map(|band| Band {
+                l: band.text,
+                u: band.until.map(|u| clock.true_time(u).as_micros()),
             })
             .collect();
-        let open = self.bands.entry(n).or_default();
+        let open = self.bands.entry(node).or_default();
         if *open != bands {
             line.event.b = Some(bands.clone());
             *open = bands;
@@ -321,44 +327,44 @@ impl Lines {
     }
 
     /// The finished trace, without heartbeats that changed nothing, and with timers that led to nothing folded. If it
-    /// `is_whole`, it has all events.
+    /// `keeps_all_events`, it has all events.
     pub(super) fn finish(
         mut self,
         violation: Option<(u64, &Violation)>,
         kept: Vec<String>,
-        is_whole: bool,
+        keeps_all_events: bool,
     ) -> (Trace, Facts) {
         let is_detailed = self.is_detailed();
         (self.head.faults, self.facts.faults) = self.listed_faults();
         self.lines.truncate(self.end);
         self.shorten_ids();
-        let violation = violation.filter(|(_, it)| it.invariant != TAKEN_OVER);
-        self.head.violation = violation.map(|(t, v)| trace::Violation {
+        let violation = violation.filter(|(_, violation)| violation.invariant != TAKEN_OVER);
+        self.head.violation = violation.map(|(t, violation)| trace::Violation {
             t: t + self.shift,
-            invariant: v.invariant.clone(),
-            message: v.message.clone(),
-            nodes: v.nodes.iter().map(|a| a.0).collect(),
-            calls: v
+            invariant: violation.invariant.clone(),
+            message: violation.message.clone(),
+            nodes: violation.nodes.iter().map(|addr| addr.0).collect(),
+            calls: violation
                 .calls
                 .iter()
                 .filter(|_| is_detailed)
                 .map(|id| id.number())
                 .collect(),
             is_about_load: false,
-            is_about_news: v.is_about_news,
+            is_about_news: violation.is_about_news,
         });
         self.head.kept = kept;
-        if is_whole {
+        if keeps_all_events {
             self.head.events = self.lines.into_iter().map(|line| line.event).collect();
             return (self.head, self.facts);
         }
         let hidden = self.hidden();
-        let (shown, left_out): (Vec<Line>, Vec<Line>) = self.lines.into_iter().partition(|l| {
-            l.event
+        let (shown, left_out): (Vec<Line>, Vec<Line>) = self.lines.into_iter().partition(|line| {
+            line.event
                 .id
-                .is_none_or(|id| is_call(l.event.k) || !hidden.contains(&id))
+                .is_none_or(|id| is_call(line.event.k) || !hidden.contains(&id))
         });
-        let sent = left_out.iter().filter(|l| l.event.k == Kind::Send);
+        let sent = left_out.iter().filter(|line| line.event.k == Kind::Send);
         self.head.left_out = sent.count();
         self.head.events = fold(shown);
         (self.head, self.facts)
@@ -368,19 +374,19 @@ impl Lines {
     fn hidden(&self) -> Set<u64> {
         let mut hidden = self.dull.clone();
         // Latest first: a receipt that only led to hidden messages may be hidden itself.
-        let mut busy = None;
+        let mut visible_group = None;
         for line in self.lines.iter().rev() {
             let event = &line.event;
-            let shown_id = event
+            let is_shown = event
                 .id
                 .is_none_or(|id| is_call(event.k) || !hidden.contains(&id));
             let changes = !event.s.is_empty() || event.b.is_some();
             match (event.k, event.id) {
-                (Kind::Recv, Some(id)) if changes || busy == Some(line.group) => {
+                (Kind::Recv, Some(id)) if changes || visible_group == Some(line.group) => {
                     hidden.remove(&id);
                 }
                 (Kind::Recv, _) => {}
-                _ if shown_id => busy = Some(line.group),
+                _ if is_shown => visible_group = Some(line.group),
                 _ => {}
             }
         }
@@ -389,6 +395,6 @@ impl Lines {
 }
 
 /// Operations have numbers of their own.
-fn is_call(k: Kind) -> bool {
-    matches!(k, Kind::Op | Kind::Ret)
+fn is_call(kind: Kind) -> bool {
+    matches!(kind, Kind::Op | Kind::Ret)
 }

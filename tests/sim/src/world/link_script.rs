@@ -39,24 +39,24 @@ impl<N: Node> Network<N> {
 
     /// In a script, a link does what the script has ordered.
     pub(super) fn route_scripted(&mut self, packet: Packet<N::Msg>) {
-        let (from, to, mut delay) = (packet.from, packet.to, self.delay_from);
-        let cut = self.link(from, to).cuts > 0;
+        let (from, to, mut delay) = (packet.from, packet.to, self.min_delay);
+        let is_cut = self.link(from, to).cuts > 0;
         let script = self.script(from, to);
         script.sent.push(packet.msg.clone());
         delay = script.delay.unwrap_or(delay);
-        if script.drop_next > 0 || cut {
+        if script.drop_next > 0 || is_cut {
             script.drop_next = script.drop_next.saturating_sub(1);
             return self.lose(&packet);
         }
-        let (double, hold) = (script.duplicate_next.take(), script.hold);
-        if let Some(later) = double {
+        let (duplicate_after, hold) = (script.duplicate_next.take(), script.hold);
+        if let Some(later) = duplicate_after {
             let copy = self.copy(&packet);
-            self.put(copy, delay + later);
+            self.schedule(copy, delay + later);
         }
         if hold {
             self.script(from, to).held.push_back(packet);
         } else {
-            self.put(packet, delay);
+            self.schedule(packet, delay);
         }
     }
 
@@ -68,7 +68,7 @@ impl<N: Node> Network<N> {
     /// Whether some link is cut, or holds or delays its messages.
     pub(super) fn is_impaired(&self) -> bool {
         let mut scripts = self.links.iter().filter_map(|link| link.script.as_deref());
-        scripts.any(|script| script.hold || script.delay > Some(self.delay_from))
+        scripts.any(|script| script.hold || script.delay > Some(self.min_delay))
             || self.links.iter().any(|link| link.cuts > 0)
     }
 
@@ -79,12 +79,12 @@ impl<N: Node> Network<N> {
 
     /// Held messages leave in order, and the link holds no more.
     pub(crate) fn release(&mut self, from: u16, to: u16) {
-        let delay = self.delay_from;
+        let delay = self.min_delay;
         let script = self.script(from, to);
         script.hold = false;
         let delay = script.delay.unwrap_or(delay);
         for packet in std::mem::take(&mut script.held) {
-            self.put(packet, delay);
+            self.schedule(packet, delay);
         }
     }
 
@@ -104,9 +104,9 @@ impl<N: Node> Network<N> {
     }
 
     fn held_packets(&self) -> Vec<&Packet<N::Msg>> {
-        let scripts = self.links.iter().filter_map(|l| l.script.as_deref());
-        let mut held: Vec<_> = scripts.flat_map(|s| s.held.iter()).collect();
-        sort::by_key(&mut held, |p| p.id);
+        let scripts = self.links.iter().filter_map(|link| link.script.as_deref());
+        let mut held: Vec<_> = scripts.flat_map(|script| script.held.iter()).collect();
+        sort::by_key(&mut held, |packet| packet.id);
         held
     }
 
@@ -114,48 +114,53 @@ impl<N: Node> Network<N> {
     pub(crate) fn held(&self) -> Vec<(Addr, Addr, &N::Msg)> {
         let addr = |i: u16| self.addrs[usize::from(i)];
         let held = self.held_packets().into_iter();
-        held.map(|p| (addr(p.from), addr(p.to), &p.msg)).collect()
+        held.map(|packet| (addr(packet.from), addr(packet.to), &packet.msg))
+            .collect()
     }
 
     /// All messages in flight, held or not, in the order in which they were sent.
     pub(super) fn in_flight(&self) -> Vec<&Packet<N::Msg>> {
         let mut all = self.held_packets();
         all.extend(self.packets.iter());
-        sort::by_key(&mut all, |p| p.id);
+        sort::by_key(&mut all, |packet| packet.id);
         all
     }
 
     /// Takes the message with this id out of the network, held or not.
     pub(super) fn take_in_flight(&mut self, id: u64) -> Option<Packet<N::Msg>> {
-        for script in self.links.iter_mut().filter_map(|it| it.script.as_mut()) {
-            if let Some(at) = script.held.iter().position(|it| it.id == id) {
-                return script.held.remove(at);
+        for script in self
+            .links
+            .iter_mut()
+            .filter_map(|link| link.script.as_mut())
+        {
+            if let Some(index) = script.held.iter().position(|packet| packet.id == id) {
+                return script.held.remove(index);
             }
         }
-        let place = self.queue.iter().find_map(|(_, what)| match what {
-            Scheduled::Deliver(place) if self.packets.get(place)?.id == id => Some(place),
+        let slot = self.queue.iter().find_map(|(_, event)| match event {
+            Scheduled::Deliver(slot) if self.packets.get(slot)?.id == id => Some(slot),
             _ => None,
         })?;
-        self.queue.cancel(Scheduled::Deliver(place));
-        self.packets.take(place)
+        self.queue.cancel(Scheduled::Deliver(slot));
+        self.packets.take(slot)
     }
 
-    /// Takes the first held message of the link that `which` accepts.
+    /// Takes the first held message of the link that `predicate` accepts.
     pub(super) fn take_held(
         &mut self,
         from: u16,
         to: u16,
-        which: &dyn Fn(&N::Msg) -> bool,
+        predicate: &dyn Fn(&N::Msg) -> bool,
     ) -> Option<Packet<N::Msg>> {
         let held = &mut self.script(from, to).held;
-        let at = held.iter().position(|p| which(&p.msg))?;
-        held.remove(at)
+        let index = held.iter().position(|packet| predicate(&packet.msg))?;
+        held.remove(index)
     }
 
-    /// Makes a copy of the first held message of the link that `which` accepts. The link holds the copy too.
-    pub(crate) fn copy_held(&mut self, from: u16, to: u16, which: &dyn Fn(&N::Msg) -> bool) {
+    /// Makes a copy of the first held message of the link that `predicate` accepts. The link holds the copy too.
+    pub(crate) fn copy_held(&mut self, from: u16, to: u16, predicate: &dyn Fn(&N::Msg) -> bool) {
         let held = &self.script(from, to).held;
-        if let Some(packet) = held.iter().find(|p| which(&p.msg)).cloned() {
+        if let Some(packet) = held.iter().find(|packet| predicate(&packet.msg)).cloned() {
             let copy = self.copy(&packet);
             self.script(from, to).held.push_back(copy);
         }
@@ -180,22 +185,22 @@ impl<N: Node> Network<N> {
             self.hold(from, to);
         }
         let mut others = Vec::new();
-        while let Some((at, what)) = self.queue.pop_until(u64::MAX) {
-            let Scheduled::Deliver(place) = what else {
-                others.push((at, what));
+        while let Some((at, event)) = self.queue.pop_until(u64::MAX) {
+            let Scheduled::Deliver(slot) = event else {
+                others.push((at, event));
                 continue;
             };
-            if let Some(packet) = self.packets.take(place) {
+            if let Some(packet) = self.packets.take(slot) {
                 self.hold_packet(packet);
             }
         }
-        for (at, what) in others {
-            self.queue.push(at, what);
+        for (at, event) in others {
+            self.queue.push(at, event);
         }
         for link in &mut self.links {
             if let Some(script) = &mut link.script {
                 (script.drop_next, script.duplicate_next) = (0, None);
-                sort::by_key(script.held.make_contiguous(), |p| p.id);
+                sort::by_key(script.held.make_contiguous(), |packet| packet.id);
             }
         }
     }

@@ -14,7 +14,7 @@ impl<N: Node> Look<N> for Core<N> {
     }
     fn view(&self, addr: Addr) -> Option<&N::View> {
         let i = usize::from(self.net.place(addr)?);
-        self.looked.set(true);
+        self.has_cached_views.set(true);
         let host = &self.hosts[i];
         let view = || host.machine.view(host.clock.local(self.net.now));
         self.views[i].get_or_init(view).as_ref()

@@ -35,7 +35,7 @@ pub(super) struct Packet<M> {
 /// One direction between two nodes.
 #[derive(Clone)]
 pub(super) struct Link<M> {
-    base: u64,
+    base_key: u64,
     sent: u64,
     /// How many partitions and scripted cuts block it.
     pub(super) cuts: u32,
@@ -71,7 +71,7 @@ impl Rates {
 
 /// An answer that checkers have not seen yet.
 #[derive(Clone)]
-pub(super) struct FreshRet {
+pub(super) struct UncheckedRet {
     pub(super) call: usize,
     pub(super) ret: usize,
 }
@@ -82,7 +82,7 @@ pub(crate) struct Network<N: Node> {
     pub(super) queue: Queue,
     pub(super) packets: Slab<Packet<N::Msg>>,
     pub(super) links: Vec<Link<N::Msg>>,
-    places: Vec<u16>,
+    indices: Vec<u16>,
     pub(super) addrs: Vec<Addr>,
     pub(super) calls: Vec<Call<N::Op, N::Ret>>,
     /// For each call, the number of its operation among those of its client.
@@ -90,7 +90,7 @@ pub(crate) struct Network<N: Node> {
     pub(super) order: u64,
     /// In a script: how many calls had begun when a fault was last in force.
     pub(super) disturbed_calls: usize,
-    pub(super) fresh: Vec<FreshRet>,
+    pub(super) unchecked_rets: Vec<UncheckedRet>,
     /// Messages that a checker wants to see.
     pub(super) watched: Option<Vec<(u16, Addr, N::Msg)>>,
     /// In a search: the messages between nodes that it has not seen yet, each with the time at which it was sent.
@@ -101,10 +101,10 @@ pub(crate) struct Network<N: Node> {
     pub(super) rates: Rates,
     /// See [`Faults::only`].
     only: Vec<(FaultKind, Vec<Addr>)>,
-    pub(super) delay_from: u64,
+    pub(super) min_delay: u64,
     delay_span: u64,
-    pub(super) late_from: u64,
-    pub(super) late_span: u64,
+    pub(super) min_lateness: u64,
+    pub(super) lateness_span: u64,
     wire: bool,
     /// If links keep order: for each, when its last message arrives.
     pub(super) fifo: Option<Vec<u64>>,
@@ -122,63 +122,63 @@ pub(crate) struct Network<N: Node> {
 }
 
 /// In the table of places: no node has this address.
-const NOBODY: u16 = u16::MAX;
+const NO_NODE: u16 = u16::MAX;
 
 impl<N: Node> Network<N> {
     pub(super) fn new(scenario: &Scenario<N>, injector: FaultInjector, scripted: bool) -> Self {
-        let addrs: Vec<Addr> = scenario.places.iter().map(|p| p.addr).collect();
-        let top = addrs.iter().map(|a| a.0 as usize).max().unwrap_or(0);
-        let mut places = vec![NOBODY; top + 1];
+        let addrs: Vec<Addr> = scenario.places.iter().map(|place| place.addr).collect();
+        let max_addr = addrs.iter().map(|addr| addr.0 as usize).max().unwrap_or(0);
+        let mut indices = vec![NO_NODE; max_addr + 1];
         for (i, addr) in addrs.iter().enumerate() {
             assert!(
-                places[addr.0 as usize] == NOBODY,
+                indices[addr.0 as usize] == NO_NODE,
                 "two nodes of the scenario have the address {addr}: give each its own"
             );
-            places[addr.0 as usize] = i as u16;
+            indices[addr.0 as usize] = i as u16;
         }
         let mut links = Vec::with_capacity(addrs.len() * addrs.len());
         for from in &addrs {
             for to in &addrs {
                 links.push(Link {
-                    base: Draw::key(MESSAGE, from.0, to.0, 0),
+                    base_key: Draw::key(MESSAGE, from.0, to.0, 0),
                     sent: 0,
                     cuts: 0,
                     script: None,
                 });
             }
         }
-        let count = links.len();
-        let span = |r: &std::ops::Range<std::time::Duration>| {
-            let from = micros(r.start);
-            (from, micros(r.end).saturating_sub(from).max(1))
+        let link_count = links.len();
+        let span = |range: &std::ops::Range<std::time::Duration>| {
+            let from = micros(range.start);
+            (from, micros(range.end).saturating_sub(from).max(1))
         };
-        let (delay_from, delay_span) = span(&scenario.delay);
-        let (late_from, late_span) = span(&scenario.faults.late_by);
+        let (min_delay, delay_span) = span(&scenario.delay);
+        let (min_lateness, lateness_span) = span(&scenario.faults.late_by);
         Network {
             now: 0,
             queue: Queue::default(),
             packets: Slab::default(),
             links,
-            places,
+            indices,
             counts: vec![Counts::default(); addrs.len()],
             addrs,
             calls: Vec::new(),
             turns: Vec::new(),
             order: 0,
             disturbed_calls: 0,
-            fresh: Vec::new(),
+            unchecked_rets: Vec::new(),
             watched: None,
             outbox: None,
             tap: None,
             injector,
             rates: Rates::of(&scenario.faults),
             only: scenario.faults.only.clone(),
-            delay_from,
+            min_delay,
             delay_span,
-            late_from,
-            late_span,
+            min_lateness,
+            lateness_span,
             wire: scenario.wire,
-            fifo: scenario.fifo.then(|| vec![0; count]),
+            fifo: scenario.fifo.then(|| vec![0; link_count]),
             bytes: Vec::new(),
             digest: None,
             recorder: None,
@@ -193,8 +193,8 @@ impl<N: Node> Network<N> {
 
     #[inline]
     pub(super) fn place(&self, addr: Addr) -> Option<u16> {
-        let place = *self.places.get(addr.0 as usize)?;
-        (place != NOBODY).then_some(place)
+        let index = *self.indices.get(addr.0 as usize)?;
+        (index != NO_NODE).then_some(index)
     }
 
     pub(super) fn link(&mut self, from: u16, to: u16) -> &mut Link<N::Msg> {
@@ -242,9 +242,9 @@ impl<N: Node> Network<N> {
     }
 
     /// Says in a detailed trace what is unusual about the last event.
-    pub(super) fn remark(&mut self, text: &str) {
+    pub(super) fn remark(&mut self, message: &str) {
         if let Some(recorder) = &mut self.recorder {
-            recorder.lines.remark(text);
+            recorder.lines.remark(message);
         }
     }
 
@@ -254,16 +254,16 @@ impl<N: Node> Network<N> {
 
     pub(super) fn send(&mut self, from: u16, to_addr: Addr, msg: N::Msg) {
         let Some(to) = self.place(to_addr) else {
-            let me = self.addrs[usize::from(from)];
-            let text = format!(
-                "{me} sends to {to_addr}, but there is no such node: check its address book"
+            let sender = self.addrs[usize::from(from)];
+            let message = format!(
+                "{sender} sends to {to_addr}, but there is no such node: check its address book"
             );
-            self.fail(Violation::new("the kit: known addresses", text).at([me]));
+            self.fail(Violation::new("the kit: known addresses", message).at([sender]));
             return;
         };
         self.counts[usize::from(from)].messages += 1;
         let msg = if self.wire {
-            self.cross(from, msg)
+            self.round_trip(from, msg)
         } else {
             msg
         };
@@ -278,7 +278,7 @@ impl<N: Node> Network<N> {
         let id = self.next_id;
         let link = self.link(from, to);
         let (nth, cut) = (link.sent, link.cuts > 0);
-        let key = link.base.wrapping_add(nth);
+        let key = link.base_key.wrapping_add(nth);
         link.sent += 1;
         let packet = Packet {
             from,
@@ -304,38 +304,47 @@ impl<N: Node> Network<N> {
             return self.hold_packet(packet);
         }
         let draw = Draw::new(self.injector.seed, key);
-        let delay = self.delay_from + draw.again(stream::message::DELAY).below(self.delay_span);
+        let delay = self.min_delay + draw.again(stream::message::DELAY).below(self.delay_span);
         if self.rates.any && !self.injector.disabled && from != to {
             return self.route_with_faults(packet, nth, draw, delay);
         }
-        self.put(packet, delay);
+        self.schedule(packet, delay);
     }
 
     pub(super) fn answer(&mut self, from: u16, id: OpId, value: N::Ret, last: bool) {
-        let me = self.addrs[usize::from(from)];
+        let sender = self.addrs[usize::from(from)];
         let number = usize::try_from(id.number()).unwrap_or(usize::MAX);
-        let inner = id == OpId::inner(id.number());
-        let known = self.calls.get(number).filter(|c| c.node == me && !inner);
+        let is_inner = id == OpId::inner(id.number());
+        let known = self
+            .calls
+            .get(number)
+            .filter(|call| call.node == sender && !is_inner);
         let Some(call) = known else {
-            let text = format!("{me} answers {value:?} to {id:?}, which no client asked for");
-            return self.fail(Violation::new("the kit: answers to questions", text).at([me]));
+            let message =
+                format!("{sender} answers {value:?} to {id:?}, which no client asked for");
+            return self
+                .fail(Violation::new("the kit: answers to questions", message).at([sender]));
         };
         if call.gone {
-            if let Some(recorder) = self.recorder.as_mut().filter(|it| it.lines.is_detailed()) {
-                recorder.ret(self.now, me, id.number(), &value);
+            if let Some(recorder) = self
+                .recorder
+                .as_mut()
+                .filter(|recorder| recorder.lines.is_detailed())
+            {
+                recorder.ret(self.now, sender, id.number(), &value);
                 self.remark("the client has left, and does not get it");
             }
             return;
         }
         if call.done {
-            let text = format!(
-                "{me} answers {:?} twice; the second time: {value:?}",
+            let message = format!(
+                "{sender} answers {:?} twice; the second time: {value:?}",
                 call.op
             );
-            return self.fail(Violation::new("the kit: one last answer", text).at([me]));
+            return self.fail(Violation::new("the kit: one last answer", message).at([sender]));
         }
         if let Some(recorder) = &mut self.recorder {
-            recorder.ret(self.now, me, id.number(), &value);
+            recorder.ret(self.now, sender, id.number(), &value);
         }
         if let Some(digest) = &mut self.digest {
             digest.add(id.number() << 1 | u64::from(last));
@@ -350,7 +359,7 @@ impl<N: Node> Network<N> {
             order: self.order,
         });
         call.done = last;
-        self.fresh.push(FreshRet {
+        self.unchecked_rets.push(UncheckedRet {
             call: number,
             ret: call.rets.len() - 1,
         });

@@ -25,9 +25,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             let allowed = addrs.iter().filter(|addr| faults.may_strike(kind, **addr));
             allowed.map(|addr| addr.0).collect()
         };
-        let pick = |kind, among: &[u32], which| {
+        let pick = |kind, candidates: &[u32], which| {
             let draw = FaultKey::node(kind, u32::MAX, which).draw(seed);
-            among.get(draw.below(among.len() as u64) as usize).copied()
+            candidates
+                .get(draw.below(candidates.len() as u64) as usize)
+                .copied()
         };
         if faults.node_gone > 0.0
             && let Some(node) = pick(FaultKind::NodeGone, &targets(FaultKind::NodeGone), 0)
@@ -39,10 +41,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         if faults.link_gone > 0.0 {
             let mut ends = targets(FaultKind::LinkGone);
-            let one = pick(FaultKind::LinkGone, &ends, 0);
-            ends.retain(|end| Some(*end) != one);
-            if let (Some(one), Some(other)) = (one, pick(FaultKind::LinkGone, &ends, 1)) {
-                let key = FaultKey::link(FaultKind::LinkGone, one, other, 0);
+            let a = pick(FaultKind::LinkGone, &ends, 0);
+            ends.retain(|end| Some(*end) != a);
+            if let (Some(a), Some(b)) = (a, pick(FaultKind::LinkGone, &ends, 1)) {
+                let key = FaultKey::link(FaultKind::LinkGone, a, b, 0);
                 self.plan_once(key, faults.link_gone);
             }
         }
@@ -85,14 +87,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             if let Some(recorder) = self.recorder() {
                 recorder.lines.power_fails();
             }
-            self.show_crash_until(i, POWER_CUT, draw);
+            self.show_crash_and_plan_restart(i, POWER_CUT, draw);
             has_crashed = true;
         }
         has_crashed
     }
 
     /// Crashes a node, and restarts it within a millisecond; false if it may not crash now.
-    pub(super) fn restart_at_once(&mut self, i: usize, draw: Draw) -> bool {
+    pub(super) fn crash_and_restart(&mut self, i: usize, draw: Draw) -> bool {
         let crashed = self.crash_for(i, draw, false);
         if crashed {
             // The usual restart comes later, and then finds the node running.
@@ -119,23 +121,23 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Stops a node forever. `why` is for the trace.
-    pub(super) fn switch_off(&mut self, i: usize, why: &str) {
+    /// Stops a node forever. `reason` is for the trace.
+    pub(super) fn switch_off(&mut self, i: usize, reason: &str) {
         if std::mem::replace(&mut self.core.hosts[i].gone, true) {
             return;
         }
         self.crash_keeping(i, |_, _| Kept::SYNCED);
-        self.tell(i, Kind::Crash, why.to_string());
+        self.trace_event(i, Kind::Crash, reason.to_string());
         self.after(i, Event::Crash);
     }
 
     /// Cuts a link forever, in both directions.
-    pub(super) fn sever(&mut self, one: u16, other: Addr) -> bool {
-        let Some(other) = self.core.net.place(other) else {
+    pub(super) fn sever(&mut self, a: u16, b: Addr) -> bool {
+        let Some(b) = self.core.net.place(b) else {
             return false;
         };
-        self.cut_link(one, other);
-        self.cut_link(other, one);
+        self.cut_link(a, b);
+        self.cut_link(b, a);
         true
     }
 

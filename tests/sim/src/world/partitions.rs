@@ -24,31 +24,35 @@ const SHAPES: [Shape; 3] = [Shape::Symmetric, Shape::OneWay, Shape::Bridged];
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// The links that a random partition cuts.
     pub(super) fn draw_partition(&self, draw: Draw) -> Vec<(u16, u16)> {
-        let n = self.core.hosts.len() as u16;
-        if n < 2 {
+        let nodes = self.core.hosts.len() as u16;
+        if nodes < 2 {
             return Vec::new();
         }
         let shape_draw = draw.again(stream::fault::PARTITION_SHAPE);
         let shape = SHAPES[shape_draw.below(SHAPES.len() as u64) as usize];
         let bridge = draw
             .again(stream::fault::PARTITION_BRIDGE)
-            .below(u64::from(n)) as u16;
+            .below(u64::from(nodes)) as u16;
         let bits = draw.again(stream::fault::PARTITION_SIDES);
         let mut left = |i: u16| bits.again(i.into()).bits() & 1 == 1;
-        let mut sides: Vec<bool> = (0..n).map(&mut left).collect();
+        let mut sides: Vec<bool> = (0..nodes).map(&mut left).collect();
         // Neither side is empty.
-        let odd = draw
+        let lone_node = draw
             .again(stream::fault::PARTITION_LONE_NODE)
-            .below(u64::from(n)) as usize;
-        if sides.iter().all(|s| *s == sides[0]) {
-            sides[odd] = !sides[odd];
+            .below(u64::from(nodes)) as usize;
+        if sides.iter().all(|side| *side == sides[0]) {
+            sides[lone_node] = !sides[lone_node];
         }
         let mut links = Vec::new();
-        for a in 0..n {
-            for b in 0..n {
+        for a in 0..nodes {
+            for b in 0..nodes {
                 let (from, to) = (sides[usize::from(a)], sides[usize::from(b)]);
-                let spared = shape == Shape::Bridged && n > 2 && (a == bridge || b == bridge);
-                if from != to && (shape != Shape::OneWay || from) && !spared && self.may_cut((a, b))
+                let is_bridge_link =
+                    shape == Shape::Bridged && nodes > 2 && (a == bridge || b == bridge);
+                if from != to
+                    && (shape != Shape::OneWay || from)
+                    && !is_bridge_link
+                    && self.may_cut((a, b))
                 {
                     links.push((a, b));
                 }
@@ -61,25 +65,25 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.may_strike(FaultKind::Partition, from, to)
     }
 
-    /// Notes in the trace that the last fault has made the last partition, together with the faults of `further_keys`.
-    pub(super) fn trace_partition(&mut self, further_keys: &[FaultKey]) {
+    /// Notes in the trace that the last fault has made the last partition, together with the faults of `extra_keys`.
+    pub(super) fn trace_partition(&mut self, extra_keys: &[FaultKey]) {
         let net = &mut self.core.net;
         if let Some(recorder) = &mut net.recorder {
             let index = self.core.chaos.partitions.len() - 1;
             let id = |node: u16| net.addrs[usize::from(node)].0;
             let links = self.core.chaos.partitions[index].iter();
             let links = links.map(|(from, to)| (id(*from), id(*to))).collect();
-            recorder.lines.fault_cuts(index, links, further_keys);
+            recorder.lines.fault_cuts(index, links, extra_keys);
         }
     }
 
-    pub(super) fn partition_for(&mut self, links: Vec<(u16, u16)>, time: u64) -> bool {
+    pub(super) fn partition_for(&mut self, links: Vec<(u16, u16)>, duration: u64) -> bool {
         if links.is_empty() {
             return false;
         }
-        let n = self.partition(links);
-        let at = self.core.net.now + time;
-        self.core.net.queue.push(at, Scheduled::Heal(n as u32));
+        let index = self.partition(links);
+        let at = self.core.net.now + duration;
+        self.core.net.queue.push(at, Scheduled::Heal(index as u32));
         true
     }
 
@@ -92,12 +96,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.chaos.partitions.len() - 1
     }
 
-    pub(super) fn heal_partition(&mut self, n: usize) {
+    pub(super) fn heal_partition(&mut self, index: usize) {
         let now = self.now();
         if let Some(recorder) = self.recorder() {
-            recorder.lines.partition_heals(n, now);
+            recorder.lines.partition_heals(index, now);
         }
-        for (from, to) in std::mem::take(&mut self.core.chaos.partitions[n]) {
+        for (from, to) in std::mem::take(&mut self.core.chaos.partitions[index]) {
             self.heal_link(from, to);
         }
     }

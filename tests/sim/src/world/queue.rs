@@ -46,7 +46,7 @@ impl Scheduled {
             kind << 28 | u32::from(host) << 16 | u32::from(low)
         };
         match self {
-            Scheduled::Deliver(place) => place,
+            Scheduled::Deliver(slot) => slot,
             Scheduled::Timer { host, entry } => pair(1, host, entry),
             Scheduled::Slot(n) => 2 << 28 | n,
             Scheduled::Fault(n) => 3 << 28 | n,
@@ -95,9 +95,9 @@ pub(super) struct Queue {
 
 impl Queue {
     #[inline]
-    pub(super) fn push(&mut self, at: u64, what: Scheduled) {
+    pub(super) fn push(&mut self, at: u64, event: Scheduled) {
         self.seq += 1;
-        let low = u64::from(self.seq) << 32 | u64::from(what.pack());
+        let low = u64::from(self.seq) << 32 | u64::from(event.pack());
         self.heap
             .push(Reverse(u128::from(at) << 64 | u128::from(low)));
     }
@@ -123,15 +123,15 @@ impl Queue {
     }
     /// The indices of the packets that will arrive, in ascending order.
     pub(super) fn deliveries(&self) -> Vec<u32> {
-        let mut places = Vec::from_iter(self.iter().filter_map(|(_, what)| match what {
-            Scheduled::Deliver(place) => Some(place),
+        let mut slots = Vec::from_iter(self.iter().filter_map(|(_, event)| match event {
+            Scheduled::Deliver(slot) => Some(slot),
             _ => None,
         }));
-        places.sort_unstable();
-        places
+        slots.sort_unstable();
+        slots
     }
-    pub(super) fn cancel(&mut self, what: Scheduled) {
-        self.heap.retain(|word| word.0 as u32 != what.pack());
+    pub(super) fn cancel(&mut self, event: Scheduled) {
+        self.heap.retain(|word| word.0 as u32 != event.pack());
     }
 }
 
@@ -154,28 +154,28 @@ impl<T> Default for Slab<T> {
 impl<T> Slab<T> {
     #[inline]
     pub(super) fn insert(&mut self, value: T) -> u32 {
-        if let Some(place) = self.free.pop() {
-            self.values[place as usize] = Some(value);
-            return place;
+        if let Some(slot) = self.free.pop() {
+            self.values[slot as usize] = Some(value);
+            return slot;
         }
         self.values.push(Some(value));
         (self.values.len() - 1) as u32
     }
     #[inline]
-    pub(super) fn take(&mut self, place: u32) -> Option<T> {
-        let value = self.values[place as usize].take();
+    pub(super) fn take(&mut self, slot: u32) -> Option<T> {
+        let value = self.values[slot as usize].take();
         if value.is_some() {
-            self.free.push(place);
+            self.free.push(slot);
         }
         value
     }
-    pub(super) fn get(&self, place: u32) -> Option<&T> {
-        self.values[place as usize].as_ref()
+    pub(super) fn get(&self, slot: u32) -> Option<&T> {
+        self.values[slot as usize].as_ref()
     }
     /// Whether these are the indices of its values, in ascending order.
-    pub(super) fn has_exactly(&self, places: Vec<u32>) -> bool {
-        let taken = (0..).zip(&self.values).filter(|(_, it)| it.is_some());
-        taken.map(|(place, _): (u32, _)| place).eq(places)
+    pub(super) fn has_exactly(&self, slots: Vec<u32>) -> bool {
+        let taken = (0..).zip(&self.values).filter(|(_, value)| value.is_some());
+        taken.map(|(slot, _): (u32, _)| slot).eq(slots)
     }
     pub(super) fn iter(&self) -> impl Iterator<Item = &T> {
         self.values.iter().flatten()
@@ -210,11 +210,11 @@ mod tests {
             Scheduled::Quiet,
         ];
         let mut queue = Queue::default();
-        for what in all {
-            queue.push(5, what);
+        for event in all {
+            queue.push(5, event);
         }
-        for what in all {
-            assert_eq!(queue.pop_until(5), Some((5, what)));
+        for event in all {
+            assert_eq!(queue.pop_until(5), Some((5, event)));
         }
         queue.push(6, Scheduled::Quiet);
         assert_eq!(queue.pop_until(5), None);

@@ -18,7 +18,7 @@ pub(super) const HANDLER: u8 = 104;
 pub(super) const SEARCH: u8 = 105;
 
 /// How many microseconds a timeout that a search has chosen can differ from the end of its range.
-const NEARLY: u64 = 2_000;
+const BIAS_WINDOW_MICROS: u64 = 2_000;
 
 /// Where in its range a random timeout lies.
 #[derive(Clone, Copy, Default)]
@@ -37,7 +37,7 @@ pub(super) enum TimeoutBias {
 pub(super) struct HostRandomness {
     seed: u64,
     /// In a script: the least value, unless the script has set one.
-    fixed: bool,
+    is_scripted: bool,
     handler_key: HandlerKey,
     draws: u64,
     /// For each client, the key of its last operation here, and how often it has been tried.
@@ -52,7 +52,7 @@ impl HostRandomness {
     pub(super) fn new(seed: Option<u64>) -> Self {
         HostRandomness {
             seed: seed.unwrap_or(0),
-            fixed: seed.is_none(),
+            is_scripted: seed.is_none(),
             ..HostRandomness::default()
         }
     }
@@ -65,10 +65,10 @@ impl HostRandomness {
     /// All tries of a client's operation have the same key. Each still gets numbers of its own, because a node may use them as ids.
     pub(super) fn begin_try(&mut self, handler_key: HandlerKey) {
         let (last, tries) = self.tries.entry(handler_key.what()).or_default();
-        let earlier = if *last == handler_key { *tries } else { 0 };
-        (*last, *tries) = (handler_key, earlier + 1);
+        let earlier_tries = if *last == handler_key { *tries } else { 0 };
+        (*last, *tries) = (handler_key, earlier_tries + 1);
         self.handler_key = handler_key;
-        self.draws = earlier << 32;
+        self.draws = earlier_tries << 32;
     }
 
     fn draw(&mut self, kind: u8) -> Draw {
@@ -79,23 +79,23 @@ impl HostRandomness {
 
 impl RandomSource for HostRandomness {
     fn choose(&mut self, n: u32) -> u32 {
-        if self.fixed {
+        if self.is_scripted {
             return self.scripted_choices.pop_front().unwrap_or(0).min(n - 1);
         }
         self.draw(CHOOSE).below(u64::from(n)) as u32
     }
     fn within(&mut self, within: Range<Duration>) -> Duration {
-        if self.fixed {
+        if self.is_scripted {
             let time = self.scripted_times.pop_front().unwrap_or(within.start);
             return time.max(within.start).min(within.end);
         }
         let span = micros(within.end.saturating_sub(within.start));
-        let near = span.clamp(1, NEARLY);
+        let window = span.clamp(1, BIAS_WINDOW_MICROS);
         let draw = self.draw(WITHIN);
         let drawn = match self.timeout_bias {
             TimeoutBias::Uniform => draw.below(span.max(1)),
-            TimeoutBias::Short => draw.below(near),
-            TimeoutBias::Long => span.max(1) - 1 - draw.below(near),
+            TimeoutBias::Short => draw.below(window),
+            TimeoutBias::Long => span.max(1) - 1 - draw.below(window),
         };
         within.start + Duration::from_micros(drawn)
     }

@@ -5,7 +5,7 @@ use crate::clock::Clock;
 use crate::panics;
 use crate::scenario::{Scenario, Show};
 use crate::trace::{self, Kind, Lane, Trace};
-use crate::world::details::Asked;
+use crate::world::details::Requested;
 use crate::world::host::Host;
 use crate::world::lines::{Lines, View};
 use node::driver::{Effect, Output, TimerChange};
@@ -51,89 +51,99 @@ impl<N: Node> Recorder<N> {
         }
     }
 
-    pub(super) fn send(&mut self, t: u64, n: Addr, to: Addr, id: u64, msg: &N::Msg) {
+    pub(super) fn send(&mut self, time: u64, addr: Addr, to: Addr, id: u64, msg: &N::Msg) {
         let (label, is_dull) = ((self.show.msg)(msg), (self.show.dull)(msg));
         if !is_dull && let Some(messages) = &mut self.messages {
             messages.push((id, msg.clone()));
         }
-        self.lines.sent(t, (n, to), id, label, is_dull);
+        self.lines.sent(time, (addr, to), id, label, is_dull);
         self.lines.whole(msg);
     }
 
-    pub(super) fn timer(&mut self, t: u64, n: Addr, timer: &N::Timer) {
+    pub(super) fn timer(&mut self, time: u64, addr: Addr, timer: &N::Timer) {
         self.lines
-            .begin_text(Kind::Timer, t, n, (self.show.timer)(timer));
+            .begin_text(Kind::Timer, time, addr, (self.show.timer)(timer));
         self.lines.whole(timer);
     }
 
     /// `caller` is the client's index, and its first try if this is a retry.
     pub(super) fn op(
         &mut self,
-        t: u64,
-        n: Addr,
+        time: u64,
+        addr: Addr,
         (id, op): (OpId, &N::Op),
         caller: (Option<u32>, Option<OpId>),
     ) {
-        self.lines.asked(t, n, (id, (self.show.op)(op)), caller);
+        self.lines
+            .asked(time, addr, (id, (self.show.op)(op)), caller);
         self.lines.whole(op);
     }
 
     /// `call` waits, because its node is paused.
-    pub(super) fn held(&mut self, t: u64, call: &Call<N::Op, N::Ret>) {
+    pub(super) fn held(&mut self, time: u64, call: &Call<N::Op, N::Ret>) {
         let ids = [call.id, call.retry_of.unwrap_or(call.id)];
-        self.lines.held(t, call.node, ids, (self.show.op)(&call.op));
+        self.lines
+            .held(time, call.node, ids, (self.show.op)(&call.op));
     }
 
-    pub(super) fn ret(&mut self, t: u64, n: Addr, id: u64, ret: &N::Ret) {
-        self.lines.answered(t, n, id, (self.show.ret)(ret));
+    pub(super) fn ret(&mut self, time: u64, addr: Addr, id: u64, ret: &N::Ret) {
+        self.lines.answered(time, addr, id, (self.show.ret)(ret));
         self.lines.whole(ret);
     }
 
     /// A handler has returned, and has asked for `out`; `None` if it has panicked. None of its effects has happened yet.
-    pub(super) fn after_handler(&mut self, t: u64, host: &mut Host<N>, out: Option<&Output<N>>) {
+    pub(super) fn after_handler(&mut self, time: u64, host: &mut Host<N>, out: Option<&Output<N>>) {
         let machine = &mut host.machine;
-        let n = machine.addr();
-        self.lines.after_handler(t, n);
+        let addr = machine.addr();
+        self.lines.after_handler(time, addr);
         let Some(origins) = machine.origins.as_mut().map(std::mem::take) else {
             return;
         };
-        let (mut asked, show) = (Vec::new(), self.show);
+        let (mut requests, show) = (Vec::new(), self.show);
         if let Some(out) = out {
             for effect in &out.effects {
-                asked.push(match effect {
-                    Effect::Send { to, msg } => Asked::Send(*to, (show.msg)(msg).text),
-                    Effect::Ret { id, ret, .. } => Asked::Ret(*id, (show.ret)(ret)),
-                    Effect::Disk { file, op, .. } => Asked::Write(file, op),
-                    Effect::Sync { file } => Asked::Sync(file),
+                requests.push(match effect {
+                    Effect::Send { to, msg } => Requested::Send(*to, (show.msg)(msg).text),
+                    Effect::Ret { id, ret, .. } => Requested::Ret(*id, (show.ret)(ret)),
+                    Effect::Disk { file, op, .. } => Requested::Write(file, op),
+                    Effect::Sync { file } => Requested::Sync(file),
                     Effect::Note(_) => continue,
                 });
             }
             for change in &out.timers {
-                asked.push(match change {
+                requests.push(match change {
                     TimerChange::Set(timer, after) => {
-                        Asked::Timer((show.timer)(timer), timer, Some(*after))
+                        Requested::Timer((show.timer)(timer), timer, Some(*after))
                     }
-                    TimerChange::Cancel(timer) => Asked::Timer((show.timer)(timer), timer, None),
+                    TimerChange::Cancel(timer) => {
+                        Requested::Timer((show.timer)(timer), timer, None)
+                    }
                 });
             }
         }
-        let read = self.fields.zip(machine.node());
-        let fields =
-            &mut || read.and_then(|(fields, node)| panics::caught_on_purpose(|| fields(node)).ok());
-        let clock = host.clock.local(t).as_micros();
-        self.lines
-            .handled((t, n, clock), fields, (&asked, origins), &machine.disk);
+        let formatter_and_node = self.fields.zip(machine.node());
+        let fields = &mut || {
+            formatter_and_node
+                .and_then(|(fields, node)| panics::caught_on_purpose(|| fields(node)).ok())
+        };
+        let clock = host.clock.local(time).as_micros();
+        self.lines.handled(
+            (time, addr, clock),
+            fields,
+            (&requests, origins),
+            &machine.disk,
+        );
     }
 
     /// What the node shows after the first event of the last handler or fault.
-    pub(super) fn saw(&mut self, n: Addr, view: Option<&N::View>, clock: &Clock) {
+    pub(super) fn saw(&mut self, addr: Addr, view: Option<&N::View>, clock: &Clock) {
         let Some(view) = view else {
-            return self.lines.shows(n, None, clock);
+            return self.lines.shows(addr, None, clock);
         };
         let view = View {
             fields: &|| serde_json::to_value(view),
             bands: &|| (self.show.bands)(view),
         };
-        self.lines.shows(n, Some(&view), clock);
+        self.lines.shows(addr, Some(&view), clock);
     }
 }

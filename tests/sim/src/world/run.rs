@@ -18,14 +18,18 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         checker: C,
         options: &RunOptions,
     ) -> Finished<N> {
-        let mut world = World::of_run(scenario, checker, options);
+        let mut world = World::for_random_run(scenario, checker, options);
         world.begin();
         world.run_to_end();
         world.into_finished(options)
     }
 
     /// The world of a random run, before its nodes have booted.
-    pub(super) fn of_run(scenario: &Arc<Scenario<N>>, checker: C, options: &RunOptions) -> Self {
+    pub(super) fn for_random_run(
+        scenario: &Arc<Scenario<N>>,
+        checker: C,
+        options: &RunOptions,
+    ) -> Self {
         let spec = options.spec();
         let injector = FaultInjector::new(spec.seed, spec.kept.clone());
         let mut world = World::new(scenario.clone(), checker, Some(spec.seed), injector);

@@ -104,7 +104,7 @@ impl<N: Node> SearchRun<N> {
         checker: Erased<N>,
         options: &RunOptions,
     ) -> Self {
-        let mut world = World::of_run(scenario, checker, options);
+        let mut world = World::for_random_run(scenario, checker, options);
         world.core.net.outbox = Some(Vec::new());
         world.core.chaos.drifts_to_the_bound = true;
         world.core.chaos.has_late_timers = search.settings.late_timers;
@@ -165,7 +165,7 @@ impl<N: Node> SearchRun<N> {
             self.mode = Mode::Writing;
             self.boot(*first);
             self.play_and_check(&phases);
-            self.write_down(Entry::End);
+            self.record_entry(Entry::End);
             self.run_to_end();
         }
         self.world
@@ -176,7 +176,7 @@ impl<N: Node> SearchRun<N> {
         let plan = self.planner.plan(first, self.activity);
         self.bias_timeouts(plan.short_timeouts);
         self.world.begin();
-        self.world.rest_clients();
+        self.world.suspend_clients();
         if self.world.failed() && self.mode != Mode::Following {
             self.record_phase(first);
         }

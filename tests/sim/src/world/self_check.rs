@@ -13,7 +13,7 @@ use crate::world::World;
 use crate::world::queue::Scheduled;
 use node::Node;
 
-const ORDER: &str =
+const STAGE_ORDER_RULE: &str =
     "a handler goes through `step`, `settle`, `after` and `finish`, with nothing in between";
 
 /// How far the work on one handler has come. The number is its node's index.
@@ -33,7 +33,7 @@ pub(super) enum Stage {
 }
 
 /// Whether `LAB_SELF_CHECK` asks for the costly checks.
-pub(super) fn is_everything_wanted() -> bool {
+pub(super) fn wants_full_checks() -> bool {
     std::env::var_os("LAB_SELF_CHECK").is_some_and(|value| value == "1")
 }
 
@@ -61,14 +61,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     #[inline]
     #[track_caller]
     pub(super) fn enter(&mut self, from: Stage, to: Stage) {
-        self.ensure(self.core.stage == from, ORDER);
+        self.ensure(self.core.stage == from, STAGE_ORDER_RULE);
         self.core.stage = to;
     }
 
     #[inline]
     #[track_caller]
     pub(super) fn ensure_idle(&self) {
-        self.ensure(self.core.stage == Stage::Idle, ORDER);
+        self.ensure(self.core.stage == Stage::Idle, STAGE_ORDER_RULE);
     }
 
     /// Node `i` is about to run a handler.
@@ -102,7 +102,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             net.packets.has_exactly(net.queue.deliveries()),
             "each message in flight has exactly one time of arrival",
         );
-        for (place, host) in (0..).zip(&self.core.hosts) {
+        for (index, host) in (0..).zip(&self.core.hosts) {
             let is_up = host.machine.is_up();
             self.ensure(
                 is_up || host.is_blank(),
@@ -117,7 +117,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 "a node knows how many of its timers are overdue",
             );
             let is_queued = |at, entry| {
-                let timer = Scheduled::Timer { host: place, entry };
+                let timer = Scheduled::Timer { host: index, entry };
                 net.queue.iter().any(|event| event == (at, timer))
             };
             self.ensure(

@@ -45,33 +45,38 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let core = &self.core;
         let addr = |i: u16| core.net.addrs[usize::from(i)];
         let packets = core.net.in_flight().into_iter();
-        let messages = packets.map(|p| (addr(p.from), addr(p.to), p.msg.clone()));
+        let messages =
+            packets.map(|packet| (addr(packet.from), addr(packet.to), packet.msg.clone()));
         // For the explorer, a message that waits for a paused node is still in flight.
         let arrived = core.hosts.iter().flat_map(|host| {
             let to = host.addr();
             host.waiting().filter_map(move |waiting| match waiting {
-                Waiting::Message(p) => Some((addr(p.from), to, p.msg.clone())),
+                Waiting::Message(packet) => Some((addr(packet.from), to, packet.msg.clone())),
                 _ => None,
             })
         });
         let timers = core.hosts.iter().flat_map(|host| {
-            let late = host.waiting().filter_map(|waiting| match waiting {
+            let overdue = host.waiting().filter_map(|waiting| match waiting {
                 Waiting::Timer(timer) => Some((timer, host.local_time(core.net.now))),
                 _ => None,
             });
-            let all = host.due_timers().chain(late);
+            let all = host.due_timers().chain(overdue);
             all.map(|(timer, due)| (host.addr(), timer.clone(), due))
         });
         let n = core.hosts.len() as u16;
-        let links = (0..n).flat_map(|a| (0..n).map(move |b| (a, b)));
-        let cut = links.filter(|(a, b)| core.net.is_cut(*a, *b));
+        let links = (0..n).flat_map(|from| (0..n).map(move |to| (from, to)));
+        let cut = links.filter(|(from, to)| core.net.is_cut(*from, *to));
         Snapshot {
             now: SimTime(core.net.now),
-            machines: core.hosts.iter().map(|h| h.machine().clone()).collect(),
-            clocks: core.hosts.iter().map(|h| h.clock).collect(),
+            machines: core
+                .hosts
+                .iter()
+                .map(|host| host.machine().clone())
+                .collect(),
+            clocks: core.hosts.iter().map(|host| host.clock).collect(),
             timers: timers.collect(),
             messages: messages.chain(arrived).collect(),
-            cut: cut.map(|(a, b)| (addr(a), addr(b))).collect(),
+            cut: cut.map(|(from, to)| (addr(from), addr(to))).collect(),
             calls: core.net.calls.clone(),
             stops: core.scenario.stops.clone(),
             wire: core.scenario.wire,

@@ -116,8 +116,8 @@ impl<N: Node> Steered<N> {
         let recorder = self.world.core.net.recorder.clone()?;
         let violation = self.violation();
         let at_now = violation.as_ref().map(|violation| (self.now(), violation));
-        let is_whole = recorder.messages.is_some();
-        let (trace, _) = recorder.lines.finish(at_now, Vec::new(), is_whole);
+        let keeps_all_events = recorder.messages.is_some();
+        let (trace, _) = recorder.lines.finish(at_now, Vec::new(), keeps_all_events);
         Some(trace)
     }
     /// The calls so far.
@@ -149,14 +149,14 @@ impl<N: Node> Steered<N> {
     /// Whether a sync of the node hangs, or its next one will.
     pub fn is_stalled(&self, node: usize) -> bool {
         let host = self.world.host(node);
-        host.slow_next.is_some() || host.machine.is_syncing()
+        host.next_slow_sync.is_some() || host.machine.is_syncing()
     }
 
     /// The node crashes, and stays down. Its disk keeps what was synced, and is no longer stalled.
     pub fn crash(&mut self, node: usize) {
         self.world.crash_keeping(node, |_, _| Kept::SYNCED);
-        self.world.host_mut(node).slow_next = None;
-        self.world.tell(node, Kind::Crash, String::new());
+        self.world.host_mut(node).next_slow_sync = None;
+        self.world.trace_event(node, Kind::Crash, String::new());
         self.world.after(node, Event::Crash);
     }
     /// The node starts again, with its disk or with an empty one.
@@ -182,7 +182,7 @@ impl<N: Node> Steered<N> {
     }
     /// The node's disk works again.
     pub fn unstall(&mut self, node: usize) {
-        self.world.host_mut(node).slow_next = None;
+        self.world.host_mut(node).next_slow_sync = None;
         match self.machine(node).is_syncing() {
             true => self.world.finish_sync(node),
             false => self.note(node, "its disk works again"),
@@ -199,7 +199,7 @@ impl<N: Node> Steered<N> {
         self.world.ask(node, op, None, process);
     }
     fn note(&mut self, node: usize, text: &str) {
-        self.world.tell(node, Kind::Note, text.to_owned());
+        self.world.trace_event(node, Kind::Note, text.to_owned());
     }
 
     /// Whether the link is cut, in this direction.
@@ -249,8 +249,8 @@ impl<N: Node> Steered<N> {
     }
     /// A held message travels the rest of its way.
     pub fn release(&mut self, message: u64) {
-        if let Some((packet, rest)) = self.take(message) {
-            self.world.net_mut().put(packet, rest);
+        if let Some((packet, remaining)) = self.take(message) {
+            self.world.net_mut().schedule(packet, remaining);
         }
     }
     /// A copy of a flying message leaves now, and arrives after `delay`.
@@ -258,15 +258,15 @@ impl<N: Node> Steered<N> {
         let found = self.flying().find(|(.., packet)| packet.id == message);
         if let Some(packet) = found.map(|(.., packet)| packet.clone()) {
             let copy = self.world.net_mut().copy(&packet);
-            self.world.net_mut().put(copy, delay);
+            self.world.net_mut().schedule(copy, delay);
         }
     }
 
     /// Each flying message, with the time of its arrival and its entry in the queue.
     fn flying(&self) -> impl Iterator<Item = (u64, u32, &Packet<N::Msg>)> {
         let net = self.world.net();
-        net.queue.iter().filter_map(|(at, what)| match what {
-            Scheduled::Deliver(place) => Some((at, place, net.packets.get(place)?)),
+        net.queue.iter().filter_map(|(at, event)| match event {
+            Scheduled::Deliver(slot) => Some((at, slot, net.packets.get(slot)?)),
             _ => None,
         })
     }
@@ -277,9 +277,9 @@ impl<N: Node> Steered<N> {
         if let Some(index) = held.position(|(packet, _)| packet.id == message) {
             return Some(self.held.remove(index));
         }
-        let (at, place, _) = self.flying().find(|(.., packet)| packet.id == message)?;
+        let (at, slot, _) = self.flying().find(|(.., packet)| packet.id == message)?;
         let net = self.world.net_mut();
-        net.queue.cancel(Scheduled::Deliver(place));
-        Some((net.packets.take(place)?, at - net.now))
+        net.queue.cancel(Scheduled::Deliver(slot));
+        Some((net.packets.take(slot)?, at - net.now))
     }
 }

@@ -20,7 +20,7 @@ use std::time::Duration;
 pub(super) use messages::Tap;
 
 /// How many draws, and how many orders, an [episode](Story::begin_episode) may have without shifting those of the next.
-const PER_EPISODE: u64 = 1_000;
+const KEYS_PER_EPISODE: u64 = 1_000;
 
 /// The outline of a [`Story`].
 pub type Plot<N> = fn(&mut Story<N>);
@@ -40,7 +40,7 @@ pub struct Story<N: Node> {
     /// How many random numbers the plot has drawn.
     draws: u64,
     /// How many faults it has ordered.
-    orders: u64,
+    fault_count: u64,
     /// The partitions that it has begun, by their indices among those of the run.
     partitions: Vec<usize>,
 }
@@ -54,10 +54,10 @@ pub(crate) fn run<N: Node>(
 ) -> Finished<N> {
     let (key, plot) = search.story.expect("only a story runs here");
     let mut story = Story {
-        world: World::of_run(scenario, checker, options),
+        world: World::for_random_run(scenario, checker, options),
         key,
         draws: 0,
-        orders: 0,
+        fault_count: 0,
         partitions: Vec::new(),
     };
     // Without this key nothing happens, so shrinking keeps it.
@@ -72,7 +72,7 @@ impl<N: Node> Story<N> {
         self.world.core.net.injector.record(self.key);
         self.world.core.chaos.drifts_to_the_bound = true;
         self.world.begin();
-        self.world.rest_clients();
+        self.world.suspend_clients();
         plot(self);
         self.wait_until(self.world.scenario().horizon);
         self.world.core.net.tap = None;
@@ -102,8 +102,8 @@ impl<N: Node> Story<N> {
     /// Makes the later random numbers and keys independent of the branches that the plot has taken since the last such call. So
     /// shrinking can change one episode, and the next keeps its faults.
     pub fn begin_episode(&mut self) {
-        self.draws = (self.draws + 1).next_multiple_of(PER_EPISODE);
-        self.orders = (self.orders + 1).next_multiple_of(PER_EPISODE);
+        self.draws = (self.draws + 1).next_multiple_of(KEYS_PER_EPISODE);
+        self.fault_count = (self.fault_count + 1).next_multiple_of(KEYS_PER_EPISODE);
     }
 
     /// The next random number of the plot.
@@ -149,11 +149,11 @@ impl<N: Node> Story<N> {
     pub fn wait_for(&mut self, limit: Duration, is_done: &dyn Fn(&Self) -> bool) {
         let deadline = self.world.now() + micros(limit);
         while !self.world.failed() && !is_done(self) {
-            let had_faults = self.has_faults();
+            let allowed_faults = self.allows_faults();
             if !self.world.advance(deadline) {
                 return self.world.skip_to(deadline);
             }
-            if had_faults && !self.has_faults() {
+            if allowed_faults && !self.allows_faults() {
                 self.recover();
             }
         }
@@ -197,13 +197,13 @@ impl<N: Node> Story<N> {
     }
 
     /// Whether faults may still happen.
-    fn has_faults(&self) -> bool {
+    fn allows_faults(&self) -> bool {
         !self.world.failed() && !self.world.core.net.injector.disabled
     }
 
     /// The key of the plot's next order.
-    fn next_order(&mut self) -> FaultKey {
-        self.orders += 1;
-        FaultKey::node(FaultKind::Aimed, self.key.a, self.orders)
+    fn next_fault_key(&mut self) -> FaultKey {
+        self.fault_count += 1;
+        FaultKey::node(FaultKind::Aimed, self.key.a, self.fault_count)
     }
 }

@@ -60,20 +60,21 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Ends the postponed syncs if one of these effects leaves the node, and notes which of the new syncs can wait.
     fn postpone(&mut self, i: usize, effects: &[Effect<N::Msg, N::Ret>]) -> Progress {
-        let leaves =
+        let is_output =
             |effect: &Effect<_, _>| matches!(effect, Effect::Send { .. } | Effect::Ret { .. });
-        let last = effects.iter().rposition(leaves);
+        let last_output = effects.iter().rposition(is_output);
         let mut progress = Progress::Done;
-        if last.is_some() && std::mem::take(&mut self.core.hosts[i].postponement.is_waiting) {
+        if last_output.is_some() && std::mem::take(&mut self.core.hosts[i].postponement.is_waiting)
+        {
             progress = self.with_sink(i, |machine, sink| machine.finish_sync(sink));
         }
-        let before = &effects[..last.unwrap_or(0)];
+        let before = &effects[..last_output.unwrap_or(0)];
         let needed = before
             .iter()
             .filter(|effect| matches!(effect, Effect::Sync { .. }));
         let host = &mut self.core.hosts[i];
-        let goes_on = !matches!(progress, Progress::Stopped(_));
-        host.postponement.last_needed = goes_on.then(|| host.syncs + needed.count() as u64);
+        let is_running = !matches!(progress, Progress::Stopped(_));
+        host.postponement.last_needed = is_running.then(|| host.syncs + needed.count() as u64);
         progress
     }
 
@@ -83,7 +84,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let call = &net.calls[number];
         let Some(answer) = call.answer() else { return };
         let retired = scenario.retired.map(|nodes| nodes(&call.op, answer));
-        let is_success = scenario.success.is_none_or(|good| good(answer));
+        let is_success = scenario.success.is_none_or(|is_success| is_success(answer));
         let client = call.client.filter(|_| is_success);
         net.successes += u64::from(is_success);
         for node in retired.into_iter().flatten() {
@@ -99,12 +100,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Schedules the faults that follow this effect of node `i`. `key` names the effect.
     fn trigger(&mut self, i: usize, effect: After, key: FaultKey) {
-        for place in 0..self.core.scenario.faults.triggered.len() {
+        for index in 0..self.core.scenario.faults.triggered.len() {
             let faults = &self.core.scenario.faults;
             let (trigger, key) = (
-                faults.triggered[place],
+                faults.triggered[index],
                 FaultKey {
-                    b: place as u32,
+                    b: index as u32,
                     ..key
                 },
             );

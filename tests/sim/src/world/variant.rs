@@ -5,14 +5,14 @@ use std::hash::{Hash, Hasher};
 
 /// A number for the first two enum variants of a message: that of a wrapper, and that of the message inside it.
 pub(super) fn variant_of(message: &impl Hash) -> u64 {
-    let mut variant = Variant::default();
-    message.hash(&mut variant);
-    variant.finish()
+    let mut hasher = VariantHasher::default();
+    message.hash(&mut hasher);
+    hasher.finish()
 }
 
 /// A derived `Hash` writes a variant as an `isize`.
 #[derive(Default)]
-struct Variant {
+struct VariantHasher {
     /// Of the variants so far.
     hash: u64,
     /// How many variants it covers.
@@ -22,7 +22,7 @@ struct Variant {
 /// Deeper variants are values in a message, and not its kind.
 const MAX_DEPTH: u8 = 2;
 
-impl Hasher for Variant {
+impl Hasher for VariantHasher {
     fn write(&mut self, _: &[u8]) {}
 
     fn write_isize(&mut self, variant: isize) {

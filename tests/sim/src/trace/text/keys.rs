@@ -11,7 +11,7 @@ pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String 
         ""
     };
     let message = || format!("{copy}message {n} from {node} to {}", name(key.b));
-    let inside = || match key.name.is_none() {
+    let handler = || match key.name.is_none() {
         true => format!("{} handles {}", name(key.b), message()),
         false => format!("{node} handles {} {n}", key.name),
     };
@@ -22,12 +22,12 @@ pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String 
         Kind::Late => format!("{} is late", message()),
         Kind::Partition => format!("links are cut in time slot {n}"),
         Kind::Crash => format!("{node} crashes in time slot {n}"),
-        Kind::CrashInHandler => format!("a crash while {}", inside()),
+        Kind::CrashInHandler => format!("a crash while {}", handler()),
         Kind::Amnesia => format!("{node} loses its disk in time slot {n}"),
         Kind::Step => format!("the date of {node} steps in time slot {n}"),
         Kind::Drift => format!("the clocks of {node} drift"),
         Kind::Pause => format!("{node} stands still in time slot {n}"),
-        Kind::PauseInHandler => format!("a standstill while {}", inside()),
+        Kind::PauseInHandler => format!("a standstill while {}", handler()),
         Kind::SlowSync => format!("sync {n} of {node} is slow"),
         Kind::BadSync => format!("sync {n} of {node} fails"),
         Kind::FullDisk => format!("the disk of {node} is full in time slot {n}"),

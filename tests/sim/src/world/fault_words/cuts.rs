@@ -37,7 +37,7 @@ impl Cut {
         let links = match key.kind {
             FaultKind::LinkGone => vec![(key.a, key.b), (key.b, key.a)],
             _ => caused
-                .filter(|it| it.k == Kind::Part)
+                .filter(|event| event.k == Kind::Part)
                 .map(link_of)
                 .collect(),
         };
@@ -66,7 +66,7 @@ impl Lines {
         &mut self,
         partition: usize,
         links: Vec<Link>,
-        further_keys: &[FaultKey],
+        extra_keys: &[FaultKey],
     ) {
         if let Some(fault) = self.faults.last_mut() {
             fault.cut = Some(Cut {
@@ -74,13 +74,16 @@ impl Lines {
                 partition: Some(partition),
                 healed: None,
             });
-            fault.further_keys = further_keys.to_vec();
+            fault.extra_keys = extra_keys.to_vec();
         }
     }
 
     pub(in crate::world) fn partition_heals(&mut self, partition: usize, time: u64) {
         let event = self.len();
-        let mut cuts = self.faults.iter_mut().filter_map(|it| it.cut.as_mut());
+        let mut cuts = self
+            .faults
+            .iter_mut()
+            .filter_map(|fault| fault.cut.as_mut());
         if let Some(cut) = cuts.find(|cut| cut.partition == Some(partition)) {
             cut.healed.get_or_insert(End { event, time });
         }
@@ -115,8 +118,8 @@ impl Lines {
         let end = self.end_of_cut(fault).map_or(self.len(), |end| end.event);
         let during = (fault.events.start..end).map(|index| self.event_at(index));
         let lost = during
-            .filter(|it| it.k == Kind::Drop)
-            .filter_map(|it| it.id);
+            .filter(|event| event.k == Kind::Drop)
+            .filter_map(|event| event.id);
         lost.filter(|id| routes.get(id).is_some_and(|link| cut.links.contains(link)))
             .collect()
     }
@@ -140,8 +143,9 @@ impl Lines {
     /// Whether the link of a `sent` message is cut just before the event with this index.
     pub(super) fn is_cut_at(&self, sent: &Event, index: usize) -> bool {
         let mut earlier = self.lines[..index].iter().map(|line| &line.event);
-        let is_change =
-            |it: &&Event| matches!(it.k, Kind::Part | Kind::Heal) && link_of(it) == link_of(sent);
+        let is_change = |event: &&Event| {
+            matches!(event.k, Kind::Part | Kind::Heal) && link_of(event) == link_of(sent)
+        };
         earlier
             .rfind(is_change)
             .is_some_and(|last| last.k == Kind::Part)

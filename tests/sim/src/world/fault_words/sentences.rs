@@ -1,7 +1,7 @@
 //! The sentence of each listed fault. It says what happens, and for how long.
 
 use super::cuts::Link;
-use super::{InjectedFault, Sequel};
+use super::{FollowUp, InjectedFault};
 use crate::internal::text::floor_char_boundary;
 use crate::key::{FaultKind, Tag};
 use crate::time::micros;
@@ -12,11 +12,11 @@ use crate::world::crashes::TIMER_LAG;
 use crate::world::lines::Lines;
 
 /// The most bytes of a message in the text of a fault.
-const LONGEST: usize = 70;
+const MAX_LABEL_BYTES: usize = 70;
 
-/// The words for a fault that `lasts` this number of microseconds, or has not ended.
-fn span_text(fault: &InjectedFault, lasts: Option<u64>) -> String {
-    match (fault.key.kind, lasts) {
+/// The words for a fault that `duration` this number of microseconds, or has not ended.
+fn span_text(fault: &InjectedFault, duration: Option<u64>) -> String {
+    match (fault.key.kind, duration) {
         (FaultKind::NodeGone | FaultKind::LinkGone, _) => "forever".into(),
         (_, None) => "for the rest of the run".into(),
         (_, Some(0)) => "for an instant".into(),
@@ -40,10 +40,10 @@ fn rest_of_series(series: &[&InjectedFault]) -> String {
 fn shortest_list(links: &[Link], nodes: &[Lane]) -> String {
     let mut parts = Vec::new();
     for node in nodes {
-        let mut own = links.to_vec();
-        own.retain(|(from, to)| *from.min(to) == node.id);
-        if !own.is_empty() {
-            parts.push(listed(&own, nodes));
+        let mut node_links = links.to_vec();
+        node_links.retain(|(from, to)| *from.min(to) == node.id);
+        if !node_links.is_empty() {
+            parts.push(listed(&node_links, nodes));
         }
     }
     std::cmp::min_by_key(listed(links, nodes), parts.join(", and "), String::len)
@@ -52,48 +52,48 @@ fn shortest_list(links: &[Link], nodes: &[Lane]) -> String {
 impl Lines {
     pub(super) fn sentence(&self, group: &[&InjectedFault], impact: &FaultImpact) -> String {
         let key = group[0].key;
-        let Some(words) = self.words(group, impact) else {
+        let Some(text) = self.describe(group, impact) else {
             return format!("the fault {key} happens");
         };
-        let words = match (key.kind, self.clients.get(key.a as usize)) {
+        let text = match (key.kind, self.clients.get(key.a as usize)) {
             (FaultKind::AfterAnswer, Some(client)) => {
-                format!("{words}, just after the answer to {client}")
+                format!("{text}, just after the answer to {client}")
             }
             (FaultKind::AfterSync, _) => {
-                format!("{words}, just after a sync of {}", self.name(key.a))
+                format!("{text}, just after a sync of {}", self.name(key.a))
             }
-            _ => words,
+            _ => text,
         };
         match group {
             [first, .., last] if self.recurs(first) => {
                 let (times, end) = (group.len(), clock_text(last.time));
-                format!("{words}; it strikes {times} times until {end}")
+                format!("{text}; it strikes {times} times until {end}")
             }
-            _ => words,
+            _ => text,
         }
     }
 
     /// `None` if an event that the words need is not among the lines.
-    fn words(&self, group: &[&InjectedFault], impact: &FaultImpact) -> Option<String> {
+    fn describe(&self, group: &[&InjectedFault], impact: &FaultImpact) -> Option<String> {
         let fault = group[0];
         let node = self.name(fault.key.a);
         let first_event = self.events(fault.events.start).next();
-        Some(match (fault.key.kind, fault.sequel) {
+        Some(match (fault.key.kind, fault.follow_up) {
             (FaultKind::Drop, _) => {
                 let message = self.message(self.last_sent(fault)?);
                 format!("the network loses {message}{}", rest_of_series(group))
             }
-            (FaultKind::Late, _) => self.delay_words(fault)? + &rest_of_series(group),
-            (FaultKind::Duplicate, _) => self.delay_words(fault)?,
-            (FaultKind::Echo, _) => self.redelivery_words(fault)?,
+            (FaultKind::Late, _) => self.describe_delay(fault)? + &rest_of_series(group),
+            (FaultKind::Duplicate, _) => self.describe_delay(fault)?,
+            (FaultKind::Echo, _) => self.describe_redelivery(fault)?,
             (FaultKind::Drift, _) => format!("the clock of {node} drifts: {}", first_event?.m),
             (FaultKind::SlowSync, _) => {
-                self.slow_sync_words(fault, fault.key.a, fault.events.start)
+                self.describe_slow_sync(fault, fault.key.a, fault.events.start)
             }
-            (_, Some(Sequel::SlowSync(node))) => self.slow_sync_words(
+            (_, Some(FollowUp::SlowSync(node))) => self.describe_slow_sync(
                 fault,
                 node,
-                self.next_of(node, &[Kind::Write], fault.events.start)?,
+                self.find_node_event(node, &[Kind::Write], fault.events.start)?,
             ),
             (FaultKind::PostponedSyncs, _) => {
                 format!(
@@ -108,15 +108,17 @@ impl Lines {
                 let lag = duration_text(micros(TIMER_LAG));
                 format!("{node} resumes, and the timers that are due wait for {lag} more")
             }
-            _ if impact.cuts_links => self.cut_words(group, &impact.lost)?,
-            _ if !impact.crashed.is_empty() || !impact.paused.is_empty() => self.stop_words(fault),
-            (_, Some(Sequel::Interruption(node, _))) => {
+            _ if impact.cuts_links => self.describe_cut(group, &impact.lost)?,
+            _ if !impact.crashed.is_empty() || !impact.paused.is_empty() => {
+                self.describe_stops(fault)
+            }
+            (_, Some(FollowUp::Interruption(node, _))) => {
                 format!(
                     "a later handler of {} is to be interrupted, but none is",
                     self.name(node)
                 )
             }
-            (_, Some(Sequel::EndsAt(end))) => {
+            (_, Some(FollowUp::EndsAt(end))) => {
                 format!(
                     "{node}: {} {}",
                     first_event?.m,
@@ -128,16 +130,16 @@ impl Lines {
         })
     }
 
-    fn delay_words(&self, fault: &InjectedFault) -> Option<String> {
+    fn describe_delay(&self, fault: &InjectedFault) -> Option<String> {
         let sent = self.last_sent(fault)?;
         let id = self.message_id(fault)?;
         let end = self
-            .of_message(Kind::Recv, id)
-            .or_else(|| self.of_message(Kind::Drop, id));
+            .find_message_event(Kind::Recv, id)
+            .or_else(|| self.find_message_event(Kind::Drop, id));
         let end = end.map(|end| self.event_at(end).t);
         let mut span = span_text(fault, end.map(|end| end - sent.t));
-        let mut resumptions = self.events(0).filter(|it| it.k == Kind::Resume);
-        if resumptions.any(|it| Some(it.t) == end && Some(it.n) == sent.to) {
+        let mut resumptions = self.events(0).filter(|event| event.k == Kind::Resume);
+        if resumptions.any(|event| Some(event.t) == end && Some(event.n) == sent.to) {
             span += ", including its wait at the paused node";
         }
         let message = self.message(sent);
@@ -147,9 +149,9 @@ impl Lines {
         })
     }
 
-    fn redelivery_words(&self, fault: &InjectedFault) -> Option<String> {
-        let copy = self.of_message(Kind::Dup, self.message_id(fault)?)?;
-        let original = self.of_message(Kind::Send, self.event_at(copy).of?)?;
+    fn describe_redelivery(&self, fault: &InjectedFault) -> Option<String> {
+        let copy = self.find_message_event(Kind::Dup, self.message_id(fault)?)?;
+        let original = self.find_message_event(Kind::Send, self.event_at(copy).of?)?;
         let sent = self.event_at(original);
         let route = match [original, copy].map(|index| self.is_cut_at(sent, index)) {
             [true, true] => " by a detour around the cut",
@@ -165,33 +167,38 @@ impl Lines {
     }
 
     /// The sync begins just before the event with the index `from`, or in its handler.
-    fn slow_sync_words(&self, fault: &InjectedFault, node: u32, from: usize) -> String {
-        let start = match fault.sequel {
+    fn describe_slow_sync(&self, fault: &InjectedFault, node: u32, from: usize) -> String {
+        let start = match fault.follow_up {
             Some(_) => self.event_at(from).t,
             None => fault.time,
         };
-        let end = self.next_of(node, &[Kind::Sync, Kind::Crash], from);
+        let end = self.find_node_event(node, &[Kind::Sync, Kind::Crash], from);
         let span = span_text(fault, end.map(|end| self.event_at(end).t - start));
         format!("a sync of {} is slow, and lasts {span}", self.name(node))
     }
 
     /// Names only the links that have `lost` a message, unless that takes many words, and more than naming all.
-    fn cut_words(&self, group: &[&InjectedFault], lost: &[u64]) -> Option<String> {
+    fn describe_cut(&self, group: &[&InjectedFault], lost: &[u64]) -> Option<String> {
         let fault = group[0];
         let all = &fault.cut.as_ref()?.links;
         let routes = self.routes();
         let has_lost = |link| lost.iter().any(|id| routes.get(id) == Some(&link));
-        let mut used = all.clone();
-        used.retain(|&(from, to)| lost.is_empty() || has_lost((from, to)) || has_lost((to, from)));
+        let mut lossy = all.clone();
+        lossy.retain(|&(from, to)| lost.is_empty() || has_lost((from, to)) || has_lost((to, from)));
         let nodes = &self.head.nodes;
-        let subjects = [&used, all].map(|links| match links.len() {
+        let subjects = [&lossy, all].map(|links| match links.len() {
             1 => format!("the link {} is", listed(links, nodes)),
             count if count == nodes.len() * (nodes.len() - 1) => "all links are".into(),
             _ => format!("the links {} are", shortest_list(links, nodes)),
         });
         let (subject, others) = match subjects {
-            [few, every] if used == *all || few.len() > LONGEST.max(every.len()) => (every, ""),
-            [few, _] => (few, "; this fault's other cuts lose no message"),
+            [lossy_subject, full_subject]
+                if lossy == *all
+                    || lossy_subject.len() > MAX_LABEL_BYTES.max(full_subject.len()) =>
+            {
+                (full_subject, "")
+            }
+            [lossy_subject, _] => (lossy_subject, "; this fault's other cuts lose no message"),
         };
         let end = self.end_of_cut(group.last()?);
         let span = span_text(fault, end.map(|end| end.time - fault.time));
@@ -199,18 +206,19 @@ impl Lines {
     }
 
     /// For a fault that has crashed or paused at least one node.
-    fn stop_words(&self, fault: &InjectedFault) -> String {
+    fn describe_stops(&self, fault: &InjectedFault) -> String {
         let stops = self.stops(fault);
         let names: Vec<&str> = stops
             .iter()
-            .map(|it| self.name(self.event_at(*it).n))
+            .map(|index| self.name(self.event_at(*index).n))
             .collect();
         let names = names.join(", ");
-        let durations: Option<Vec<u64>> = stops.iter().map(|it| self.duration_of(*it)).collect();
+        let durations: Option<Vec<u64>> =
+            stops.iter().map(|index| self.duration_of(*index)).collect();
         let longest = durations.and_then(|all| all.into_iter().max());
         let span = span_text(fault, longest);
-        let how = match (fault.key.kind, fault.sequel) {
-            (_, Some(Sequel::Interruption(..))) => " between two effects of a later handler",
+        let how = match (fault.key.kind, fault.follow_up) {
+            (_, Some(FollowUp::Interruption(..))) => " between two effects of a later handler",
             (FaultKind::CrashInHandler | FaultKind::PauseInHandler, _) => {
                 " between two effects of a handler"
             }
@@ -238,7 +246,7 @@ impl Lines {
             Kind::Pause => &[Kind::Resume, Kind::Crash],
             _ => &[Kind::Up],
         };
-        Some(self.event_at(self.next_of(stop.n, ends, index)?).t - stop.t)
+        Some(self.event_at(self.find_node_event(stop.n, ends, index)?).t - stop.t)
     }
 
     /// What the last handler was called with.
@@ -247,9 +255,9 @@ impl Lines {
         match (event.k, event.id) {
             (Kind::Recv, Some(id)) => {
                 let original = self
-                    .of_message(Kind::Dup, id)
+                    .find_message_event(Kind::Dup, id)
                     .and_then(|copy| self.event_at(copy).of);
-                match self.of_message(Kind::Send, original.unwrap_or(id)) {
+                match self.find_message_event(Kind::Send, original.unwrap_or(id)) {
                     Some(sent) => self.message(self.event_at(sent)),
                     None => crate::trace::UNLABELLED_MESSAGE.into(),
                 }
@@ -265,8 +273,11 @@ impl Lines {
         let label = self.with_names(&sent.m);
         let text = match label.len() {
             0 => crate::trace::UNLABELLED_MESSAGE.to_string(),
-            1..=LONGEST => label,
-            _ => format!("{}…", &label[..floor_char_boundary(&label, LONGEST)]),
+            1..=MAX_LABEL_BYTES => label,
+            _ => format!(
+                "{}…",
+                &label[..floor_char_boundary(&label, MAX_LABEL_BYTES)]
+            ),
         };
         let sender = self.name(sent.n);
         let receiver = self.name(sent.to.unwrap_or_default());
@@ -275,7 +286,7 @@ impl Lines {
 
     /// Replaces each address outside of strings, such as `n3`, with the name of its node.
     fn with_names(&self, text: &str) -> String {
-        let is_separator = |letter: char| !letter.is_alphanumeric() && letter != '_';
+        let is_separator = |ch: char| !ch.is_alphanumeric() && ch != '_';
         let mut named = String::new();
         let mut is_quoted = false;
         for piece in text.split_inclusive(is_separator) {

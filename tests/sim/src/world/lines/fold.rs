@@ -7,15 +7,15 @@ use crate::trace::{Event, Kind, clock_text};
 /// Every timer is shown, because it may cause what comes next. Consecutive firings on one node that led to nothing are
 /// folded into the last one, which is the nearest to what comes next.
 pub(super) fn fold(lines: Vec<Line>) -> Vec<Event> {
-    let mut sizes: small::Map<u64, usize> = small::Map::new();
+    let mut group_sizes: small::Map<u64, usize> = small::Map::new();
     for line in &lines {
-        *sizes.entry(line.group).or_default() += 1;
+        *group_sizes.entry(line.group).or_default() += 1;
     }
     // Iterates backwards. For each node and timer: the index of its last firing, the number of firings, and the time of the
     // first.
-    let mut idle: small::Map<(u32, String), (usize, u32, u64)> = small::Map::new();
+    let mut streaks: small::Map<(u32, String), (usize, u32, u64)> = small::Map::new();
     let mut events: Vec<Event> = Vec::with_capacity(lines.len());
-    let tell = |events: &mut Vec<Event>, (at, count, since): (usize, u32, u64)| {
+    let trace_event = |events: &mut Vec<Event>, (at, count, since): (usize, u32, u64)| {
         if count > 1 {
             let since = clock_text(since);
             events[at].m += &format!(" ({count} times since {since}, and nothing came of it)");
@@ -23,26 +23,26 @@ pub(super) fn fold(lines: Vec<Line>) -> Vec<Event> {
     };
     for line in lines.into_iter().rev() {
         let event = line.event;
-        let bare = event.s.is_empty() && event.b.is_none() && sizes[&line.group] == 1;
-        if event.k == Kind::Timer && bare {
+        let did_nothing = event.s.is_empty() && event.b.is_none() && group_sizes[&line.group] == 1;
+        if event.k == Kind::Timer && did_nothing {
             let key = (event.n, event.m.clone());
-            if let Some((_, count, since)) = idle.get_mut(&key) {
+            if let Some((_, count, since)) = streaks.get_mut(&key) {
                 (*count, *since) = (*count + 1, event.t);
                 continue;
             }
-            idle.insert(key, (events.len(), 1, event.t));
+            streaks.insert(key, (events.len(), 1, event.t));
         } else {
-            idle.retain(|(n, _), folded| {
+            streaks.retain(|(n, _), folded| {
                 if *n == event.n {
-                    tell(&mut events, *folded);
+                    trace_event(&mut events, *folded);
                 }
                 *n != event.n
             });
         }
         events.push(event);
     }
-    for (_, folded) in idle {
-        tell(&mut events, folded);
+    for (_, folded) in streaks {
+        trace_event(&mut events, folded);
     }
     events.reverse();
     events
@@ -54,12 +54,12 @@ mod tests {
 
     #[test]
     fn of_timers_that_led_to_nothing_the_last_is_shown_with_their_number() {
-        let line = |k, t, n, m: &str, group| {
-            let mut event = Event::new(k, t, n);
-            event.m = m.to_string();
+        let line = |kind, time, node, label: &str, group| {
+            let mut event = Event::new(kind, time, node);
+            event.m = label.to_string();
             Line { event, group }
         };
-        let timer = |t, n, m, group| line(Kind::Timer, t, n, m, group);
+        let timer = |time, node, label, group| line(Kind::Timer, time, node, label, group);
         let events = fold(vec![
             timer(1_000, 1, "beat", 1),
             timer(2_000, 1, "look", 2),
@@ -70,8 +70,11 @@ mod tests {
             line(Kind::Note, 5_000, 1, "tired", 6),
             timer(6_000, 1, "beat", 7),
         ]);
-        let seen: Vec<_> = events.iter().map(|e| (e.t, e.n, e.m.as_str())).collect();
-        let wanted = [
+        let actual: Vec<_> = events
+            .iter()
+            .map(|event| (event.t, event.n, event.m.as_str()))
+            .collect();
+        let expected = [
             (2_000, 1, "look"),
             (3_500, 2, "beat"),
             (
@@ -83,6 +86,6 @@ mod tests {
             (5_000, 1, "tired"),
             (6_000, 1, "beat"),
         ];
-        assert_eq!(seen, wanted);
+        assert_eq!(actual, expected);
     }
 }

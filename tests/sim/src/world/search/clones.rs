@@ -9,7 +9,7 @@ use node::Node;
 use std::sync::Arc;
 
 /// The number of moments at which a run is copied.
-const MOMENTS: u64 = 3;
+const FORK_POINTS: u64 = 3;
 
 /// Whether a copy of a random run ends otherwise than its original, which runs to its end first.
 ///
@@ -24,25 +24,26 @@ pub(crate) fn clones_differ<N: Node>(
         hash: true,
         ..RunSpec::default()
     });
-    let end_of = |mut world: World<N, Erased<N>>| {
+    let final_result = |mut world: World<N, Erased<N>>| {
         world.run_to_end();
         let outcome = world.into_finished(&options).outcome;
         (outcome.hash, outcome.failure)
     };
     let booted = || {
-        let mut world = World::of_run(scenario, checker.clone(), &options);
+        let mut world = World::for_random_run(scenario, checker.clone(), &options);
         world.begin();
         world
     };
     let printed = Printed::from_here();
-    let differ = (0..MOMENTS).any(|nth| {
+    let differ = (0..FORK_POINTS).any(|nth| {
         let mut original = booted();
-        original.run_until(original.horizon() / MOMENTS * nth);
+        original.run_until(original.horizon() / FORK_POINTS * nth);
         let copy = original.fork();
-        !original.failed() && end_of(original) != end_of(copy)
+        !original.failed() && final_result(original) != final_result(copy)
     });
     // The runs of code that is not deterministic differ without a clone too.
-    let is_due_to_clones = differ && (0..MOMENTS).all(|_| end_of(booted()) == end_of(booted()));
+    let is_due_to_clones =
+        differ && (0..FORK_POINTS).all(|_| final_result(booted()) == final_result(booted()));
     printed.discard();
     is_due_to_clones
 }

@@ -86,8 +86,8 @@ impl<N: Node> SearchRun<N> {
                 }
                 continue;
             }
-            let [one, other] = [from, to].map(|node| self.world.addr(node.into()).0);
-            let key = || Tag::Cut.key(one, &[other], phase.code().into());
+            let [sender, receiver] = [from, to].map(|node| self.world.addr(node.into()).0);
+            let key = || Tag::Cut.key(sender, &[receiver], phase.code().into());
             if self.keeps(&key) {
                 links.push((from, to));
                 if self.world.recorder().is_some() {
@@ -171,8 +171,8 @@ impl<N: Node> SearchRun<N> {
 
     /// Whether `max_down` allows it too.
     pub(super) fn may_stop(&self, node: usize, kind: FaultKind) -> bool {
-        let is_counted = !self.world.host(node).is_ready();
-        self.may_strike(node, kind) && (is_counted || self.world.may_take_down())
+        let is_already_stopped = !self.world.host(node).is_ready();
+        self.may_strike(node, kind) && (is_already_stopped || self.world.may_take_down())
     }
 
     /// Returns false if the node is down already.
@@ -186,7 +186,7 @@ impl<N: Node> SearchRun<N> {
         } else {
             self.world.crash(node, draw);
         }
-        self.world.tell(node, Kind::Crash, String::new());
+        self.world.trace_event(node, Kind::Crash, String::new());
         self.world.after(node, Event::Crash);
         true
     }

@@ -10,7 +10,7 @@ use node::{Addr, Node};
 use std::time::Duration;
 
 /// How many turns of clients a main phase draws, at most, to find one that asks the target.
-const ATTEMPTS: u32 = 8;
+const MAX_ATTEMPTS: u32 = 8;
 
 /// The choices from which one operation of a phase follows.
 #[derive(Clone, Copy)]
@@ -21,7 +21,7 @@ pub(super) struct Operation {
     pub(super) client: u32,
     /// Its number among the operations of this client.
     pub(super) turn: u32,
-    /// Which of the [`ATTEMPTS`] has found it.
+    /// Which of the [`MAX_ATTEMPTS`] has found it.
     pub(super) attempt: u32,
 }
 
@@ -48,7 +48,7 @@ impl<N: Node> SearchRun<N> {
         idle: &[u32],
     ) -> Option<(Operation, Ask<N>)> {
         let attempts = if phase.is_main() {
-            ATTEMPTS
+            MAX_ATTEMPTS
         } else {
             idle.len() as u32
         };
@@ -57,8 +57,8 @@ impl<N: Node> SearchRun<N> {
             let drawn = self
                 .attempt_draw(phase, nth, attempt)
                 .below(idle.len() as u64);
-            let shift = if phase.is_main() { 0 } else { attempt };
-            let client = idle[(drawn as usize + shift as usize) % idle.len()];
+            let offset = if phase.is_main() { 0 } else { attempt };
+            let client = idle[(drawn as usize + offset as usize) % idle.len()];
             let turn = self.world.turn_of(client);
             let operation = Operation {
                 nth,

@@ -124,7 +124,7 @@ impl Topology {
         match self {
             Topology::Connected => true,
             Topology::Isolated => false,
-            Topology::Partition(one, other) => has_both(one) || has_both(other),
+            Topology::Partition(a, b) => has_both(a) || has_both(b),
             Topology::Star(hub) => from == hub || to == hub,
             Topology::Hub {
                 hub,

@@ -8,7 +8,7 @@ use super::schedule::Entry;
 use crate::judge::Counts;
 use crate::key::FaultKind;
 use crate::time::micros;
-use crate::world::cause::Why;
+use crate::world::cause::CauseKind;
 use crate::world::outages::RESTART_MICROS;
 use crate::world::stream;
 use node::Node;
@@ -66,7 +66,7 @@ struct Handler {
     /// Where it ran.
     node: usize,
     /// What it was called for.
-    cause: Why,
+    cause: CauseKind,
     /// Whether it wrote to a file.
     wrote: bool,
     /// Whether it answered with a success.
@@ -79,8 +79,8 @@ impl Handler {
     fn did(self, action: Action) -> bool {
         match action {
             Action::Write => self.wrote,
-            Action::WriteForClient => self.wrote && self.cause == Why::Client,
-            Action::WriteForTimer => self.wrote && self.cause == Why::Timer,
+            Action::WriteForClient => self.wrote && self.cause == CauseKind::Client,
+            Action::WriteForTimer => self.wrote && self.cause == CauseKind::Timer,
             Action::Answer => self.answered,
         }
     }
@@ -91,7 +91,7 @@ impl Handler {
 
     /// The factor for the chance of a fault after this handler. Without it, most faults would follow heartbeats.
     fn fault_weight(self) -> f64 {
-        if self.made_progress() || self.cause == Why::Boot {
+        if self.made_progress() || self.cause == CauseKind::Boot {
             1.0
         } else if self.sent {
             SENDING_WEIGHT
@@ -124,7 +124,7 @@ impl<N: Node> SearchRun<N> {
 
     pub(super) fn record_phase(&mut self, phase: Phase) {
         self.world.core.net.injector.record(phase.key());
-        self.write_down(Entry::Start(phase, self.activity));
+        self.record_entry(Entry::Start(phase, self.activity));
     }
 
     /// Does all that comes before the first operation.
@@ -219,7 +219,7 @@ impl<N: Node> SearchRun<N> {
         if let Some(target) = self.target(phase, playing.plan.targets, nth)
             && let Some((operation, ask)) = self.choose_operation(phase, nth, target, idle)
         {
-            self.write_down(Entry::Operation(phase, operation));
+            self.record_entry(Entry::Operation(phase, operation));
             self.world.prompt(operation.client, ask);
             playing.clients.push(operation.client);
         }
@@ -294,7 +294,7 @@ impl<N: Node> SearchRun<N> {
     /// Decides whether the handler's node crashes and restarts now, and returns that decision.
     fn try_restart(&mut self, plan: &Plan, handler: Handler) -> bool {
         let key = self.next_key(FaultKind::Reboot, handler.node);
-        let may_crash = plan.crash_prone.contains(handler.node) && handler.cause != Why::Boot;
+        let may_crash = plan.crash_prone.contains(handler.node) && handler.cause != CauseKind::Boot;
         let chance = plan.crash_rate * handler.fault_weight();
         if !may_crash || !self.world.core.net.injector.injects(key, chance) {
             return false;

@@ -16,7 +16,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 /// How many old messages are tried on copies of the node, at most.
-const CANDIDATES: u64 = 3;
+const MAX_CANDIDATES: u64 = 3;
 
 /// What the search knows of an old message, apart from its content.
 #[derive(Clone, Copy)]
@@ -80,7 +80,7 @@ fn candidates(
     let first = envelopes.partition_point(|envelope| envelope.sent_at < sent.start);
     let end = envelopes.partition_point(|envelope| envelope.sent_at < sent.end);
     let mut chosen = Vec::new();
-    for nth in 0..CANDIDATES {
+    for nth in 0..MAX_CANDIDATES {
         let salt = draw.again(stream::redelivery::candidate(nth)).bits();
         let rank = |index: &usize| {
             let envelope = &envelopes[*index];

@@ -23,9 +23,9 @@ impl Rng {
         self.draw().below(bound as u64) as usize
     }
 
-    /// A number from 1 to `most`; 1 if `most` is 0.
-    pub(super) fn one_to(&mut self, most: usize) -> u32 {
-        1 + self.below(most) as u32
+    /// A number from 1 to `max`; 1 if `max` is 0.
+    pub(super) fn one_to(&mut self, max: usize) -> u32 {
+        1 + self.below(max) as u32
     }
 
     pub(super) fn chance(&mut self, probability: f64) -> bool {
@@ -40,12 +40,12 @@ impl Rng {
     /// Each entry is a value and its weight.
     pub(super) fn weighted<T: Copy>(&mut self, choices: &[(T, usize)]) -> T {
         let total = choices.iter().map(|(_, weight)| weight).sum();
-        let mut rest = self.below(total);
+        let mut remaining = self.below(total);
         for &(value, weight) in choices {
-            if rest < weight {
+            if remaining < weight {
                 return value;
             }
-            rest -= weight;
+            remaining -= weight;
         }
         unreachable!("the number is below the sum of the weights")
     }

@@ -17,7 +17,7 @@ const WAIT_MICROS: u64 = 50_000;
 
 /// A point between two events.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Moment {
+pub(super) struct Timestamp {
     /// True time in microseconds.
     time: u64,
     /// The number of events that have happened at this time.
@@ -36,22 +36,28 @@ pub(super) enum Entry {
 }
 
 impl Entry {
-    fn key(self, Moment { time, order }: Moment) -> FaultKey {
+    fn key(self, Timestamp { time, order }: Timestamp) -> FaultKey {
         match self {
             Entry::Start(phase, activity) => {
                 let active = activity.last_active.code();
                 let answered = activity.last_to_answer.code();
                 Tag::Start.key(phase.code(), &[order, active, answered], time)
             }
-            Entry::Operation(phase, it) => {
-                let numbers = [order, it.nth, it.client, it.turn, it.attempt];
+            Entry::Operation(phase, operation) => {
+                let numbers = [
+                    order,
+                    operation.nth,
+                    operation.client,
+                    operation.turn,
+                    operation.attempt,
+                ];
                 Tag::Operation.key(phase.code(), &numbers, time)
             }
             Entry::End => Tag::End.key(0, &[order], time),
         }
     }
 
-    fn read(key: &FaultKey) -> Option<(Moment, Entry)> {
+    fn read(key: &FaultKey) -> Option<(Timestamp, Entry)> {
         let (tag, numbers) = Tag::read(key)?;
         let (&order, rest) = numbers.split_first()?;
         let phase = Phase::from_code(key.a);
@@ -76,7 +82,7 @@ impl Entry {
             (Tag::End, []) => Entry::End,
             _ => return None,
         };
-        Some((Moment { time: key.n, order }, entry))
+        Some((Timestamp { time: key.n, order }, entry))
     }
 
     /// Entries are played in this order.
@@ -90,7 +96,7 @@ impl Entry {
 }
 
 /// Entries in the order in which they are played.
-pub(super) struct Schedule(Vec<(Moment, Entry)>);
+pub(super) struct Schedule(Vec<(Timestamp, Entry)>);
 
 impl Schedule {
     /// The entries among these keys, without the operations of phases that do not begin.
@@ -98,14 +104,14 @@ impl Schedule {
         let mut entries: Vec<_> = keys.iter().filter_map(Entry::read).collect();
         crate::sort::few(&mut entries, |a, b| a.1.rank() < b.1.rank());
         entries.dedup_by_key(|(_, entry)| entry.rank());
-        let mut begun = None;
+        let mut current_phase = None;
         entries.retain(|(_, entry)| match entry {
             Entry::Start(phase, _) => {
-                begun = Some(phase.code());
+                current_phase = Some(phase.code());
                 true
             }
-            Entry::Operation(phase, _) => begun == Some(phase.code()),
-            Entry::End => begun.is_some(),
+            Entry::Operation(phase, _) => current_phase == Some(phase.code()),
+            Entry::End => current_phase.is_some(),
         });
         Schedule(entries)
     }
@@ -127,7 +133,7 @@ pub(super) enum Mode {
 }
 
 /// An operation whose moment has come. It waits if its client is still busy.
-struct Due {
+struct DueOperation {
     phase: Phase,
     target: Addr,
     operation: Operation,
@@ -135,9 +141,9 @@ struct Due {
 
 impl<N: Node> SearchRun<N> {
     /// Notes that this entry happens now.
-    pub(super) fn write_down(&mut self, entry: Entry) {
+    pub(super) fn record_entry(&mut self, entry: Entry) {
         if self.mode == Mode::Writing {
-            let key = entry.key(self.moment());
+            let key = entry.key(self.timestamp());
             self.world.core.net.injector.schedule.push(key);
         }
     }
@@ -161,10 +167,10 @@ impl<N: Node> SearchRun<N> {
         if let Some((_, Entry::Start(first, _))) = schedule.0.first() {
             self.boot(*first);
         }
-        for &(moment, entry) in &schedule.0 {
-            self.play_until(moment, &mut playing, &mut due);
+        for &(timestamp, entry) in &schedule.0 {
+            self.play_until(timestamp, &mut playing, &mut due);
             // Also after a failure, because the entry has ended the phase before it, or has let it go on.
-            self.world.core.net.injector.record(entry.key(moment));
+            self.world.core.net.injector.record(entry.key(timestamp));
             match (entry, &playing) {
                 (Entry::Start(phase, activity), _) if self.can_begin_phase() => {
                     self.activity = activity;
@@ -177,7 +183,7 @@ impl<N: Node> SearchRun<N> {
                         && let Some(target) =
                             self.target(phase, playing.plan.targets, operation.nth)
                     {
-                        due.push(Due {
+                        due.push(DueOperation {
                             phase,
                             target,
                             operation,
@@ -189,7 +195,7 @@ impl<N: Node> SearchRun<N> {
         }
         // No operation is left out because its client was busy at the end.
         while !due.is_empty() && self.can_begin_phase() {
-            let soon = Moment {
+            let soon = Timestamp {
                 time: self.world.now() + WAIT_MICROS,
                 order: 0,
             };
@@ -197,14 +203,19 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    fn play_until(&mut self, end: Moment, playing: &mut Option<Playing>, due: &mut Vec<Due>) {
+    fn play_until(
+        &mut self,
+        end: Timestamp,
+        playing: &mut Option<Playing>,
+        due: &mut Vec<DueOperation>,
+    ) {
         let until = end.time.min(self.world.horizon());
         while !self.world.failed() {
             let before = self.totals();
-            let now = self.moment();
-            let is_ready = |it: &Due| self.world.is_idle(it.operation.client);
+            let now = self.timestamp();
+            let is_ready = |waiting: &DueOperation| self.world.is_idle(waiting.operation.client);
             if let Some(ready) = due.iter().position(is_ready) {
-                let Due {
+                let DueOperation {
                     phase,
                     target,
                     operation,
@@ -224,8 +235,8 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    fn moment(&self) -> Moment {
-        Moment {
+    fn timestamp(&self) -> Timestamp {
+        Timestamp {
             time: self.world.now(),
             order: self.world.events_now(),
         }

@@ -9,7 +9,7 @@ use crate::panics::{self, OUR_BUG};
 use crate::world::World;
 use crate::world::cause::Cause;
 use crate::world::host::Waiting;
-use crate::world::network::FreshRet;
+use crate::world::network::UncheckedRet;
 use crate::world::queue::Scheduled;
 use crate::{Scenario, Script, Test, grade, ms};
 use node::driver::{Effect, Input};
@@ -48,9 +48,9 @@ impl Node for Alarm {
     }
 }
 
-type Small = World<Alarm, Erased<Alarm>>;
+type TestWorld = World<Alarm, Erased<Alarm>>;
 /// Words of a rule, and what breaks it.
-type Breach = (&'static str, fn(&mut Small));
+type Breach = (&'static str, fn(&mut TestWorld));
 
 fn scenario() -> Scenario<Alarm> {
     Scenario::new("alarm")
@@ -59,7 +59,7 @@ fn scenario() -> Scenario<Alarm> {
 }
 
 /// At 0.5 ms. The first node has an open call, a message that arrives at 1 ms, and a timer that's due at 5 ms.
-fn busy_world() -> Small {
+fn busy_world() -> TestWorld {
     let mut world = World::scripted(&scenario(), Erased::new(()));
     world.boot_all();
     world.ask(0, 5, None, 0);
@@ -67,11 +67,11 @@ fn busy_world() -> Small {
     world
 }
 
-fn crash(world: &mut Small) {
+fn crash(world: &mut TestWorld) {
     world.crash_keeping(0, |_, _| Kept::SYNCED);
 }
 
-fn step(world: &mut Small) {
+fn step(world: &mut TestWorld) {
     let _ = world.step(0, &Cause::Timer(&()), Input::Timer(()));
 }
 
@@ -86,7 +86,7 @@ fn assert_fires(rule: &str, code: impl FnOnce()) {
 
 #[test]
 fn the_stages_of_a_handler_keep_their_order() {
-    let breaches: [fn(&mut Small); 10] = [
+    let breaches: [fn(&mut TestWorld); 10] = [
         |world| _ = world.settle(0, &Cause::Boot, Ok(())),
         |world| world.after(0, Event::Timer(&())),
         |world| world.finish(0, Progress::Done),
@@ -135,7 +135,11 @@ fn each_cheap_check_fires() {
         }),
         ("every response", |world| {
             world.core.stage = Stage::Shown(0);
-            world.core.net.fresh.push(FreshRet { call: 0, ret: 0 });
+            world
+                .core
+                .net
+                .unchecked_rets
+                .push(UncheckedRet { call: 0, ret: 0 });
             world.finish(0, Progress::Done);
         }),
         ("arrives only once", |world| {

@@ -10,8 +10,8 @@ use node::{Addr, Node};
 impl<N: Node> Story<N> {
     /// Injects a fault, unless shrinking has left it out.
     fn inject(&mut self, is_possible: bool, fault: &dyn Fn(&mut Self)) {
-        let key = self.next_order();
-        if is_possible && self.has_faults() && self.world.core.net.injector.allows(key) {
+        let key = self.next_fault_key();
+        if is_possible && self.allows_faults() && self.world.core.net.injector.allows(key) {
             let first_event = self.world.recorded_events();
             self.world.core.net.injector.record(key);
             fault(self);
@@ -31,12 +31,12 @@ impl<N: Node> Story<N> {
     }
 
     fn cut_links(&mut self, links: &[(u16, u16)]) {
-        let earlier = self.partitions.len();
+        let partitions_before = self.partitions.len();
         self.inject(!links.is_empty(), &|story| {
             let partition = story.world.partition(links.to_vec());
             story.partitions.push(partition);
         });
-        if self.partitions.len() > earlier {
+        if self.partitions.len() > partitions_before {
             self.world.trace_partition(&[]);
         }
     }
@@ -53,9 +53,9 @@ impl<N: Node> Story<N> {
     }
 
     /// Cuts a link in both directions, beyond the time for faults. Messages that are already in flight still arrive.
-    pub fn separate_forever(&mut self, one: Addr, other: Addr) {
-        let one = self.place(one) as u16;
-        self.inject(true, &|story| _ = story.world.sever(one, other));
+    pub fn separate_forever(&mut self, a: Addr, b: Addr) {
+        let a = self.place(a) as u16;
+        self.inject(true, &|story| _ = story.world.sever(a, b));
     }
 
     /// Restores the links that the plot has cut. Lost messages stay lost.
@@ -73,34 +73,34 @@ impl<N: Node> Story<N> {
     pub fn crash(&mut self, nodes: &[Addr]) {
         let draw = self.draw();
         let running = nodes.iter().filter(|node| self.is_up(**node));
-        let places: Vec<usize> = running.map(|node| self.place(*node)).collect();
-        self.inject(!places.is_empty(), &|story| {
-            for &place in &places {
-                let draw = draw.again(stream::fault::power_cut_of(place));
+        let indices: Vec<usize> = running.map(|node| self.place(*node)).collect();
+        self.inject(!indices.is_empty(), &|story| {
+            for &index in &indices {
+                let draw = draw.again(stream::fault::power_cut_of(index));
                 if draw.chance(0.5) {
-                    story.world.crash_keeping(place, |_, _| Kept::SYNCED);
+                    story.world.crash_keeping(index, |_, _| Kept::SYNCED);
                 } else {
-                    story.world.crash(place, draw);
+                    story.world.crash(index, draw);
                 }
-                story.world.tell(place, Kind::Crash, String::new());
-                story.world.after(place, Event::Crash);
+                story.world.trace_event(index, Kind::Crash, String::new());
+                story.world.after(index, Event::Crash);
             }
         });
     }
 
     /// The node crashes, and never restarts. Messages that it has already sent still arrive.
     pub fn stop_forever(&mut self, node: Addr) {
-        let place = self.place(node);
-        self.inject(!self.world.host(place).gone, &|story| {
-            story.world.switch_off(place, "it never restarts");
+        let index = self.place(node);
+        self.inject(!self.world.host(index).gone, &|story| {
+            story.world.switch_off(index, "it never restarts");
         });
     }
 
     /// The node handles nothing until [`Story::start`]. Messages to it wait, and those that it has already sent still arrive.
     pub fn pause(&mut self, node: Addr) {
-        let place = self.place(node);
-        let is_ready = self.world.host(place).is_ready();
-        self.inject(is_ready, &|story| story.world.pause(place));
+        let index = self.place(node);
+        let is_ready = self.world.host(index).is_ready();
+        self.inject(is_ready, &|story| story.world.pause(index));
     }
 
     /// From here on, timers can be [late](crate::judge::Search::with_late_timers) after a pause.
@@ -111,23 +111,23 @@ impl<N: Node> Story<N> {
     /// Those of the nodes that are paused resume, and those that are down restart.
     pub fn start(&mut self, nodes: &[Addr]) {
         for node in nodes {
-            let place = self.place(*node);
-            let host = self.world.host(place);
+            let index = self.place(*node);
+            let host = self.world.host(index);
             if self.world.failed() || host.gone || host.stopped.is_some() {
                 continue;
             }
             if host.machine.is_paused() {
-                self.world.resume(place);
+                self.world.resume(index);
             } else if !host.machine.is_up() {
-                self.world.boot(place);
+                self.world.boot(index);
             }
         }
     }
 
     /// The node's wall clock steps by `micros` microseconds. Pending timers don't move.
     pub fn step_wall(&mut self, node: Addr, micros: i64) {
-        let place = self.place(node);
-        self.inject(true, &|story| story.world.step_wall(place, micros));
+        let index = self.place(node);
+        self.inject(true, &|story| story.world.step_wall(index, micros));
     }
 
     /// Heals the links, starts all nodes, and releases the held messages.

@@ -8,7 +8,7 @@ use node::{Addr, Node};
 use std::time::Duration;
 
 /// The most messages that one order repeats. Each order has a range of this many keys.
-const MOST_REPEATED: usize = 100;
+const MAX_REPEATED: usize = 100;
 
 /// The place in the network at which a story sees the messages between nodes, except those on a cut link.
 #[derive(Clone)]
@@ -85,23 +85,23 @@ impl<N: Node> Story<N> {
 
     /// The first `count` kept messages that were sent to a node `since` this time arrive again now. None crosses a cut link.
     pub fn repeat(&mut self, node: Addr, since: Duration, count: usize) {
-        let first_key = self.next_order().n * MOST_REPEATED as u64;
-        let place = self.place(node);
+        let first_key = self.next_fault_key().n * MAX_REPEATED as u64;
+        let index = self.place(node);
         let net = &self.world.core.net;
-        let times = micros(since)..net.now.saturating_sub(net.delay_from);
+        let times = micros(since)..net.now.saturating_sub(net.min_delay);
         let old: Vec<Packet<N::Msg>> = (net.tap.iter().flat_map(|tap| &tap.sent))
-            .filter(|(at, packet)| times.contains(at) && usize::from(packet.to) == place)
+            .filter(|(at, packet)| times.contains(at) && usize::from(packet.to) == index)
             .filter(|(_, packet)| !net.is_cut(packet.from, packet.to))
-            .take(count.min(MOST_REPEATED))
+            .take(count.min(MAX_REPEATED))
             .map(|(_, packet)| packet.clone())
             .collect();
         for (number, packet) in (first_key..).zip(old) {
             let key = FaultKey::node(FaultKind::Echo, node.0, number);
-            let can_receive = self.has_faults() && self.world.host(place).is_ready();
+            let can_receive = self.allows_faults() && self.world.host(index).is_ready();
             if can_receive && self.world.core.net.injector.allows(key) {
                 self.world.core.net.inject(key);
                 let copy = self.world.core.net.copy_for_redelivery(&packet);
-                self.world.on_message(place, copy);
+                self.world.on_message(index, copy);
             }
         }
     }

@@ -65,8 +65,8 @@ const LONG_DUEL: &[Step] = &[
     Step::Others,
 ];
 /// The share of the duels among up to three peers. There, an elected leader and one witness are already a majority.
-const DUEL_SHARE_OF_FEW: f64 = 0.8;
-const DUEL_SHARE_OF_MANY: f64 = 0.1;
+const SMALL_CLUSTER_DUEL_SHARE: f64 = 0.8;
+const LARGE_CLUSTER_DUEL_SHARE: f64 = 0.1;
 
 const WORK_OPERATIONS: &[u32] = &[1, 1, 3, 16];
 const UNFINISHED_OPERATIONS: &[u32] = &[0, 0, 1, 3, 6, 8];
@@ -150,7 +150,7 @@ impl Planner {
                 Plan {
                     topology: Some(Topology::Partition(minority, all_but(minority))),
                     short_timeouts: None,
-                    restarted: self.perhaps_restarted(all_but(minority), rng),
+                    restarted: self.maybe_restart(all_but(minority), rng),
                     operations: 2,
                     ..self.led_by(rival, self.peers)
                 }
@@ -162,9 +162,9 @@ impl Planner {
         let rng = &mut self.rng(RunStream::Roles);
         let minority = self.majority().saturating_sub(2);
         let duel_share = if minority == 0 {
-            DUEL_SHARE_OF_FEW
+            SMALL_CLUSTER_DUEL_SHARE
         } else {
-            DUEL_SHARE_OF_MANY
+            LARGE_CLUSTER_DUEL_SHARE
         };
         let steps = if rng.chance(duel_share) {
             rng.pick(&[DUEL, LONG_DUEL])
@@ -203,12 +203,12 @@ impl Planner {
 
     /// Ends when the rival has answered, has just begun an operation, or has made the leader write.
     fn takeover(&self, leader: NodeSet, rival: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
-        let ends = [
+        let endings = [
             (rival, 1, StopAfter::first(Action::Answer)),
             (rival, 1, StopAfter::first(Action::WriteForClient)),
             (leader, 0, self.last_write(rng)),
         ];
-        let (targets, operations, stop) = rng.pick(&ends);
+        let (targets, operations, stop) = rng.pick(&endings);
         Plan {
             topology: Some(Topology::Hub {
                 hub: rival,
@@ -226,20 +226,20 @@ impl Planner {
 
     /// Ends when the leader has answered, or in the middle of its work.
     fn returning(&self, leader: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
-        let ends = [
+        let endings = [
             (self.last_write(rng), 2),
             (StopAfter::first(Action::Answer), 1),
         ];
         Plan {
-            restarted: self.perhaps_restarted(leader, rng),
+            restarted: self.maybe_restart(leader, rng),
             redelivery_rate: rng.pick(RETURN_REDELIVERY_RATES),
             redelivered: Some((voters, leader)),
-            stop_after: Some(rng.weighted(&ends)),
+            stop_after: Some(rng.weighted(&endings)),
             ..self.led_by(leader, voters)
         }
     }
 
-    fn perhaps_restarted(&self, nodes: NodeSet, rng: &mut Rng) -> NodeSet {
+    fn maybe_restart(&self, nodes: NodeSet, rng: &mut Rng) -> NodeSet {
         if rng.chance(RESTART_SHARE) && self.settings.crashes {
             nodes
         } else {

@@ -19,7 +19,7 @@ const HUB_CRASH_RATES: &[f64] = &[0.0, 0.3, 0.6];
 /// The share of the phases that restart both contenders, so that their timers start together.
 const RESTART_SHARE: f64 = 0.3;
 /// A phase that stops after a write allows at most this many for each member of a majority.
-const WRITES_PER_MEMBER: usize = 6;
+const MAX_WRITES_PER_MEMBER: usize = 6;
 
 const SELECTIVE_LOSS_REDELIVERY_RATE: f64 = 0.7;
 const SELECTIVE_LOSS_MAX_GAP: Duration = ms(4);
@@ -42,7 +42,7 @@ impl Planner {
         if self.settings.crashes && rng.chance(RESTART_SHARE) {
             plan.restarted = contenders;
         }
-        let writes = rng.one_to(WRITES_PER_MEMBER * self.majority());
+        let writes = rng.one_to(MAX_WRITES_PER_MEMBER * self.majority());
         if self.settings.crashes {
             plan.crash_rate = rng.pick(HUB_CRASH_RATES);
         }

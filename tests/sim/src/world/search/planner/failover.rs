@@ -14,13 +14,13 @@ const MAX_GAP: Duration = ms(10);
 const HANDLERS_PER_PEER: u64 = 60;
 const MAX_TIME: Duration = ms(1_600);
 /// A phase that stops after a write allows at most this many for each member of a majority.
-const WRITES_PER_MEMBER: usize = 3;
+const MAX_WRITES_PER_MEMBER: usize = 3;
 /// Factors for the run's rate of redeliveries.
 const REDELIVERY_SCALES: &[f64] = &[0.0, 0.5];
 
 impl Planner {
     pub(super) fn failover(&self, last_active: NodeSet, rng: &mut Rng) -> Plan {
-        let writes = rng.one_to(WRITES_PER_MEMBER * self.majority());
+        let writes = rng.one_to(MAX_WRITES_PER_MEMBER * self.majority());
         let group = self.draw_peers(self.majority(), last_active, rng);
         let operations = rng.pick(OPERATIONS);
         let stop_after = self.failover_stop(writes, rng);
@@ -42,7 +42,12 @@ impl Planner {
         let any_write = StopAfter::nth(writes, Action::Write);
         let answer = StopAfter::first(Action::Answer);
         let mut run_rng = self.rng(RunStream::FailoverStop);
-        let usual = run_rng.weighted(&[(client_write, 2), (any_write, 1)]);
-        rng.weighted(&[(usual, 4), (client_write, 1), (any_write, 1), (answer, 1)])
+        let run_favorite = run_rng.weighted(&[(client_write, 2), (any_write, 1)]);
+        rng.weighted(&[
+            (run_favorite, 4),
+            (client_write, 1),
+            (any_write, 1),
+            (answer, 1),
+        ])
     }
 }

@@ -64,10 +64,10 @@ const STOP_ACTIONS: &[(Option<Action>, usize)] = &[
     (None, 3),
 ];
 /// A phase that stops after a write allows at most this many for each member of a majority and each batch of operations.
-const WRITES_PER_MEMBER: usize = 3;
+const MAX_WRITES_PER_MEMBER: usize = 3;
 const OPERATIONS_PER_BATCH: usize = 4;
 /// A phase that stops after a timer's write allows at most this many.
-const TIMER_WRITES: usize = 2;
+const MAX_TIMER_WRITES: usize = 2;
 
 /// The share of the phases that end after at most [`FEW_HANDLERS`].
 const FEW_HANDLERS_SHARE: f64 = 0.05;
@@ -152,15 +152,15 @@ impl Planner {
             Action::WriteForClient if operations == 0 => Action::Write,
             action => action,
         };
-        let most = match action {
+        let max_count = match action {
             Action::WriteForClient | Action::Answer => operations,
-            Action::WriteForTimer => TIMER_WRITES,
+            Action::WriteForTimer => MAX_TIMER_WRITES,
             Action::Write => {
                 let batches = operations.div_ceil(OPERATIONS_PER_BATCH).max(1);
-                WRITES_PER_MEMBER * self.majority() * batches
+                MAX_WRITES_PER_MEMBER * self.majority() * batches
             }
         };
-        Some(StopAfter::nth(rng.one_to(most), action))
+        Some(StopAfter::nth(rng.one_to(max_count), action))
     }
 
     fn draw_max_handlers(&self, operations: u32, rng: &mut Rng) -> u64 {

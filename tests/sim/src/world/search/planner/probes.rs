@@ -134,12 +134,12 @@ impl Planner {
         plan.redelivery_rate = self.redelivery_rate * rng.pick(REDELIVERY_SCALES);
         let all_targets = plan.targets.len() as u32;
         let one_target = all_targets.min(1);
-        let asked = if step.expects_answer() {
+        let queried_nodes = if step.expects_answer() {
             rng.weighted(&[(one_target, 2), (all_targets, 1)])
         } else {
             all_targets
         };
-        plan.operations = self.settings.questions_per_node * asked;
+        plan.operations = self.settings.questions_per_node * queried_nodes;
         plan.max_gap = rng.pick(MAX_GAPS);
         plan.max_handlers = HANDLERS_PER_PEER * self.peers.len() as u64;
         plan.max_time = if step.expects_answer() {
