@@ -148,10 +148,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .iter()
             .map(|place| Host::new(place.addr, place.cfg.clone(), place.disk, seed))
             .collect();
+
         breadcrumb::seed(seed);
         for place in &scenario.places {
             breadcrumb::name(place.addr, &place.name);
         }
+
         let views = hosts.iter().map(|_| OnceCell::new()).collect();
         let core = Core {
             scenario,
@@ -242,20 +244,22 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if self.core.net.recorder.is_some() {
             self.record_view(i);
         }
+
         self.look(i, event);
         if let Some(sent) = self.core.net.watched.as_mut().map(std::mem::take) {
             for (from, to, msg) in &sent {
                 self.look(usize::from(*from), Event::Sent { to: *to, msg });
             }
         }
+
         if self.core.net.unchecked_rets.is_empty() {
             return;
         }
         for unchecked in std::mem::take(&mut self.core.net.unchecked_rets) {
             let call = &self.core.net.calls[unchecked.call];
-            let (id, last) = (call.id, call.done && unchecked.ret + 1 == call.rets.len());
-            let ret = call.rets[unchecked.ret].value.clone();
-            let ret = &ret;
+            let id = call.id;
+            let last = call.done && unchecked.ret + 1 == call.rets.len();
+            let ret = &call.rets[unchecked.ret].value.clone();
             self.look(i, Event::Ret { id, ret, last });
             if last {
                 self.after_answer(i, unchecked.call);
@@ -268,6 +272,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.core.failed_at.get_or_insert(self.core.net.addrs[i]);
             return;
         }
+
         let addr = self.core.net.addrs[i];
         let step = Step::new(SimTime(self.core.net.now), addr, event, &self.core);
         let result = self.checker.after(&step);
@@ -294,12 +299,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if self.try_take_over() {
             return true;
         }
+
         let Some((at, event)) = self.core.net.queue.pop_until(until) else {
             return false;
         };
         self.skip_to(at);
         self.core.last_events = (at, self.events_now() + 1);
         self.detect_send_loop(at);
+
         match event {
             Scheduled::Deliver(slot) => {
                 let packet = self.core.net.packets.take(slot);
@@ -338,12 +345,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.core.events_this_ms = 0;
         }
         self.core.events_this_ms += 1;
+
         let max_events = self.core.scenario.max_events_per_ms;
         if self.core.events_this_ms > max_events {
             let addr = self.addr(0);
             let message = format!(
-                "more than {max_events} events within one millisecond: a send loop, in which messages or \
-                 timers keep triggering more of each other"
+                "more than {max_events} events within one millisecond: a send loop, in which \
+                 messages or timers keep triggering more of each other"
             );
             self.fail(addr, Violation::new("the kit: no send loop", message));
         }
@@ -377,6 +385,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             done: false,
             gone: false,
         });
+
         self.deliver(i, Waiting::Op(id));
         id
     }
@@ -387,8 +396,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if self.failed() {
             return;
         }
+
         self.core.invalidate_views();
-        let (now, addr) = (SimTime(self.core.net.now), self.addr(0));
+        let now = SimTime(self.core.net.now);
+        let addr = self.addr(0);
         let step = Step::new(now, addr, Event::End, &self.core);
         if let Err(violation) = self.checker.so_far(&step) {
             self.fail(addr, violation);
@@ -399,7 +410,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn check_answers(&mut self, first: usize) {
         let mut calls = self.core.net.calls[first..].iter();
         if let Some(call) = calls.find(|call| !call.done && !call.gone && call.rets.is_empty()) {
-            let (id, node, op, asked) = (call.id, call.node, &call.op, call.asked);
+            let Call {
+                id,
+                node,
+                ref op,
+                asked,
+                ..
+            } = *call;
             let message = format!("{node} was asked {op:?} at {asked} and never answered");
             let violation = Violation::new(EVERY_OPERATION_ANSWERED, message);
             self.fail(node, violation.at([node]).about([id]));
@@ -413,12 +430,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if self.failed() || self.core.hosts.is_empty() {
             return;
         }
+
         if self.core.scenario.must_answer && !self.core.net.scripted {
             self.check_answers(0);
             if self.failed() {
                 return;
             }
         }
+
         let addr = self.addr(0);
         let step = Step::new(SimTime(self.core.net.now), addr, Event::End, &self.core);
         let result = self.checker.at_end(&step);

@@ -38,16 +38,19 @@ enum Action {
 }
 
 #[derive(Default)]
-struct Menu(Vec<Offer>, Vec<Action>);
+struct Menu {
+    offers: Vec<Offer>,
+    actions: Vec<Action>,
+}
 
 impl Menu {
     fn add(&mut self, subject: std::fmt::Arguments<'_>, actions: &[(&str, Action)]) {
         for (verb, action) in actions {
-            self.0.push(Offer {
+            self.offers.push(Offer {
                 subject: subject.to_string(),
                 deed: verb.to_string(),
             });
-            self.1.push(*action);
+            self.actions.push(*action);
         }
     }
 }
@@ -67,49 +70,59 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         else {
             return false;
         };
+
         self.core.net.injector.disabled = true;
         for i in 0..self.core.hosts.len() {
             self.core.hosts[i].planned_interruption = None;
             self.catch_up(i);
         }
-        let (mut menu, mut chosen) = (self.menu(), Vec::new());
+
+        let mut menu = self.menu();
+        let mut chosen = Vec::new();
         for index in choices.iter().map(|number| number.wrapping_sub(1)) {
-            if self.failed() || index >= menu.1.len() {
+            if self.failed() || index >= menu.actions.len() {
                 break;
             }
-            chosen.push(menu.0.swap_remove(index));
-            self.carry_out(menu.1[index]);
+            chosen.push(menu.offers.swap_remove(index));
+            self.carry_out(menu.actions[index]);
             menu = self.menu();
         }
+
         self.check_so_far();
         if self.failed() {
-            menu.0.clear();
+            menu.offers.clear();
         }
         self.fail(self.addr(0), Violation::new(TAKEN_OVER, ""));
         if let Some(recorder) = self.recorder() {
-            recorder.lines.end_with(chosen, menu.0);
+            recorder.lines.end_with(chosen, menu.offers);
         }
         true
     }
 
     fn menu(&self) -> Menu {
         use Action::*;
-        let (scenario, net, mut menu) = (self.scenario(), self.net(), Menu::default());
+        let scenario = self.scenario();
+        let net = self.net();
+        let mut menu = Menu::default();
         let name = |i: usize| &scenario.places[i].name;
+
         let times = [
             ("10 ms", Run(10_000)),
             ("100 ms", Run(100_000)),
             ("1 s", Run(1_000_000)),
         ];
         menu.add(format_args!("run without further faults for"), &times);
+
         let mut links = Vec::new();
         for packet in net.in_flight() {
             if net.fifo.is_some() && links.contains(&(packet.from, packet.to)) {
                 continue;
             }
             links.push((packet.from, packet.to));
-            let (id, text) = (packet.id, (scenario.show.msg)(&packet.msg).text);
-            let (from, to) = (name(packet.from.into()), name(packet.to.into()));
+            let id = packet.id;
+            let text = (scenario.show.msg)(&packet.msg).text;
+            let from = name(packet.from.into());
+            let to = name(packet.to.into());
             let actions = [
                 ("deliver", Deliver(id)),
                 ("deliver a copy", DeliverCopy(id)),
@@ -117,10 +130,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             ];
             menu.add(format_args!("{text} from {from} to {to}"), &actions);
         }
+
         self.offer_nodes(&mut menu);
         if net.links.iter().any(|link| link.cuts > 0) {
             menu.add(format_args!("the cut links"), &[("repair", Heal)]);
         }
+
         for client in self
             .idle_clients()
             .unwrap_or_default()
@@ -128,10 +143,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .take(MAX_OFFERED_CLIENTS)
         {
             if let Some(ask) = self.next_ask(client) {
-                let (who, op) = (
-                    &scenario.clients[client as usize].name,
-                    (scenario.show.op)(&ask.op),
-                );
+                let who = &scenario.clients[client as usize].name;
+                let op = (scenario.show.op)(&ask.op);
                 menu.add(
                     format_args!("{op} from {who} to {}", scenario.name_of(ask.node)),
                     &[("ask", Ask(client))],
@@ -163,11 +176,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     &[("end its sync", FinishSync(i))],
                 );
             }
+
             for (nth, (timer, due)) in host.due_timers().enumerate() {
-                let (timer, due) = (
-                    (scenario.show.timer)(timer),
-                    clock_text(host.true_time(due).0),
-                );
+                let timer = (scenario.show.timer)(timer);
+                let due = clock_text(host.true_time(due).0);
                 menu.add(
                     format_args!("the timer {timer} of {}, due at {due}", name(i)),
                     &[("fire", Fire(i, nth))],
@@ -202,7 +214,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 let Some((timer, due)) = self.host(i).due_timers().nth(nth) else {
                     return;
                 };
-                let (timer, due) = (timer.clone(), self.host(i).true_time(due).0);
+                let timer = timer.clone();
+                let due = self.host(i).true_time(due).0;
                 self.postpone_all(due.max(self.now()));
                 self.fire(i, &timer);
             }
@@ -217,7 +230,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Action::FinishSync(i) => self.finish_sync(i),
             Action::Isolate(_) | Action::Heal => {
                 for link in 0..nodes * nodes {
-                    let (from, to) = (link / nodes, link % nodes);
+                    let from = link / nodes;
+                    let to = link % nodes;
                     match action {
                         Action::Isolate(i) if (from == i) == (to == i) => {}
                         Action::Isolate(_) => self.cut_link(from as u16, to as u16),
@@ -246,13 +260,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Lets the time pass without an event. What was due before is late.
     pub(super) fn postpone_all(&mut self, until: u64) {
-        let (queue, mut overdue) = (&mut self.core.net.queue, Vec::new());
+        let queue = &mut self.core.net.queue;
+        let mut overdue = Vec::new();
         while let Some((_, event)) = queue.pop_until(until) {
-            overdue.extend((!matches!(event, Scheduled::Timer { .. })).then_some(event));
+            if !matches!(event, Scheduled::Timer { .. }) {
+                overdue.push(event);
+            }
         }
-        overdue
-            .into_iter()
-            .for_each(|event| queue.push(until, event));
+        for event in overdue {
+            queue.push(until, event);
+        }
+
         for (index, host) in (0..).zip(&mut self.core.hosts) {
             host.unqueue_timers(until);
             host.requeue_timers(index, until, queue);

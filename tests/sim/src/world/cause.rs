@@ -53,6 +53,7 @@ impl<T: Hash + Debug> Cause<'_, T> {
         let for_client = |tag: u64, client: Option<u32>| {
             named(tag << 32 | u64::from(client.unwrap_or(u32::MAX)))
         };
+
         let (a, b, n) = match self {
             Cause::Message { from, nth } => (*from, node, u64::from(*nth)),
             Cause::Boot => (node, named(1), 0),
@@ -104,9 +105,11 @@ impl HandlerKey {
     pub(super) fn nth(self, n: u64) -> Self {
         HandlerKey { n, ..self }
     }
+
     pub(super) fn what(self) -> u32 {
         self.b
     }
+
     /// A draw that belongs to this handler.
     #[inline]
     pub(super) fn draw(self, kind: u8, seed: u64) -> Draw {

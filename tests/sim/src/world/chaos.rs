@@ -8,6 +8,7 @@ use crate::time::micros;
 use crate::trace::{Kind, clock_text};
 use crate::world::World;
 use crate::world::fault_words::FollowUp;
+use crate::world::host::SlowSync;
 use crate::world::injector::draw_within;
 use crate::world::queue::Scheduled;
 use crate::world::stream;
@@ -61,6 +62,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.trace_event(i, Kind::Clock, rate_text(ppm as i32));
             }
         }
+
         self.plan_outages();
         self.core.net.queue.push(0, Scheduled::Slot(0));
         let horizon = self.horizon();
@@ -116,7 +118,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     fn slot(&mut self, slot: u32) {
         let scenario = self.core.scenario.clone();
-        let (faults, n) = (&scenario.faults, u64::from(slot));
+        let faults = &scenario.faults;
+        let n = u64::from(slot);
         let rates = [
             faults.crash,
             faults.amnesia,
@@ -135,11 +138,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 }
             }
         }
+
         self.plan_fault(FaultKey::node(FaultKind::Partition, 0, n), faults.partition);
         self.plan_fault(FaultKey::node(FaultKind::PowerCut, 0, n), faults.power_cut);
         for (i, aim) in faults.aimed.iter().enumerate() {
             self.plan_fault(FaultKey::node(FaultKind::Aimed, i as u32, n), aim.rate);
         }
+
         let next = self.core.net.now + micros(faults.slot).max(1);
         if next < self.horizon() {
             self.core.net.queue.push(next, Scheduled::Slot(slot + 1));
@@ -150,6 +155,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if !self.core.net.injector.injects(key, rate) {
             return;
         }
+
         let slot = micros(self.core.scenario.faults.slot).max(1);
         let draw = key.draw(self.core.net.injector.seed);
         let at = self.core.net.now + draw.again(stream::fault::START).below(slot);
@@ -169,6 +175,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let node = host.or(named).map(usize::from);
         let scenario = self.core.scenario.clone();
         let faults = &scenario.faults;
+
         match (key.kind, node) {
             (FaultKind::Partition, _) => {
                 let links = self.draw_partition(draw);
@@ -225,12 +232,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Strikes node `i`; false if the fault cannot happen now.
     fn strike(&mut self, i: usize, with: Strike, draw: Draw) -> bool {
-        let (scenario, n) = (self.core.scenario.clone(), self.core.hosts.len());
+        let scenario = self.core.scenario.clone();
+        let n = self.core.hosts.len();
         let others: Vec<u16> = (0..n as u16).filter(|j| usize::from(*j) != i).collect();
-        let (outgoing, incoming) = (
-            others.iter().map(|j| (i as u16, *j)).collect::<Vec<_>>(),
-            others.iter().map(|j| (*j, i as u16)).collect::<Vec<_>>(),
-        );
+        let outgoing: Vec<_> = others.iter().map(|j| (i as u16, *j)).collect();
+        let incoming: Vec<_> = others.iter().map(|j| (*j, i as u16)).collect();
         let time = draw_within(
             draw.again(stream::fault::PARTITION_TIME),
             &scenario.faults.partition_for,
@@ -238,6 +244,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let effects = draw
             .again(stream::fault::AIMED_INTERRUPTION)
             .below(AIMED_CRASH_POINTS) as usize;
+
         match with {
             Strike::Crash => self.crash_for(i, draw, false),
             Strike::Pause => self.pause_for(i, draw),
@@ -255,7 +262,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     draw.again(stream::fault::AIMED_SYNC_TIME),
                     &scenario.faults.slow_for,
                 );
-                self.core.hosts[i].next_slow_sync = Some(Some(time));
+                self.core.hosts[i].next_slow_sync = Some(SlowSync::Micros(time));
                 self.core.chaos.follow_up = Some(FollowUp::SlowSync(self.addr(i).0));
                 true
             }
@@ -286,10 +293,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     pub(crate) fn step_wall(&mut self, i: usize, by: i64) {
         self.core.hosts[i].clock.step_wall(by);
-        let (direction, by) = (
-            if by < 0 { "back" } else { "ahead" },
-            clock_text(by.unsigned_abs()),
-        );
+        let direction = if by < 0 { "back" } else { "ahead" };
+        let by = clock_text(by.unsigned_abs());
         self.clock_event(i, format!("the date steps {direction} by {by}"));
     }
 
@@ -308,7 +313,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Leaves a line in the trace; checkers do not see it.
     pub(super) fn trace_event(&mut self, i: usize, kind: Kind, text: String) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
+        let now = self.core.net.now;
+        let addr = self.addr(i);
         if let Some(recorder) = self.recorder() {
             recorder.lines.begin_text(kind, now, addr, text);
         }
@@ -335,6 +341,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         for n in 0..self.core.chaos.partitions.len() {
             self.heal_partition(n);
         }
+
         for i in 0..self.core.hosts.len() {
             let host = &mut self.core.hosts[i];
             host.machine.disk.set_capacity(host.disk_capacity);

@@ -1,5 +1,6 @@
 //! Sequential clients of random runs.
 
+use crate::call::Call;
 use crate::check::Checker;
 use crate::key::{Draw, FaultKey, FaultKind};
 use crate::scenario::{Ask, Client, Turn};
@@ -76,10 +77,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 && call.answer().is_none_or(retries.try_again)
             {
                 process.first_try.get_or_insert(call.id);
-                let (node, op) = (call.node, call.op.clone());
+                let node = call.node;
+                let op = call.op.clone();
                 return self.retry(client, node, op);
             }
         }
+
         let end = micros(scenario.horizon + scenario.asks_after_faults);
         let skips_the_rest =
             |skip: &Range<u64>| skip.end == FaultKey::REST && skip.contains(&process.nth);
@@ -87,10 +90,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if process.is_suspended || process.next.is_some() || self.core.net.now >= end {
             return;
         }
-        (process.first_try, process.failed_tries) = (None, 0);
+
+        process.first_try = None;
+        process.failed_tries = 0;
         let key = Draw::key(CLIENT, client, 0, process.nth);
         let turn = self.next_turn(client, Draw::new(self.core.net.injector.seed, key));
         let ask = (scenario.clients[client as usize].next)(&turn);
+
         let process = &mut self.core.clients[client as usize];
         process.nth += 1;
         let Some(ask) = ask else {
@@ -104,10 +110,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// From here on, the clients retry, but begin an operation only when they are prompted.
     pub(super) fn suspend_clients(&mut self) {
-        self.core
-            .clients
-            .iter_mut()
-            .for_each(|it| it.is_suspended = true);
+        for process in &mut self.core.clients {
+            process.is_suspended = true;
+        }
     }
 
     pub(super) fn wake_clients(&mut self) {
@@ -126,8 +131,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// `None` if there is no such client.
     pub(super) fn idle_clients(&self) -> Option<Vec<u32>> {
-        let all = 0..self.core.clients.len() as u32;
-        let idle: Vec<u32> = all.filter(|client| self.is_idle(*client)).collect();
+        let idle: Vec<u32> = (0..self.core.clients.len() as u32)
+            .filter(|client| self.is_idle(*client))
+            .collect();
         (!idle.is_empty()).then_some(idle)
     }
 
@@ -156,7 +162,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// An idle client begins this operation at once.
     pub(super) fn prompt(&mut self, client: u32, ask: Ask<N>) {
         let process = &mut self.core.clients[client as usize];
-        (process.first_try, process.failed_tries) = (None, 0);
+        process.first_try = None;
+        process.failed_tries = 0;
         process.nth += 1;
         process.next = Some(ask);
         self.client_asks(client);
@@ -173,6 +180,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if process.failed_tries >= retries.most {
             return self.core.net.queue.push(at, Scheduled::Turn(client));
         }
+
         process.next = Some(Ask {
             node: retries.next_node(failed),
             op,
@@ -193,7 +201,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if too_late && process.failed_tries == 0 {
             return;
         }
-        let skipped = (process.skips.iter()).any(|skip| skip.contains(&(process.nth - 1)));
+
+        let skipped = process
+            .skips
+            .iter()
+            .any(|skip| skip.contains(&(process.nth - 1)));
         let Some(i) = self.core.net.place(ask.node).map(usize::from) else {
             panic!(
                 "a client asks {}, which isn't a node in this scenario",
@@ -205,6 +217,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.core.net.queue.push(at, Scheduled::Turn(client));
             return;
         }
+
         if !self.core.hosts[i].machine.is_up() {
             if has_retries {
                 return self.retry(client, ask.node, ask.op);
@@ -215,6 +228,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.core.net.queue.push(at, Scheduled::Ask(client));
             return;
         }
+
         let number = self.core.clients[client as usize].number;
         let call = self.core.net.calls.len();
         self.core.clients[client as usize].open = Some(call);
@@ -224,7 +238,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     fn plan_giving_up(&mut self, client: u32, call: usize, node: Addr) {
-        let (now, nth) = (self.core.net.now, self.core.clients[client as usize].nth);
+        let now = self.core.net.now;
+        let nth = self.core.clients[client as usize].nth;
         let Client {
             patience, retries, ..
         } = &self.core.scenario.clients[client as usize];
@@ -236,6 +251,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             let at = now + micros(patience);
             self.core.net.queue.push(at, Scheduled::GiveUp(call as u32));
         }
+
         let key = FaultKey::node(FaultKind::Cancel, client, nth - 1);
         let faults = &self.core.scenario.faults;
         if self.core.net.injector.injects(key, faults.cancel) && faults.may_strike(key.kind, node) {
@@ -257,8 +273,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if call.done || call.gone {
             return;
         }
+
         call.gone = true;
-        let (id, node, client) = (call.id, call.node, call.client);
+        let Call {
+            id, node, client, ..
+        } = *call;
         if let Some(i) = self.core.net.place(node) {
             self.deliver(i.into(), Waiting::Cancel(id));
         }

@@ -31,35 +31,44 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn scenario(&self) -> &Scenario<N> {
         &self.core.scenario
     }
+
     /// The nodes' addresses, in the scenario's order.
     pub(crate) fn addrs(&self) -> &[Addr] {
         &self.core.net.addrs
     }
+
     /// A node's index in the scenario's order.
     pub(crate) fn place(&self, addr: Addr) -> Option<usize> {
         self.core.net.place(addr).map(usize::from)
     }
+
     pub(crate) fn host(&self, i: usize) -> &Host<N> {
         &self.core.hosts[i]
     }
+
     pub(crate) fn host_mut(&mut self, i: usize) -> &mut Host<N> {
         &mut self.core.hosts[i]
     }
+
     pub(crate) fn net(&self) -> &Network<N> {
         &self.core.net
     }
+
     pub(crate) fn net_mut(&mut self) -> &mut Network<N> {
         &mut self.core.net
     }
+
     /// Notes the faults that last while a script lets time pass. A crash and a lost message are noted when they happen.
     pub(crate) fn note_lasting_faults(&mut self) {
         if self.core.net.is_impaired() || self.core.hosts.iter().any(Host::is_impaired) {
             self.core.net.note_fault();
         }
     }
+
     pub(crate) fn calls(&self) -> &[Call<N::Op, N::Ret>] {
         &self.core.net.calls
     }
+
     /// How many handlers have run.
     pub(crate) fn handlers(&self) -> u64 {
         self.core.handlers
@@ -69,6 +78,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn now(&self) -> u64 {
         self.core.net.now
     }
+
     /// Lets true time pass without an event.
     #[track_caller]
     pub(crate) fn skip_to(&mut self, at: u64) {
@@ -92,10 +102,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         to: u16,
         predicate: &dyn Fn(&N::Msg) -> bool,
     ) -> bool {
-        let packet = self.core.net.take_held(from, to, predicate);
-        packet
-            .map(|p| self.deliver(to.into(), Waiting::Message(p)))
-            .is_some()
+        let Some(packet) = self.core.net.take_held(from, to, predicate) else {
+            return false;
+        };
+        self.deliver(to.into(), Waiting::Message(packet));
+        true
     }
 
     /// Loses the first held message of the link that `predicate` accepts; false if there is none.
@@ -105,8 +116,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         to: u16,
         predicate: &dyn Fn(&N::Msg) -> bool,
     ) -> bool {
-        let packet = self.core.net.take_held(from, to, predicate);
-        packet.map(|p| self.core.net.lose(&p)).is_some()
+        let Some(packet) = self.core.net.take_held(from, to, predicate) else {
+            return false;
+        };
+        self.core.net.lose(&packet);
+        true
     }
 
     /// For a schedule of the explorer: every message is held from here on until a step delivers it, also those that wait
@@ -155,6 +169,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let violation = failure.map(|failure| (failure.at.as_micros(), &failure.violation));
         let keeps_all_events = scenario.detailed || scenario.draw.is_some();
         let (mut trace, facts) = recorder.lines.finish(violation, kept, keeps_all_events);
+
         if let Some(draw) = scenario.draw {
             // `collect` would compile a sort for each lab.
             let mut messages = BTreeMap::new();

@@ -25,8 +25,13 @@ const LATE_TIMERS_SHARE: f64 = 0.5;
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// True if one more node may be down or paused: see [`crate::Faults::max_down`].
     pub(super) fn may_take_down(&self) -> bool {
-        let hosts = self.core.hosts.iter();
-        hosts.filter(|host| !host.is_ready()).count() < self.core.scenario.faults.max_down
+        let stopped = self
+            .core
+            .hosts
+            .iter()
+            .filter(|host| !host.is_ready())
+            .count();
+        stopped < self.core.scenario.faults.max_down
     }
 
     pub(super) fn crash_for(&mut self, i: usize, draw: Draw, erase: bool) -> bool {
@@ -35,6 +40,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if !was_up || (was_ready && !self.may_take_down()) {
             return false;
         }
+
         if erase {
             self.core.hosts[i].erased = true;
             self.core.chaos.erased_disks += 1;
@@ -58,7 +64,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             draw.again(stream::fault::PAUSE_TIME),
             &self.core.scenario.faults.pause_for,
         );
-        let (host, epoch) = (i as u16, self.core.hosts[i].epoch);
+        let host = i as u16;
+        let epoch = self.core.hosts[i].epoch;
         let at = self.core.net.now + time;
         self.core
             .net
@@ -73,12 +80,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     pub(super) fn show_pause(&mut self, i: usize, description: &str) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
-        if let Some(recorder) = self.recorder() {
-            recorder
-                .lines
-                .begin_text(Kind::Pause, now, addr, description.into());
-        }
+        self.trace_event(i, Kind::Pause, description.into());
         self.after(i, Event::Pause);
     }
 
@@ -102,6 +104,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if !self.core.chaos.has_late_timers || !host.has_overdue_timers() {
             return;
         }
+
         host.overdue_pauses += 1;
         let key = Tag::LateTimers.key(host.addr().0, &[], host.overdue_pauses);
         if self.core.net.injector.injects(key, LATE_TIMERS_SHARE) {
@@ -112,7 +115,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     pub(crate) fn resume(&mut self, i: usize) {
         self.draw_late_timers(i);
-        let (now, addr) = (self.core.net.now, self.addr(i));
+        let now = self.core.net.now;
+        let addr = self.addr(i);
         if let Some(recorder) = self.recorder() {
             recorder.lines.begin(Kind::Resume, now, addr);
         }
@@ -122,12 +126,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     pub(crate) fn finish_sync(&mut self, i: usize) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
-        if let Some(recorder) = self.recorder() {
-            recorder
-                .lines
-                .begin_text(Kind::Note, now, addr, "its slow sync has ended".into());
-        }
+        self.trace_event(i, Kind::Note, "its slow sync has ended".into());
         self.core.hosts[i].postponement.is_waiting = false;
         let progress = self.with_sink(i, |machine, sink| machine.finish_sync(sink));
         self.show_resumed(i, progress);
@@ -142,9 +141,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Whether the effects of the handler that just ran are interrupted, and where.
     pub(super) fn interruption(&mut self, i: usize, cause: &Cause<'_, N::Timer>) -> Interruption {
         let effects = self.core.effects();
-        if let Some(Interruption::CrashAfter(count) | Interruption::PauseAfter(count)) = self.core.hosts[i].planned_interruption
+        // Other nodes may have crashed since the interruption was planned, so check the limit
+        // again. A script's interruption always happens.
+        if let Some(Interruption::CrashAfter(count) | Interruption::PauseAfter(count)) =
+            self.core.hosts[i].planned_interruption
             && count < effects
-            // Other nodes may have crashed since the interruption was planned. A script's interruption always happens.
             && (self.core.net.scripted || self.may_take_down())
         {
             return self.core.hosts[i]
@@ -152,9 +153,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .take()
                 .unwrap_or_default();
         }
+
         let faults = &self.core.scenario.faults;
-        let (crash_rate, pause_rate) = (faults.crash_in_handler, faults.pause_in_handler);
-        let (host, injector) = (&self.core.hosts[i], &self.core.net.injector);
+        let host = &self.core.hosts[i];
+        let injector = &self.core.net.injector;
+        let crash_rate = faults.crash_in_handler;
+        let pause_rate = faults.pause_in_handler;
         let mid_update_rate = host.mid_update_crash_rate;
         if self.core.net.scripted
             || injector.disabled
@@ -162,11 +166,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         {
             return Interruption::Never;
         }
+
         // One draw for all, with thresholds: this is asked for every handler of a run.
-        let (addr, handler_key) = (host.machine.addr(), host.handler_key);
+        let addr = host.machine.addr();
+        let handler_key = host.handler_key;
         let draw = handler_key.draw(HANDLER, injector.seed);
         let hits = |roll: u64, rate: f64| (roll as f64) < rate * (1u64 << 32) as f64;
-        let (crash_roll, pause_roll) = (draw.bits() & 0xffff_ffff, draw.bits() >> 32);
+        let crash_roll = draw.bits() & 0xffff_ffff;
+        let pause_roll = draw.bits() >> 32;
         let aimed = hits(crash_roll, mid_update_rate)
             .then(|| mid_update_point(&self.core.out.effects, draw))
             .flatten();
@@ -177,11 +184,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         } else {
             return Interruption::Never;
         };
+
         let key = cause.fault(kind, handler_key);
         let may_strike = faults.may_strike(kind, addr);
         if !injector.allows(key) || !may_strike || !self.may_take_down() {
             return Interruption::Never;
         }
+
         self.core.net.inject(key);
         let draw = key.draw(self.core.net.injector.seed);
         let count = aimed.unwrap_or(
@@ -196,13 +205,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Crashes a machine; `draw` decides what its disk keeps of what was not synced.
     pub(super) fn crash(&mut self, i: usize, draw: Draw) {
-        let (scripted, mut file) = (self.core.net.scripted, 0);
+        let scripted = self.core.net.scripted;
+        let mut file = 0;
         let scripted_kept = std::mem::take(&mut self.core.hosts[i].scripted_kept);
         self.crash_keeping(i, |name, pending| {
             if scripted {
-                let of = scripted_kept.iter().find(|(file, _)| **file == *name);
-                return of.map_or(Kept::SYNCED, |(_, kept)| *kept);
+                return scripted_kept
+                    .iter()
+                    .find(|(file, _)| **file == *name)
+                    .map_or(Kept::SYNCED, |(_, kept)| *kept);
             }
+
             file += 1;
             let whole = draw
                 .again(stream::fault::whole_writes(file))
@@ -219,7 +232,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         mut keep: impl FnMut(&str, &[DiskOp]) -> Kept,
     ) {
         let host = &mut self.core.hosts[i];
-        let (addr, recorder) = (host.machine.addr(), &mut self.core.net.recorder);
+        let addr = host.machine.addr();
+        let recorder = &mut self.core.net.recorder;
         host.machine.crash(|name, pending| {
             let kept = keep(name, pending);
             if let Some(recorder) = recorder {
@@ -229,6 +243,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         });
         host.forget();
         self.core.net.note_fault();
+
         let now = self.core.net.now;
         for call in &mut self.core.net.calls {
             if call.node == addr && !call.done && !call.gone {
@@ -247,20 +262,18 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     pub(super) fn show_crash_and_plan_restart(&mut self, i: usize, description: &str, draw: Draw) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
-        if let Some(recorder) = self.recorder() {
-            recorder
-                .lines
-                .begin_text(Kind::Crash, now, addr, description.into());
-        }
+        let now = self.core.net.now;
+        self.trace_event(i, Kind::Crash, description.into());
         self.after(i, Event::Crash);
+
         let stopped = self.core.hosts[i].stopped.is_some();
         if !self.core.net.scripted && !stopped {
             let time = draw_within(
                 draw.again(stream::fault::DOWN_TIME),
                 &self.core.scenario.faults.down_for,
             );
-            let (host, epoch) = (i as u16, self.core.hosts[i].epoch);
+            let host = i as u16;
+            let epoch = self.core.hosts[i].epoch;
             let at = (now + time).min(self.horizon().max(now));
             self.core
                 .net
@@ -281,6 +294,7 @@ fn mid_update_point<M, R>(effects: &[Effect<M, R>], draw: Draw) -> Option<usize>
         .rposition(is_sync)
         .unwrap_or(0)
         .max(last_write);
+
     let is_irreversible = |index: &usize| match &effects[*index] {
         Effect::Send { .. } | Effect::Ret { .. } => true,
         other => is_sync(other) && *index < last_write,

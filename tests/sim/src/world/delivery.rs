@@ -2,7 +2,7 @@
 
 use crate::key::{Draw, FaultKey, FaultKind};
 use crate::world::cause::COPY;
-use crate::world::network::{Network, Packet};
+use crate::world::network::{Network, Packet, ROLL_BITS};
 use crate::world::queue::Scheduled;
 use crate::world::stream;
 use crate::world::variant::variant_of;
@@ -31,35 +31,39 @@ impl<N: Node> Network<N> {
         draw: Draw,
         mut delay: u64,
     ) {
-        const MASK: u64 = (1 << 21) - 1;
-        let bits = draw.bits();
-        let (a, b) = (
-            self.addrs[usize::from(packet.from)].0,
-            self.addrs[usize::from(packet.to)].0,
-        );
-        let inject = |net: &mut Self, kind, hit: bool| {
-            let key = FaultKey::link(kind, a, b, nth);
-            let hit =
-                hit && net.injector.allows(key) && net.may_strike(kind, packet.from, packet.to);
-            if hit {
+        // One draw is split into three independent rolls.
+        const MASK: u64 = (1 << ROLL_BITS) - 1;
+        let drop_roll = draw.bits() & MASK;
+        let duplicate_roll = (draw.bits() >> ROLL_BITS) & MASK;
+        let late_roll = (draw.bits() >> (2 * ROLL_BITS)) & MASK;
+
+        let from = self.addrs[usize::from(packet.from)].0;
+        let to = self.addrs[usize::from(packet.to)].0;
+        let try_inject = |net: &mut Self, kind| {
+            let key = FaultKey::link(kind, from, to, nth);
+            let is_allowed =
+                net.injector.allows(key) && net.may_strike(kind, packet.from, packet.to);
+            if is_allowed {
                 net.inject(key);
             }
-            hit
+            is_allowed
         };
-        let lost = bits & MASK < self.rates.drop || self.loses_its_kind(&packet);
-        if inject(self, FaultKind::Drop, lost) {
+
+        let wants_drop = drop_roll < self.rates.drop || self.loses_its_kind(&packet);
+        if wants_drop && try_inject(self, FaultKind::Drop) {
             return self.lose(&packet);
         }
-        let late = self.fifo.is_none() && (bits >> 42) & MASK < self.rates.late;
-        if inject(self, FaultKind::Late, late) {
+
+        let wants_delay = self.fifo.is_none() && late_roll < self.rates.late;
+        if wants_delay && try_inject(self, FaultKind::Late) {
             delay += self.min_lateness
                 + draw
                     .again(stream::message::LATENESS)
                     .below(self.lateness_span);
             self.remark("late");
         }
-        let double = (bits >> 21) & MASK < self.rates.duplicate;
-        if inject(self, FaultKind::Duplicate, double) {
+
+        if duplicate_roll < self.rates.duplicate && try_inject(self, FaultKind::Duplicate) {
             let later = delay
                 + self.min_lateness
                 + draw
@@ -72,6 +76,7 @@ impl<N: Node> Network<N> {
             }
             self.schedule(copy, later);
         }
+
         self.schedule(packet, delay);
     }
 
@@ -119,6 +124,7 @@ impl<N: Node> Network<N> {
                 lost.push((packet.id, slot));
             }
         }
+
         crate::sort::by_key(&mut lost, |(id, _)| *id);
         for (_, slot) in lost {
             self.queue.cancel(Scheduled::Deliver(slot));

@@ -57,7 +57,8 @@ struct QueuedEffect {
     /// What a crash before it prevents.
     description: String,
     /// The first line of the handler that has asked for it, and its time.
-    asked: (usize, u64),
+    handler: usize,
+    requested_at: u64,
 }
 
 impl Details {
@@ -89,7 +90,7 @@ impl Details {
         if let Some(index) = queued.iter().position(|effect| effect.kind == event.k) {
             event.d = queued.drain(..=index).next_back().map(|effect| {
                 Box::new(Detail {
-                    asked: (effect.asked.0 != handler).then_some(effect.asked.1),
+                    asked: (effect.handler != handler).then_some(effect.requested_at),
                     ..effect.detail
                 })
             });
@@ -123,13 +124,7 @@ impl Lines {
     }
 
     /// A call has reached a paused node.
-    pub(super) fn held(
-        &mut self,
-        time: u64,
-        addr: Addr,
-        [id, first_try]: [OpId; 2],
-        label: String,
-    ) {
+    pub(super) fn held(&mut self, time: u64, addr: Addr, id: OpId, first_try: OpId, label: String) {
         if self.is_detailed() {
             self.facts.held_calls.push(HeldCall {
                 time: time + self.shift,
@@ -164,15 +159,18 @@ impl Lines {
         else {
             return;
         };
-        let (is_boot, head) = (head.event.k == Kind::Up, head.event.detail());
+        let is_boot = head.event.k == Kind::Up;
+        let head = head.event.detail();
         head.time = Some(clock);
         details.track_fields(addr, fields, head);
+
         let node = details.nodes.entry(addr.0).or_default();
         let mut events = if is_boot {
             node.found(disk)
         } else {
             Vec::new()
         };
+
         // A test's wrapper only passes on the answer of the node inside it, perhaps under another id.
         origins.retain(|origin| {
             !matches!(origin.deed, Deed::Ret(_))
@@ -194,6 +192,7 @@ impl Lines {
                     .map_or(String::new(), |origin| line_of(origin.place)),
                 ..Detail::default()
             };
+
             let (kind, description) = match request {
                 Requested::Send(to, text) => (Kind::Send, format!("the message {text} to {to}")),
                 Requested::Ret(_, text) => (Kind::Ret, format!("the answer {text}")),
@@ -227,12 +226,15 @@ impl Lines {
                 kind,
                 detail,
                 description,
-                asked: (self.first, time + self.shift),
+                handler: self.first,
+                requested_at: time + self.shift,
             });
         }
+
         for (kind, text, detail) in events {
             let event = self.push(kind, time, addr);
-            (event.m, event.d) = (text, Some(Box::new(detail)));
+            event.m = text;
+            event.d = Some(Box::new(detail));
         }
     }
 
@@ -247,6 +249,7 @@ impl Lines {
         let Some(details) = &mut self.details else {
             return;
         };
+
         let writes = |count: usize| match count {
             1 => format!("the last write to {file:?}, which was not synced"),
             _ => format!("the last {count} writes to {file:?}, which were not synced"),
@@ -260,14 +263,16 @@ impl Lines {
         let text = match lost.first() {
             None => format!("happens to keep {}", writes(pending.len())),
             Some(op) if is_torn => {
-                let (left, all) = (kept.torn, size(op));
                 format!(
-                    "tears {}: only {left} of the first {all} bytes stay",
-                    writes(lost.len())
+                    "tears {}: only {} of the first {} bytes stay",
+                    writes(lost.len()),
+                    kept.torn,
+                    size(op)
                 )
             }
             Some(_) => format!("loses {}", writes(lost.len())),
         };
+
         let node = details.nodes.entry(addr.0).or_default();
         let damage = Damage {
             node: addr.0,
@@ -285,13 +290,13 @@ impl Lines {
             return;
         };
         let node = details.nodes.entry(addr.0).or_default();
-        let (losses, queued) = (
-            std::mem::take(&mut node.losses),
-            std::mem::take(&mut node.queued),
-        );
+        let losses = std::mem::take(&mut node.losses);
+        let queued = std::mem::take(&mut node.queued);
+
         for (text, mut damage) in losses {
             let event = self.push(Kind::Loss, time, addr);
-            (event.m, event.detail().name) = (text, damage.file.clone());
+            event.m = text;
+            event.detail().name = damage.file.clone();
             damage.time = event.t;
             if damage.lost_writes > 0 {
                 self.facts.damages.push(damage);
@@ -304,7 +309,8 @@ impl Lines {
         } in queued
         {
             let event = self.push(Kind::Loss, time, addr);
-            (event.m, event.detail().at) = (format!("comes before {description}"), detail.at);
+            event.m = format!("comes before {description}");
+            event.detail().at = detail.at;
         }
     }
 }
@@ -329,6 +335,7 @@ impl NodeDetails {
                 .extend(value.map(|record| change("", None, Some(&record))));
             return;
         };
+
         detail.is_save = true;
         detail.changes = match saved.last() {
             Some((_, before)) => changes(before, value),
@@ -384,6 +391,7 @@ fn with_short_ids(text: String) -> String {
     if !text.contains(LONG) {
         return text;
     }
+
     let mut pieces = text.split(LONG);
     let mut short = pieces.next().unwrap_or_default().to_string();
     for piece in pieces {

@@ -4,6 +4,7 @@ use crate::disk::size;
 use crate::fault::Faults;
 use crate::key::{Draw, FaultKey, FaultKind};
 use crate::machine::{EffectSink, SyncOutcome};
+use crate::world::host::SlowSync;
 use crate::world::injector::draw_within;
 use crate::world::network::Network;
 use crate::world::queue::Scheduled;
@@ -20,7 +21,7 @@ pub(super) struct HostEffects<'a, N: Node> {
     pub(super) from: u16,
     pub(super) epoch: u16,
     pub(super) syncs: &'a mut u64,
-    pub(super) next_slow_sync: &'a mut Option<Option<u64>>,
+    pub(super) next_slow_sync: &'a mut Option<SlowSync>,
     pub(super) fail_next: &'a mut bool,
     pub(super) scripted_syncs: &'a mut VecDeque<SyncOutcome>,
     pub(super) postponement: &'a mut Postponement,
@@ -42,7 +43,8 @@ impl<N: Node> HostEffects<'_, N> {
     }
 
     fn finish_sync_after(&mut self, time: u64) -> SyncOutcome {
-        let (host, epoch) = (self.from, self.epoch);
+        let host = self.from;
+        let epoch = self.epoch;
         let at = self.net.now + time;
         self.net.queue.push(at, Scheduled::SyncDone { host, epoch });
         SyncOutcome::Slow
@@ -53,6 +55,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
     fn sync_outcome(&mut self, _file: &FileName) -> SyncOutcome {
         *self.syncs += 1;
         self.net.counts[usize::from(self.from)].syncs += 1;
+
         if let Some(outcome) = self.scripted_syncs.pop_front() {
             return outcome;
         }
@@ -60,10 +63,11 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
             return SyncOutcome::Failed;
         }
         match self.next_slow_sync.take() {
-            Some(Some(time)) => return self.finish_sync_after(time),
-            Some(None) => return SyncOutcome::Slow,
+            Some(SlowSync::Micros(time)) => return self.finish_sync_after(time),
+            Some(SlowSync::UntilFinished) => return SyncOutcome::Slow,
             None => {}
         }
+
         if self.net.scripted || self.net.injector.disabled {
             return SyncOutcome::Durable;
         }

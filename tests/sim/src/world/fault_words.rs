@@ -96,6 +96,7 @@ impl Lines {
             if impact.cuts_links && impact.lost.is_empty() && !is_in_force {
                 continue;
             }
+
             faults.push(Fault {
                 key: impact.key.clone(),
                 t: impact.time,
@@ -124,6 +125,7 @@ impl Lines {
                     || (recurs && last.key == fault.key)
                     || fault.prolongs(last)
             };
+
             match groups
                 .iter_mut()
                 .find(|group| group.last().is_some_and(continues))
@@ -161,6 +163,7 @@ impl Lines {
             cuts_links: first.cut.is_some(),
             ..FaultImpact::default()
         };
+
         let mut keys = Vec::new();
         for fault in group {
             keys.push(fault.key);
@@ -171,6 +174,7 @@ impl Lines {
             keys.dedup();
         }
         impact.key = print_keys(&keys);
+
         for stop in self
             .stops(first)
             .into_iter()
@@ -181,6 +185,7 @@ impl Lines {
                 _ => impact.paused.push(stop.n),
             }
         }
+
         let shown = self.first_visible_event(first, &impact.lost);
         impact.event = shown.map(|index| (self.event_at(index).k, self.id_at(index)));
         impact
@@ -195,8 +200,11 @@ impl Lines {
                 let decides = |event: &Event| {
                     event.n == node && (is_interruption(event) || event.k == Kind::Crash)
                 };
-                let next = self.position(fault.events.start, &decides);
-                return Vec::from_iter(next.filter(|index| is_interruption(self.event_at(*index))));
+                return self
+                    .position(fault.events.start, &decides)
+                    .filter(|index| is_interruption(self.event_at(*index)))
+                    .into_iter()
+                    .collect();
             }
             (FaultKind::CrashInHandler, _) => (self.event_at(fault.handler).n, Kind::Crash),
             (FaultKind::PauseInHandler, _) => (self.event_at(fault.handler).n, Kind::Pause),
@@ -207,7 +215,9 @@ impl Lines {
                 return fault.events.clone().filter(is_stop).collect();
             }
         };
-        Vec::from_iter(self.find_node_event(node, &[kind], fault.events.start))
+        self.find_node_event(node, &[kind], fault.events.start)
+            .into_iter()
+            .collect()
     }
 
     /// The index of the event in which the fault shows first. `lost` are the messages that its cut has lost.
@@ -229,6 +239,7 @@ impl Lines {
         if let Some(stop) = self.stops(fault).first() {
             return Some(*stop);
         }
+
         match (fault.key.kind, fault.follow_up) {
             (FaultKind::SlowSync, _) => Some(fault.handler),
             (FaultKind::PostponedSyncs, _) => self.find_node_event(fault.key.a, &[Kind::Up], start),
@@ -263,8 +274,8 @@ impl Lines {
     }
 
     fn last_sent(&self, fault: &InjectedFault) -> Option<&Event> {
-        let earlier = self.lines[..fault.events.start].iter();
-        earlier
+        self.lines[..fault.events.start]
+            .iter()
             .map(|line| &line.event)
             .rfind(|event| event.k == Kind::Send)
     }

@@ -30,10 +30,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Starts a node that is down.
     pub(crate) fn boot(&mut self, i: usize) {
         self.ensure(!self.is_up(i), "only a node that's down boots");
-        let (now, addr) = (self.core.net.now, self.addr(i));
+        let now = self.core.net.now;
+        let addr = self.addr(i);
         if let Some(recorder) = self.recorder() {
             recorder.lines.begin(Kind::Up, now, addr);
         }
+
         self.before_handler(i);
         let Core { hosts, out, .. } = &mut self.core;
         let host = &mut hosts[i];
@@ -43,6 +45,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if std::mem::take(&mut host.erased) {
             host.machine.disk.erase();
         }
+
         let at = host.moment(now);
         let result = host.machine.boot(at, &mut host.random, out);
         let progress = self.settle(i, &Cause::Boot, result);
@@ -52,12 +55,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// A message has arrived (or waited for the node's resumption).
     pub(super) fn on_message(&mut self, i: usize, packet: Packet<N::Msg>) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
+        let now = self.core.net.now;
+        let addr = self.addr(i);
         if let Some(recorder) = self.recorder() {
             recorder.lines.recv(now, addr, packet.id);
         }
+
         self.core.net.delivered += 1;
-        let (nth, msg) = (packet.nth, packet.msg);
+        let Packet { nth, msg, .. } = packet;
         let watched_msg = self.core.net.watched.is_some().then(|| msg.clone());
         let from = self.core.net.addrs[usize::from(packet.from)];
         let cause = Cause::Message { from: from.0, nth };
@@ -68,7 +73,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     pub(super) fn on_timer(&mut self, i: usize, timer: N::Timer) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
+        let now = self.core.net.now;
+        let addr = self.addr(i);
         if let Some(digest) = &mut self.core.net.digest {
             digest.add(u64::from(addr.0));
             timer.hash(digest);
@@ -76,6 +82,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if let Some(recorder) = self.recorder() {
             recorder.timer(now, addr, &timer);
         }
+
         let progress = self.step(i, &Cause::Timer(&timer), Input::Timer(timer.clone()));
         self.after(i, Event::Timer(&timer));
         self.finish(i, progress);
@@ -83,27 +90,29 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// The node is handed the call `id`.
     pub(super) fn on_op(&mut self, i: usize, id: OpId) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
+        let now = self.core.net.now;
+        let addr = self.addr(i);
         let index = id.number() as usize;
         let call = &self.core.net.calls[index];
-        let (op, cause) = (
-            call.op.clone(),
-            Cause::Op(call.client, self.core.net.turns[index]),
-        );
+        let op = call.op.clone();
+        let cause = Cause::Op(call.client, self.core.net.turns[index]);
         let caller = (call.client, call.retry_of);
         if let Some(recorder) = self.recorder() {
-            recorder.op(now, addr, (id, &op), caller);
+            recorder.op(now, addr, id, &op, caller);
         }
+
         let progress = self.step(i, &cause, Input::Op(id, op.clone()));
         self.after(i, Event::Op { id, op: &op });
         self.finish(i, progress);
     }
 
     pub(super) fn on_cancel(&mut self, i: usize, id: OpId) {
-        let (now, addr) = (self.core.net.now, self.addr(i));
+        let now = self.core.net.now;
+        let addr = self.addr(i);
         if let Some(recorder) = self.recorder() {
             recorder.lines.left(now, addr, id.number());
         }
+
         let index = id.number() as usize;
         let client = self.core.net.calls[index].client;
         let cause = Cause::Cancel(client, self.core.net.turns[index]);
@@ -157,6 +166,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let is_ready = self.core.hosts[i].is_ready();
         self.ensure(is_ready, "a node that's down or paused handles nothing");
         self.before_handler(i);
+
         let Core {
             hosts, out, net, ..
         } = &mut self.core;
@@ -190,6 +200,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             let out = result.is_ok().then_some(&core.out);
             recorder.after_handler(core.net.now, &mut core.hosts[i], out);
         }
+
         if let Err(panic) = result {
             self.core.out = Output::default();
             if self.core.scenario.is_stop(&panic) {
@@ -202,25 +213,27 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.fail_with_panic(i, panic);
             return Progress::Done;
         }
+
         if self.core.out.effects.len() > self.core.scenario.max_effects {
-            let (addr, n) = (self.addr(i), self.core.out.effects.len());
-            self.fail(addr, too_many_effects(addr, n));
+            let addr = self.addr(i);
+            self.fail(addr, too_many_effects(addr, self.core.out.effects.len()));
         }
         let interruption = if self.core.out.effects.is_empty() {
             Interruption::Never
         } else {
             self.interruption(i, cause)
         };
-        let (index, now) = (i as u16, self.core.net.now);
+
         let Core {
             hosts, out, net, ..
         } = &mut self.core;
         if !out.timers.is_empty() {
-            hosts[i].change_timers(index, now, &mut out.timers, &mut net.queue);
+            hosts[i].change_timers(i as u16, net.now, &mut out.timers, &mut net.queue);
         }
         if out.effects.is_empty() {
             return Progress::Done;
         }
+
         let mut effects = std::mem::take(&mut out.effects);
         let progress = self.execute(i, &mut effects, interruption);
         effects.clear();
@@ -288,6 +301,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.enter(Stage::Shown(i), Stage::Idle);
         let is_shown = self.core.net.unchecked_rets.is_empty();
         self.ensure(is_shown, "the checkers see every response");
+
         match progress {
             Progress::Done | Progress::Held => {}
             Progress::CrashPoint => self.show_crash(i, IN_HANDLER),
@@ -301,6 +315,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.show_crash(i, &format!("it stops itself and says: {message}"));
             }
         }
+
         if std::mem::take(&mut self.core.paused_in_handler) {
             self.paused_in_handler(i);
         }

@@ -45,6 +45,14 @@ impl<N: Node> Clone for Waiting<N> {
     }
 }
 
+/// How long a slow sync takes.
+#[derive(Clone, Copy)]
+pub(super) enum SlowSync {
+    Micros(u64),
+    /// Until the script or the reader finishes it.
+    UntilFinished,
+}
+
 /// One simulated computer.
 #[derive(Clone)]
 pub(crate) struct Host<N: Node> {
@@ -70,7 +78,7 @@ pub(crate) struct Host<N: Node> {
     /// In a search, the chance of a crash in a handler that writes after it has synced or sent.
     pub(super) mid_update_crash_rate: f64,
     /// The next sync is slow: until a script ends it, or for this number of microseconds.
-    pub(super) next_slow_sync: Option<Option<u64>>,
+    pub(super) next_slow_sync: Option<SlowSync>,
     pub(super) fail_next_sync: bool,
     /// From a schedule: the outcomes of the next syncs, and what the disk keeps at the next crash.
     pub(super) scripted_syncs: VecDeque<SyncOutcome>,
@@ -128,6 +136,7 @@ impl<N: Node> Host<N> {
             handler_key = handler_key.nth(*firings);
             *firings += 1;
         }
+
         self.handler_key = handler_key;
         match cause {
             Cause::Op(..) | Cause::Cancel(..) => self.random.begin_try(handler_key),
@@ -196,6 +205,7 @@ impl<N: Node> Host<N> {
         let pending = &mut self.timers[entry];
         pending.active = true;
         pending.due = due;
+
         // A timer that is only moved later keeps its old place in the queue, and is put back when
         // it comes up: an election timer is moved by every heartbeat.
         let at = self.clock.true_time(due).as_micros().max(now);
@@ -216,6 +226,7 @@ impl<N: Node> Host<N> {
                 free = Some(i);
             }
         }
+
         let slot = TimerSlot {
             timer,
             active: false,
@@ -245,6 +256,7 @@ impl<N: Node> Host<N> {
         if pending.queued_at != now {
             return None; // This event is stale: the timer is queued for another time.
         }
+
         pending.queued_at = u64::MAX;
         if !pending.active {
             return None;

@@ -3,7 +3,7 @@
 use crate::disk::{Disk, Kept};
 use crate::machine::{Interruption, Machine, SyncOutcome};
 use crate::time::SimTime;
-use crate::world::host::{Host, Waiting};
+use crate::world::host::{Host, SlowSync, Waiting};
 use node::driver::FileName;
 use node::{Addr, LocalTime, Node};
 use std::time::Duration;
@@ -26,37 +26,46 @@ impl<N: Node> Host<N> {
     pub(crate) fn addr(&self) -> Addr {
         self.machine.addr()
     }
+
     pub(crate) fn machine(&self) -> &Machine<N> {
         &self.machine
     }
+
     /// Whether the node is down or stalled, or a script has ordered that it will be.
     pub(super) fn is_impaired(&self) -> bool {
         let is_stalled = self.machine.is_paused() || self.machine.is_syncing();
         let will_stall = self.planned_interruption.is_some() || self.next_slow_sync.is_some();
         !self.machine.is_up() || is_stalled || will_stall
     }
+
     pub(crate) fn disk(&self) -> &Disk {
         &self.machine.disk
     }
+
     pub(crate) fn disk_mut(&mut self) -> &mut Disk {
         &mut self.machine.disk
     }
+
     /// What the node shows at this true time; `None` if it is down or in the middle of a step.
     pub(crate) fn view(&self, now: u64) -> Option<N::View> {
         self.machine.view(self.clock.local(now))
     }
+
     /// What the node's clock shows at this true time.
     pub(crate) fn local_time(&self, now: u64) -> LocalTime {
         self.clock.local(now)
     }
+
     /// When, in true time, the node's clock shows `local`.
     pub(crate) fn true_time(&self, local: LocalTime) -> SimTime {
         self.clock.true_time(local)
     }
+
     /// How many syncs the node has made.
     pub(crate) fn syncs(&self) -> u64 {
         self.syncs
     }
+
     /// The message with which the node stopped itself, if it has not started since.
     pub(crate) fn stopped(&self) -> Option<&str> {
         self.stopped.as_deref()
@@ -66,11 +75,15 @@ impl<N: Node> Host<N> {
     pub(crate) fn pending_timers(&self) -> impl Iterator<Item = &N::Timer> {
         self.due_timers().map(|(timer, _)| timer)
     }
+
     /// The pending timers, and when each is due on the node's clock.
     pub(super) fn due_timers(&self) -> impl Iterator<Item = (&N::Timer, LocalTime)> {
-        let pending = self.timers.iter().filter(|pending| pending.active);
-        pending.map(|pending| (&pending.timer, pending.due))
+        self.timers
+            .iter()
+            .filter(|pending| pending.active)
+            .map(|pending| (&pending.timer, pending.due))
     }
+
     /// Input that waits for the paused node.
     pub(super) fn waiting(&self) -> impl Iterator<Item = &Waiting<N>> {
         self.waiting.iter()
@@ -82,39 +95,50 @@ impl<N: Node> Host<N> {
             .timers
             .iter_mut()
             .find(|pending| pending.active && pending.timer == *timer);
-        found.map(|pending| pending.active = false).is_some()
+        let Some(pending) = found else {
+            return false;
+        };
+        pending.active = false;
+        true
     }
+
     /// A timer that came due in a pause is pending again, and due now.
     pub(super) fn put_back_timer(&mut self, timer: &N::Timer, now: u64) {
         let due = self.clock.local(now);
-        let known = self
+        let pending = self
             .timers
             .iter_mut()
-            .find(|pending| pending.timer == *timer);
-        let pending = known.expect("a timer that came due was set before");
-        (pending.active, pending.due) = (true, due);
+            .find(|pending| pending.timer == *timer)
+            .expect("a timer that came due was set before");
+        pending.active = true;
+        pending.due = due;
     }
 
     /// Plans this interruption for the next handler that has enough effects.
     pub(crate) fn interrupt_next(&mut self, interruption: Interruption) {
         self.planned_interruption = Some(interruption);
     }
+
     /// The next sync takes until the script finishes it.
     pub(crate) fn slow_next_sync(&mut self) {
-        self.next_slow_sync = Some(None);
+        self.next_slow_sync = Some(SlowSync::UntilFinished);
     }
+
     /// The next sync fails.
     pub(crate) fn fail_next_sync(&mut self) {
         self.fail_next_sync = true;
     }
+
     /// The node finds an empty disk at its next start.
     pub(crate) fn lose_disk(&mut self) {
         self.erased = true;
     }
+
     /// Adds results for the next `set_timer_within` draws.
     pub(crate) fn add_times(&mut self, draws: &[Duration]) {
         self.random.scripted_times.extend(draws);
     }
+
     /// Adds results for the next `choose` draws.
     pub(crate) fn add_choices(&mut self, draws: &[u32]) {
         self.random.scripted_choices.extend(draws);
@@ -123,6 +147,7 @@ impl<N: Node> Host<N> {
     pub(crate) fn seed_draws(&mut self, seed: u64) {
         self.random = super::random::HostRandomness::new(Some(seed));
     }
+
     /// Sets how the next handler goes, in place of all earlier orders.
     pub(crate) fn script_next(&mut self, script: HandlerScript) {
         let is_uninterrupted = script.interruption == Interruption::Never;

@@ -47,10 +47,12 @@ impl FaultInjector {
             Some(kept) => kept.binary_search(&key).is_ok(),
         }
     }
+
     /// True if the seed has this fault and the run keeps it. The caller records it when it happens.
     pub(super) fn injects(&self, key: FaultKey, rate: f64) -> bool {
         rate > 0.0 && !self.disabled && key.draw(self.seed).chance(rate) && self.allows(key)
     }
+
     pub(super) fn record(&mut self, key: FaultKey) {
         self.injected.push(key);
     }

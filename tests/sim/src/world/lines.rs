@@ -97,15 +97,16 @@ impl Lines {
 
     /// The reader's choices, once, as soon as the run has reached the event at which the reader takes over.
     pub(super) fn due_choices(&mut self) -> Option<Vec<usize>> {
-        let due = self
-            .takeover
-            .take_if(|takeover| takeover.after <= self.lines.len());
-        due.map(|takeover| takeover.choices)
+        self.takeover
+            .take_if(|takeover| takeover.after <= self.lines.len())
+            .map(|takeover| takeover.choices)
     }
 
     /// Ends a run that the reader has taken over.
     pub(super) fn end_with(&mut self, chosen: Vec<Offer>, offers: Vec<Offer>) {
-        (self.head.chosen, self.head.offers, self.end) = (chosen, offers, self.len());
+        self.head.chosen = chosen;
+        self.head.offers = offers;
+        self.end = self.len();
     }
 
     pub(super) fn push(&mut self, kind: Kind, time: u64, node: Addr) -> &mut Event {
@@ -167,7 +168,8 @@ impl Lines {
     pub(super) fn sent(
         &mut self,
         time: u64,
-        (node, to): (Addr, Addr),
+        node: Addr,
+        to: Addr,
         id: u64,
         label: Label,
         is_dull: bool,
@@ -203,15 +205,19 @@ impl Lines {
         &mut self,
         time: u64,
         node: Addr,
-        (id, text): (OpId, String),
+        id: OpId,
+        text: String,
         (client, first_try): (Option<u32>, Option<OpId>),
     ) {
-        let name = client.map(|client| self.clients[client as usize].clone());
-        let name = name.filter(|_| self.is_detailed());
+        let name = client
+            .map(|client| self.clients[client as usize].clone())
+            .filter(|_| self.is_detailed());
         let event = self.begin(Kind::Op, time, node);
-        (event.id, event.m) = (Some(id.number()), text);
+        event.id = Some(id.number());
+        event.m = text;
         if let Some(name) = name {
-            (event.of, event.detail().name) = (first_try.map(OpId::number), name);
+            event.of = first_try.map(OpId::number);
+            event.detail().name = name;
         }
     }
 
@@ -235,6 +241,7 @@ impl Lines {
             DiskOp::Remove => format!("that the file {file} is deleted"),
         };
         self.push(Kind::Write, time, node).m = text;
+
         if let DiskOp::Truncate(length) = op {
             self.facts.truncations.push(Truncation {
                 event: self.last_event_id(),
@@ -282,6 +289,7 @@ impl Lines {
             }
             return;
         }
+
         let Some(view) = view else { return };
         let fields = match (view.fields)() {
             Ok(Value::Object(fields)) => fields,
@@ -293,6 +301,7 @@ impl Lines {
             }
             Err(_) => return,
         };
+
         let before = self.views.entry(node).or_default();
         for (field, value) in &fields {
             if before.get(field) != Some(value) {
@@ -303,11 +312,12 @@ impl Lines {
             line.event.s.insert(field.clone(), Value::Null);
         }
         *before = fields;
+
         let bands: Vec<Band> = (view.bands)()
             .into_iter()
             .map(|band| Band {
                 l: band.text,
-                u: band.until.map(|u| clock.true_time(u).as_micros()),
+                u: band.until.map(|until| clock.true_time(until).as_micros()),
             })
             .collect();
         let open = self.bands.entry(node).or_default();
@@ -338,6 +348,7 @@ impl Lines {
         (self.head.faults, self.facts.faults) = self.listed_faults();
         self.lines.truncate(self.end);
         self.shorten_ids();
+
         let violation = violation.filter(|(_, violation)| violation.invariant != TAKEN_OVER);
         self.head.violation = violation.map(|(t, violation)| trace::Violation {
             t: t + self.shift,
@@ -354,10 +365,12 @@ impl Lines {
             is_about_news: violation.is_about_news,
         });
         self.head.kept = kept;
+
         if keeps_all_events {
             self.head.events = self.lines.into_iter().map(|line| line.event).collect();
             return (self.head, self.facts);
         }
+
         let hidden = self.hidden();
         let (shown, left_out): (Vec<Line>, Vec<Line>) = self.lines.into_iter().partition(|line| {
             line.event

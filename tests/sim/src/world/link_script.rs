@@ -39,16 +39,20 @@ impl<N: Node> Network<N> {
 
     /// In a script, a link does what the script has ordered.
     pub(super) fn route_scripted(&mut self, packet: Packet<N::Msg>) {
-        let (from, to, mut delay) = (packet.from, packet.to, self.min_delay);
+        let Packet { from, to, .. } = packet;
+        let default_delay = self.min_delay;
         let is_cut = self.link(from, to).cuts > 0;
         let script = self.script(from, to);
         script.sent.push(packet.msg.clone());
-        delay = script.delay.unwrap_or(delay);
+        let delay = script.delay.unwrap_or(default_delay);
+
         if script.drop_next > 0 || is_cut {
             script.drop_next = script.drop_next.saturating_sub(1);
             return self.lose(&packet);
         }
-        let (duplicate_after, hold) = (script.duplicate_next.take(), script.hold);
+
+        let duplicate_after = script.duplicate_next.take();
+        let hold = script.hold;
         if let Some(later) = duplicate_after {
             let copy = self.copy(&packet);
             self.schedule(copy, delay + later);
@@ -104,8 +108,12 @@ impl<N: Node> Network<N> {
     }
 
     fn held_packets(&self) -> Vec<&Packet<N::Msg>> {
-        let scripts = self.links.iter().filter_map(|link| link.script.as_deref());
-        let mut held: Vec<_> = scripts.flat_map(|script| script.held.iter()).collect();
+        let mut held: Vec<_> = self
+            .links
+            .iter()
+            .filter_map(|link| link.script.as_deref())
+            .flat_map(|script| script.held.iter())
+            .collect();
         sort::by_key(&mut held, |packet| packet.id);
         held
     }
@@ -113,8 +121,9 @@ impl<N: Node> Network<N> {
     /// The messages that links hold: sender, receiver, content, in the order in which they were sent.
     pub(crate) fn held(&self) -> Vec<(Addr, Addr, &N::Msg)> {
         let addr = |i: u16| self.addrs[usize::from(i)];
-        let held = self.held_packets().into_iter();
-        held.map(|packet| (addr(packet.from), addr(packet.to), &packet.msg))
+        self.held_packets()
+            .into_iter()
+            .map(|packet| (addr(packet.from), addr(packet.to), &packet.msg))
             .collect()
     }
 
@@ -137,6 +146,7 @@ impl<N: Node> Network<N> {
                 return script.held.remove(index);
             }
         }
+
         let slot = self.queue.iter().find_map(|(_, event)| match event {
             Scheduled::Deliver(slot) if self.packets.get(slot)?.id == id => Some(slot),
             _ => None,
@@ -184,6 +194,7 @@ impl<N: Node> Network<N> {
         for (from, to) in (0..n).flat_map(|from| (0..n).map(move |to| (from, to))) {
             self.hold(from, to);
         }
+
         let mut others = Vec::new();
         while let Some((at, event)) = self.queue.pop_until(u64::MAX) {
             let Scheduled::Deliver(slot) = event else {
@@ -197,9 +208,11 @@ impl<N: Node> Network<N> {
         for (at, event) in others {
             self.queue.push(at, event);
         }
+
         for link in &mut self.links {
             if let Some(script) = &mut link.script {
-                (script.drop_next, script.duplicate_next) = (0, None);
+                script.drop_next = 0;
+                script.duplicate_next = None;
                 sort::by_key(script.held.make_contiguous(), |packet| packet.id);
             }
         }

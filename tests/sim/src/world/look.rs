@@ -12,6 +12,7 @@ impl<N: Node> Look<N> for Core<N> {
     fn addrs(&self) -> &[Addr] {
         &self.net.addrs
     }
+
     fn view(&self, addr: Addr) -> Option<&N::View> {
         let i = usize::from(self.net.place(addr)?);
         self.has_cached_views.set(true);
@@ -19,38 +20,49 @@ impl<N: Node> Look<N> for Core<N> {
         let view = || host.machine.view(host.clock.local(self.net.now));
         self.views[i].get_or_init(view).as_ref()
     }
+
     fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
         match self.net.place(addr) {
             Some(i) => self.hosts[usize::from(i)].clock.true_time(local),
             None => SimTime(self.net.now),
         }
     }
+
     fn local_time(&self, addr: Addr) -> LocalTime {
         match self.net.place(addr) {
             Some(i) => self.hosts[usize::from(i)].clock.local(self.net.now),
             None => LocalTime::default(),
         }
     }
+
     fn calls(&self) -> &[Call<N::Op, N::Ret>] {
         &self.net.calls
     }
+
     fn counts(&self, addr: Addr) -> Counts {
-        let place = self.net.place(addr).map(usize::from);
-        place.map_or(Counts::default(), |i| self.net.counts[i])
+        self.net
+            .place(addr)
+            .map_or(Counts::default(), |i| self.net.counts[usize::from(i)])
     }
+
     fn is_gone(&self, addr: Addr) -> bool {
-        let place = self.net.place(addr).map(usize::from);
-        place.is_some_and(|i| self.hosts[i].gone)
+        self.net
+            .place(addr)
+            .is_some_and(|i| self.hosts[usize::from(i)].gone)
     }
+
     fn has_had_faults(&self) -> bool {
         self.net.injector.injected.iter().any(|key| key.is_fault())
     }
+
     fn disturbed_calls(&self) -> usize {
         self.net.disturbed_calls
     }
+
     fn scenario(&self) -> Option<&Scenario<N>> {
         (!self.net.scripted).then_some(&self.scenario)
     }
+
     fn is_traced(&self) -> bool {
         self.net.recorder.is_some()
     }

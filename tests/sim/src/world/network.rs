@@ -43,6 +43,9 @@ pub(super) struct Link<M> {
     pub(super) script: Option<Box<LinkScript<M>>>,
 }
 
+/// The width of the random number that decides each of a message's faults.
+pub(super) const ROLL_BITS: u32 = 21;
+
 /// The rates of a link's faults, as thresholds for 21 bits each.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Rates {
@@ -54,7 +57,7 @@ pub(super) struct Rates {
 }
 
 fn threshold(rate: f64) -> u64 {
-    (rate * (1u64 << 21) as f64) as u64
+    (rate * (1u64 << ROLL_BITS) as f64) as u64
 }
 
 impl Rates {
@@ -136,6 +139,7 @@ impl<N: Node> Network<N> {
             );
             indices[addr.0 as usize] = i as u16;
         }
+
         let mut links = Vec::with_capacity(addrs.len() * addrs.len());
         for from in &addrs {
             for to in &addrs {
@@ -147,6 +151,7 @@ impl<N: Node> Network<N> {
                 });
             }
         }
+
         let link_count = links.len();
         let span = |range: &std::ops::Range<std::time::Duration>| {
             let from = micros(range.start);
@@ -261,6 +266,7 @@ impl<N: Node> Network<N> {
             self.fail(Violation::new("the kit: known addresses", message).at([sender]));
             return;
         };
+
         self.counts[usize::from(from)].messages += 1;
         let msg = if self.wire {
             self.round_trip(from, msg)
@@ -274,10 +280,12 @@ impl<N: Node> Network<N> {
         if let Some(watched) = &mut self.watched {
             watched.push((from, to_addr, msg.clone()));
         }
+
         self.next_id += 1;
         let id = self.next_id;
         let link = self.link(from, to);
-        let (nth, cut) = (link.sent, link.cuts > 0);
+        let nth = link.sent;
+        let cut = link.cuts > 0;
         let key = link.base_key.wrapping_add(nth);
         link.sent += 1;
         let packet = Packet {
@@ -288,12 +296,13 @@ impl<N: Node> Network<N> {
             msg,
         };
         if let Some(recorder) = &mut self.recorder {
-            let (a, b) = (self.addrs[usize::from(from)], to_addr);
-            recorder.send(self.now, a, b, packet.id, &packet.msg);
+            let sender = self.addrs[usize::from(from)];
+            recorder.send(self.now, sender, to_addr, packet.id, &packet.msg);
         }
         if let Some(outbox) = self.outbox.as_mut().filter(|_| from != to) {
             outbox.push((self.now, packet.clone()));
         }
+
         if self.scripted {
             return self.route_scripted(packet);
         }
@@ -343,6 +352,7 @@ impl<N: Node> Network<N> {
             );
             return self.fail(Violation::new("the kit: one last answer", message).at([sender]));
         }
+
         if let Some(recorder) = &mut self.recorder {
             recorder.ret(self.now, sender, id.number(), &value);
         }
@@ -350,6 +360,7 @@ impl<N: Node> Network<N> {
             digest.add(id.number() << 1 | u64::from(last));
             value.hash(digest);
         }
+
         self.order += 1;
         self.answers += 1;
         let call = &mut self.calls[number];

@@ -19,11 +19,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Draws the faults that are decided once for a whole run.
     pub(super) fn plan_outages(&mut self) {
         let scenario = self.core.scenario.clone();
-        let (faults, seed) = (&scenario.faults, self.core.net.injector.seed);
+        let faults = &scenario.faults;
+        let seed = self.core.net.injector.seed;
         let addrs = self.core.net.addrs.clone();
         let targets = |kind| -> Vec<u32> {
-            let allowed = addrs.iter().filter(|addr| faults.may_strike(kind, **addr));
-            allowed.map(|addr| addr.0).collect()
+            addrs
+                .iter()
+                .filter(|addr| faults.may_strike(kind, **addr))
+                .map(|addr| addr.0)
+                .collect()
         };
         let pick = |kind, candidates: &[u32], which| {
             let draw = FaultKey::node(kind, u32::MAX, which).draw(seed);
@@ -31,6 +35,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .get(draw.below(candidates.len() as u64) as usize)
                 .copied()
         };
+
         if faults.node_gone > 0.0
             && let Some(node) = pick(FaultKind::NodeGone, &targets(FaultKind::NodeGone), 0)
         {
@@ -39,6 +44,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 faults.node_gone,
             );
         }
+
         if faults.link_gone > 0.0 {
             let mut ends = targets(FaultKind::LinkGone);
             let a = pick(FaultKind::LinkGone, &ends, 0);
@@ -48,6 +54,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.plan_once(key, faults.link_gone);
             }
         }
+
         for (i, addr) in addrs.iter().enumerate() {
             let key = FaultKey::node(FaultKind::PostponedSyncs, addr.0, 0);
             let injector = &self.core.net.injector;
@@ -79,10 +86,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             if !faults.may_strike(FaultKind::PowerCut, self.addr(i)) || !self.is_up(i) {
                 continue;
             }
+
             let draw = draw.again(stream::fault::power_cut_of(i));
-            match keeps_nothing {
-                true => self.crash_keeping(i, |_, _| Kept::SYNCED),
-                false => self.crash(i, draw),
+            if keeps_nothing {
+                self.crash_keeping(i, |_, _| Kept::SYNCED);
+            } else {
+                self.crash(i, draw);
             }
             if let Some(recorder) = self.recorder() {
                 recorder.lines.power_fails();
@@ -98,12 +107,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let crashed = self.crash_for(i, draw, false);
         if crashed {
             // The usual restart comes later, and then finds the node running.
-            let (host, epoch) = (i as u16, self.core.hosts[i].epoch);
-            let at = self.core.net.now
-                + 1
-                + draw
-                    .again(stream::fault::RESTART_TIME)
-                    .below(RESTART_MICROS);
+            let host = i as u16;
+            let epoch = self.core.hosts[i].epoch;
+            let downtime = 1 + draw
+                .again(stream::fault::RESTART_TIME)
+                .below(RESTART_MICROS);
+            let at = self.core.net.now + downtime;
             self.core
                 .net
                 .queue

@@ -28,14 +28,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if nodes < 2 {
             return Vec::new();
         }
+
         let shape_draw = draw.again(stream::fault::PARTITION_SHAPE);
         let shape = SHAPES[shape_draw.below(SHAPES.len() as u64) as usize];
         let bridge = draw
             .again(stream::fault::PARTITION_BRIDGE)
             .below(u64::from(nodes)) as u16;
-        let bits = draw.again(stream::fault::PARTITION_SIDES);
-        let mut left = |i: u16| bits.again(i.into()).bits() & 1 == 1;
-        let mut sides: Vec<bool> = (0..nodes).map(&mut left).collect();
+
+        let sides_draw = draw.again(stream::fault::PARTITION_SIDES);
+        let mut sides: Vec<bool> = (0..nodes)
+            .map(|i| sides_draw.again(i.into()).bits() & 1 == 1)
+            .collect();
         // Neither side is empty.
         let lone_node = draw
             .again(stream::fault::PARTITION_LONE_NODE)
@@ -43,17 +46,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if sides.iter().all(|side| *side == sides[0]) {
             sides[lone_node] = !sides[lone_node];
         }
+
         let mut links = Vec::new();
         for a in 0..nodes {
             for b in 0..nodes {
-                let (from, to) = (sides[usize::from(a)], sides[usize::from(b)]);
+                let from_side = sides[usize::from(a)];
+                let to_side = sides[usize::from(b)];
+                let crosses = from_side != to_side && (shape != Shape::OneWay || from_side);
                 let is_bridge_link =
                     shape == Shape::Bridged && nodes > 2 && (a == bridge || b == bridge);
-                if from != to
-                    && (shape != Shape::OneWay || from)
-                    && !is_bridge_link
-                    && self.may_cut((a, b))
-                {
+                if crosses && !is_bridge_link && self.may_cut((a, b)) {
                     links.push((a, b));
                 }
             }
@@ -71,8 +73,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if let Some(recorder) = &mut net.recorder {
             let index = self.core.chaos.partitions.len() - 1;
             let id = |node: u16| net.addrs[usize::from(node)].0;
-            let links = self.core.chaos.partitions[index].iter();
-            let links = links.map(|(from, to)| (id(*from), id(*to))).collect();
+            let links = self.core.chaos.partitions[index]
+                .iter()
+                .map(|(from, to)| (id(*from), id(*to)))
+                .collect();
             recorder.lines.fault_cuts(index, links, extra_keys);
         }
     }
@@ -124,10 +128,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     pub(super) fn link_event(&mut self, kind: Kind, from: u16, to: u16) {
-        let (a, b) = (self.addr(from.into()), self.addr(to.into()));
+        let sender = self.addr(from.into());
+        let receiver = self.addr(to.into());
         let now = self.core.net.now;
         if let Some(recorder) = self.recorder() {
-            recorder.lines.link(kind, now, a, b);
+            recorder.lines.link(kind, now, sender, receiver);
         }
         self.after(from.into(), Event::Network);
     }

@@ -66,7 +66,8 @@ impl Scheduled {
     #[inline]
     fn unpack(word: u32) -> Self {
         let n = word & 0x0fff_ffff;
-        let (host, low) = ((n >> 16) as u16, n as u16);
+        let host = (n >> 16) as u16;
+        let low = n as u16;
         match word >> 28 {
             0 => Scheduled::Deliver(n),
             1 => Scheduled::Timer { host, entry: low },
@@ -101,6 +102,7 @@ impl Queue {
         self.heap
             .push(Reverse(u128::from(at) << 64 | u128::from(low)));
     }
+
     /// The next event at or before `until`.
     #[inline]
     pub(super) fn pop_until(&mut self, until: u64) -> Option<(u64, Scheduled)> {
@@ -112,24 +114,31 @@ impl Queue {
         self.heap.pop();
         Some((at, Scheduled::unpack(next as u32)))
     }
+
     /// The time of the next event.
     pub(super) fn next_time(&self) -> Option<u64> {
         self.heap.peek().map(|next| (next.0 >> 64) as u64)
     }
+
     /// All events with their times, in no order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (u64, Scheduled)> {
         let entry = |word: u128| ((word >> 64) as u64, Scheduled::unpack(word as u32));
         self.heap.iter().map(move |word| entry(word.0))
     }
+
     /// The indices of the packets that will arrive, in ascending order.
     pub(super) fn deliveries(&self) -> Vec<u32> {
-        let mut slots = Vec::from_iter(self.iter().filter_map(|(_, event)| match event {
-            Scheduled::Deliver(slot) => Some(slot),
-            _ => None,
-        }));
+        let mut slots: Vec<_> = self
+            .iter()
+            .filter_map(|(_, event)| match event {
+                Scheduled::Deliver(slot) => Some(slot),
+                _ => None,
+            })
+            .collect();
         slots.sort_unstable();
         slots
     }
+
     pub(super) fn cancel(&mut self, event: Scheduled) {
         self.heap.retain(|word| word.0 as u32 != event.pack());
     }
@@ -161,6 +170,7 @@ impl<T> Slab<T> {
         self.values.push(Some(value));
         (self.values.len() - 1) as u32
     }
+
     #[inline]
     pub(super) fn take(&mut self, slot: u32) -> Option<T> {
         let value = self.values[slot as usize].take();
@@ -169,14 +179,20 @@ impl<T> Slab<T> {
         }
         value
     }
+
     pub(super) fn get(&self, slot: u32) -> Option<&T> {
         self.values[slot as usize].as_ref()
     }
+
     /// Whether these are the indices of its values, in ascending order.
     pub(super) fn has_exactly(&self, slots: Vec<u32>) -> bool {
-        let taken = (0..).zip(&self.values).filter(|(_, value)| value.is_some());
-        taken.map(|(slot, _): (u32, _)| slot).eq(slots)
+        (0..)
+            .zip(&self.values)
+            .filter(|(_, value)| value.is_some())
+            .map(|(slot, _): (u32, _)| slot)
+            .eq(slots)
     }
+
     pub(super) fn iter(&self) -> impl Iterator<Item = &T> {
         self.values.iter().flatten()
     }
@@ -209,6 +225,7 @@ mod tests {
             Scheduled::GiveUp(3),
             Scheduled::Quiet,
         ];
+
         let mut queue = Queue::default();
         for event in all {
             queue.push(5, event);
@@ -216,6 +233,7 @@ mod tests {
         for event in all {
             assert_eq!(queue.pop_until(5), Some((5, event)));
         }
+
         queue.push(6, Scheduled::Quiet);
         assert_eq!(queue.pop_until(5), None);
     }

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
-/// The kinds of draws that are not faults; they share one range of numbers with [`crate::key::FaultKind`].
+// The kinds of draws that aren't faults. Their numbers mustn't collide with those of `FaultKind`.
 const WITHIN: u8 = 100;
 const CHOOSE: u8 = 101;
 pub(super) const MESSAGE: u8 = 102;
@@ -66,7 +66,9 @@ impl HostRandomness {
     pub(super) fn begin_try(&mut self, handler_key: HandlerKey) {
         let (last, tries) = self.tries.entry(handler_key.what()).or_default();
         let earlier_tries = if *last == handler_key { *tries } else { 0 };
-        (*last, *tries) = (handler_key, earlier_tries + 1);
+        *last = handler_key;
+        *tries = earlier_tries + 1;
+
         self.handler_key = handler_key;
         self.draws = earlier_tries << 32;
     }
@@ -84,11 +86,13 @@ impl RandomSource for HostRandomness {
         }
         self.draw(CHOOSE).below(u64::from(n)) as u32
     }
+
     fn within(&mut self, within: Range<Duration>) -> Duration {
         if self.is_scripted {
             let time = self.scripted_times.pop_front().unwrap_or(within.start);
             return time.max(within.start).min(within.end);
         }
+
         let span = micros(within.end.saturating_sub(within.start));
         let window = span.clamp(1, BIAS_WINDOW_MICROS);
         let draw = self.draw(WITHIN);

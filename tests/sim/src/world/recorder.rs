@@ -35,6 +35,7 @@ impl<N: Node> Recorder<N> {
         for client in &scenario.clients {
             clients.push(client.name.clone());
         }
+
         let head = Trace {
             v: trace::VERSION,
             lab: scenario.lab.to_string(),
@@ -52,11 +53,12 @@ impl<N: Node> Recorder<N> {
     }
 
     pub(super) fn send(&mut self, time: u64, addr: Addr, to: Addr, id: u64, msg: &N::Msg) {
-        let (label, is_dull) = ((self.show.msg)(msg), (self.show.dull)(msg));
+        let label = (self.show.msg)(msg);
+        let is_dull = (self.show.dull)(msg);
         if !is_dull && let Some(messages) = &mut self.messages {
             messages.push((id, msg.clone()));
         }
-        self.lines.sent(time, (addr, to), id, label, is_dull);
+        self.lines.sent(time, addr, to, id, label, is_dull);
         self.lines.whole(msg);
     }
 
@@ -71,19 +73,19 @@ impl<N: Node> Recorder<N> {
         &mut self,
         time: u64,
         addr: Addr,
-        (id, op): (OpId, &N::Op),
+        id: OpId,
+        op: &N::Op,
         caller: (Option<u32>, Option<OpId>),
     ) {
-        self.lines
-            .asked(time, addr, (id, (self.show.op)(op)), caller);
+        self.lines.asked(time, addr, id, (self.show.op)(op), caller);
         self.lines.whole(op);
     }
 
     /// `call` waits, because its node is paused.
     pub(super) fn held(&mut self, time: u64, call: &Call<N::Op, N::Ret>) {
-        let ids = [call.id, call.retry_of.unwrap_or(call.id)];
-        self.lines
-            .held(time, call.node, ids, (self.show.op)(&call.op));
+        let first_try = call.retry_of.unwrap_or(call.id);
+        let label = (self.show.op)(&call.op);
+        self.lines.held(time, call.node, call.id, first_try, label);
     }
 
     pub(super) fn ret(&mut self, time: u64, addr: Addr, id: u64, ret: &N::Ret) {
@@ -99,7 +101,9 @@ impl<N: Node> Recorder<N> {
         let Some(origins) = machine.origins.as_mut().map(std::mem::take) else {
             return;
         };
-        let (mut requests, show) = (Vec::new(), self.show);
+
+        let show = self.show;
+        let mut requests = Vec::new();
         if let Some(out) = out {
             for effect in &out.effects {
                 requests.push(match effect {
@@ -121,6 +125,7 @@ impl<N: Node> Recorder<N> {
                 });
             }
         }
+
         let formatter_and_node = self.fields.zip(machine.node());
         let fields = &mut || {
             formatter_and_node

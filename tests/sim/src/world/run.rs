@@ -68,16 +68,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let failure = self.take_failure();
         let itemized = self.core.net.injector.itemized();
         let faults = std::mem::take(&mut self.core.net.injector.injected);
-        let kept = match spec.trace && (spec.kept.is_some() || self.core.scenario.detailed) {
-            true => itemized
-                .as_ref()
-                .unwrap_or(&faults)
-                .iter()
-                .map(FaultKey::to_string)
-                .collect(),
-            false => Vec::new(),
+
+        let kept = if spec.trace && (spec.kept.is_some() || self.core.scenario.detailed) {
+            let keys = itemized.as_ref().unwrap_or(&faults);
+            keys.iter().map(FaultKey::to_string).collect()
+        } else {
+            Vec::new()
         };
         let (trace, facts) = self.take_trace(failure.as_ref(), kept).unzip();
+
         let net = self.core.net;
         let outcome = Outcome {
             failure,
@@ -90,6 +89,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             calls: net.calls,
             trace,
         };
+
         let mut facts = facts.unwrap_or_default();
         if spec.trace
             && itemized.is_some()

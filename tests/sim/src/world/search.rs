@@ -54,12 +54,14 @@ pub(crate) fn run<N: Node>(
     if let Some(kept) = &options.spec().kept {
         return new_run(options).replay(kept).into_finished(options);
     }
+
     // Each probe would copy the recorder. So the search records nothing, and a replay of its faults makes the trace.
     let untraced = options.clone().traced(false);
     let found = new_run(&untraced).search().into_finished(&untraced);
     if !options.spec().trace {
         return found;
     }
+
     let replay = options.clone().keeping(found.outcome.faults);
     run(search, scenario, checker, &replay)
 }
@@ -108,6 +110,7 @@ impl<N: Node> SearchRun<N> {
         world.core.net.outbox = Some(Vec::new());
         world.core.chaos.drifts_to_the_bound = true;
         world.core.chaos.has_late_timers = search.settings.late_timers;
+
         let addrs = world.addrs();
         SearchRun {
             search,
@@ -126,6 +129,7 @@ impl<N: Node> SearchRun<N> {
     fn search(mut self) -> World<N, Erased<N>> {
         let series = self.planner.series();
         self.boot(Phase::main(series, 0));
+
         // The last quarter of the time for faults is left to the final probe.
         let last_start = self.world.horizon() / 4 * 3;
         let mut handlers_in_probes = 0;
@@ -133,12 +137,14 @@ impl<N: Node> SearchRun<N> {
             if self.world.failed() || self.world.now() > last_start {
                 break;
             }
+
             let progress_before = self.activity.progress;
             self.play(Phase::main(series, number));
             let has_progressed = self.activity.progress > progress_before;
             if self.world.failed() || !has_progressed || !self.planner.has_probe(number) {
                 continue;
             }
+
             let mut copy = self.fork();
             copy.probe(number);
             if copy.world.failed() {
@@ -147,6 +153,7 @@ impl<N: Node> SearchRun<N> {
             }
             handlers_in_probes += copy.world.handlers() - self.world.handlers();
         }
+
         self.play_and_check(&Phase::final_probe());
         self.world.core.handlers += handlers_in_probes;
         self.world
@@ -202,6 +209,7 @@ impl<N: Node> SearchRun<N> {
         if self.world.failed() {
             return;
         }
+
         self.end_faults();
         let asking_time = micros(self.world.scenario().asks_after_faults);
         let clients_wake_at = self.world.horizon() + self.planner.idle_time(asking_time);

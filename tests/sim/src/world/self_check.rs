@@ -42,7 +42,8 @@ pub(super) fn wants_full_checks() -> bool {
 fn report(rule: &str, seed: Option<u64>, now: u64) -> ! {
     let run = seed.map_or("a script".to_string(), |seed| format!("seed {seed}"));
     panic!(
-        "{OUR_BUG} It broke its own rule that {rule} ({run}, at {}). Please report this message, along with the test's name",
+        "{OUR_BUG} It broke its own rule that {rule} ({run}, at {}). Please report this message, \
+         along with the test's name",
         SimTime(now)
     )
 }
@@ -102,6 +103,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             net.packets.has_exactly(net.queue.deliveries()),
             "each message in flight has exactly one time of arrival",
         );
+
         for (index, host) in (0..).zip(&self.core.hosts) {
             let is_up = host.machine.is_up();
             self.ensure(
@@ -116,6 +118,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 host.counts_its_overdue_timers(),
                 "a node knows how many of its timers are overdue",
             );
+
             let is_queued = |at, entry| {
                 let timer = Scheduled::Timer { host: index, entry };
                 net.queue.iter().any(|event| event == (at, timer))
@@ -124,6 +127,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 host.has_queued_its_timers(net.now, &is_queued),
                 "the queue asks for each timer by the time that it's due",
             );
+
             let mut open = net.calls.iter().filter(|call| !call.done && !call.gone);
             self.ensure(
                 is_up || open.all(|call| call.node != host.addr()),

@@ -44,9 +44,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn snapshot(&self) -> Snapshot<N, C> {
         let core = &self.core;
         let addr = |i: u16| core.net.addrs[usize::from(i)];
-        let packets = core.net.in_flight().into_iter();
-        let messages =
-            packets.map(|packet| (addr(packet.from), addr(packet.to), packet.msg.clone()));
+
+        let messages = core
+            .net
+            .in_flight()
+            .into_iter()
+            .map(|packet| (addr(packet.from), addr(packet.to), packet.msg.clone()));
         // For the explorer, a message that waits for a paused node is still in flight.
         let arrived = core.hosts.iter().flat_map(|host| {
             let to = host.addr();
@@ -55,17 +58,22 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 _ => None,
             })
         });
+
         let timers = core.hosts.iter().flat_map(|host| {
             let overdue = host.waiting().filter_map(|waiting| match waiting {
                 Waiting::Timer(timer) => Some((timer, host.local_time(core.net.now))),
                 _ => None,
             });
-            let all = host.due_timers().chain(overdue);
-            all.map(|(timer, due)| (host.addr(), timer.clone(), due))
+            host.due_timers()
+                .chain(overdue)
+                .map(|(timer, due)| (host.addr(), timer.clone(), due))
         });
-        let n = core.hosts.len() as u16;
-        let links = (0..n).flat_map(|from| (0..n).map(move |to| (from, to)));
-        let cut = links.filter(|(from, to)| core.net.is_cut(*from, *to));
+
+        let nodes = core.hosts.len() as u16;
+        let cut = (0..nodes)
+            .flat_map(|from| (0..nodes).map(move |to| (from, to)))
+            .filter(|(from, to)| core.net.is_cut(*from, *to));
+
         Snapshot {
             now: SimTime(core.net.now),
             machines: core

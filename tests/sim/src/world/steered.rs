@@ -64,20 +64,25 @@ impl<N: Node> Steered<N> {
         if record {
             world.record(Some(seed));
         }
+
         world.boot_all();
         world.begin_clients();
-        let held = Vec::new();
-        Steered { world, held }
+        Steered {
+            world,
+            held: Vec::new(),
+        }
     }
 
     /// True time.
     pub fn now(&self) -> u64 {
         self.world.now()
     }
+
     /// The time of the next scheduled event. Such an event may turn out to do nothing.
     pub fn next_time(&self) -> Option<u64> {
         self.world.core.net.queue.next_time()
     }
+
     /// Carries out the next event at or before `until`. If there is none, it lets the time pass and returns false.
     pub fn advance(&mut self, until: u64) -> bool {
         let happened = self.world.advance(until);
@@ -86,16 +91,19 @@ impl<N: Node> Steered<N> {
         }
         happened
     }
+
     /// Whether an invariant is broken, or a node has panicked. Such a run must not go on.
     pub fn has_failed(&self) -> bool {
         self.world.failed()
     }
+
     /// The broken invariant.
     pub fn violation(&self) -> Option<Violation> {
         let mut violation = self.world.core.net.violation.clone()?;
         violation.message = self.world.scenario().with_names(&violation.message);
         Some(violation)
     }
+
     /// The panic of a node.
     pub fn panic(&self) -> Option<&Panic> {
         self.world.core.panic.as_ref()
@@ -106,11 +114,13 @@ impl<N: Node> Steered<N> {
         let recorder = self.world.core.net.recorder.iter();
         recorder.flat_map(move |recorder| recorder.lines.events(from))
     }
+
     /// Whether a recorded message is dull: see [`crate::Show::dull`].
     pub fn is_dull(&self, message: u64) -> bool {
         let recorder = self.world.core.net.recorder.as_ref();
         recorder.is_some_and(|recorder| recorder.lines.is_dull(message))
     }
+
     /// The trace so far, if the run is recorded.
     pub fn trace(&self) -> Option<Trace> {
         let recorder = self.world.core.net.recorder.clone()?;
@@ -120,6 +130,7 @@ impl<N: Node> Steered<N> {
         let (trace, _) = recorder.lines.finish(at_now, Vec::new(), keeps_all_events);
         Some(trace)
     }
+
     /// The calls so far.
     pub fn calls(&self) -> &[Call<N::Op, N::Ret>] {
         self.world.calls()
@@ -129,23 +140,30 @@ impl<N: Node> Steered<N> {
     pub fn machine(&self, node: usize) -> &Machine<N> {
         self.world.host(node).machine()
     }
+
     /// What a node shows; `None` if it is down or in the middle of a step.
     pub fn view(&self, node: usize) -> Option<N::View> {
         self.world.host(node).view(self.now())
     }
+
     /// What a node's clock shows.
     pub fn local_time(&self, node: usize) -> LocalTime {
         self.world.host(node).local_time(self.now())
     }
+
     /// When a node's clock shows `local`.
     pub fn true_time(&self, node: usize, local: LocalTime) -> u64 {
         self.world.host(node).true_time(local).as_micros()
     }
+
     /// A node's pending timers, and when each is due.
     pub fn timers(&self, node: usize) -> impl Iterator<Item = (&N::Timer, u64)> {
-        let due = self.world.host(node).due_timers();
-        due.map(move |(timer, due)| (timer, self.true_time(node, due)))
+        self.world
+            .host(node)
+            .due_timers()
+            .map(move |(timer, due)| (timer, self.true_time(node, due)))
     }
+
     /// Whether a sync of the node hangs, or its next one will.
     pub fn is_stalled(&self, node: usize) -> bool {
         let host = self.world.host(node);
@@ -159,6 +177,7 @@ impl<N: Node> Steered<N> {
         self.world.trace_event(node, Kind::Crash, String::new());
         self.world.after(node, Event::Crash);
     }
+
     /// The node starts again, with its disk or with an empty one.
     pub fn restart(&mut self, node: usize, with_empty_disk: bool) {
         if with_empty_disk {
@@ -167,37 +186,45 @@ impl<N: Node> Steered<N> {
         }
         self.world.boot(node);
     }
+
     /// The node handles nothing until [`Steered::resume`].
     pub fn pause(&mut self, node: usize) {
         self.world.pause(node);
     }
+
     /// The node handles what has waited, and continues.
     pub fn resume(&mut self, node: usize) {
         self.world.resume(node);
     }
+
     /// The node's next sync takes until [`Steered::unstall`].
     pub fn stall(&mut self, node: usize) {
         self.world.host_mut(node).slow_next_sync();
         self.note(node, "its disk stalls, so its next sync does not end");
     }
+
     /// The node's disk works again.
     pub fn unstall(&mut self, node: usize) {
         self.world.host_mut(node).next_slow_sync = None;
-        match self.machine(node).is_syncing() {
-            true => self.world.finish_sync(node),
-            false => self.note(node, "its disk works again"),
+        if self.machine(node).is_syncing() {
+            self.world.finish_sync(node);
+        } else {
+            self.note(node, "its disk works again");
         }
     }
+
     /// Fires a pending timer before it is due.
     pub fn fire(&mut self, node: usize, timer: &N::Timer) {
         self.world.fire(node, timer);
     }
+
     /// A client of its own sends an operation to the node.
     pub fn ask(&mut self, node: usize, op: N::Op) {
         // The scenario's clients count their processes from 0.
         let process = (1 << 32) + self.calls().len() as u64;
         self.world.ask(node, op, None, process);
     }
+
     fn note(&mut self, node: usize, text: &str) {
         self.world.trace_event(node, Kind::Note, text.to_owned());
     }
@@ -206,6 +233,7 @@ impl<N: Node> Steered<N> {
     pub fn is_cut(&self, from: usize, to: usize) -> bool {
         self.world.net().is_cut(from as u16, to as u16)
     }
+
     /// Cuts or heals a link, in this direction. Messages that are under way still arrive.
     pub fn set_cut(&mut self, from: usize, to: usize, is_cut: bool) {
         match (self.is_cut(from, to), is_cut) {
@@ -223,36 +251,45 @@ impl<N: Node> Steered<N> {
             to: packet.to.into(),
             place,
         };
-        let flying = self.flying();
-        let flying = flying.map(|(at, _, packet)| flight(packet, Whereabouts::Flying(at)));
-        let held = self.held.iter();
-        let held = held.map(|(packet, _)| flight(packet, Whereabouts::Held));
+
+        let flying = self
+            .flying()
+            .map(|(at, _, packet)| flight(packet, Whereabouts::Flying(at)));
+        let held = self
+            .held
+            .iter()
+            .map(|(packet, _)| flight(packet, Whereabouts::Held));
         let inputs = self.world.core.hosts.iter().flat_map(|host| host.waiting());
         let waiting = inputs.filter_map(|input| match input {
             Waiting::Message(packet) => Some(flight(packet, Whereabouts::Waiting)),
             _ => None,
         });
+
         let mut all: Vec<Flight> = flying.chain(held).chain(waiting).collect();
         crate::sort::by_key(&mut all, |flight| flight.id);
         all
     }
+
     /// Loses a message that is flying or held.
     pub fn lose(&mut self, message: u64) {
         if let Some((packet, _)) = self.take(message) {
             self.world.net_mut().lose(&packet);
         }
     }
+
     /// Stops a flying message.
     pub fn hold(&mut self, message: u64) {
         let taken = self.take(message);
         self.held.extend(taken);
     }
+
     /// A held message travels the rest of its way.
     pub fn release(&mut self, message: u64) {
         if let Some((packet, remaining)) = self.take(message) {
             self.world.net_mut().schedule(packet, remaining);
         }
     }
+
     /// A copy of a flying message leaves now, and arrives after `delay`.
     pub fn copy(&mut self, message: u64, delay: u64) {
         let found = self.flying().find(|(.., packet)| packet.id == message);
@@ -273,10 +310,14 @@ impl<N: Node> Steered<N> {
 
     /// Takes a message out of the network, with the time that it still needs.
     fn take(&mut self, message: u64) -> Option<(Packet<N::Msg>, u64)> {
-        let mut held = self.held.iter();
-        if let Some(index) = held.position(|(packet, _)| packet.id == message) {
+        if let Some(index) = self
+            .held
+            .iter()
+            .position(|(packet, _)| packet.id == message)
+        {
             return Some(self.held.remove(index));
         }
+
         let (at, slot, _) = self.flying().find(|(.., packet)| packet.id == message)?;
         let net = self.world.net_mut();
         net.queue.cancel(Scheduled::Deliver(slot));

@@ -73,15 +73,18 @@ impl<N: Node> Story<N> {
         self.world.core.chaos.drifts_to_the_bound = true;
         self.world.begin();
         self.world.suspend_clients();
+
         plot(self);
+
         self.wait_until(self.world.scenario().horizon);
         self.world.core.net.tap = None;
         self.world.run_to_end();
     }
 
     fn place(&self, node: Addr) -> usize {
-        let place = self.world.place(node);
-        place.unwrap_or_else(|| panic!("{node} isn't a node in this scenario"))
+        self.world
+            .place(node)
+            .unwrap_or_else(|| panic!("{node} isn't a node in this scenario"))
     }
 
     /// All nodes, in the scenario's order.

@@ -42,18 +42,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         {
             return stop;
         }
+
         let progress = self.with_sink(i, |machine, sink| {
             machine.execute(effects, interruption, sink)
         });
+
         let host = &mut self.core.hosts[i];
         host.postponement.last_needed = None;
         if host.syncs > syncs_before {
-            let (node, sync) = (host.machine.addr().0, host.syncs);
-            self.trigger(
-                i,
-                After::Sync,
-                FaultKey::node(FaultKind::AfterSync, node, sync),
-            );
+            let key = FaultKey::node(FaultKind::AfterSync, host.machine.addr().0, host.syncs);
+            self.trigger(i, After::Sync, key);
         }
         progress
     }
@@ -68,6 +66,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         {
             progress = self.with_sink(i, |machine, sink| machine.finish_sync(sink));
         }
+
         let before = &effects[..last_output.unwrap_or(0)];
         let needed = before
             .iter()
@@ -80,13 +79,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Node `i` has given the last answer to the call with this number.
     pub(super) fn after_answer(&mut self, i: usize, number: usize) {
-        let (scenario, net) = (&self.core.scenario, &mut self.core.net);
+        let scenario = &self.core.scenario;
+        let net = &mut self.core.net;
         let call = &net.calls[number];
         let Some(answer) = call.answer() else { return };
         let retired = scenario.retired.map(|nodes| nodes(&call.op, answer));
         let is_success = scenario.success.is_none_or(|is_success| is_success(answer));
         let client = call.client.filter(|_| is_success);
         net.successes += u64::from(is_success);
+
         for node in retired.into_iter().flatten() {
             if let Some(host) = net.place(node) {
                 net.queue.push(net.now, Scheduled::Retire(host));
@@ -102,13 +103,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     fn trigger(&mut self, i: usize, effect: After, key: FaultKey) {
         for index in 0..self.core.scenario.faults.triggered.len() {
             let faults = &self.core.scenario.faults;
-            let (trigger, key) = (
-                faults.triggered[index],
-                FaultKey {
-                    b: index as u32,
-                    ..key
-                },
-            );
+            let trigger = faults.triggered[index];
+            let key = FaultKey {
+                b: index as u32,
+                ..key
+            };
             if trigger.after == effect
                 && self.core.net.injector.injects(key, trigger.rate)
                 && faults.may_strike(key.kind, self.addr(i))

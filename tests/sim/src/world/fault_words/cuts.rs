@@ -95,6 +95,7 @@ impl Lines {
         if cut.partition.is_some() {
             return cut.healed;
         }
+
         let mut still_cut = cut.links.clone();
         let event = (fault.events.end..self.len()).find(|index| {
             let event = self.event_at(*index);
@@ -114,13 +115,14 @@ impl Lines {
         let Some(cut) = &fault.cut else {
             return Vec::new();
         };
+
         let routes = self.routes();
         let end = self.end_of_cut(fault).map_or(self.len(), |end| end.event);
-        let during = (fault.events.start..end).map(|index| self.event_at(index));
-        let lost = during
+        (fault.events.start..end)
+            .map(|index| self.event_at(index))
             .filter(|event| event.k == Kind::Drop)
-            .filter_map(|event| event.id);
-        lost.filter(|id| routes.get(id).is_some_and(|link| cut.links.contains(link)))
+            .filter_map(|event| event.id)
+            .filter(|id| routes.get(id).is_some_and(|link| cut.links.contains(link)))
             .collect()
     }
 
@@ -142,11 +144,12 @@ impl Lines {
 
     /// Whether the link of a `sent` message is cut just before the event with this index.
     pub(super) fn is_cut_at(&self, sent: &Event, index: usize) -> bool {
-        let mut earlier = self.lines[..index].iter().map(|line| &line.event);
         let is_change = |event: &&Event| {
             matches!(event.k, Kind::Part | Kind::Heal) && link_of(event) == link_of(sent)
         };
-        earlier
+        self.lines[..index]
+            .iter()
+            .map(|line| &line.event)
             .rfind(is_change)
             .is_some_and(|last| last.k == Kind::Part)
     }

@@ -55,6 +55,7 @@ impl Lines {
         let Some(text) = self.describe(group, impact) else {
             return format!("the fault {key} happens");
         };
+
         let text = match (key.kind, self.clients.get(key.a as usize)) {
             (FaultKind::AfterAnswer, Some(client)) => {
                 format!("{text}, just after the answer to {client}")
@@ -64,9 +65,11 @@ impl Lines {
             }
             _ => text,
         };
+
         match group {
             [first, .., last] if self.recurs(first) => {
-                let (times, end) = (group.len(), clock_text(last.time));
+                let times = group.len();
+                let end = clock_text(last.time);
                 format!("{text}; it strikes {times} times until {end}")
             }
             _ => text,
@@ -97,7 +100,8 @@ impl Lines {
             ),
             (FaultKind::PostponedSyncs, _) => {
                 format!(
-                    "from here on, each sync of {node} ends only when a message or an answer waits for it"
+                    "from here on, each sync of {node} ends only when a message or an answer \
+                     waits for it"
                 )
             }
             (FaultKind::Cancel, _) => {
@@ -135,13 +139,14 @@ impl Lines {
         let id = self.message_id(fault)?;
         let end = self
             .find_message_event(Kind::Recv, id)
-            .or_else(|| self.find_message_event(Kind::Drop, id));
-        let end = end.map(|end| self.event_at(end).t);
+            .or_else(|| self.find_message_event(Kind::Drop, id))
+            .map(|index| self.event_at(index).t);
         let mut span = span_text(fault, end.map(|end| end - sent.t));
         let mut resumptions = self.events(0).filter(|event| event.k == Kind::Resume);
         if resumptions.any(|event| Some(event.t) == end && Some(event.n) == sent.to) {
             span += ", including its wait at the paused node";
         }
+
         let message = self.message(sent);
         Some(match fault.key.kind {
             FaultKind::Late => format!("the network delays {message} {span}"),
@@ -159,6 +164,7 @@ impl Lines {
             [false, true] => ": it had passed the link before the cut",
             [false, false] => "",
         };
+
         let message = self.message(sent);
         let time = clock_text(sent.t);
         Some(format!(
@@ -185,6 +191,7 @@ impl Lines {
         let has_lost = |link| lost.iter().any(|id| routes.get(id) == Some(&link));
         let mut lossy = all.clone();
         lossy.retain(|&(from, to)| lost.is_empty() || has_lost((from, to)) || has_lost((to, from)));
+
         let nodes = &self.head.nodes;
         let subjects = [&lossy, all].map(|links| match links.len() {
             1 => format!("the link {} is", listed(links, nodes)),
@@ -200,6 +207,7 @@ impl Lines {
             }
             [lossy_subject, _] => (lossy_subject, "; this fault's other cuts lose no message"),
         };
+
         let end = self.end_of_cut(group.last()?);
         let span = span_text(fault, end.map(|end| end.time - fault.time));
         Some(format!("{subject} cut {span}{others}"))
@@ -217,6 +225,7 @@ impl Lines {
             stops.iter().map(|index| self.duration_of(*index)).collect();
         let longest = durations.and_then(|all| all.into_iter().max());
         let span = span_text(fault, longest);
+
         let how = match (fault.key.kind, fault.follow_up) {
             (_, Some(FollowUp::Interruption(..))) => " between two effects of a later handler",
             (FaultKind::CrashInHandler | FaultKind::PauseInHandler, _) => {
@@ -231,6 +240,7 @@ impl Lines {
         } else {
             ""
         };
+
         match (self.event_at(stops[0]).k, stops.len()) {
             (Kind::Pause, 1) => format!("{names} is paused{how} {span}"),
             (Kind::Pause, _) => format!("{names} are paused, the last {span}"),

@@ -4,6 +4,26 @@ use super::Line;
 use crate::small;
 use crate::trace::{Event, Kind, clock_text};
 
+/// Firings of one timer that did nothing, with no other activity on their node in between.
+struct Streak {
+    /// The index of the last firing, which is the one that we keep.
+    index: usize,
+    count: u32,
+    first_time: u64,
+}
+
+impl Streak {
+    fn annotate(&self, events: &mut [Event]) {
+        if self.count > 1 {
+            events[self.index].m += &format!(
+                " ({} times since {}, and nothing came of it)",
+                self.count,
+                clock_text(self.first_time)
+            );
+        }
+    }
+}
+
 /// Every timer is shown, because it may cause what comes next. Consecutive firings on one node that led to nothing are
 /// folded into the last one, which is the nearest to what comes next.
 pub(super) fn fold(lines: Vec<Line>) -> Vec<Event> {
@@ -11,38 +31,40 @@ pub(super) fn fold(lines: Vec<Line>) -> Vec<Event> {
     for line in &lines {
         *group_sizes.entry(line.group).or_default() += 1;
     }
+
     // Iterates backwards. For each node and timer: the index of its last firing, the number of firings, and the time of the
     // first.
-    let mut streaks: small::Map<(u32, String), (usize, u32, u64)> = small::Map::new();
+    let mut streaks: small::Map<(u32, String), Streak> = small::Map::new();
     let mut events: Vec<Event> = Vec::with_capacity(lines.len());
-    let trace_event = |events: &mut Vec<Event>, (at, count, since): (usize, u32, u64)| {
-        if count > 1 {
-            let since = clock_text(since);
-            events[at].m += &format!(" ({count} times since {since}, and nothing came of it)");
-        }
-    };
     for line in lines.into_iter().rev() {
         let event = line.event;
         let did_nothing = event.s.is_empty() && event.b.is_none() && group_sizes[&line.group] == 1;
         if event.k == Kind::Timer && did_nothing {
             let key = (event.n, event.m.clone());
-            if let Some((_, count, since)) = streaks.get_mut(&key) {
-                (*count, *since) = (*count + 1, event.t);
+            if let Some(streak) = streaks.get_mut(&key) {
+                streak.count += 1;
+                streak.first_time = event.t;
                 continue;
             }
-            streaks.insert(key, (events.len(), 1, event.t));
+            let streak = Streak {
+                index: events.len(),
+                count: 1,
+                first_time: event.t,
+            };
+            streaks.insert(key, streak);
         } else {
-            streaks.retain(|(n, _), folded| {
-                if *n == event.n {
-                    trace_event(&mut events, *folded);
+            streaks.retain(|(node, _), streak| {
+                if *node == event.n {
+                    streak.annotate(&mut events);
                 }
-                *n != event.n
+                *node != event.n
             });
         }
         events.push(event);
     }
-    for (_, folded) in streaks {
-        trace_event(&mut events, folded);
+
+    for (_, streak) in streaks {
+        streak.annotate(&mut events);
     }
     events.reverse();
     events
@@ -70,6 +92,7 @@ mod tests {
             line(Kind::Note, 5_000, 1, "tired", 6),
             timer(6_000, 1, "beat", 7),
         ]);
+
         let actual: Vec<_> = events
             .iter()
             .map(|event| (event.t, event.n, event.m.as_str()))

@@ -34,6 +34,7 @@ pub(crate) fn clones_differ<N: Node>(
         world.begin();
         world
     };
+
     let printed = Printed::from_here();
     let differ = (0..FORK_POINTS).any(|nth| {
         let mut original = booted();
@@ -41,6 +42,7 @@ pub(crate) fn clones_differ<N: Node>(
         let copy = original.fork();
         !original.failed() && final_result(original) != final_result(copy)
     });
+
     // The runs of code that is not deterministic differ without a clone too.
     let is_due_to_clones =
         differ && (0..FORK_POINTS).all(|_| final_result(booted()) == final_result(booted()));

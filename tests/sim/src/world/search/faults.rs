@@ -28,6 +28,7 @@ impl<N: Node> SearchRun<N> {
         if plan.loses_in_flight {
             self.world.core.net.lose_on_cut_links();
         }
+
         self.start_stopped_nodes();
         for node in 0..self.world.addrs().len() {
             self.stop_node(phase, plan, node);
@@ -49,11 +50,11 @@ impl<N: Node> SearchRun<N> {
         let loss_rate = plan.loss_rate.max(core.scenario.faults.drop);
         core.net.set_drop(loss_rate, plan.lost_kinds);
         for (node, host) in core.hosts.iter_mut().enumerate() {
-            host.mid_update_crash_rate = if !core
+            let may_crash = core
                 .scenario
                 .faults
-                .may_strike(FaultKind::Crash, host.addr())
-            {
+                .may_strike(FaultKind::Crash, host.addr());
+            host.mid_update_crash_rate = if !may_crash {
                 0.0
             } else if plan.crash_prone.contains(node) {
                 plan.mid_update_crash_rate.max(plan.crash_rate)
@@ -86,6 +87,7 @@ impl<N: Node> SearchRun<N> {
                 }
                 continue;
             }
+
             let [sender, receiver] = [from, to].map(|node| self.world.addr(node.into()).0);
             let key = || Tag::Cut.key(sender, &[receiver], phase.code().into());
             if self.keeps(&key) {
@@ -95,6 +97,7 @@ impl<N: Node> SearchRun<N> {
                 }
             }
         }
+
         let first_event = self.world.recorded_events();
         self.replace_partition(links);
         if let Some((first, others)) = keys.split_first() {
@@ -140,11 +143,13 @@ impl<N: Node> SearchRun<N> {
         } else {
             return;
         };
+
         let addr = self.world.addr(node);
         let key = || tag.key(addr.0, &[], phase.code().into());
         if !is_possible || !self.keeps(&key) {
             return;
         }
+
         let first_event = self.world.recorded_events();
         let draw = self.draw(phase.key()).again(stream::phase::crash_of(node));
         if tag == Tag::Pause {
@@ -180,6 +185,7 @@ impl<N: Node> SearchRun<N> {
         if !self.world.host(node).machine.is_up() {
             return false;
         }
+
         let disk_draw = draw.again(stream::crash::LOSES_UNSYNCED);
         if disk_draw.chance(LOSES_UNSYNCED_SHARE) {
             self.world.crash_keeping(node, |_, _| Kept::SYNCED);
@@ -196,6 +202,7 @@ impl<N: Node> SearchRun<N> {
         if !self.crash(node, draw) {
             return;
         }
+
         let time_draw = draw.again(stream::crash::RESTART_TIME);
         let at = self.world.now() + 1 + time_draw.below(RESTART_MICROS - 1);
         let restart = Scheduled::Restart {

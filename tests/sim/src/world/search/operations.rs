@@ -52,6 +52,7 @@ impl<N: Node> SearchRun<N> {
         } else {
             idle.len() as u32
         };
+
         let mut fallback = None;
         for attempt in 0..attempts {
             let drawn = self
@@ -66,6 +67,7 @@ impl<N: Node> SearchRun<N> {
                 turn,
                 attempt,
             };
+
             match self.request(phase, target, operation) {
                 Some(ask) if ask.node == target => return Some((operation, ask)),
                 Some(ask) => fallback = Some((operation, ask)),
@@ -86,6 +88,7 @@ impl<N: Node> SearchRun<N> {
         let turn = self
             .world
             .next_turn(operation.client, draw.again(stream::operation::TURN));
+
         if phase.is_main() {
             return (self.world.scenario().clients[operation.client as usize].next)(&turn);
         }

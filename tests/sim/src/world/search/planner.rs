@@ -164,16 +164,19 @@ impl Planner {
             "a search needs 1 to {} nodes",
             NodeSet::CAPACITY
         );
+
         let shared = addrs
             .iter()
             .position(|addr| Some(*addr) == settings.shared)
             .map_or(NodeSet::EMPTY, NodeSet::single);
+
         let mut rng = RunStream::Profile.rng(seed);
         let loss_rate = rng.pick(LOSS_RATES);
         let restart_rate = rng.pick(RESTART_RATES);
         let redelivery_rate = rng.pick(REDELIVERY_RATES);
         let strategy = rng.weighted(STRATEGIES);
         let warms_up = rng.chance(WARM_UP_SHARE);
+
         let series = if settings.comebacks {
             Series::Comeback
         } else if shared.is_empty() || shared.contains(addrs.len() - 1) {
@@ -221,6 +224,7 @@ impl Planner {
             }
             PhaseKind::ProbeStep { probe, step } => self.probe_step(probe, step, activity, rng),
         };
+
         plan.loses_in_flight = rng.chance(IN_FLIGHT_LOSS_SHARE);
         if rng.chance(SHARED_CONNECTED_SHARE) {
             plan.always_connected = self.shared;
@@ -237,6 +241,7 @@ impl Planner {
             Strategy::SelectiveLoss => self.selective_loss(rng),
             _ => self.mixed(last_active, rng),
         };
+
         if self.settings.crashes {
             let mut run_rng = self.rng(RunStream::MidUpdateCrashes);
             plan.mid_update_crash_rate = run_rng.pick(MID_UPDATE_CRASH_RATES);

@@ -111,6 +111,7 @@ impl<N: Node> SearchRun<N> {
         if !self.can_begin_phase() {
             return;
         }
+
         self.record_phase(phase);
         let mut playing = self.begin_phase(phase);
         while !self.world.failed() && !playing.has_run_last_handler() {
@@ -133,6 +134,7 @@ impl<N: Node> SearchRun<N> {
         let plan = self.planner.plan(phase, self.activity);
         self.world.core.handlers += SETUP_COST;
         self.count_from(phase.first_counter());
+
         self.begin_faults(phase, &plan);
         if !plan.restarted.is_empty() {
             self.world.run_until(start + RESTART_MICROS);
@@ -142,6 +144,7 @@ impl<N: Node> SearchRun<N> {
                 self.try_redelivery(&plan, node, 1.0);
             }
         }
+
         let planned_end = start.saturating_add(micros(plan.max_time));
         Playing {
             phase,
@@ -172,6 +175,7 @@ impl<N: Node> SearchRun<N> {
             self.linger_if_answered(playing);
             return self.advance(playing.deadline, playing);
         }
+
         let now = self.world.now();
         if let Some(client) = playing.clients.last()
             && self.world.is_idle(*client)
@@ -181,6 +185,7 @@ impl<N: Node> SearchRun<N> {
         if now < playing.next_operation_at {
             return self.advance(playing.next_operation_at, playing);
         }
+
         let Some(idle) = self.world.idle_clients() else {
             return self.advance(playing.deadline, playing);
         };
@@ -223,6 +228,7 @@ impl<N: Node> SearchRun<N> {
             self.world.prompt(operation.client, ask);
             playing.clients.push(operation.client);
         }
+
         playing.operations += 1;
         let max_gap = micros(playing.plan.max_gap);
         let gap = draw.again(stream::operation::GAP).below(max_gap);
@@ -277,6 +283,7 @@ impl<N: Node> SearchRun<N> {
         if handler.answered {
             self.activity.last_to_answer = NodeSet::single(handler.node);
         }
+
         if !playing.plan.participants().contains(handler.node) {
             return;
         }
@@ -304,6 +311,7 @@ impl<N: Node> SearchRun<N> {
         {
             return false;
         }
+
         self.world.core.net.inject(key);
         self.restart(handler.node, self.draw(key));
         true

@@ -79,6 +79,7 @@ fn candidates(
 ) -> Vec<usize> {
     let first = envelopes.partition_point(|envelope| envelope.sent_at < sent.start);
     let end = envelopes.partition_point(|envelope| envelope.sent_at < sent.end);
+
     let mut chosen = Vec::new();
     for nth in 0..MAX_CANDIDATES {
         let salt = draw.again(stream::redelivery::candidate(nth)).bits();
@@ -121,6 +122,7 @@ impl<N: Node> SearchRun<N> {
         if self.world.scenario().fifo || !self.may_strike(node, key.kind) {
             return false;
         }
+
         let Some(packet) = self.find_redelivery(plan.redelivered_to(node), node, key) else {
             return false;
         };
@@ -137,11 +139,13 @@ impl<N: Node> SearchRun<N> {
         key: FaultKey,
     ) -> Option<Rc<Packet<N::Msg>>> {
         self.sent.collect_from(&mut self.world.core.net);
+
         let now = self.world.now();
         let max_age = micros(self.search.settings.max_redelivery_age);
         // No message travels faster than the scenario's network allows.
         let min_age = micros(self.world.scenario().delay.start);
         let sent = now.saturating_sub(max_age)..now.saturating_sub(min_age);
+
         for index in candidates(&self.sent.envelopes[node], senders, sent, self.draw(key)) {
             let packet = &self.sent.packets[node][index];
             self.world.core.handlers += 1;

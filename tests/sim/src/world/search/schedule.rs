@@ -104,6 +104,7 @@ impl Schedule {
         let mut entries: Vec<_> = keys.iter().filter_map(Entry::read).collect();
         crate::sort::few(&mut entries, |a, b| a.1.rank() < b.1.rank());
         entries.dedup_by_key(|(_, entry)| entry.rank());
+
         let mut current_phase = None;
         entries.retain(|(_, entry)| match entry {
             Entry::Start(phase, _) => {
@@ -167,6 +168,7 @@ impl<N: Node> SearchRun<N> {
         if let Some((_, Entry::Start(first, _))) = schedule.0.first() {
             self.boot(*first);
         }
+
         for &(timestamp, entry) in &schedule.0 {
             self.play_until(timestamp, &mut playing, &mut due);
             // Also after a failure, because the entry has ended the phase before it, or has let it go on.
@@ -193,6 +195,7 @@ impl<N: Node> SearchRun<N> {
                 _ => {}
             }
         }
+
         // No operation is left out because its client was busy at the end.
         while !due.is_empty() && self.can_begin_phase() {
             let soon = Timestamp {

@@ -32,6 +32,7 @@ impl Node for Alarm {
     fn boot(_: &mut Ctx<'_, Self>) -> Self {
         Alarm(0)
     }
+
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, _: OpId, after: u64) {
         cx.send(cx.me(), ());
         match after {
@@ -39,10 +40,12 @@ impl Node for Alarm {
             _ => cx.set_timer((), ms(after)),
         }
     }
+
     fn on_message(&mut self, _: &mut Ctx<'_, Self>, _: Addr, (): ()) {}
     fn on_timer(&mut self, _: &mut Ctx<'_, Self>, (): ()) {
         self.0 += 1;
     }
+
     fn view(&self, _: LocalTime) -> u32 {
         self.0
     }
@@ -86,20 +89,28 @@ fn assert_fires(rule: &str, code: impl FnOnce()) {
 
 #[test]
 fn the_stages_of_a_handler_keep_their_order() {
-    let breaches: [fn(&mut TestWorld); 10] = [
+    let without_step: [fn(&mut TestWorld); 3] = [
         |world| _ = world.settle(0, &Cause::Boot, Ok(())),
         |world| world.after(0, Event::Timer(&())),
         |world| world.finish(0, Progress::Done),
-        |world| (step(world), step(world)).1,
-        |world| (step(world), world.after(1, Event::Timer(&()))).1,
-        |world| (step(world), world.finish(0, Progress::Done)).1,
-        |world| (step(world), world.cut_link(0, 1)).1,
-        |world| _ = (step(world), world.advance(1_000)),
-        |world| _ = (step(world), world.fork()),
-        |world| (step(world), world.end()).1,
     ];
-    for breach in breaches {
+    for breach in without_step {
         assert_fires("`step`, `settle`", || breach(&mut busy_world()));
+    }
+
+    let after_step: [fn(&mut TestWorld); 7] = [
+        step,
+        |world| world.after(1, Event::Timer(&())),
+        |world| world.finish(0, Progress::Done),
+        |world| world.cut_link(0, 1),
+        |world| _ = world.advance(1_000),
+        |world| _ = world.fork(),
+        |world| world.end(),
+    ];
+    for breach in after_step {
+        let mut world = busy_world();
+        step(&mut world);
+        assert_fires("`step`, `settle`", || breach(&mut world));
     }
 }
 
@@ -187,6 +198,7 @@ fn each_costly_check_fires_but_only_if_it_is_wanted() {
         let mut world = busy_world();
         world.check_everything();
         breach(&mut world);
+
         world.core.checks_everything = false;
         world.advance(500);
         world.core.checks_everything = true;
@@ -239,6 +251,7 @@ fn a_canceled_timer_works_again_after_a_reader_has_skipped_its_time() {
     world.ask(0, 0, None, 1);
     world.postpone_all(10_000);
     world.check_everything();
+
     world.ask(0, 5, None, 2);
     world.run_until(20_000);
     assert_eq!(world.host(0).view(world.now()), Some(1));

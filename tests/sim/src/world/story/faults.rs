@@ -72,8 +72,12 @@ impl<N: Node> Story<N> {
     /// Messages that they have already sent still arrive. A message on its way to them is lost only if it arrives while they're down.
     pub fn crash(&mut self, nodes: &[Addr]) {
         let draw = self.draw();
-        let running = nodes.iter().filter(|node| self.is_up(**node));
-        let indices: Vec<usize> = running.map(|node| self.place(*node)).collect();
+        let indices: Vec<usize> = nodes
+            .iter()
+            .filter(|node| self.is_up(**node))
+            .map(|node| self.place(*node))
+            .collect();
+
         self.inject(!indices.is_empty(), &|story| {
             for &index in &indices {
                 let draw = draw.again(stream::fault::power_cut_of(index));

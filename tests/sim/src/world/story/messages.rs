@@ -26,6 +26,7 @@ impl<N: Node> Network<N> {
             return false;
         };
         tap.sent.push((self.now, packet.clone()));
+
         let [from, to] = [packet.from, packet.to].map(|end| self.addrs[usize::from(end)].0);
         let key = FaultKey::link(FaultKind::Late, from, to, packet.nth.into());
         let is_held =
@@ -89,12 +90,16 @@ impl<N: Node> Story<N> {
         let index = self.place(node);
         let net = &self.world.core.net;
         let times = micros(since)..net.now.saturating_sub(net.min_delay);
-        let old: Vec<Packet<N::Msg>> = (net.tap.iter().flat_map(|tap| &tap.sent))
+        let old: Vec<Packet<N::Msg>> = net
+            .tap
+            .iter()
+            .flat_map(|tap| &tap.sent)
             .filter(|(at, packet)| times.contains(at) && usize::from(packet.to) == index)
             .filter(|(_, packet)| !net.is_cut(packet.from, packet.to))
             .take(count.min(MAX_REPEATED))
             .map(|(_, packet)| packet.clone())
             .collect();
+
         for (number, packet) in (first_key..).zip(old) {
             let key = FaultKey::node(FaultKind::Echo, node.0, number);
             let can_receive = self.allows_faults() && self.world.host(index).is_ready();

@@ -107,6 +107,7 @@ impl Planner {
             helpers,
         } = self.roles();
         let all_but = |nodes| self.peers.difference(nodes);
+
         match steps[number as usize % steps.len()] {
             Step::Lead => self.led_by(leader, self.peers),
             Step::Work => Plan {
@@ -171,6 +172,7 @@ impl Planner {
         } else {
             REELECTION
         };
+
         let leader = rng.subset(self.peers, 1);
         let rival = self.draw_peers(1, leader, rng);
         let rest = self.peers.difference(leader.union(rival));

@@ -39,6 +39,7 @@ impl Planner {
             max_time: MAX_TIME,
             ..self.plan_with(topology)
         };
+
         if self.settings.crashes && rng.chance(RESTART_SHARE) {
             plan.restarted = contenders;
         }

@@ -25,6 +25,7 @@ impl Planner {
         let operations = rng.pick(OPERATIONS);
         let stop_after = self.failover_stop(writes, rng);
         let redelivery_rate = self.redelivery_rate * rng.pick(REDELIVERY_SCALES);
+
         Plan {
             redelivery_rate,
             operations,
@@ -41,6 +42,7 @@ impl Planner {
         let client_write = StopAfter::first(Action::WriteForClient);
         let any_write = StopAfter::nth(writes, Action::Write);
         let answer = StopAfter::first(Action::Answer);
+
         let mut run_rng = self.rng(RunStream::FailoverStop);
         let run_favorite = run_rng.weighted(&[(client_write, 2), (any_write, 1)]);
         rng.weighted(&[

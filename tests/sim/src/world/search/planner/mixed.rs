@@ -98,14 +98,17 @@ impl Planner {
         if rng.chance(ASK_ALL_SHARE) {
             plan.targets = self.peers;
         }
+
         self.add_crashes(&mut plan, last_active, rng);
         plan.redelivery_rate = self.redelivery_rate * rng.pick(RATE_SCALES);
         if rng.chance(plan.redelivery_rate) {
             plan.initial_redeliveries = 1;
         }
         plan.loss_rate = self.loss_rate * rng.pick(RATE_SCALES);
+
         plan.operations = draw_operations(rng);
         plan.max_gap = rng.pick(MAX_GAPS);
+
         plan.stop_after = self.draw_stop(plan.operations as usize, rng);
         plan.max_handlers = self.draw_max_handlers(plan.operations, rng);
         plan.max_time = draw_max_time(network, rng);
@@ -138,6 +141,7 @@ impl Planner {
             let any_node = rng.subset(all, 1);
             plan.restarted = rng.pick(&[any_node, last_active, plan.targets, all]);
         }
+
         if self.settings.crashes {
             let no_node = (NodeSet::EMPTY, 0.0);
             let one_target = (rng.subset(plan.targets, 1), CRASH_RATE_OF_ONE);

@@ -101,6 +101,7 @@ impl Planner {
         } else {
             rng.pick(STEP_COUNTS)
         };
+
         let mut steps: Vec<Phase> = (0..count)
             .map(|step| Phase::probe_step(phase, step))
             .collect();
@@ -125,6 +126,7 @@ impl Planner {
                 ..Plan::default()
             };
         }
+
         let (kind, majority) = self.kind_and_majority(probe, activity.last_active);
         let step = kind.get(number as usize).copied().unwrap_or(Step::Failover);
         let mut plan = self.plan_for_step(step, majority, activity.last_to_answer, rng);
@@ -132,6 +134,7 @@ impl Planner {
             self.add_initial_faults(&mut plan, rng);
         }
         plan.redelivery_rate = self.redelivery_rate * rng.pick(REDELIVERY_SCALES);
+
         let all_targets = plan.targets.len() as u32;
         let one_target = all_targets.min(1);
         let queried_nodes = if step.expects_answer() {
@@ -141,6 +144,7 @@ impl Planner {
         };
         plan.operations = self.settings.questions_per_node * queried_nodes;
         plan.max_gap = rng.pick(MAX_GAPS);
+
         plan.max_handlers = HANDLERS_PER_PEER * self.peers.len() as u64;
         plan.max_time = if step.expects_answer() {
             LONG_TIME
@@ -178,6 +182,7 @@ impl Planner {
                 ..self.plan_with(topology)
             }
         };
+
         match step {
             Step::Unchanged => Plan {
                 targets: self.peers,
