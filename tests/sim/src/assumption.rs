@@ -11,8 +11,8 @@ pub(crate) const CLONE_ADVICE: &str =
 
 pub(crate) fn dependent_clones() -> Violation {
     let message = format!(
-        "a clone of your node or checker shares state with its original, or differs from it. This test tries out events on \
-         clones, so it can't check your protocol. {CLONE_ADVICE}"
+        "a clone of your node or checker shares state with its original, or differs from it. This \
+         test tries out events on clones, so it can't check your protocol. {CLONE_ADVICE}"
     );
     Violation::new(INDEPENDENT_CLONES, message)
 }

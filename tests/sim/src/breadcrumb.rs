@@ -106,6 +106,7 @@ impl Trail {
     fn record(&mut self, running: Option<Handler>) {
         self.running = running;
         self.count += 1;
+
         if let Some(mut file) = self.file.as_ref() {
             let text = format!("{}\n{}\n", self.describe().unwrap_or_default(), self.count);
             file.rewind()
@@ -118,6 +119,7 @@ impl Trail {
     fn describe(&self) -> Option<String> {
         let Handler { node, name, event } = self.running.as_ref()?;
         let node = self.names.get(node).cloned().unwrap_or(node.to_string());
+
         let mut text = format!("`{name}` of {node}");
         if let Some(event) = event {
             text += &format!(

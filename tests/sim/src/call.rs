@@ -59,6 +59,7 @@ impl<O, R> Call<O, R> {
             None
         }
     }
+
     /// When the last answer came; `None` is infinity.
     pub fn answered(&self) -> Option<SimTime> {
         if self.done {

@@ -41,6 +41,7 @@ impl Violation {
             is_about_news: false,
         }
     }
+
     /// Says that the checker gave up: `invariant` may hold or be broken.
     pub fn unknown(invariant: impl Into<String>, message: impl Into<String>) -> Self {
         Violation {
@@ -48,22 +49,27 @@ impl Violation {
             ..Violation::new(invariant, message)
         }
     }
+
     /// Names the nodes that the sentence speaks of; a trace marks their lanes.
     pub fn at(mut self, nodes: impl IntoIterator<Item = Addr>) -> Self {
         self.nodes.extend(nodes);
         self
     }
+
     /// Names the operations that contradict each other: as few as possible, the wrong one among them.
     pub fn about(mut self, calls: impl IntoIterator<Item = OpId>) -> Self {
         self.calls.extend(calls);
         self
     }
+
     /// Says that `speaker` is wrong about `other`. The replay then shows the last news that it had of that node.
     #[doc(hidden)]
     pub fn about_news(mut self, speaker: Addr, other: Addr) -> Self {
-        (self.nodes, self.is_about_news) = (vec![speaker, other], true);
+        self.nodes = vec![speaker, other];
+        self.is_about_news = true;
         self
     }
+
     /// Says when the invariant was broken. For checkers that look only at the end of the run.
     pub fn since(mut self, time: SimTime) -> Self {
         self.broken_at = Some(time);
@@ -92,21 +98,25 @@ impl Violation {
 pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
     /// Looks at the world after one event.
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
+
     /// Looks once more when the run is over. `step.event` is [`Event::End`]. The explorer calls this for its runs only under
     /// [`Scope::check_ends`](crate::explore::Scope::check_ends).
     fn at_end(&mut self, _step: &Step<'_, N>) -> Result<(), Violation> {
         Ok(())
     }
+
     /// Looks at a run that a [search](crate::judge::Search) has cut short, while faults still happen. A checker that looks only at the
     /// end checks here what no later event could repair.
     fn so_far(&mut self, _step: &Step<'_, N>) -> Result<(), Violation> {
         Ok(())
     }
+
     /// True if `after` is to be called with [`Event::Sent`] as well, and if [`Event::Message`] is to
     /// hold the message. It costs a copy of every message.
     fn watches_messages(&self) -> bool {
         false
     }
+
     /// Why no random run of this scenario can break the invariant, if that's certain. `has_calls` says whether a client asked for
     /// anything in those runs.
     #[doc(hidden)]
@@ -174,43 +184,54 @@ impl<N: Node> Clone for Event<'_, N> {
         *self
     }
 }
+
 impl<N: Node> Copy for Event<'_, N> {}
 
 /// What a checker may look at. The simulator and the explorer both implement it.
 pub trait Look<N: Node> {
     /// All nodes, in the scenario's order.
     fn addrs(&self) -> &[Addr];
+
     /// The view of a node now; `None` if it is down or in the middle of a step.
     fn view(&self, addr: Addr) -> Option<&N::View>;
+
     /// When, in true time, the clock of a running node shows (or showed, or will show) `local`.
     fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime;
+
     /// The node's clock now.
     fn local_time(&self, addr: Addr) -> LocalTime;
+
     /// The clients' calls so far, in the order in which they began. The explorer keeps no calls, and refuses a checker
     /// that asks for them.
     fn calls(&self) -> &[Call<N::Op, N::Ret>];
+
     /// What a node has sent and written so far. The explorer counts nothing, and refuses a checker that asks.
     fn counts(&self, _addr: Addr) -> Counts {
         Counts::default()
     }
+
     /// Whether a node will never restart.
     fn is_gone(&self, _addr: Addr) -> bool {
         false
     }
+
     /// Whether a random run has had a fault with a key of its own. After shrinking, each fault has one.
     #[doc(hidden)]
     fn has_had_faults(&self) -> bool {
         false
     }
+
     /// In a script: how many calls had begun when a fault was last in force.
     #[doc(hidden)]
     fn disturbed_calls(&self) -> usize {
         0
     }
+
     /// The scenario of a random run.
     fn scenario(&self) -> Option<&Scenario<N>> {
         None
     }
+
     /// Whether a person will read about this run.
     fn is_traced(&self) -> bool {
         false
@@ -239,14 +260,17 @@ impl<'a, N: Node> Step<'a, N> {
             look,
         }
     }
+
     /// The view of the node where it happened.
     pub fn stepped(&self) -> Option<&'a N::View> {
         self.look.view(self.node)
     }
+
     /// The view of one node; `None` if it is down or in the middle of a step.
     pub fn view(&self, addr: Addr) -> Option<&'a N::View> {
         self.look.view(addr)
     }
+
     /// The views of all nodes that show one.
     pub fn views(&self) -> impl Iterator<Item = (Addr, &'a N::View)> + use<'a, N> {
         let look = self.look;
@@ -254,22 +278,27 @@ impl<'a, N: Node> Step<'a, N> {
             .iter()
             .filter_map(move |addr| look.view(*addr).map(|view| (*addr, view)))
     }
+
     /// All nodes.
     pub fn addrs(&self) -> &'a [Addr] {
         self.look.addrs()
     }
+
     /// When, in true time, the clock of `addr` shows `local`.
     pub fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
         self.look.true_time(addr, local)
     }
+
     /// The clock of `addr` now.
     pub fn local_time(&self, addr: Addr) -> LocalTime {
         self.look.local_time(addr)
     }
+
     /// Makes the explorer refuse this checker. Call it in [`Checker::after`] if only [`Checker::at_end`] reads [`Step::calls`].
     pub fn require_history(&self) {
         self.calls();
     }
+
     /// What clients asked so far.
     ///
     /// # Panics
@@ -277,6 +306,7 @@ impl<'a, N: Node> Step<'a, N> {
     pub fn calls(&self) -> &'a [Call<N::Op, N::Ret>] {
         self.look.calls()
     }
+
     /// What a node has sent and written so far.
     ///
     /// # Panics
@@ -284,20 +314,25 @@ impl<'a, N: Node> Step<'a, N> {
     pub fn counts(&self, addr: Addr) -> Counts {
         self.look.counts(addr)
     }
+
     /// Whether a node will never restart.
     pub fn is_gone(&self, addr: Addr) -> bool {
         self.look.is_gone(addr)
     }
+
     pub(crate) fn disturbed_calls(&self) -> usize {
         self.look.disturbed_calls()
     }
+
     pub(crate) fn has_had_faults(&self) -> bool {
         self.look.has_had_faults()
     }
+
     /// The scenario of a random run; `None` in a script and in the explorer.
     pub fn scenario(&self) -> Option<&'a Scenario<N>> {
         self.look.scenario()
     }
+
     /// Whether a person will read about this run. Only then is it worth the time to find a short explanation.
     pub fn is_traced(&self) -> bool {
         self.look.is_traced()
@@ -339,6 +374,7 @@ macro_rules! impl_checker_for_tuple {
         }
     };
 }
+
 impl_checker_for_tuple!();
 impl_checker_for_tuple!(A);
 impl_checker_for_tuple!(A B);

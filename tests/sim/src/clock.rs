@@ -47,6 +47,7 @@ impl Clock {
         if self.ppm == 0 {
             return LocalTime::from_micros(self.shown + elapsed);
         }
+
         let drift = (elapsed as i64)
             .saturating_mul(i64::from(self.ppm))
             .div_euclid(MILLION);
@@ -72,6 +73,7 @@ impl Clock {
             let rate = i128::from(MILLION + i64::from(self.ppm));
             elapsed = scaled.div_euclid(rate) + i128::from(scaled.rem_euclid(rate) != 0);
         }
+
         let at = i128::from(self.from) + elapsed;
         SimTime(at.clamp(0, i128::from(u64::MAX)) as u64)
     }

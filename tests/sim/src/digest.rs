@@ -12,6 +12,7 @@ impl Digest {
     pub(crate) fn add(&mut self, n: u64) {
         self.0 = mix(self.0 ^ n).wrapping_add(0x9e37_79b9_7f4a_7c15);
     }
+
     pub(crate) fn value(self) -> u64 {
         self.0
     }
@@ -22,6 +23,7 @@ impl Hasher for Digest {
     fn finish(&self) -> u64 {
         self.0
     }
+
     fn write(&mut self, bytes: &[u8]) {
         for chunk in bytes.chunks(8) {
             let mut word = [0; 8];
@@ -30,21 +32,27 @@ impl Hasher for Digest {
         }
         self.add(bytes.len() as u64);
     }
+
     fn write_u8(&mut self, n: u8) {
         self.add(n.into());
     }
+
     fn write_u16(&mut self, n: u16) {
         self.add(n.into());
     }
+
     fn write_u32(&mut self, n: u32) {
         self.add(n.into());
     }
+
     fn write_u64(&mut self, n: u64) {
         self.add(n);
     }
+
     fn write_usize(&mut self, n: usize) {
         self.add(n as u64);
     }
+
     fn write_isize(&mut self, n: isize) {
         self.add(n as u64);
     }

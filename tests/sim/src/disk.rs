@@ -64,17 +64,21 @@ impl File {
             };
             return;
         }
+
         let only_appends = self
             .pending
             .iter()
             .all(|op| matches!(op, DiskOp::Append(_)));
-        if let (Durable::OfView(len), true) = (&mut self.durable, only_appends) {
+        if only_appends && let Durable::OfView(len) = &mut self.durable {
             *len += self.pending.iter().map(size).sum::<usize>();
             self.pending.clear();
             return;
         }
+
         let mut content = self.durable().map(|bytes| Arc::new(bytes.to_vec()));
-        self.pending.drain(..).for_each(|op| op.apply(&mut content));
+        for op in self.pending.drain(..) {
+            op.apply(&mut content);
+        }
         self.set_durable(content);
     }
 
@@ -104,6 +108,7 @@ impl PartialEq for File {
             && self.ahead == other.ahead
     }
 }
+
 impl Eq for File {}
 
 impl Hash for File {
@@ -257,16 +262,20 @@ impl Disk {
             } else {
                 keep(name, &file.pending)
             };
+
             let mut content = file.durable().map(|bytes| Arc::new(bytes.to_vec()));
             let mut pending = file.pending.drain(..);
             for op in pending.by_ref().take(kept.whole) {
                 op.apply(&mut content);
             }
-            if let (Some(DiskOp::Append(bytes)), true) = (pending.next(), kept.torn > 0) {
+            if let Some(DiskOp::Append(bytes)) = pending.next()
+                && kept.torn > 0
+            {
                 let torn = &bytes[..kept.torn.min(bytes.len())];
                 DiskOp::Append(torn.into()).apply(&mut content);
             }
             drop(pending);
+
             file.ahead = 0;
             self.used += content.as_ref().map_or(0, |view| view.len() as u64);
             file.durable = match &content {
@@ -290,6 +299,7 @@ impl Disk {
         let Some(mut content) = file.durable().map(<[u8]>::to_vec) else {
             return false;
         };
+
         self.used -= content.len() as u64;
         change(&mut content);
         self.used += content.len() as u64;

@@ -41,27 +41,35 @@ impl<N: Node, C: Checker<N>> DynChecker<N> for C {
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         Checker::after(self, step)
     }
+
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         Checker::at_end(self, step)
     }
+
     fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         Checker::so_far(self, step)
     }
+
     fn watches_messages(&self) -> bool {
         Checker::watches_messages(self)
     }
+
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str> {
         Checker::blind_spot(self, scenario, has_calls)
     }
+
     fn clone_box(&self) -> Box<dyn DynChecker<N>> {
         Box::new(self.clone())
     }
+
     fn dyn_eq(&self, other: &dyn Any) -> bool {
         other.downcast_ref::<C>().is_some_and(|other| self == other)
     }
+
     fn dyn_hash(&self, mut hasher: &mut dyn Hasher) {
         self.hash(&mut hasher);
     }
+
     fn as_any(&self) -> &dyn Any {
         self
     }
@@ -73,11 +81,13 @@ impl<N: Node> Clone for Erased<N> {
         Erased(DynChecker::clone_box(&*self.0))
     }
 }
+
 impl<N: Node> PartialEq for Erased<N> {
     fn eq(&self, other: &Self) -> bool {
         self.0.dyn_eq(other.0.as_any())
     }
 }
+
 impl<N: Node> Eq for Erased<N> {}
 impl<N: Node> Hash for Erased<N> {
     fn hash<H: Hasher>(&self, state: &mut H) {
@@ -89,15 +99,19 @@ impl<N: Node> Checker<N> for Erased<N> {
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         self.0.after(step)
     }
+
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         self.0.at_end(step)
     }
+
     fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         self.0.so_far(step)
     }
+
     fn watches_messages(&self) -> bool {
         self.0.watches_messages()
     }
+
     fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str> {
         self.0.blind_spot(scenario, has_calls)
     }

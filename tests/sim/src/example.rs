@@ -23,10 +23,12 @@ impl Node for Server {
     fn boot(_: &mut Ctx<'_, Self>) -> Self {
         Server(0)
     }
+
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, number: u64) {
         self.0 = self.0.max(number);
         cx.ret(id, self.0);
     }
+
     fn on_message(&mut self, _: &mut Ctx<'_, Self>, _: Addr, (): ()) {}
     fn on_timer(&mut self, _: &mut Ctx<'_, Self>, (): ()) {}
     fn view(&self, _: LocalTime) -> u64 {
@@ -48,6 +50,7 @@ impl Model for Highest {
     fn start(&self, (): &()) -> u64 {
         0
     }
+
     fn apply(&self, state: &u64, op: &u64, ret: Option<&u64>) -> Option<u64> {
         Some(*state.max(op)).filter(|next| ret.is_none_or(|ret| ret == next))
     }

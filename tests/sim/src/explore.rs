@@ -118,7 +118,7 @@ impl Explored {
 
 impl fmt::Display for Explored {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (states, depth) = (self.states, self.depth);
+        let Explored { states, depth, .. } = self;
         match &self.verdict {
             Verdict::Exhausted => write!(
                 f,
@@ -126,8 +126,8 @@ impl fmt::Display for Explored {
             ),
             Verdict::Unknown(reason) => write!(
                 f,
-                "unknown (not a pass): the search gave up after {reason}; make the scope smaller, start it from a \
-                 prefix, or raise its limit"
+                "unknown (not a pass): the search gave up after {reason}; make the scope smaller, \
+                 start it from a prefix, or raise its limit"
             ),
             Verdict::Violated(found) => write!(f, "{found}"),
         }

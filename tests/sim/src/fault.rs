@@ -153,6 +153,7 @@ impl<N: Node> Clone for Aim<N> {
         *self
     }
 }
+
 impl<N: Node> Copy for Aim<N> {}
 
 impl<N: Node> Clone for Faults<N> {
@@ -276,13 +277,16 @@ impl<N: Node> Faults<N> {
     pub fn only(mut self, kind: FaultKind, nodes: &[Addr]) -> Self {
         assert!(
             FaultKey::node(kind, 0, 0).is_fault(),
-            "{kind:?} doesn't target a node, so `only` can't limit it: limit Crash, Pause, Partition, Drop or Duplicate instead"
+            "{kind:?} doesn't target a node, so `only` can't limit it: limit Crash, Pause, \
+             Partition, Drop or Duplicate instead"
         );
         let earlier = self.only.iter().find(|(limited, _)| *limited == kind);
         assert!(
             earlier.is_none_or(|(_, allowed)| allowed.iter().all(|addr| nodes.contains(addr))),
-            "`only` was called twice for {kind:?}: call it once, with all the nodes that this fault may hit"
+            "`only` was called twice for {kind:?}: call it once, with all the nodes that this \
+             fault may hit"
         );
+
         self.only.push((kind, nodes.to_vec()));
         self
     }

@@ -10,6 +10,7 @@ use std::{fs, io, thread};
 /// The runner has the same rule in `lab::portable`, on which a user's crate must not depend.
 pub fn replace(path: &Path, temp_path: &Path, text: &str) -> io::Result<()> {
     fs::write(temp_path, text)?;
+
     let retries = if cfg!(windows) { 100 } else { 0 };
     for _ in 0..retries {
         match fs::rename(temp_path, path) {

@@ -101,6 +101,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
     if channel.is_some() {
         panics::silence();
     }
+
     let mut test = Test {
         invariant,
         settings: Settings::read(),
@@ -118,15 +119,19 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         samples: Vec::new(),
     };
     let is_required = kept::narrow(&mut test.settings) || is_required;
+
     // The runner has limits of its own.
     let limit = test.settings.handler_seconds;
     let _watchdog = (channel.is_none() && limit > 0)
         .then(|| Watchdog::start(test.settings.test.clone(), limit));
     let result = panics::caught(|| body(&mut test));
     let stray = panics::first_stray(channel.is_some());
+
     let record = test.verdict(result.err(), stray, location).shortened();
-    let (passed, text) = (record.outcome == Verdict::Passed, record.tell());
+    let passed = record.outcome == Verdict::Passed;
+    let text = record.tell();
     let backtrace = record.location.as_deref().and_then(panics::backtrace_at);
+
     match channel {
         Some(channel) => channel.send(record),
         // `eprintln!` would be hidden, because the test passes.
@@ -203,7 +208,8 @@ impl Test {
         checker: impl Checker<N>,
         play: impl FnOnce(&mut Script<N>) -> T,
     ) -> T {
-        let (mut play, mut value) = (Some(play), None);
+        let mut play = Some(play);
+        let mut value = None;
         self.play(scenario, Erased::new(checker), &mut |script| {
             if let Some(play) = play.take() {
                 value = Some(play(script))
@@ -221,11 +227,14 @@ impl Test {
         schedule: Schedule<'_, N>,
     ) {
         // Not in a closure, because the caller's location would then be this file.
-        let (caller, location) = (Location::caller(), caller_location());
+        let caller = Location::caller();
+        let location = caller_location();
+
         let is_wanted = self.settings.begin_part();
         let detailed = self.settings.with_details(scenario);
         let scenario = detailed.as_ref().unwrap_or(scenario);
         let (mut played, facts) = Script::run(scenario, checker, self.invariant, schedule, caller);
+
         self.checks += played.checks;
         self.tally.add(played.tally);
         self.settings.sign(&mut played.trace);
@@ -235,6 +244,7 @@ impl Test {
             self.settings.keep_trace(&played.trace, &facts, failed);
         }
         self.lab.get_or_insert(scenario.lab);
+
         match (played.value, played.failure) {
             (Some(()), None) => {}
             (_, Some(failure)) => {
@@ -269,6 +279,7 @@ impl Test {
         self.checks += checks;
         self.settings.keep_trace(trace, facts, failure.is_some());
         self.traced = true;
+
         if let Some(failure) = failure {
             let mut failed = Failed::of(&failure, None);
             failed.location = failed.location.or(Some(location));
@@ -302,24 +313,32 @@ impl Test {
     pub fn swarm<N: Node>(&mut self, scenario: &Scenario<N>, checker: impl Checker<N>) {
         let scenarios = std::slice::from_ref(scenario);
         self.run_swarm(
-            (scenarios, Effort::Runs(DEFAULT_SEEDS)),
+            scenarios,
+            Effort::Runs(DEFAULT_SEEDS),
             &Erased::new(checker),
         );
     }
 
     #[track_caller]
-    fn run_swarm<N: Node>(&mut self, plan: (&[Scenario<N>], Effort), checker: &Erased<N>) -> Costs {
+    fn run_swarm<N: Node>(
+        &mut self,
+        scenarios: &[Scenario<N>],
+        effort: Effort,
+        checker: &Erased<N>,
+    ) -> Costs {
         if !self.settings.begin_part() && self.settings.seed.is_some() {
             return Costs::default();
         }
-        let scenario = &plan.0[0];
+
+        let scenario = &scenarios[0];
         let recorded = Regressions::of_test(scenario.lab, &self.settings.test);
         self.lab.get_or_insert(scenario.lab);
-        let (swarm, facts) = swarm(plan, checker, &self.settings, &recorded);
+        let (swarm, facts) = swarm(scenarios, effort, checker, &self.settings, &recorded);
         let vacuous = swarm.is_vacuous(scenario);
-        for scenario in plan.0 {
+        for scenario in scenarios {
             self.review.add(scenario, checker, swarm.asked > 0);
         }
+
         let Swarm {
             runs,
             hits,
@@ -335,6 +354,7 @@ impl Test {
             self.counted = Some((earlier_hits + hits, earlier_runs + runs));
             return costs;
         }
+
         if let Some(trace) = &mut trace {
             self.settings.sign(trace);
             self.traced = true;
@@ -343,6 +363,7 @@ impl Test {
                 self.settings.keep_trace(trace, &facts, found.is_some());
             }
         }
+
         if let Some(shrunk) = found {
             self.report(scenario.lab, shrunk, trace.as_ref());
         }
@@ -356,21 +377,21 @@ impl Test {
     fn report(&mut self, lab: &str, shrunk: Shrunk, trace: Option<&Trace>) -> ! {
         let mut failed = Failed::of(&shrunk.failure, Some(&shrunk));
         self.events = trace.map(|trace| trace.events.len());
-        let (test, seed) = (&self.settings.test, shrunk.seed);
-        let keep = print_keys(&shrunk.kept);
         if failed.location.is_none() {
             failed.location = Some(caller_location());
         }
+
         if failed.verdict == Verdict::Failed && self.settings.seed.is_none() {
             let entry = Regression {
-                test: test.clone(),
-                seed,
-                keep: Some(keep),
+                test: self.settings.test.clone(),
+                seed: shrunk.seed,
+                keep: Some(print_keys(&shrunk.kept)),
                 invariant: failed.invariant.clone(),
                 ..Regression::default()
             };
             Regressions::remember(lab, entry);
         }
+
         // A judge's message has the times of its operations.
         if failed.verdict != Verdict::Todo && !failed.message.contains('\n') {
             failed.message += &format!(" (at {})", shrunk.failure.at);

@@ -107,12 +107,14 @@ impl std::fmt::Display for BadAnswer {
             BadAnswer::NeverAsked(id) => {
                 write!(
                     f,
-                    "operation {id} was answered, but nobody asked for it: call `cx.ret` with the ID from `on_op`"
+                    "operation {id} was answered, but nobody asked for it: call `cx.ret` with the \
+                     ID from `on_op`"
                 )
             }
             BadAnswer::AnsweredTwice(id) => write!(
                 f,
-                "operation {id} was answered twice: `cx.ret` ends an operation, while `cx.ret_more` doesn't"
+                "operation {id} was answered twice: `cx.ret` ends an operation, while \
+                 `cx.ret_more` doesn't"
             ),
         }
     }
@@ -161,6 +163,7 @@ impl<O, R> History<O, R> {
         if operation.returned.is_some() {
             return Err(BadAnswer::AnsweredTwice(id));
         }
+
         let response = Told { when, ret };
         if last {
             operation.returned = Some(response);
@@ -177,6 +180,7 @@ impl<O, R> History<O, R> {
     /// If two operations have the same id.
     pub fn from_times(operations: impl IntoIterator<Item = Operation<O, R>>) -> Self {
         let mut operations: Vec<_> = operations.into_iter().collect();
+
         // (time, answers after questions, operation): an answer and a question of one moment overlap.
         let mut events: Vec<(u64, bool, usize)> = Vec::new();
         for (i, operation) in operations.iter().enumerate() {
@@ -186,6 +190,7 @@ impl<O, R> History<O, R> {
             }
         }
         sort_events(&mut events);
+
         for (place, &(_, is_response, i)) in events.iter().enumerate() {
             let operation = &mut operations[i];
             match (&mut operation.returned, is_response) {
@@ -193,6 +198,7 @@ impl<O, R> History<O, R> {
                 _ => operation.invoked.place = place as u64,
             }
         }
+
         crate::sort::by_key(&mut operations, |operation| operation.invoked.place);
         let mut index = Index::default();
         for (i, operation) in operations.iter().enumerate() {
@@ -234,6 +240,7 @@ impl<O, R> History<O, R> {
                 place: call.asked_order,
                 at: call.asked.as_micros(),
             };
+
             let id = call.id.number();
             history.index.insert(id, history.operations.len());
             let last = returned.as_ref().map_or(invoked, |response| response.when);

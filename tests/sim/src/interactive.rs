@@ -114,8 +114,13 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
     fn playback(&self, newest: usize) -> Playback {
         let plan = path::plan(self.scene, &self.path);
         let baseline = plan.steps.len().saturating_sub(newest);
-        let (mut taken, mut panic) = (0, None);
-        let (mut sentences, mut end_state, mut before) = (Vec::new(), None, Vec::new());
+
+        let mut taken = 0;
+        let mut panic = None;
+        let mut sentences = Vec::new();
+        let mut end_state = None;
+        let mut before = Vec::new();
+
         let checker: Erased<N> = self.scene.checker.clone();
         let scenario = &self.scene.scenario;
         let (played, facts) = Script::play_with_facts(scenario, checker, PATH_ERROR, |script| {
@@ -134,6 +139,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
                     observe(script, taken);
                 });
             });
+
             end_state = panics::caught(|| EndState::of(self.scene, script)).ok();
             script.unwind_if_failed();
             if let Err(caught) = followed {
@@ -141,9 +147,11 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
                 panic = Some(caught);
                 resume_unwind(Box::new(message));
             }
+
             // The run is not over, so the checkers do not see its end.
             script.give_up("it goes on".to_owned())
         });
+
         Playback {
             played,
             facts,

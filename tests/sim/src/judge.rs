@@ -54,5 +54,5 @@ pub(crate) use search::SearchSettings;
 pub use search::{Question, Search};
 
 /// Why the checkers of this module can't fail in runs without a call.
-const NO_CALLS: &str = "no client asked for anything, and the checkers only look at requests and responses. Add a client with \
-                        `Scenario::client`, and give it time to ask";
+const NO_CALLS: &str = "no client asked for anything, and the checkers only look at requests and \
+    responses. Add a client with `Scenario::client`, and give it time to ask";

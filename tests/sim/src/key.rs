@@ -36,22 +36,26 @@ impl Draw {
     pub const fn new(seed: u64, key: u64) -> Self {
         Draw(mix(seed ^ mix(key)))
     }
+
     /// The key of decision `n` of kind `kind` between `a` and `b`.
     #[inline]
     pub const fn key(kind: u8, a: u32, b: u32, n: u64) -> u64 {
         let target = ((kind as u64) << 56) ^ ((a as u64) << 28) ^ (b as u64);
         mix(target.wrapping_add(0x9e37_79b9_7f4a_7c15)).wrapping_add(n)
     }
+
     /// All 64 bits.
     #[inline]
     pub const fn bits(self) -> u64 {
         self.0
     }
+
     /// A number below `n`; 0 if `n` is 0.
     #[inline]
     pub const fn below(self, n: u64) -> u64 {
         ((self.0 as u128 * n as u128) >> 64) as u64
     }
+
     /// A further, independent draw for the same decision.
     #[inline]
     pub const fn again(self, which: u64) -> Self {
@@ -59,6 +63,7 @@ impl Draw {
             .0
             .wrapping_add(which.wrapping_mul(0x9e37_79b9_7f4a_7c15))))
     }
+
     /// True with this probability.
     #[inline]
     pub fn chance(self, probability: f64) -> bool {
@@ -171,6 +176,7 @@ impl FaultKey {
     pub(crate) const fn story(part: u64) -> Self {
         FaultKey::node(FaultKind::Scene, 1_000, part)
     }
+
     pub(crate) fn is_story(&self) -> bool {
         *self == FaultKey::story(self.n)
     }
@@ -185,10 +191,12 @@ impl FaultKey {
             n,
         }
     }
+
     /// A fault of one node.
     pub const fn node(kind: FaultKind, a: u32, n: u64) -> Self {
         FaultKey::link(kind, a, 0, n)
     }
+
     /// A fault in a handler of node `a` that runs for no message.
     pub const fn handler(kind: FaultKind, a: u32, name: Name, n: u64) -> Self {
         FaultKey {
@@ -196,14 +204,17 @@ impl FaultKey {
             ..FaultKey::node(kind, a, n)
         }
     }
+
     /// False for the keys that only say what the clients ask, and when: `skip`, `scene` and `probe`.
     pub fn is_fault(&self) -> bool {
         self.kind != FaultKind::Skip && !self.is_phase()
     }
+
     /// Whether it is a main phase of a search, a step of a probe, or an entry of their schedule.
     pub(crate) fn is_phase(&self) -> bool {
         matches!(self.kind, FaultKind::Scene | FaultKind::Probe)
     }
+
     /// Its draw in the run `seed`.
     pub fn draw(self, seed: u64) -> Draw {
         let b = self.b ^ self.name.number();
@@ -223,6 +234,7 @@ impl FaultKey {
             _ => '#',
         }
     }
+
     const fn is_link(kind: FaultKind) -> bool {
         matches!(
             kind,
@@ -234,6 +246,7 @@ impl FaultKey {
                 | FaultKind::AfterSync
         )
     }
+
     const fn is_in_handler(kind: FaultKind) -> bool {
         matches!(kind, FaultKind::CrashInHandler | FaultKind::PauseInHandler)
     }
@@ -245,6 +258,7 @@ impl fmt::Display for FaultKey {
         if self.kind == FaultKind::Drift {
             return Ok(());
         }
+
         if !self.name.is_none() {
             write!(f, ".{}", self.name)?;
         } else if FaultKey::is_link(self.kind) || FaultKey::is_in_handler(self.kind) || self.b != 0
@@ -274,6 +288,7 @@ impl fmt::Display for BadKey {
         )
     }
 }
+
 impl std::error::Error for BadKey {}
 
 impl FromStr for FaultKey {
@@ -289,18 +304,25 @@ fn parse(text: &str) -> Option<FaultKey> {
     if kind == FaultKind::Drift {
         return Some(FaultKey::node(kind, target.parse().ok()?, 0));
     }
+
     let (target, n) = target.split_once(FaultKey::separator(kind))?;
-    let (is_link, is_in_handler) = (FaultKey::is_link(kind), FaultKey::is_in_handler(kind));
+    let is_link = FaultKey::is_link(kind);
+    let is_in_handler = FaultKey::is_in_handler(kind);
     let takes_pair = is_link || is_in_handler || kind == FaultKind::Skip;
-    if let (true, Some((from, to))) = (takes_pair, target.split_once('>')) {
+    if takes_pair && let Some((from, to)) = target.split_once('>') {
         let (n, copy) = match n.strip_suffix('+') {
             Some(n) if is_in_handler => (n, FaultKey::COPY),
             _ => (n, 0),
         };
         let n = n.parse::<u64>().ok()? | copy;
-        let (from, to) = (from.parse().ok()?, to.parse().ok()?);
-        return Some(FaultKey::link(kind, from, to, n));
+        return Some(FaultKey::link(
+            kind,
+            from.parse().ok()?,
+            to.parse().ok()?,
+            n,
+        ));
     }
+
     let n = n.parse().ok()?;
     match target.split_once('.') {
         Some((a, name)) => {
@@ -358,6 +380,7 @@ mod tests {
         assert_eq!(text, wanted);
         assert_eq!(parse_keys(&text).unwrap(), keys);
         assert_eq!(parse_keys("none").unwrap(), []);
+
         // The last two are what version 1 of the kit wrote.
         for bad in [
             "drop:1",

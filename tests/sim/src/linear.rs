@@ -137,8 +137,9 @@ impl fmt::Display for Verdict {
             ),
             Verdict::Unknown(stuck) => write!(
                 f,
-                "unknown (not a pass): the linearizability check ran out of budget after {} steps at key {}, \
-                 with {} of {} answered operations ordered; {}; use fewer clients or operations, or a larger budget",
+                "unknown (not a pass): the linearizability check ran out of budget after {} steps \
+                 at key {}, with {} of {} answered operations ordered; {}; use fewer clients or \
+                 operations, or a larger budget",
                 stuck.steps, stuck.key, stuck.placed, stuck.of, stuck.text
             ),
         }
@@ -154,6 +155,7 @@ pub fn check<M: Model>(model: &M, history: &History<M::Op, M::Ret>, budget: u64)
             .or_default()
             .push(operation);
     }
+
     let steps_per_turn = (budget / keys.len().max(1) as u64).clamp(1, MAX_STEPS_PER_TURN);
     let mut unstarted = keys
         .iter()

@@ -62,6 +62,7 @@ impl<N: Node> PartialEq for Machine<N> {
             && self.disk == other.disk
     }
 }
+
 impl<N: Node> Eq for Machine<N> {}
 
 impl<N: Node> Machine<N> {
@@ -93,8 +94,10 @@ impl<N: Node> Hash for Machine<N> {
 
 /// The number of effects, notes excluded: an added note does not move a crash point.
 pub fn count_effects<M, R>(effects: &[Effect<M, R>]) -> usize {
-    let counts = |effect: &&Effect<M, R>| !matches!(effect, Effect::Note(_));
-    effects.iter().filter(counts).count()
+    effects
+        .iter()
+        .filter(|effect| !matches!(effect, Effect::Note(_)))
+        .count()
 }
 
 impl<N: Node> Machine<N> {
@@ -118,26 +121,32 @@ impl<N: Node> Machine<N> {
     pub fn addr(&self) -> Addr {
         self.addr
     }
+
     /// True if a node runs on it (it may be paused).
     pub fn is_up(&self) -> bool {
         self.node.is_some()
     }
+
     /// True if it handles nothing until [`Machine::resume`].
     pub fn is_paused(&self) -> bool {
         self.paused
     }
+
     /// True if a sync is under way.
     pub fn is_syncing(&self) -> bool {
         self.syncing
     }
+
     /// True if effects are held: the node shows no view.
     pub fn is_mid_step(&self) -> bool {
         !self.held.is_empty()
     }
+
     /// The effects that wait.
     pub fn held(&self) -> impl ExactSizeIterator<Item = &Effect<N::Msg, N::Ret>> {
         self.held.iter()
     }
+
     /// How often the node was started.
     pub fn boots(&self) -> u32 {
         self.boots
@@ -165,20 +174,13 @@ impl<N: Node> Machine<N> {
     ) -> Result<(), Panic> {
         self.boots += 1;
         let _running = breadcrumb::begin::<(), (), ()>(&at, None);
-        let (disk, cfg, origins) = (&mut self.disk, &*self.cfg, &mut self.origins);
-        let node = panics::caught(|| {
-            driver::boot(
-                at,
-                cfg,
-                &mut HandlerEnv {
-                    disk,
-                    random,
-                    origins,
-                    is_damaged: self.is_damaged,
-                },
-                out,
-            )
-        });
+        let mut env = HandlerEnv {
+            disk: &mut self.disk,
+            random,
+            origins: &mut self.origins,
+            is_damaged: self.is_damaged,
+        };
+        let node = panics::caught(|| driver::boot(at, &*self.cfg, &mut env, out));
         self.node = Some(node?);
         Ok(())
     }
@@ -192,26 +194,18 @@ impl<N: Node> Machine<N> {
         input: Input<N::Msg, N::Timer, N::Op>,
         out: &mut Output<N>,
     ) -> Result<(), Panic> {
-        let (disk, cfg, origins) = (&mut self.disk, &*self.cfg, &mut self.origins);
         let Some(node) = &mut self.node else {
             return Ok(());
         };
+
         let _running = breadcrumb::begin(&at, Some(&input));
-        panics::caught(|| {
-            driver::step(
-                node,
-                at,
-                cfg,
-                &mut HandlerEnv {
-                    disk,
-                    random,
-                    origins,
-                    is_damaged: self.is_damaged,
-                },
-                input,
-                out,
-            )
-        })
+        let mut env = HandlerEnv {
+            disk: &mut self.disk,
+            random,
+            origins: &mut self.origins,
+            is_damaged: self.is_damaged,
+        };
+        panics::caught(|| driver::step(node, at, &*self.cfg, &mut env, input, out))
     }
 
     /// Carries out the effects of one handler, as far as `interruption` allows. `effects` is empty afterwards.
@@ -228,11 +222,11 @@ impl<N: Node> Machine<N> {
         if self.held.is_empty() && limit == usize::MAX && !self.paused && !self.syncing {
             return self.execute_all(effects, sink);
         }
+
         // Behind held effects, an interruption counts from the first of this handler's own.
         let crashes = matches!(interruption, Interruption::CrashAfter(_));
-        let own = std::mem::take(effects);
         let mut done = 0;
-        for effect in own {
+        for effect in std::mem::take(effects) {
             if done == limit {
                 if crashes {
                     return Progress::CrashPoint;
@@ -245,6 +239,7 @@ impl<N: Node> Machine<N> {
                 return stop;
             }
         }
+
         match interruption {
             Interruption::CrashAfter(_) => Progress::CrashPoint,
             Interruption::PauseAfter(_) => {

@@ -33,6 +33,7 @@ impl Name {
                 name.push('.');
             }
         }
+
         let name = name.trim_matches('.');
         if name.len() <= MAX_LEN {
             return Name::from_sanitized(name);
@@ -70,10 +71,13 @@ fn hash(bytes: &[u8]) -> u64 {
 
 impl fmt::Display for Name {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let letters = self.0.iter().take_while(|b| **b != 0);
-        letters.copied().try_for_each(|b| f.write_char(b.into()))
+        self.0
+            .iter()
+            .take_while(|byte| **byte != 0)
+            .try_for_each(|&byte| f.write_char(byte.into()))
     }
 }
+
 impl fmt::Debug for Name {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}", self.to_string())

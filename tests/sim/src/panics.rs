@@ -112,12 +112,14 @@ pub(crate) fn install() {
         panic::set_hook(Box::new(move |info| {
             let recorded = describe(info);
             if recorded.todo().is_none() {
-                let backtrace = match recorded.is_in_library() {
-                    true => Backtrace::force_capture(),
-                    false => Backtrace::capture(),
+                let backtrace = if recorded.is_in_library() {
+                    Backtrace::force_capture()
+                } else {
+                    Backtrace::capture()
                 };
                 BACKTRACE.set(Some((recorded.location.clone(), backtrace)));
             }
+
             if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
                 first.get_or_insert_with(|| recorded.clone());
             }
@@ -131,6 +133,7 @@ pub(crate) fn install() {
                     *last = Some(recorded);
                 }
             });
+
             if CATCH_DEPTH.get() == 0 && !IS_SILENT.load(Ordering::Relaxed) {
                 previous_hook(info);
             }
@@ -171,8 +174,10 @@ pub(crate) fn forgive(panic: &Panic) {
 
 /// As [`caught`], for a panic that a test expects. [`first_stray`] does not report it.
 pub(crate) fn caught_on_purpose<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
-    let (first, first_in_thread) = (first_stray(true), first_stray(false));
+    let first = first_stray(true);
+    let first_in_thread = first_stray(false);
     let result = caught(code);
+
     if let Ok(mut slot) = FIRST_IN_PROCESS.lock() {
         *slot = first;
     }

@@ -31,6 +31,7 @@ impl Regressions {
                 entries: Vec::new(),
             });
         };
+
         let shown = path.display();
         let regressions: Regressions = serde_json::from_str(&text)
             .map_err(|err| format!("{shown} can't be read ({err}): fix it or delete it"))?;
@@ -41,6 +42,7 @@ impl Regressions {
                 regressions.version
             ));
         }
+
         let keeps = regressions
             .entries
             .iter()
@@ -57,16 +59,17 @@ impl Regressions {
         if regressions.entries.contains(&entry) {
             return Ok(());
         }
+
         regressions.entries.push(entry);
         let surplus = regressions.entries.len().saturating_sub(MAX_ENTRIES);
         regressions.entries.drain(..surplus);
+
         let text = serde_json::to_string_pretty(&regressions).map_err(|err| err.to_string())?;
         let temp_path = path.with_extension(format!("part-{}", std::process::id()));
-        let written = path
-            .parent()
+        path.parent()
             .map_or(Ok(()), fs::create_dir_all)
-            .and_then(|()| crate::files::replace(path, &temp_path, &(text + "\n")));
-        written.map_err(|err| format!("{} could not be written: {err}", path.display()))
+            .and_then(|()| crate::files::replace(path, &temp_path, &(text + "\n")))
+            .map_err(|err| format!("{} could not be written: {err}", path.display()))
     }
 
     /// Remembers a learner's failing run, so that the next test of the same name begins with it. Only a lab's own
@@ -79,6 +82,7 @@ impl Regressions {
         if is_reported || !location.is_learners_code || !state_dir.is_dir() {
             return;
         }
+
         static WRITE_LOCK: Mutex<()> = Mutex::new(());
         let _guard = WRITE_LOCK.lock();
         let path = state_dir.join("regressions").join(format!("{lab}.json"));
@@ -90,8 +94,9 @@ impl Regressions {
     /// The recorded failures of one test: the authors' and the learner's. A file that cannot be read is reported on
     /// standard error and skipped.
     pub fn of_test(lab: &str, test: &str) -> Vec<Regression> {
-        let all = Regressions::read_all(lab).into_iter();
-        all.filter(|entry| entry.test == test && entry.steps.is_none())
+        Regressions::read_all(lab)
+            .into_iter()
+            .filter(|entry| entry.test == test && entry.steps.is_none())
             .collect()
     }
 
@@ -101,8 +106,10 @@ impl Regressions {
         if !TestLocation::current().is_learners_code {
             return Vec::new();
         }
-        let all = Regressions::read_all(lab).into_iter();
-        all.filter(|entry| entry.steps.is_some()).collect()
+        Regressions::read_all(lab)
+            .into_iter()
+            .filter(|entry| entry.steps.is_some())
+            .collect()
     }
 
     fn read_all(lab: &str) -> Vec<Regression> {
@@ -112,6 +119,7 @@ impl Regressions {
         if std::env::var_os("LAB_SEED_KEY").is_none() {
             files.push(root.join(".lab/regressions").join(format!("{lab}.json")));
         }
+
         let mut found = Vec::new();
         for file in files {
             match Regressions::read(&file) {
@@ -178,6 +186,7 @@ mod tests {
         let read = Regressions::read(&path).expect("it reads");
         assert_eq!((read.entries.len(), read.entries[0].seed), (MAX_ENTRIES, 5));
         assert_eq!(read.entries[0].kept().map(|keys| keys.len()), Some(1));
+
         let read_error = |version, keep: &str| {
             let mut other = read.clone();
             other.version = version;

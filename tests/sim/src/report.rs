@@ -47,6 +47,7 @@ impl Record {
         if let Some(location) = &self.location {
             text += &format!("\n  at {location}");
         }
+
         if let Some(seed) = self.seed {
             let faults = self
                 .kept
@@ -64,6 +65,7 @@ impl Record {
             };
             text += &format!("\n  seed {seed}, {summary}");
         }
+
         if let Some(replay) = &self.replay {
             text += &format!("\n  replay: {replay}");
         }
@@ -92,6 +94,7 @@ impl Channel {
         let Ok(line) = serde_json::to_string(&record) else {
             return;
         };
+
         let temp_path = self.path.with_extension("part");
         let written = crate::files::replace(&self.path, &temp_path, &(line + "\n"));
         if let Err(err) = written {
@@ -220,6 +223,7 @@ impl Settings {
         if !self.is_wanted() || !(self.detailed || self.whole) {
             return None;
         }
+
         let mut scenario = scenario.clone();
         if self.detailed {
             scenario.detailed = true;
@@ -239,8 +243,10 @@ impl Settings {
     /// Gives a trace its title: the test's title, or its name as a sentence, and the bug that was put in.
     pub(crate) fn sign(&self, trace: &mut Trace) {
         if self.is_for_debugger() {
-            (trace.test, trace.part) = (self.test.clone(), self.parts as usize);
+            trace.test = self.test.clone();
+            trace.part = self.parts as usize;
         }
+
         let name = self.test.replace('_', " ");
         let (first, rest) = name.split_at(name.chars().next().map_or(0, char::len_utf8));
         let default_title = first.to_uppercase() + rest;
@@ -263,6 +269,7 @@ impl Settings {
         if let Some(command) = env_text("LAB_REPLAY") {
             return Some(format!("{command} {}", self.test));
         }
+
         let lab = lab
             .or(self.lab.as_deref())
             .filter(|_| self.lab.as_deref() != Some("mine"))?;
@@ -283,6 +290,7 @@ impl Settings {
                 trace.to_json()
             }
         };
+
         match &self.trace {
             Some(path) => write_trace(path, &to_json()),
             None if failed => print!("{}", trace::notes(trace)),

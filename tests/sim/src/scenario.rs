@@ -149,6 +149,7 @@ impl<N: Node> Clone for Show<N> {
         *self
     }
 }
+
 impl<N: Node> Copy for Show<N> {}
 
 impl<N: Node> Default for Show<N> {
@@ -192,6 +193,7 @@ impl<N: Node> Clone for Place<N> {
         }
     }
 }
+
 impl<N: Node> Clone for Scenario<N> {
     fn clone(&self) -> Self {
         Scenario {
@@ -210,8 +212,10 @@ impl<N: Node> Clone for Scenario<N> {
 impl<N: Node> Scenario<N> {
     /// What a reader calls a node.
     pub(crate) fn name_of(&self, node: Addr) -> String {
-        let place = self.places.iter().find(|place| place.addr == node);
-        place.map_or_else(|| node.to_string(), |place| place.name.clone())
+        self.places
+            .iter()
+            .find(|place| place.addr == node)
+            .map_or_else(|| node.to_string(), |place| place.name.clone())
     }
 
     /// A scenario without nodes, clients and faults: delay 1 to 5 ms, drift 1 %, horizon 5 s and
@@ -234,7 +238,8 @@ impl<N: Node> Scenario<N> {
             fields: None,
             search: None,
             draw: None,
-            replay_advice: "Look for a HashMap or HashSet, a static, or a clock or randomness that doesn't come from `cx`",
+            replay_advice: "Look for a HashMap or HashSet, a static, or a clock or randomness \
+                that doesn't come from `cx`",
             faults: Faults::none(),
             show: Show::default(),
             wire: false,

@@ -83,12 +83,14 @@ impl<N: Node> Script<N> {
         label: &str,
         schedule: impl FnOnce(&mut Self) -> T,
     ) -> (Played<T>, Facts) {
-        let (mut once, mut value) = (Some(schedule), None);
+        let mut once = Some(schedule);
+        let mut value = None;
         let schedule =
             &mut |script: &mut Self| value = once.take().map(|schedule| schedule(script));
         // Inside of a closure the caller is this file.
         let caller = Location::caller();
         let (played, facts) = Script::run(scenario, Erased::new(checker), label, schedule, caller);
+
         let played = Played {
             value: played.value.and(value),
             checks: played.checks,
@@ -134,14 +136,16 @@ impl<N: Node> Script<N> {
         {
             // The schedule itself panicked, perhaps in a helper of the learner's.
             let location = panic.location.as_deref().unwrap_or("an unknown place");
-            let message = match panic.is_our_bug() {
-                true => panic.message.clone(),
-                false => format!("the test panicked at {location}: {}", panic.message),
+            let message = if panic.is_our_bug() {
+                panic.message.clone()
+            } else {
+                format!("the test panicked at {location}: {}", panic.message)
             };
             let violation = Violation::new(self.label.clone(), message);
             self.world.fail_by_panic(violation, panic.clone());
             self.failure_location = panic.location.clone();
         }
+
         let mut tally = self.world.tally();
         tally.add(self.explored);
         let failure = self.world.take_failure();
@@ -227,12 +231,14 @@ impl<N: Node> Script<N> {
     pub fn op(&mut self, node: Addr, op: N::Op) -> OpId {
         self.call(node, op, self.history().len() as u64)
     }
+
     /// As [`Script::op`], but the call is never a retry. So a read must see all that was confirmed before this call, even while an
     /// equal read waits.
     #[track_caller]
     pub fn independent_op(&mut self, node: Addr, op: N::Op) -> OpId {
         self.call(node, op, INDEPENDENT | self.history().len() as u64)
     }
+
     #[track_caller]
     fn call(&mut self, node: Addr, op: N::Op, process: u64) -> OpId {
         let i = self.require_up(node);
@@ -240,6 +246,7 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
         id
     }
+
     /// The client of the operation `id` gives up, and doesn't get any later answer. Messages that are already in flight still arrive,
     /// so the operation may still take effect.
     #[track_caller]
@@ -247,10 +254,12 @@ impl<N: Node> Script<N> {
         self.world.give_up(id.number() as usize);
         self.unwind_if_failed();
     }
+
     /// The last answer to the operation `id`, if it has arrived.
     pub fn answer(&self, id: OpId) -> Option<&N::Ret> {
         self.world.calls().get(id.number() as usize)?.answer()
     }
+
     /// All answers to the operation `id` so far.
     pub fn answers(&self, id: OpId) -> Vec<&N::Ret> {
         let call = self.world.calls().get(id.number() as usize);
@@ -258,6 +267,7 @@ impl<N: Node> Script<N> {
             call.rets.iter().map(|ret| &ret.value).collect()
         })
     }
+
     /// Lets true time pass. A message that needs longer stays in flight, and never arrives if the script ends first.
     #[track_caller]
     pub fn run_for(&mut self, time: Duration) {
@@ -268,6 +278,7 @@ impl<N: Node> Script<N> {
         }
         self.world.skip_to(until);
     }
+
     /// Lets time pass until `done` returns true, at most for `limit`. Returns whether it did.
     #[track_caller]
     pub fn run_until(&mut self, limit: Duration, mut done: impl FnMut(&Self) -> bool) -> bool {
@@ -282,6 +293,7 @@ impl<N: Node> Script<N> {
         }
         true
     }
+
     /// Fires a pending timer of the node now, before it is due. The test fails if the timer is not pending. A paused
     /// node handles it when it resumes.
     #[track_caller]
@@ -294,29 +306,35 @@ impl<N: Node> Script<N> {
         }
         self.unwind_if_failed();
     }
+
     /// The node's pending timers.
     pub fn timers(&self, addr: Addr) -> Vec<&N::Timer> {
         let host = self.world.host(self.place(addr));
         host.pending_timers().collect()
     }
+
     /// What the node shows now; `None` if it is down or in the middle of a handler.
     pub fn view(&self, addr: Addr) -> Option<N::View> {
         let host = self.world.host(self.place(addr));
         host.view(self.world.now())
     }
+
     /// True time.
     pub fn now(&self) -> SimTime {
         SimTime(self.world.now())
     }
+
     /// When, in true time, the node's clock shows `local`.
     pub fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
         let host = self.world.host(self.place(addr));
         host.true_time(local)
     }
+
     /// All calls so far.
     pub fn history(&self) -> &[Call<N::Op, N::Ret>] {
         self.world.calls()
     }
+
     /// The state now: an exploration can start from it.
     #[doc(hidden)]
     pub fn snapshot(&self) -> Snapshot<N, Erased<N>> {

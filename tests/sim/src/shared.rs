@@ -47,6 +47,7 @@ impl<T: PartialEq> PartialEq for Shared<T> {
         Arc::ptr_eq(&self.0, &copy.0) || self.0.value == copy.0.value
     }
 }
+
 impl<T: Eq> Eq for Shared<T> {}
 
 impl<T: Hash> Hash for Shared<T> {

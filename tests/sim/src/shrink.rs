@@ -33,8 +33,9 @@ impl Shrunk {
     /// are one fault.
     pub fn faults(&self) -> usize {
         let mut phases_with_cuts = Set::new();
-        let faults = self.kept.iter().filter(|key| key.is_fault());
-        faults
+        self.kept
+            .iter()
+            .filter(|key| key.is_fault())
             .filter(|key| !Tag::Cut.marks(key) || phases_with_cuts.insert(key.n))
             .count()
     }
@@ -118,12 +119,13 @@ pub fn shrink<N: Node, C: Checker<N>>(
         }
     };
     let clients = scenario.clients.len() as u32;
-    shrink_with(&run, (clients, scenario.focused), seed, Replay::of(outcome))
+    shrink_with(&run, clients, scenario.focused, seed, Replay::of(outcome))
 }
 
 fn shrink_with(
     run: &dyn Fn(&RunSpec) -> Replay,
-    (clients, is_focused): (u32, bool),
+    clients: u32,
+    is_focused: bool,
     seed: u64,
     first: Replay,
 ) -> Option<Shrunk> {
@@ -141,6 +143,7 @@ fn shrink_with(
         max_replays: MAX_REPLAYS,
         max_handlers: if is_focused { MAX_HANDLERS } else { u64::MAX },
     };
+
     let of = shrinker.best.len();
     shrinker.best.sort_unstable();
     shrinker.drop_faults();
@@ -156,6 +159,7 @@ fn shrink_with(
     {
         shrinker.shrink_schedule();
     }
+
     Some(Shrunk {
         seed,
         // The faults of a phase had no keys of their own before.
@@ -189,6 +193,7 @@ impl Shrinker<'_> {
         if self.is_out_of_budget() {
             return false;
         }
+
         let outcome = self.replay(kept);
         match outcome.failure {
             Some(failure) if signature_of(&failure) == self.signature => {
@@ -209,6 +214,7 @@ impl Shrinker<'_> {
     fn shrink_schedule(&mut self) {
         self.max_replays = self.replays + MAX_REPLAYS;
         self.max_handlers = self.handlers + MAX_HANDLERS;
+
         if let Some(itemized) = self.replay(self.best.clone()).itemized {
             let mut prolonged = itemized.clone();
             for end in prolonged.iter_mut().filter(|key| Tag::End.marks(key)) {
@@ -218,6 +224,7 @@ impl Shrinker<'_> {
                 self.try_with(itemized);
             }
         }
+
         loop {
             self.drop_keys(&FaultKey::is_fault);
             let before = self.best.len();
@@ -242,6 +249,7 @@ impl Shrinker<'_> {
         if candidates.is_empty() || self.try_with(others) {
             return;
         }
+
         let mut chunk_len = candidates.len().div_ceil(2);
         loop {
             let mut from = 0;
@@ -259,6 +267,7 @@ impl Shrinker<'_> {
                     from += chunk_len;
                 }
             }
+
             if chunk_len > 1 {
                 chunk_len = chunk_len.div_ceil(2);
             } else if !dropped || self.is_out_of_budget() {
@@ -288,8 +297,7 @@ impl Shrinker<'_> {
     /// Leaves out whole clients, then the last operations of each client, then ever smaller parts of the others. With fewer
     /// operations, fewer faults may be needed.
     fn omit_operations(&mut self) {
-        let clients = 0..self.clients;
-        let needed: Vec<u32> = clients
+        let needed: Vec<u32> = (0..self.clients)
             .filter(|client| !self.omit(*client, 0, FaultKey::REST))
             .collect();
         for client in needed {
@@ -301,6 +309,7 @@ impl Shrinker<'_> {
                 }
                 step /= 2;
             }
+
             let mut ranges = VecDeque::from([(0, end.saturating_sub(1))]);
             for _ in 0..MAX_RANGES {
                 let Some((from, to)) = ranges.pop_front() else {
@@ -311,6 +320,7 @@ impl Shrinker<'_> {
                 }
             }
         }
+
         self.drop_faults();
     }
 
@@ -325,10 +335,15 @@ impl Shrinker<'_> {
 
     /// As `try_with`, but only a run with fewer calls counts.
     fn try_with_fewer_calls(&mut self, kept: Vec<FaultKey>) -> bool {
-        let before = (self.best.clone(), self.failure.clone(), self.calls.clone());
-        let is_smaller = self.try_with(kept) && self.calls.len() < before.2.len();
+        let best = self.best.clone();
+        let failure = self.failure.clone();
+        let calls = self.calls.clone();
+
+        let is_smaller = self.try_with(kept) && self.calls.len() < calls.len();
         if !is_smaller {
-            (self.best, self.failure, self.calls) = before;
+            self.best = best;
+            self.failure = failure;
+            self.calls = calls;
         }
         is_smaller
     }

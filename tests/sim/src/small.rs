@@ -235,14 +235,20 @@ impl<T: Ord> Set<T> {
 
     /// Adds the item; false if the set had it.
     pub fn insert(&mut self, item: T) -> bool {
-        let index = self.0.binary_search(&item).err();
-        index.map(|index| self.0.insert(index, item)).is_some()
+        let Err(index) = self.0.binary_search(&item) else {
+            return false;
+        };
+        self.0.insert(index, item);
+        true
     }
 
     /// Removes the item; false if the set did not have it.
     pub fn remove(&mut self, item: &T) -> bool {
-        let index = self.0.binary_search(item).ok();
-        index.map(|index| self.0.remove(index)).is_some()
+        let Ok(index) = self.0.binary_search(item) else {
+            return false;
+        };
+        self.0.remove(index);
+        true
     }
 }
 
@@ -309,8 +315,11 @@ mod tests {
 
     #[test]
     fn they_answer_as_the_standard_collections_do() {
-        let (mut map, mut set) = (Map::new(), Set::new());
-        let (mut tree, mut tree_set) = (BTreeMap::new(), BTreeSet::new());
+        let mut map = Map::new();
+        let mut set = Set::new();
+        let mut tree = BTreeMap::new();
+        let mut tree_set = BTreeSet::new();
+
         for step in 0..2_000 {
             let draw = Draw::new(0, step);
             let key = draw.below(20);

@@ -15,12 +15,15 @@ pub(crate) fn by_key<T>(items: &mut [T], key: impl Fn(&T) -> u64) {
 fn swaps(keys: &[u64]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..keys.len()).collect();
     order.sort_by_key(|index| keys[*index]);
+
     // Where each item is by now, and which item is at each place.
     let (mut index_of, mut item_at): (Vec<usize>, Vec<usize>) =
         (0..keys.len()).map(|i| (i, i)).unzip();
     let swap = |(index, item): (usize, usize)| {
-        let (other, displaced) = (index_of[item], item_at[index]);
-        (index_of[displaced], item_at[other]) = (other, displaced);
+        let other = index_of[item];
+        let displaced = item_at[index];
+        index_of[displaced] = other;
+        item_at[other] = displaced;
         other
     };
     order.into_iter().enumerate().map(swap).collect()
@@ -45,8 +48,10 @@ mod tests {
         for seed in 0..200 {
             let item = |i| (Draw::new(seed, i).below(8), i);
             let items: Vec<(u64, u64)> = (0..seed % 40).map(item).collect();
-            let (mut expected, mut by_key, mut by_insertion) =
-                (items.clone(), items.clone(), items);
+            let mut expected = items.clone();
+            let mut by_key = items.clone();
+            let mut by_insertion = items;
+
             expected.sort_by_key(|item| item.0);
             super::by_key(&mut by_key, |item| item.0);
             super::few(&mut by_insertion, |a, b| a.0 < b.0);

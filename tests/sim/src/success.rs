@@ -23,6 +23,7 @@ impl Tally {
         let Some(is_success) = is_success else {
             return Tally::default();
         };
+
         let succeeded = calls
             .iter()
             .filter(|call| call.rets.iter().any(|ret| is_success(&ret.value)));
@@ -41,8 +42,9 @@ impl Tally {
     pub(crate) fn shows_nothing(self) -> Option<String> {
         (self.asked > 0 && self.succeeded == 0).then(|| {
             format!(
-                "no invariant was broken, but none of the {} operations that clients asked for succeeded, so this run \
-                 proves nothing. Start with a test that needs one to succeed",
+                "no invariant was broken, but none of the {} operations that clients asked for \
+                 succeeded, so this run proves nothing. Start with a test that needs one to \
+                 succeed",
                 self.asked
             )
         })

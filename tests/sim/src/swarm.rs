@@ -59,16 +59,18 @@ impl Swarm {
         }
         if self.answers == 0 {
             return Some(format!(
-                "in {runs} runs, the clients asked for {asked} operations and never got a response, so these runs prove nothing"
+                "in {runs} runs, the clients asked for {asked} operations and never got a \
+                 response, so these runs prove nothing"
             ));
         }
+
         let (share, _) = scenario.wanted()?;
-        let wanted = (share * *asked as f64).ceil() as u64;
-        let (seen, wanted) = (self.succeeded, wanted.max(1));
+        let wanted = ((share * *asked as f64).ceil() as u64).max(1);
+        let seen = self.succeeded;
         (seen < wanted).then(|| {
             format!(
-                "in {runs} runs, {seen} of {asked} operations succeeded, but at least {wanted} should have: runs in which \
-                 almost nothing succeeds prove nothing"
+                "in {runs} runs, {seen} of {asked} operations succeeded, but at least {wanted} \
+                 should have: runs in which almost nothing succeeds prove nothing"
             )
         })
     }
@@ -84,7 +86,8 @@ pub(crate) enum Effort {
 
 /// Runs seeds until one fails, recorded ones first. The seed chooses one of the scenarios. The facts belong to [`Swarm::trace`].
 pub(crate) fn swarm<N: Node, C: Checker<N>>(
-    (scenarios, effort): (&[Scenario<N>], Effort),
+    scenarios: &[Scenario<N>],
+    effort: Effort,
     checker: &C,
     settings: &Settings,
     recorded: &[Regression],
@@ -95,12 +98,14 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         could_have_made(&scenarios[0], kept.as_deref())
             && scenarios[0].search.is_none_or(plans_them)
     };
+
     if let Some(seed) = settings.seed {
         if belongs_here(&settings.keep) {
             runner.replay(seed, settings.keep.clone());
         }
         return runner.finish();
     }
+
     for regression in recorded
         .iter()
         .filter(|regression| belongs_here(&regression.kept()))
@@ -114,6 +119,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     }
     // Recorded runs are shrunk and differ from learner to learner, so they do not count for a budget.
     runner.swarm.costs = Costs::default();
+
     let scenario_count = scenarios.len() as u64;
     let (max_seeds, max_handlers) = match (effort, settings.seeds) {
         (Effort::Runs(runs), _) | (_, Some(runs)) => {
@@ -124,6 +130,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
             (u64::MAX, runner.swarm.handlers + handlers * keys)
         }
     };
+
     let mut failing = Vec::new();
     let mut until = max_seeds;
     let mut i = 0;
@@ -132,11 +139,13 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         let outcome = runner.run_nth(i, seed);
         i += 1;
         if runner.swarm.found.is_some() {
-            return runner.finish(); // Not deterministic: nothing else is worth saying.
+            // The code isn't deterministic, so any other result would be meaningless.
+            return runner.finish();
         }
         let Some(failure) = &outcome.failure else {
             continue;
         };
+
         if settings.count {
             runner.swarm.hits += u64::from(!failure.violation.unknown);
             continue;
@@ -150,6 +159,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
             break;
         }
     }
+
     let mut spent = runner.keep_smallest(failing);
     let is_long = |found: &Shrunk| found.faults() > MAX_SHORT_FAULTS;
     while i < max_seeds
@@ -161,6 +171,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         i += 1;
         spent += outcome.handlers + runner.keep_smallest(vec![(seed, outcome)]);
     }
+
     runner.trace_failure();
     runner.finish()
 }
@@ -231,6 +242,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         let scenario = self.scenario(spec.seed);
         let finished = self.run_uncounted(spec);
         let outcome = &finished.outcome;
+
         if scenario.focused {
             self.swarm.costs.add(&scenario, outcome);
         }
@@ -238,12 +250,12 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         self.swarm.handlers += outcome.handlers;
         self.swarm.answers += outcome.answers;
         self.swarm.asked += outcome.calls.len() as u64;
-        if let Some((_, good)) = scenario.wanted() {
-            let good = outcome
+        if let Some((_, is_success)) = scenario.wanted() {
+            self.swarm.succeeded += outcome
                 .calls
                 .iter()
-                .filter(|c| c.answer().is_some_and(good));
-            self.swarm.succeeded += good.count() as u64;
+                .filter(|call| call.answer().is_some_and(is_success))
+                .count() as u64;
         }
         finished
     }
@@ -253,6 +265,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         if i >= TWICE {
             return self.run(seed, None);
         }
+
         let spec = RunSpec {
             seed,
             hash: true,
@@ -276,6 +289,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             };
             self.swarm.hits = self.swarm.hits.max(1);
             spent += shrunk.handlers;
+
             // A certain failure is preferred to an unknown result.
             let is_judged = self.scenarios[0].focused;
             let faults = |shrunk: &Shrunk| {
@@ -305,36 +319,39 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
     }
 
     fn trace_failure(&mut self) {
-        if let Some(mut found) = self.swarm.found.take() {
-            let spec = RunSpec {
-                seed: found.seed,
-                kept: Some(found.kept.clone()),
-                trace: true,
-                hash: false,
-            };
-            let scenario = self.scenario(found.seed);
-            let Finished {
-                outcome: traced,
-                facts,
-                ..
-            } = self.run_uncounted(&spec);
-            let broken =
-                keeping_backtrace(|| self.broken_assumption(&found, traced.failure.as_ref()));
-            self.swarm.trace = traced.trace;
-            self.facts = facts;
-            if let Some(violation) = broken {
-                return self.report_instead(found, violation);
-            }
-            // A checker explains more in a traced run.
-            found.failure = traced.failure.expect("the audit has seen it repeat");
-            explain(
-                &scenario,
-                &traced.calls,
-                self.swarm.trace.as_ref(),
-                &mut found,
-            );
-            self.swarm.found = Some(found);
+        let Some(mut found) = self.swarm.found.take() else {
+            return;
+        };
+
+        let spec = RunSpec {
+            seed: found.seed,
+            kept: Some(found.kept.clone()),
+            trace: true,
+            hash: false,
+        };
+        let scenario = self.scenario(found.seed);
+        let Finished {
+            outcome: traced,
+            facts,
+            ..
+        } = self.run_uncounted(&spec);
+
+        let broken = keeping_backtrace(|| self.broken_assumption(&found, traced.failure.as_ref()));
+        self.swarm.trace = traced.trace;
+        self.facts = facts;
+        if let Some(violation) = broken {
+            return self.report_instead(found, violation);
         }
+
+        // A checker explains more in a traced run.
+        found.failure = traced.failure.expect("the audit has seen it repeat");
+        explain(
+            &scenario,
+            &traced.calls,
+            self.swarm.trace.as_ref(),
+            &mut found,
+        );
+        self.swarm.found = Some(found);
     }
 
     /// Replays one seed with a trace, whether it fails or not. The seed runs twice, to detect nondeterminism.
@@ -350,6 +367,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         if (outcome.hash, &outcome.failure) != (second.hash, &second.failure) {
             return self.report_difference(&spec, &outcome);
         }
+
         self.swarm.trace = outcome.trace;
         self.facts = facts;
         if let Some(failure) = outcome.failure {

@@ -13,6 +13,7 @@ impl SimTime {
     pub const fn as_micros(self) -> u64 {
         self.0
     }
+
     /// How long after `earlier` this is; zero if it is not after it.
     pub fn since(self, earlier: SimTime) -> Duration {
         Duration::from_micros(self.0.saturating_sub(earlier.0))
@@ -25,17 +26,20 @@ impl Add<Duration> for SimTime {
         SimTime(self.0.saturating_add(micros(duration)))
     }
 }
+
 impl Sub<SimTime> for SimTime {
     type Output = Duration;
     fn sub(self, earlier: SimTime) -> Duration {
         self.since(earlier)
     }
 }
+
 impl fmt::Debug for SimTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{:03} ms", self.0 / 1000, self.0 % 1000)
     }
 }
+
 impl fmt::Display for SimTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(self, f)

@@ -19,9 +19,11 @@ pub(crate) fn round_trip<M: Data>(
         *bytes = encoded;
         postcard::take_from_bytes::<M>(bytes).map(|(received, rest)| (received, rest.len()))
     });
+
     let problem = match decoded {
         Ok(_) if bytes.len() > MAX_MESSAGE_BYTES => format!(
-            "which is {} bytes long. A real server rejects more than {MAX_MESSAGE_BYTES}, so send it in parts",
+            "which is {} bytes long. A real server rejects more than {MAX_MESSAGE_BYTES}, so send \
+             it in parts",
             bytes.len()
         ),
         Ok((received, 0)) if received == *msg => return Ok(received),
@@ -30,9 +32,11 @@ pub(crate) fn round_trip<M: Data>(
             format!("but decoding it leaves {leftover} bytes over, which a real server rejects")
         }
         Err(err) => format!(
-            "which postcard can't encode and decode again: {err}. Look for `untagged`, `tag`, `flatten` or `skip_serializing_if`"
+            "which postcard can't encode and decode again: {err}. Look for `untagged`, `tag`, \
+             `flatten` or `skip_serializing_if`"
         ),
     };
+
     let message = format!("{sender} sends {}, {problem}", describe(msg));
     Err(Violation::new("the kit: messages survive the wire", message).at([sender]))
 }

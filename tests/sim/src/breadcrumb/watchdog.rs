@@ -43,6 +43,7 @@ fn watch(trail: &SharedTrail, ended: &Receiver<()>, test: &str, limit_seconds: u
     let mut last_count = 0;
     let mut seconds = 0;
     let mut last_check = Instant::now();
+
     while ended.recv_timeout(Duration::from_secs(1)) == Err(RecvTimeoutError::Timeout) {
         let trail = trail.lock().expect(EXPECT_RECORDED);
         let was_suspended =
@@ -52,14 +53,17 @@ fn watch(trail: &SharedTrail, ended: &Receiver<()>, test: &str, limit_seconds: u
             seconds = 0;
             continue;
         }
+
         seconds += 1;
         let Some(handler) = trail.describe() else {
             continue;
         };
         if seconds == limit_seconds {
             print_uncaptured(&format!(
-                "{test}: {handler} hasn't returned after {limit_seconds} s, so all tests stop here.\n\
-                 Look for an infinite loop, or code that waits on a lock, a channel or a real clock. LAB_HANDLER_SECONDS sets this limit."
+                "{test}: {handler} hasn't returned after {limit_seconds} s, so all tests stop \
+                 here.\n\
+                 Look for an infinite loop, or code that waits on a lock, a channel or a real \
+                 clock. LAB_HANDLER_SECONDS sets this limit."
             ));
             // A thread cannot be stopped from outside.
             std::process::exit(TEST_FAILED);

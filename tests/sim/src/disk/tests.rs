@@ -39,6 +39,7 @@ fn a_crash_keeps_what_was_synced_and_a_first_part_of_the_rest() {
     write_pending(&mut disk, "log", append(b"efg"));
     assert_eq!(disk.read("log"), Some(&b"abcdefg"[..]));
     assert_eq!(disk.durable("log"), Some(&b"ab"[..]));
+
     let surviving = |whole, torn| after_crash(&disk, whole, torn).expect("it was synced once");
     assert_eq!(surviving(0, 0), b"ab");
     assert_eq!(surviving(1, 0), b"abcd");
@@ -62,6 +63,7 @@ fn what_no_effect_has_carried_out_is_lost_in_any_crash() {
         after_crash(&disk, usize::MAX, 99).as_deref(),
         Some(&b"ab"[..])
     );
+
     disk.execute(&name("log"), append(b"cd"));
     assert_eq!(
         after_crash(&disk, usize::MAX, 0).as_deref(),
@@ -74,6 +76,7 @@ fn a_replace_is_atomic_and_not_durable_before_its_sync() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", replace(b"old"));
     assert_eq!(after_crash(&disk, 0, 2), None);
+
     disk.sync(&name("log"));
     write_pending(&mut disk, "log", replace(b"newer"));
     // Never a mixture, however much is torn.
@@ -88,10 +91,12 @@ fn a_sync_makes_absence_and_a_cut_durable_too() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"abcd"));
     disk.sync(&name("log"));
+
     write_pending(&mut disk, "log", DiskOp::Truncate(1));
     assert_eq!(after_crash(&disk, 0, 0).as_deref(), Some(&b"abcd"[..]));
     disk.sync(&name("log"));
     assert_eq!(after_crash(&disk, 0, 0).as_deref(), Some(&b"a"[..]));
+
     write_pending(&mut disk, "log", DiskOp::Remove);
     assert_eq!(disk.read("log"), None);
     assert_eq!(disk.list(""), Vec::<String>::new());
@@ -106,6 +111,7 @@ fn a_truncation_within_writes_under_way_leaves_what_is_durable() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"ab"));
     disk.sync(&name("log"));
+
     // This write's sync is slow: the next handler writes before the sync has ended.
     write_pending(&mut disk, "log", append(b"cde"));
     disk.write(&name("log"), &DiskOp::Truncate(2));
@@ -113,6 +119,7 @@ fn a_truncation_within_writes_under_way_leaves_what_is_durable() {
     disk.sync(&name("log"));
     assert_eq!(disk.read("log"), Some(&b"abf"[..]));
     assert_eq!(disk.durable("log"), Some(&b"abcde"[..]));
+
     disk.execute(&name("log"), DiskOp::Truncate(2));
     disk.execute(&name("log"), append(b"f"));
     assert_eq!(after_crash(&disk, 1, 0).as_deref(), Some(&b"ab"[..]));
@@ -143,6 +150,7 @@ fn room_is_counted_by_what_reads_see() {
     write_pending(&mut disk, "log", DiskOp::Truncate(1));
     write_pending(&mut disk, "vote", replace(b"12345"));
     assert_eq!(disk.free_bytes(), 0);
+
     // A capacity below the used bytes leaves no free bytes, and the data stays.
     disk.set_capacity(3);
     assert_eq!((disk.free_bytes(), disk.used_bytes()), (0, 6));
@@ -155,9 +163,11 @@ fn after_a_failed_sync_that_was_believed_nothing_of_it_is_ever_durable() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"ab"));
     disk.sync(&name("log"));
+
     write_pending(&mut disk, "log", append(b"cd"));
     disk.lose_pending(&name("log"));
     assert_eq!(disk.read("log"), Some(&b"abcd"[..]));
+
     write_pending(&mut disk, "log", append(b"ef"));
     disk.sync(&name("log"));
     assert_eq!(disk.read("log"), Some(&b"abcdef"[..]));
@@ -170,6 +180,7 @@ fn damage_is_what_the_next_start_reads() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"abcd"));
     assert!(!disk.damage("log", |_| ()), "nothing of it is durable");
+
     disk.sync(&name("log"));
     assert!(disk.damage("log", |bytes| bytes[1] ^= 1));
     assert_eq!(disk.read("log"), Some(&b"accd"[..]));

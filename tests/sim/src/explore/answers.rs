@@ -35,6 +35,7 @@ impl<N: Node> Setup<N> {
         if !self.must_answer || end.hosts.iter().any(|host| !host.timers.is_empty()) {
             return None;
         }
+
         let has_no_answer =
             |open: &OpenCall<'_, N>| end.counters.partly_answered & 1 << open.number == 0;
         let OpenCall { id, node, op, .. } = self.open(&end.counters).find(has_no_answer)?;
@@ -49,15 +50,19 @@ impl<N: Node> Setup<N> {
     /// If this last answer retires a node. `counters` is from before the answer.
     pub(super) fn assert_no_retirement(&self, counters: &Counters, id: OpId, answer: &N::Ret) {
         let Some(retired) = self.retired else { return };
-        let script_ops = self.calls.iter().filter(|call| !call.gone);
-        let script_ops = script_ops.map(|call| (call.id, &call.op));
+
+        let script_ops = self
+            .calls
+            .iter()
+            .filter(|call| !call.gone)
+            .map(|call| (call.id, &call.op));
         let mut ops = script_ops.chain(self.open(counters).map(|open| (open.id, open.op)));
         if let Some((_, op)) = ops.find(|(op_id, _)| *op_id == id)
             && let Some(node) = retired(op, answer).first()
         {
             panic!(
-                "the explorer can't honor `retiring`: the response to {op:?} retires {node}. Leave that operation out, or explore \
-                 the scenario without `retiring`"
+                "the explorer can't honor `retiring`: the response to {op:?} retires {node}. \
+                 Leave that operation out, or explore the scenario without `retiring`"
             );
         }
     }

@@ -48,11 +48,12 @@ impl<T> Sample<T> {
         if !nth.is_multiple_of(self.stride) {
             return;
         }
+
         if self.kept.len() == MAX_SAMPLE_LEN {
-            let mut odd = true;
+            let mut keep = false;
             self.kept.retain(|_| {
-                odd = !odd;
-                !odd
+                keep = !keep;
+                keep
             });
             self.stride *= 2;
         }
@@ -139,6 +140,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 (None, _) | (_, Some(None)) => return true,
                 (Some(next), known) => (next, known.flatten()),
             };
+
             let Some(known) = known else {
                 for step in next.into_iter().filter(|step| !step.idle) {
                     if !self.seen.contains(&step.fingerprint) {
@@ -151,6 +153,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 }
                 continue;
             };
+
             if next.len() != known.len() {
                 return true;
             }
@@ -192,9 +195,11 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
     pub(super) fn switch_to_input_hashes(&mut self) {
         let now = self.explorer.setup.now(&self.root.counters);
         for host in &mut self.root.hosts {
-            let (machine, timers) = (host.machine.clone(), host.timers.clone());
+            let machine = host.machine.clone();
+            let timers = host.timers.clone();
             *host = Rc::new(HostState::new(machine, host.clock, timers, now, Some(0)));
         }
+
         self.root = self.root.copy();
         self.seen.clear();
         self.from.clear();

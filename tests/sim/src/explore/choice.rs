@@ -113,6 +113,7 @@ impl fmt::Display for Act {
 impl fmt::Display for Choice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.act)?;
+
         if !self.execution.draws.is_empty() {
             f.write_str(" | draw")?;
             for draw in &self.execution.draws {
@@ -204,8 +205,8 @@ impl fmt::Display for NotAChoice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{:?} isn't a valid step; steps look like `deliver 1>2 Vote | cut 2`, `fire 1 Election`, `ask 0@1 \
-             Lock`, `tick`, `crash 1 | keep log=1`, `restart 1`",
+            "{:?} isn't a valid step; steps look like `deliver 1>2 Vote | cut 2`, `fire 1 \
+             Election`, `ask 0@1 Lock`, `tick`, `crash 1 | keep log=1`, `restart 1`",
             self.0
         )
     }
@@ -233,14 +234,15 @@ fn parse(text: &str) -> Option<Choice> {
         let (from, to) = target.split_once('>')?;
         Some((parse_addr(from)?, parse_addr(to)?))
     };
+
     let act = match keyword {
         "deliver" | "copy" => {
-            let ((from, to), msg, stays) = (link()?, payload, keyword == "copy");
+            let (from, to) = link()?;
             Act::Deliver {
                 from,
                 to,
-                msg,
-                stays,
+                msg: payload,
+                stays: keyword == "copy",
             }
         }
         "lose" => {
@@ -275,6 +277,7 @@ fn parse(text: &str) -> Option<Choice> {
         "finish" => Act::FinishSync(parse_addr(target)?),
         _ => Act::Outside(Outside::parse(keyword, target)?),
     };
+
     let execution = modifiers
         .into_iter()
         .try_fold(Execution::default(), apply_modifier)?;

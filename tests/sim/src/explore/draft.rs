@@ -116,6 +116,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         if let Some((old, new)) = self.both() {
             hosts = hosts.wrapping_sub(old.hash).wrapping_add(new.hash);
         }
+
         let mut net = self.before.net_sum;
         if let Some(consumed) = self.consumed {
             net = net.wrapping_sub(self.before.net[consumed].hash);
@@ -123,6 +124,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         for packet in &self.sent {
             net = net.wrapping_add(packet.hash);
         }
+
         let mut hasher = FastHasher::default();
         hasher.write_u64(hosts);
         hasher.write_u64(net);
@@ -140,7 +142,8 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         let mut draft = Draft::new(self.before, base);
         if let Some((index, host)) = &self.stepped {
             let old = &self.before.hosts[*index];
-            let (machine, timers) = (old.machine.clone(), host.timers.clone());
+            let machine = old.machine.clone();
+            let timers = host.timers.clone();
             draft.step(
                 *index,
                 HostState::new(machine, old.clock, timers, now, old.input_hash),
@@ -160,10 +163,12 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
             net.extend(self.sent.into_iter().map(Rc::new));
             crate::sort::few(&mut net, |a, b| a.hash < b.hash);
         }
+
         let mut hosts = self.ticked_hosts.unwrap_or_else(|| before.hosts.clone());
         if let Some((index, host)) = self.stepped {
             hosts[index] = Rc::new(host);
         }
+
         let checker = self.looked.unwrap_or_else(|| before.checker.clone());
         State::new(hosts, net, checker, self.counters)
     }

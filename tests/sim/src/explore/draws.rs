@@ -68,6 +68,7 @@ impl Branches {
                 outcomes,
             });
         }
+
         let draw = &mut self.draws[self.next_draw];
         self.next_draw += 1;
         draw.value = value(draw.chosen);
@@ -95,6 +96,7 @@ impl RandomSource for Branches {
         let Some(tick) = self.tick else {
             return within.start;
         };
+
         let span = within.end.saturating_sub(within.start).as_micros();
         let outcomes = span.div_ceil(tick.as_micros().max(1)).max(1) as u32;
         match self.draw(outcomes, |i| Drawn::Time(within.start + tick * i)) {

@@ -134,6 +134,7 @@ impl<N: Node> Explorer<N> {
             consumed: Some(packet),
             counters: state.counters,
         };
+
         if state.hosts[message.to].is_ready() {
             let input = || Job::Input(Input::Message(message.from, message.msg.clone()));
             let pick = |stays| Pick::Deliver { packet, stays };
@@ -151,6 +152,7 @@ impl<N: Node> Explorer<N> {
                 self.run(state, pick(true), message.to, input(), base, visit)?;
             }
         }
+
         if state.counters.left.drops > 0 {
             let mut base = without_packet;
             base.counters.left.drops -= 1;
@@ -168,6 +170,7 @@ impl<N: Node> Explorer<N> {
         let client_state = state.counters.clients[client];
         let asks = &self.setup.scope.clients[client];
         let mut base = Base::of(state);
+
         if let Some(open) = client_state.open() {
             let (addr, _) = asks[usize::from(client_state.asked) - 1];
             let host = self.setup.place(addr).expect("a client asks known nodes");
@@ -179,6 +182,7 @@ impl<N: Node> Explorer<N> {
             let job = Job::Input(Input::Cancel(self.setup.op_id(open)));
             return self.run(state, Pick::Cancel { client }, host, job, base, visit);
         }
+
         let Some((addr, op)) = asks.get(usize::from(client_state.asked)).cloned() else {
             return ControlFlow::Continue(());
         };
@@ -249,6 +253,7 @@ impl<N: Node> Explorer<N> {
         if state.counters.tick >= tick.bound || has_due_timer {
             return ControlFlow::Continue(());
         }
+
         let mut base = Base::of(state);
         if self.setup.scope.prompt {
             let waiting = state
@@ -263,6 +268,7 @@ impl<N: Node> Explorer<N> {
                 None => return ControlFlow::Continue(()),
             }
         }
+
         base.counters.tick += 1;
         self.visit_without_node(state, Pick::Tick, base, visit)
     }
@@ -276,6 +282,7 @@ impl<N: Node> Explorer<N> {
         let machine = &state.hosts[host].machine;
         let left = state.counters.left;
         let mut base = Base::of(state);
+
         if !machine.is_up() {
             let pick = |erased| Pick::Restart { host, erased };
             self.run(
@@ -299,6 +306,7 @@ impl<N: Node> Explorer<N> {
             }
             return ControlFlow::Continue(());
         }
+
         if machine.is_paused() {
             self.run(
                 state,
@@ -313,6 +321,7 @@ impl<N: Node> Explorer<N> {
             let pick = Pick::FinishSync { host };
             self.run(state, pick, host, Job::FinishSync, Base::of(state), visit)?;
         }
+
         if left.pauses > 0 && !machine.is_paused() && self.setup.scope.tick.is_some() {
             let mut base = Base::of(state);
             base.counters.left.pauses -= 1;
@@ -339,6 +348,7 @@ impl<N: Node> Explorer<N> {
         if matches!(pick, Pick::Tick) {
             draft.pass_time(now);
         }
+
         let execution = &Execution::default();
         visit(
             &self.setup,

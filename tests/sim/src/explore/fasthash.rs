@@ -30,6 +30,7 @@ impl Hasher for FastHasher {
         for chunk in chunks {
             self.write_u64(u64::from_le_bytes(*chunk));
         }
+
         if !rest.is_empty() {
             let mut last = [0; 8];
             last[..rest.len()].copy_from_slice(rest);
@@ -42,15 +43,19 @@ impl Hasher for FastHasher {
             self.write_u64(u64::from_le_bytes(last));
         }
     }
+
     fn write_u8(&mut self, n: u8) {
         self.write_u64(u64::from(n));
     }
+
     fn write_u16(&mut self, n: u16) {
         self.write_u64(u64::from(n));
     }
+
     fn write_u32(&mut self, n: u32) {
         self.write_u64(u64::from(n));
     }
+
     fn write_u64(&mut self, n: u64) {
         // The sum is changed before the word meets it, or a zero product would forget everything so far.
         self.0 = folded_multiply(
@@ -58,13 +63,16 @@ impl Hasher for FastHasher {
             KEY ^ self.0.rotate_left(32) | 1,
         );
     }
+
     fn write_u128(&mut self, n: u128) {
         self.write_u64(n as u64);
         self.write_u64((n >> 64) as u64);
     }
+
     fn write_usize(&mut self, n: usize) {
         self.write_u64(n as u64);
     }
+
     fn finish(&self) -> u64 {
         folded_multiply(self.0 ^ KEY, 0xbf58_476d_1ce4_e5b9)
     }
@@ -88,9 +96,11 @@ impl Hasher for Already {
     fn write(&mut self, _bytes: &[u8]) {
         unreachable!("only fingerprints are hashed with this");
     }
+
     fn write_u64(&mut self, n: u64) {
         self.0 = n;
     }
+
     fn finish(&self) -> u64 {
         self.0
     }
@@ -109,6 +119,7 @@ mod tests {
                 assert!(seen.insert(fingerprint(&(a, b))), "({a}, {b}) collides");
             }
         }
+
         // The sets and maps look at the highest and at the lowest bits: both must spread.
         let low: HashSet<u64> = seen.iter().map(|hash| hash & 0xffff).collect();
         let high: HashSet<u64> = seen.iter().map(|hash| hash >> 48).collect();

@@ -26,7 +26,7 @@ fn file_outcomes(pending: &[DiskOp], allows_torn: bool) -> Vec<Kept> {
     let mut outcomes = Vec::new();
     for whole in 0..=pending.len() {
         outcomes.push(Kept { whole, torn: 0 });
-        if let (true, Some(DiskOp::Append(bytes))) = (allows_torn, pending.get(whole)) {
+        if allows_torn && let Some(DiskOp::Append(bytes)) = pending.get(whole) {
             let mut torn_lens = vec![1, bytes.len() / 2, bytes.len().saturating_sub(1)];
             torn_lens.retain(|torn| (1..bytes.len()).contains(torn));
             torn_lens.dedup();

@@ -44,6 +44,7 @@ impl Outside {
             let (from, to) = argument.split_once('>')?;
             Some((addr(from)?, addr(to)?))
         };
+
         Some(match keyword {
             "wait" => Outside::Wait(match argument.strip_suffix("ms") {
                 Some(ms) => Duration::from_millis(ms.parse().ok()?),

@@ -108,6 +108,7 @@ impl<N: Node> Script<N> {
             self.follow(scope, &schedule, |_| ());
             self.fail("the schedule of LAB_SCHEDULE breaks no invariant".to_owned());
         }
+
         let script_calls = start.calls.len();
         let explored = match explore_from(start, scope) {
             Ok(explored) => explored,
@@ -120,19 +121,26 @@ impl<N: Node> Script<N> {
                     self.world.fail(found.node, found.violation.clone());
                     self.unwind_if_failed();
                 }
-                let places = self.world.scenario().places.iter();
-                let nodes: Vec<_> = places
+
+                let nodes: Vec<_> = self
+                    .world
+                    .scenario()
+                    .places
+                    .iter()
                     .map(|place| format!("{} is {}", place.addr.0, place.name))
                     .collect();
                 crate::printed::remark(&format!("{found}\nwhere {}", nodes.join(", ")));
+
                 self.follow(scope, &found.schedule, |_| ());
                 if found.violation.invariant == EVERY_OPERATION_ANSWERED {
                     self.world.check_answers(script_calls);
                 }
                 self.world.end();
                 self.unwind_if_failed();
+
                 let text = format!(
-                    "the explorer found a failure but can't reproduce it, so either your code is not deterministic or a clone shares state. {}. {CLONE_ADVICE}",
+                    "the explorer found a failure but can't reproduce it, so either your code is \
+                     not deterministic or a clone shares state. {}. {CLONE_ADVICE}",
                     self.world.scenario().replay_advice
                 );
                 self.fail(text)
@@ -189,6 +197,7 @@ impl<N: Node> Script<N> {
         if let Some(node) = self.acting_node(choice, scope, clients) {
             self.script_next_handler(node, choice);
         }
+
         match &choice.act {
             Act::Deliver {
                 from,
@@ -205,8 +214,8 @@ impl<N: Node> Script<N> {
                 self.lose(*from, *to, |held| format!("{held:?}") == *msg)
             }
             Act::Fire { node, timer } => {
-                let pending = self.timers(*node).into_iter();
-                let timer = pending
+                let timer = self
+                    .timers(*node)
                     .into_iter()
                     .find(|pending| format!("{pending:?}") == *timer);
                 match timer.cloned() {
@@ -234,8 +243,9 @@ impl<N: Node> Script<N> {
             Act::Crash(node) => {
                 let kept = choice.execution.kept.clone();
                 self.crash_keeping(*node, |file| {
-                    let of = kept.iter().find(|(name, _)| **name == *file);
-                    of.map_or(crate::disk::Kept::SYNCED, |(_, kept)| *kept)
+                    kept.iter()
+                        .find(|(name, _)| **name == *file)
+                        .map_or(crate::disk::Kept::SYNCED, |(_, kept)| *kept)
                 });
             }
             Act::Restart(node) => self.restart(*node),
@@ -288,14 +298,17 @@ impl<N: Node> Script<N> {
                 BadSync::Failed => SyncOutcome::Failed,
             });
         }
+
         let i = self.place(node);
         self.world.host_mut(i).script_next(script);
     }
 
     /// The network makes a copy of a message that waits.
     fn duplicate_held(&mut self, from: Addr, to: Addr, msg: &str) {
-        let (a, b) = (self.place(from) as u16, self.place(to) as u16);
-        let net = self.world.net_mut();
-        net.copy_held(a, b, &|held| format!("{held:?}") == msg);
+        let from = self.place(from) as u16;
+        let to = self.place(to) as u16;
+        self.world
+            .net_mut()
+            .copy_held(from, to, &|held| format!("{held:?}") == msg);
     }
 }

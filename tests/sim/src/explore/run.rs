@@ -79,9 +79,11 @@ impl<N: Node> EffectSink<N> for Sink<'_, N> {
             _ => SyncOutcome::Durable,
         }
     }
+
     fn send(&mut self, to: Addr, msg: N::Msg) {
         self.sends.push((to, msg));
     }
+
     fn ret(&mut self, id: OpId, ret: N::Ret, last: bool) {
         self.rets.push((id, ret, last));
     }
@@ -111,6 +113,7 @@ impl<N: Node> Explorer<N> {
             now,
             clock,
         };
+
         let scope = &self.setup.scope;
         let seed = scope.one_draw.then_some(state.hosts[host].core_hash);
         let mut random = Branches::new(scope.tick.map(|tick| tick.len), seed);
@@ -135,6 +138,7 @@ impl<N: Node> Explorer<N> {
         let mut out = std::mem::take(&mut self.out);
         out.effects = std::mem::take(&mut self.spare);
         out.timers.clear();
+
         let mut at = host.moment(step.now);
         let result = match &step.job {
             Job::Boot { erased } => {
@@ -147,6 +151,7 @@ impl<N: Node> Explorer<N> {
             Job::Input(input) => machine.handle(at, random, input.clone(), &mut out),
             Job::Pause | Job::Resume | Job::FinishSync | Job::Crash => Ok(()),
         };
+
         let mut execution = Execution {
             draws: random.drawn(),
             ..Execution::default()
@@ -239,6 +244,7 @@ impl<N: Node> Explorer<N> {
         {
             return self.execute(step, handled, execution, visit);
         }
+
         // While a sync is running, effects wait behind it, so all crash points of the list have the same result.
         let is_syncing = handled.machine.is_syncing();
         let held_syncs = handled.machine.held().filter(is_sync).count();
@@ -249,10 +255,12 @@ impl<N: Node> Explorer<N> {
             Job::Boot { .. } | Job::Input(_) if !is_syncing => new_syncs,
             _ => 0,
         };
-        let effects = match is_syncing {
-            true => count_effects(&handled.effects).min(1),
-            false => count_effects(&handled.effects),
+        let effects = if is_syncing {
+            count_effects(&handled.effects).min(1)
+        } else {
+            count_effects(&handled.effects)
         };
+
         let if_budgeted = |budget: u8, count: usize| if budget > 0 { count } else { 0 };
         let template = Handled {
             machine: handled.machine.clone(),
@@ -260,6 +268,7 @@ impl<N: Node> Explorer<N> {
             timers: handled.timers,
         };
         self.execute(step, handled, execution, visit)?;
+
         for k in 0..if_budgeted(left.crashes_in_handler, effects) {
             execution.interruption = Interruption::CrashAfter(k);
             self.execute(step, template.copy(), execution, visit)?;
@@ -269,6 +278,7 @@ impl<N: Node> Explorer<N> {
             self.execute(step, template.copy(), execution, visit)?;
         }
         execution.interruption = Interruption::Never;
+
         for i in 0..if_budgeted(left.slow_syncs, syncs) {
             execution.sync = Some((i, BadSync::Slow));
             self.execute(step, template.copy(), execution, visit)?;
@@ -291,13 +301,15 @@ impl<N: Node> Explorer<N> {
     ) -> ControlFlow<()> {
         self.sends.clear();
         self.rets.clear();
-        let (mut machine, mut effects) = (handled.machine, handled.effects);
+        let mut machine = handled.machine;
+        let mut effects = handled.effects;
         let mut sink = Sink {
             sends: &mut self.sends,
             rets: &mut self.rets,
             syncs: 0,
             bad_sync: execution.sync,
         };
+
         let progress = match step.job {
             Job::Boot { .. } | Job::Input(_) => {
                 machine.execute(&mut effects, execution.interruption, &mut sink)
@@ -312,6 +324,7 @@ impl<N: Node> Explorer<N> {
         };
         effects.clear();
         self.spare = effects;
+
         if let Progress::Done | Progress::Held = progress {
             return self.settle(step, machine, handled.timers, execution, visit);
         }
@@ -333,8 +346,9 @@ impl<N: Node> Explorer<N> {
             self.sends.clone_from(&sends);
             let mut machine = machine.clone();
             machine.crash(|file, _| {
-                let of = kept.iter().find(|(name, _)| name == file);
-                of.map_or(Kept::SYNCED, |(_, kept)| *kept)
+                kept.iter()
+                    .find(|(name, _)| name == file)
+                    .map_or(Kept::SYNCED, |(_, kept)| *kept)
             });
             execution.kept = kept;
             self.settle(step, machine, timers, execution, visit)?;

@@ -140,7 +140,8 @@ impl<N: Node> Scope<N> {
         assert!(
             self.clients.len() <= MAX_CLIENTS
                 && self.clients.iter().map(Vec::len).sum::<usize>() <= 64,
-            "a scope can have at most {MAX_CLIENTS} clients with 64 operations: move some into a script that runs before it"
+            "a scope can have at most {MAX_CLIENTS} clients with 64 operations: move some into a \
+             script that runs before it"
         );
         self
     }
@@ -216,9 +217,11 @@ impl Budget {
         let faults = &scenario.faults;
         let reject = |setting: String| {
             panic!(
-                "the explorer can't honor `{setting}`: lower the scope's budget, or explore the scenario with `Faults::none()`"
+                "the explorer can't honor `{setting}`: lower the scope's budget, or explore the \
+                 scenario with `Faults::none()`"
             )
         };
+
         let stops = [self.crashes, self.crashes_in_handler, self.pauses].map(usize::from);
         if scenario.places.len().min(stops.iter().sum()) > faults.max_down {
             reject(format!("max_down: {}", faults.max_down));

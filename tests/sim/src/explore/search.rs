@@ -70,6 +70,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             must_answer: snapshot.must_answer && scope.at_end,
             success: snapshot.success,
         };
+
         let now = setup.start;
         let mut hosts = Vec::new();
         for (machine, clock) in snapshot.machines.into_iter().zip(snapshot.clocks) {
@@ -85,6 +86,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             crate::sort::few(&mut timers, PendingTimer::lt);
             hosts.push(Rc::new(HostState::new(machine, clock, timers, now, None)));
         }
+
         let counters = Counters::new(scope.budget);
         // The search would restart a node that the script has retired.
         for call in &setup.calls {
@@ -92,6 +94,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 setup.assert_no_retirement(&counters, call.id, answer);
             }
         }
+
         let mut root = State::new(hosts, Vec::new(), snapshot.checker, counters);
         for (from, to, msg) in snapshot.messages {
             let mut draft = Draft::new(&root, Base::of(&root));
@@ -122,6 +125,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             must_answer: scenario.must_answer && scope.at_end,
             success: scenario.success,
         };
+
         let hosts = scenario.places.iter().map(|place| {
             let mut machine = Machine::new(place.addr, place.cfg.clone());
             machine.disk.set_capacity(place.disk);
@@ -130,6 +134,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         });
         let counters = Counters::new(Budget::NONE);
         let root = State::new(hosts.collect(), Vec::new(), checker, counters);
+
         let mut search = Search::new(setup, root);
         for host in 0..search.root.hosts.len() {
             search.boot(host)?;
@@ -151,13 +156,11 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
     }
 
     fn boot(&mut self, host: usize) -> Result<(), Box<Broken>> {
-        let (pick, job) = (
-            Pick::Restart {
-                host,
-                erased: false,
-            },
-            Job::Boot { erased: false },
-        );
+        let pick = Pick::Restart {
+            host,
+            erased: false,
+        };
+        let job = Job::Boot { erased: false };
         let mut first = None;
         let base = Base::of(&self.root);
         let _ = self
@@ -166,6 +169,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 first = Some((next.draft.state(), next.broken));
                 ControlFlow::Break(())
             });
+
         let (state, broken) = first.expect("a boot has an outcome");
         self.root = state;
         broken.map_or(Ok(()), Err)
@@ -210,6 +214,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             }
             ControlFlow::Continue(())
         });
+
         if let Some(found) = exact {
             return Ok(found);
         }
@@ -234,6 +239,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         if let Some(found) = self.follow_prefix()? {
             return Ok(self.explored(0, Verdict::Violated(found)));
         }
+
         self.explorer.skips_idle_steps = true;
         let explored = self.search();
         if explored.passed() && self.has_confused_states() {
@@ -255,6 +261,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         self.from.push((ROOT, 0));
         let first = Draft::new(&self.root, Base::of(&self.root));
         self.seen.insert(first.fingerprint(self.clients));
+
         let mut depth = 0;
         while !level.is_empty() {
             let mut next_level = Vec::new();
@@ -269,12 +276,14 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                     });
                     return self.explored(depth + 1, Verdict::Violated(counterexample));
                 }
+
                 let limit = self.explorer.setup.scope.limit;
                 if self.seen.len() > limit {
                     let mut reason =
                         format!("more than {limit} states, seen up to {depth} steps deep");
                     if self.root.hosts.iter().any(|host| host.input_hash.is_some()) {
-                        reason += " (the node's own `Hash` treats different states as equal: derive it instead)";
+                        reason += " (the node's own `Hash` treats different states as equal: \
+                            derive it instead)";
                     }
                     return self.explored(depth, Verdict::Unknown(reason));
                 }
@@ -292,8 +301,11 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         state: &State<N, C>,
         next_level: &mut Vec<(u32, State<N, C>)>,
     ) -> Option<Found> {
-        let (seen, parents, clients) = (&mut self.seen, &mut self.from, self.clients);
+        let seen = &mut self.seen;
+        let parents = &mut self.from;
+        let clients = self.clients;
         let skipped = &mut self.skipped;
+
         let mut found = None;
         let mut nth = 0;
         let mut is_final = true;
@@ -305,16 +317,17 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                     skipped.offer(|| Skipped::idle(next.draft, now));
                     return ControlFlow::Continue(());
                 }
+
                 is_final &= !next.pick.is_benign();
                 if let Some(broken) = next.broken {
-                    let state_id = id;
                     found = Some(Found {
-                        state_id,
+                        state_id: id,
                         nth: Some(nth),
                         broken,
                     });
                     return ControlFlow::Break(());
                 }
+
                 if seen.insert(next.draft.fingerprint(clients)) {
                     next_level.push((parents.len() as u32, next.draft.state()));
                     parents.push((id, nth));
@@ -324,6 +337,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 nth += 1;
                 ControlFlow::Continue(())
             });
+
         if is_final && found.is_none() && self.explorer.setup.scope.at_end {
             found = self.at_end(state).map(|broken| Found {
                 state_id: id,
@@ -345,6 +359,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             now,
         };
         let step = Step::new(SimTime(now), node, Event::End, &view);
+
         let run_checker = || state.checker.clone().at_end(&step).err();
         let violation = setup.unanswered(state).or_else(run_checker)?;
         let node = violation.nodes.first().copied().unwrap_or(node);
@@ -364,6 +379,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             steps.push(nth);
             at = state_id;
         }
+
         let mut state = self.root.copy();
         let mut path = Vec::new();
         for nth in steps.into_iter().rev() {
@@ -384,7 +400,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 ControlFlow::Continue(())
             });
             let (choice, next) = taken.expect(
-                "a path can't be reproduced: either your code is not deterministic or a clone shares state",
+                "a path can't be reproduced: either your code is not deterministic or a clone \
+                 shares state",
             );
             path.push(choice);
             state = next;

@@ -26,33 +26,34 @@ impl<N: Node> Explorer<N> {
         self.steps += 1;
         let mut counters = step.base.counters;
         charge_budget(&mut counters, execution);
+
         let is_up = machine.is_up();
-        let timers = match is_up {
-            true => {
-                let before = &step.state.hosts[step.host].timers;
-                let mut timers = Vec::with_capacity(before.len() + changes.len());
-                timers.extend_from_slice(before);
-                if let Pick::Fire { timer, .. } = step.pick {
-                    timers.remove(timer);
-                }
-                let ticks = self.setup.scope.tick.is_some();
-                let now = ticks.then(|| step.clock.local(step.now));
-                changed_timers(timers, changes, now)
+        let timers = if is_up {
+            let before = &step.state.hosts[step.host].timers;
+            let mut timers = Vec::with_capacity(before.len() + changes.len());
+            timers.extend_from_slice(before);
+            if let Pick::Fire { timer, .. } = step.pick {
+                timers.remove(timer);
             }
-            false => Vec::new(),
+            let ticks = self.setup.scope.tick.is_some();
+            let now = ticks.then(|| step.clock.local(step.now));
+            changed_timers(timers, changes, now)
+        } else {
+            Vec::new()
         };
+
         let mut draft = Draft::new(step.state, step.base);
         draft.counters = counters;
-        let input_hash = step.state.hosts[step.host].input_hash;
-        let input_hash = input_hash.map(|input_hash| {
+        let input_hash = step.state.hosts[step.host].input_hash.map(|hash| {
             if is_up {
-                step.next_input_hash(input_hash, execution)
+                step.next_input_hash(hash, execution)
             } else {
                 0
             }
         });
         let host = HostState::new(machine, step.clock, timers, step.now, input_hash);
         draft.step(step.host, host);
+
         let node = self.setup.addrs[step.host];
         let result = self
             .setup
@@ -64,6 +65,7 @@ impl<N: Node> Explorer<N> {
             node,
             panic: None,
         });
+
         if let Some(is_success) = self.setup.success {
             self.succeeded += self
                 .rets
@@ -110,6 +112,7 @@ impl<N: Node> Explorer<N> {
         let Some((old, new)) = after.both() else {
             return false;
         };
+
         is_optional
             && !scope.at_end
             && self.sends.is_empty()
@@ -130,11 +133,13 @@ impl<N: Node> Explorer<N> {
     ) -> Result<(), Violation> {
         let setup = &self.setup;
         let node = setup.addrs[step.host];
-        let (mut checker, mut counters) = (step.state.checker.clone(), draft.counters);
+        let mut checker = step.state.checker.clone();
+        let mut counters = draft.counters;
         let view = draft.window(setup, step.now);
         let is_up = draft.both().is_some_and(|(_, host)| host.machine.is_up());
         let is_paused = is_up && matches!(execution.interruption, Interruption::PauseAfter(_));
         let mut check = |event| checker.after(&Step::new(SimTime(step.now), node, event, &view));
+
         match &step.job {
             Job::Boot { .. } => check(Event::Boot)?,
             Job::Input(Input::Message(from, msg)) => {
@@ -148,6 +153,7 @@ impl<N: Node> Explorer<N> {
             Job::Resume | Job::FinishSync => check(Event::Resume)?,
             Job::Crash => {}
         }
+
         if setup.watches {
             for (to, msg) in &self.sends {
                 check(Event::Sent { to: *to, msg })?;
@@ -165,6 +171,7 @@ impl<N: Node> Explorer<N> {
                 })?;
             }
         }
+
         if !is_up {
             check(Event::Crash)?;
             setup.stop_waiting(&mut counters, node);
@@ -172,6 +179,7 @@ impl<N: Node> Explorer<N> {
         if is_paused {
             check(Event::Pause)?;
         }
+
         draft.looked(checker);
         draft.counters = counters;
         Ok(())

@@ -62,6 +62,7 @@ impl<N: Node> HostState<N> {
         clock.hash(&mut hasher);
         let core_hash = hasher.finish();
         timers.hash(&mut hasher);
+
         HostState {
             core_hash,
             view: machine.view(clock.local(now)),
@@ -188,8 +189,12 @@ impl<N: Node, C> State<N, C> {
 
 impl<N: Node, C: Clone> State<N, C> {
     pub(super) fn copy(&self) -> Self {
-        let (hosts, net) = (self.hosts.clone(), self.net.clone());
-        State::new(hosts, net, self.checker.clone(), self.counters)
+        State::new(
+            self.hosts.clone(),
+            self.net.clone(),
+            self.checker.clone(),
+            self.counters,
+        )
     }
 }
 
@@ -262,20 +267,25 @@ impl<N: Node> Look<N> for StateView<'_, N> {
     fn addrs(&self) -> &[Addr] {
         self.addrs
     }
+
     fn view(&self, addr: Addr) -> Option<&N::View> {
         self.host(addr)?.view.as_ref()
     }
+
     fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
         self.host(addr)
             .map_or(SimTime(self.now), |host| host.clock.true_time(local))
     }
+
     fn local_time(&self, addr: Addr) -> LocalTime {
         self.host(addr)
             .map_or(LocalTime::default(), |host| host.clock.local(self.now))
     }
+
     fn calls(&self) -> &[Call<N::Op, N::Ret>] {
         reject_checker("`Linearizable`, `Progress` or another checker that reads `step.calls()`")
     }
+
     fn counts(&self, _: Addr) -> Counts {
         reject_checker("a checker that reads `step.counts(..)`")
     }
@@ -284,8 +294,9 @@ impl<N: Node> Look<N> for StateView<'_, N> {
 /// An empty history would let the checker pass whatever the nodes do.
 fn reject_checker(checker: &str) -> ! {
     panic!(
-        "the explorer doesn't keep a history, so it can't run {checker}. Write `test.judge(&[scenario], checker, 200)` with a scenario \
-         that has clients, or explore with a checker that reads only `step.event` and the views"
+        "the explorer doesn't keep a history, so it can't run {checker}. Write \
+         `test.judge(&[scenario], checker, 200)` with a scenario that has clients, or explore \
+         with a checker that reads only `step.event` and the views"
     )
 }
 
@@ -303,6 +314,7 @@ impl<N: Node> Setup<N> {
         if number < script_calls && id == OpId::external(number) {
             return self.record_script_response(counters, node, number as usize, last);
         }
+
         let asked = number
             .checked_sub(script_calls)
             .and_then(|n| u8::try_from(n).ok());
@@ -311,10 +323,12 @@ impl<N: Node> Setup<N> {
             let message = format!("{node} answers {id:?}, which no client asked for");
             return Err(Violation::new("the kit: answers to questions", message).at([node]));
         };
+
         let bit = 1_u64 << asked;
         if counters.done & bit != 0 {
             return Err(answered_twice(node, number));
         }
+
         let Some(client) = counters
             .clients
             .iter_mut()
@@ -343,6 +357,7 @@ impl<N: Node> Setup<N> {
         if call.gone {
             return Ok(false);
         }
+
         // Only calls that were open at the start have a bit: a script may have made hundreds. Open calls after the 64th
         // have no bit.
         let open = self.calls[..number]

@@ -49,6 +49,7 @@ pub fn wander<N: Node, C: Checker<N>>(
     let Ok(mut search) = Search::fresh(scope, scenario, checker) else {
         return Vec::new();
     };
+
     let mut state = search.root.copy();
     let mut path = Vec::new();
     for step in 0..len as u64 {
@@ -57,6 +58,7 @@ pub fn wander<N: Node, C: Checker<N>>(
             successors += 1;
             ControlFlow::Continue(())
         });
+
         let mut to_skip = Draw::new(seed, step).below(successors);
         let mut taken = None;
         let _ = search.explorer.expand(&state, &mut |setup, next| {
@@ -69,6 +71,7 @@ pub fn wander<N: Node, C: Checker<N>>(
             to_skip -= 1;
             ControlFlow::Continue(())
         });
+
         let Some((choice, next, now, is_broken)) = taken else {
             break;
         };

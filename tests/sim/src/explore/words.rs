@@ -22,6 +22,7 @@ impl<N: Node> Setup<N> {
                 format!("{:?}", message.msg),
             )
         };
+
         let act = match pick {
             Pick::Deliver { packet, stays } => {
                 let (from, to, msg) = describe_packet(packet);
@@ -61,6 +62,7 @@ impl<N: Node> Setup<N> {
             Pick::Resume { host } => Act::Resume(self.addrs[host]),
             Pick::FinishSync { host } => Act::FinishSync(self.addrs[host]),
         };
+
         Choice {
             act,
             execution: execution.clone(),

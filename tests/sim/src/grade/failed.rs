@@ -23,13 +23,15 @@ impl Failed {
         let mut failed = match &failure.panic {
             Some(panic) => Failed::panicked(failure.violation.invariant.clone(), panic),
             None => Failed {
-                verdict: match failure.violation.unknown {
-                    true => Verdict::Unknown,
-                    false => Verdict::Failed,
+                verdict: if failure.violation.unknown {
+                    Verdict::Unknown
+                } else {
+                    Verdict::Failed
                 },
                 ..Failed::panicked(failure.violation.invariant.clone(), &Panic::default())
             },
         };
+
         if failed.verdict != Verdict::Todo {
             failed.message.clone_from(&failure.violation.message);
         }

@@ -50,9 +50,13 @@ impl Test {
         effort: Effort,
     ) -> Costs {
         assert!(!scenarios.is_empty(), "a judge needs at least one scenario");
-        scenarios.iter_mut().for_each(|it| it.focused = true);
-        let costs = self.run_swarm((&scenarios, effort), checker);
+        for scenario in &mut scenarios {
+            scenario.focused = true;
+        }
+
+        let costs = self.run_swarm(&scenarios, effort, checker);
         self.judged += costs.runs;
+
         if self.settings.seed.is_none()
             && let Some(scenario) = self.settings.with_details(&scenarios[0])
         {
@@ -155,6 +159,7 @@ impl Test {
         if self.settings.seed.is_some() || self.settings.count {
             return;
         }
+
         self.costs.push(Cost {
             name: name.to_string(),
             seen,
@@ -168,11 +173,14 @@ impl Test {
         if self.settings.key != 0 || seen <= budget {
             return;
         }
+
         let message = format!("{name}: {seen:.1}, but the budget is {budget}");
         self.traced = self.judged > 0;
+
         // Of several judges, the one that has measured this figure, or else the last.
-        let samples = std::mem::take(&mut self.samples).into_iter();
-        let sample = samples.max_by_key(|(costs, ..)| usual_figures(costs).contains(&seen));
+        let sample = std::mem::take(&mut self.samples)
+            .into_iter()
+            .max_by_key(|(costs, ..)| usual_figures(costs).contains(&seen));
         if let Some((_, mut trace, mut facts)) = sample {
             facts.is_about_latency = name.ends_with(" ms");
             trace.violation = Some(Violation {

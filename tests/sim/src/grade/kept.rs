@@ -57,6 +57,7 @@ pub(super) fn narrow(settings: &mut Settings) -> bool {
     let Some(run) = PENDING_RUN.take() else {
         return false;
     };
+
     settings.part = Some(run.part);
     settings.seed.get_or_insert(run.seed);
     settings.keep.get_or_insert(run.faults);

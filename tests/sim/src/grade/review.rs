@@ -69,6 +69,7 @@ impl Review {
         for retries in scenario.clients.iter().flat_map(|client| &client.retries) {
             self.add_list("`among`".into(), &retries.nodes);
         }
+
         let mut rates = rates(faults);
         match scenario.search {
             // A plot orders faults of its own.
@@ -81,6 +82,7 @@ impl Review {
             }
             None => {}
         }
+
         let limits = Limits {
             only: &faults.only,
             max_down: faults.max_down,
@@ -124,24 +126,28 @@ impl Review {
     pub(super) fn mistake(&self) -> Option<String> {
         if let Some((name, rate)) = self.bad_rate {
             return Some(format!(
-                "`{name}` has the rate {rate}, but a rate is a probability from 0 to 1. For 5%, write 0.05"
+                "`{name}` has the rate {rate}, but a rate is a probability from 0 to 1. For 5%, \
+                 write 0.05"
             ));
         }
+
         let has_node = |list: &[Addr]| list.iter().any(|addr| self.nodes.contains(addr));
         if let Some((setting, list)) = self.lists.iter().find(|(_, list)| !has_node(list)) {
             return Some(format!(
-                "{setting} names only addresses that no node has ({}), so these runs don't test what you asked for. \
-                 The nodes are {}",
+                "{setting} names only addresses that no node has ({}), so these runs don't test \
+                 what you asked for. The nodes are {}",
                 format_addrs(list),
                 format_addrs(&self.nodes)
             ));
         }
+
         if let Some(reason) = self.checkers.reason_if_unusable() {
             return Some(format!("these runs prove nothing, because {reason}"));
         }
         self.faults.reason_if_unusable().map(|reason| {
             format!(
-                "none of the faults that this test asks for can happen: {reason}. Change that setting, or use `Faults::none()`"
+                "none of the faults that this test asks for can happen: {reason}. Change that \
+                 setting, or use `Faults::none()`"
             )
         })
     }
@@ -149,8 +155,10 @@ impl Review {
 
 impl Limits<'_> {
     fn targets(&self, kind: FaultKind) -> Option<&[Addr]> {
-        let format_addrs = self.only.iter().find(|(limited, _)| *limited == kind);
-        format_addrs.map(|(_, nodes)| &nodes[..])
+        self.only
+            .iter()
+            .find(|(limited, _)| *limited == kind)
+            .map(|(_, nodes)| &nodes[..])
     }
 
     /// The setting under which no fault of this kind can happen.
@@ -220,8 +228,12 @@ fn search_rates(crashes: bool) -> [Rate; 5] {
 
 /// `Addr(1), Addr(2)`, without repetitions.
 fn format_addrs(addrs: &[Addr]) -> String {
-    let mut numbers = Vec::from_iter(addrs.iter().map(|addr| addr.0));
+    let mut numbers: Vec<_> = addrs.iter().map(|addr| addr.0).collect();
     numbers.sort_unstable();
     numbers.dedup();
-    Vec::from_iter(numbers.iter().map(|number| format!("Addr({number})"))).join(", ")
+    let names: Vec<_> = numbers
+        .iter()
+        .map(|number| format!("Addr({number})"))
+        .collect();
+    names.join(", ")
 }

@@ -14,8 +14,10 @@ impl Test {
     /// Why a test without a failure proves nothing. A replay of one seed or one schedule is exempt.
     fn vacuous_reason(&self) -> Option<String> {
         let is_replay = self.settings.seed.is_some() || self.settings.schedule.is_some();
-        let why = self.review.mistake().or(self.tally.shows_nothing());
-        why.filter(|_| !is_replay)
+        self.review
+            .mistake()
+            .or(self.tally.shows_nothing())
+            .filter(|_| !is_replay)
     }
 
     /// The verdict. A failure that was noted counts before anything that came after it.
@@ -27,29 +29,33 @@ impl Test {
     ) -> Record {
         let invariant = self.invariant.to_string();
         let vacuous = match self.checks {
-            0 => {
-                let text = "the test finished without checking anything";
-                Some((Verdict::Unknown, text.to_string()))
-            }
+            0 => Some((
+                Verdict::Unknown,
+                "the test finished without checking anything".to_string(),
+            )),
             _ => self.vacuous_reason().map(|text| (Verdict::Failed, text)),
         };
-        let failed = self.failed.or_else(|| {
-            let is_swallowed = panic.is_none();
-            let mut failed = Failed::panicked(invariant.clone(), &panic.or(stray)?);
-            if is_swallowed && failed.verdict == Verdict::Panicked {
-                failed.message += SWALLOWED;
-            }
-            Some(failed)
-        });
-        let failed = failed.or_else(|| {
-            let (verdict, message) = vacuous?;
-            Some(Failed {
-                verdict,
-                message,
-                location: Some(test_location),
-                ..Failed::panicked(invariant.clone(), &Panic::default())
+
+        let failed = self
+            .failed
+            .or_else(|| {
+                let is_swallowed = panic.is_none();
+                let mut failed = Failed::panicked(invariant.clone(), &panic.or(stray)?);
+                if is_swallowed && failed.verdict == Verdict::Panicked {
+                    failed.message += SWALLOWED;
+                }
+                Some(failed)
             })
-        });
+            .or_else(|| {
+                let (verdict, message) = vacuous?;
+                Some(Failed {
+                    verdict,
+                    message,
+                    location: Some(test_location),
+                    ..Failed::panicked(invariant.clone(), &Panic::default())
+                })
+            });
+
         let passed = failed.is_none();
         let replay = failed.as_ref().and_then(|failed| match failed.verdict {
             Verdict::Todo | Verdict::Passed => None,
@@ -57,6 +63,7 @@ impl Test {
             _ if !self.traced => None,
             _ => self.settings.replay(self.lab, failed.seed, &failed.kept),
         });
+
         let failed = failed.unwrap_or_else(|| Failed::panicked(invariant, &Panic::default()));
         Record {
             v: 1,

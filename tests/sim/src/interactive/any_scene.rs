@@ -11,14 +11,19 @@ use node::Node;
 pub trait AnyScene {
     /// Its short name.
     fn name(&self) -> &'static str;
+
     /// What a reader sees above it.
     fn title(&self) -> &str;
+
     /// See [`InteractiveRun::look`].
     fn look(&self, path: Vec<Choice>, newest: usize) -> Frame;
+
     /// How well a recorded run fits, the less the better; `None` if the scene lacks one of its nodes.
     fn misfit(&self, trace: &Trace) -> Option<(bool, usize)>;
+
     /// A recorded run as a path, and what was left out of it. See [`super::retrace()`].
     fn retrace(&self, trace: &Trace) -> (Vec<Choice>, Vec<String>);
+
     /// Plays a path as a check of the test. `name` is that of a saved path.
     #[track_caller]
     fn play(&self, test: &mut Test, lab: &str, path: Vec<Choice>, name: Option<&str>);
@@ -39,8 +44,9 @@ impl<N: Node> AnyScene for Scene<N> {
 
     fn misfit(&self, trace: &Trace) -> Option<(bool, usize)> {
         let has_node = |lane: &crate::trace::Lane| {
-            let mut places = self.places().iter();
-            places.any(|p| p.addr.0 == lane.id && p.role == lane.role)
+            self.places()
+                .iter()
+                .any(|place| place.addr.0 == lane.id && place.role == lane.role)
         };
         let misfit = (self.scenario.title != trace.title, self.places().len());
         trace.nodes.iter().all(has_node).then_some(misfit)

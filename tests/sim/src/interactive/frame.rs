@@ -100,15 +100,16 @@ pub(super) fn views<N: Node>(script: &Script<N>) -> Vec<Option<Value>> {
 
 impl EndState {
     pub(super) fn of<N: Node>(scene: &Scene<N>, script: &Script<N>) -> Self {
-        let (now, sight) = (script.snapshot(), script.sight());
-        let micros = now.now.as_micros();
-        let hash = fingerprint(&(&sight.nodes, &sight.messages, &now.cut, micros));
+        let snapshot = script.snapshot();
+        let sight = script.sight();
+        let micros = snapshot.now.as_micros();
+        let hash = fingerprint(&(&sight.nodes, &sight.messages, &snapshot.cut, micros));
         EndState {
             now: micros,
             hash,
-            states: now.machines.iter().map(state).collect(),
+            states: snapshot.machines.iter().map(state).collect(),
             views: views(script),
-            offers: offer::offers(scene, script, &now),
+            offers: offer::offers(scene, script, &snapshot),
         }
     }
 }
@@ -135,6 +136,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
     } = playback;
     let mut trace = played.trace;
     let failure = played.failure;
+
     let is_stuck = failure
         .as_ref()
         .is_some_and(|failure| failure.violation.invariant == PATH_ERROR)
@@ -143,6 +145,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
         .as_ref()
         .filter(|_| !is_stuck)
         .map(|failure| broken(failure, panic.as_ref()));
+
     let why = match (&failure, rejection) {
         (Some(failure), _) if is_stuck => Some(failure.violation.message.clone()),
         (None, rejection) => rejection,
@@ -150,15 +153,20 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
     };
     let parted = why.and_then(|why| {
         let step = path.get(taken)?.to_string();
-        let after = taken;
-        Some(Parted { after, step, why })
+        Some(Parted {
+            after: taken,
+            step,
+            why,
+        })
     });
     if is_stuck {
         trace.violation = None;
     }
+
     // The step that broke something was begun and not ended.
     let shown = path.len().min(taken + usize::from(broken.is_some()));
     sentences.truncate(shown);
+
     let (now, hash, mut offers) = match &end_state {
         Some(end_state) => (end_state.now, end_state.hash, end_state.offers.clone()),
         None => (0, 0, Vec::new()),
@@ -166,6 +174,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
     if broken.is_some() {
         offers.clear();
     }
+
     Frame {
         scene: scene.name.to_owned(),
         title: scene.scenario.title.clone(),

@@ -108,6 +108,7 @@ pub(super) fn offers<N: Node>(
             .iter()
             .map(|machine| node(scene, snapshot, machine)),
     );
+
     if let Some(wait) = scene.wait {
         let mut time = empty_card(Topic::Time, Addr(0), "time".to_owned());
         for len in [wait, wait * 10] {
@@ -144,10 +145,12 @@ fn messages<N: Node>(
             cards[*index].count += 1;
             continue;
         }
+
         let label = (scene.scenario.show.msg)(msg);
         let mut card = empty_card(Topic::Message, to, label.text);
         card.from = Some(from.0);
         card.class = Some(label.class);
+
         let deliver = |stays| Act::Deliver {
             from,
             to,
@@ -166,6 +169,7 @@ fn messages<N: Node>(
         let msg = key.2.clone();
         card.deeds
             .push(button("Drop", [Act::Lose { from, to, msg }]));
+
         card_indices.insert(key, cards.len());
         cards.push(card);
     }
@@ -177,11 +181,10 @@ fn timers<N: Node>(
     script: &Script<N>,
     snapshot: &Snapshot<N, Erased<N>>,
 ) -> Vec<Offer> {
-    let ready = snapshot
+    let mut cards: Vec<Offer> = snapshot
         .timers
         .iter()
-        .filter(|(node, _, _)| is_ready(snapshot, *node));
-    let mut cards: Vec<Offer> = ready
+        .filter(|(node, _, _)| is_ready(snapshot, *node))
         .map(|(node, timer, local)| {
             let text = (scene.scenario.show.timer)(timer);
             let mut card = empty_card(Topic::Timer, *node, text);
@@ -189,6 +192,7 @@ fn timers<N: Node>(
                 node: *node,
                 timer: format!("{timer:?}"),
             };
+
             let at = script.true_time(*node, *local).as_micros();
             let due = i64::try_from(at).unwrap_or(i64::MAX) - snapshot.now.as_micros() as i64;
             card.due = scene.wait.map(|_| due);
@@ -207,21 +211,21 @@ fn timers<N: Node>(
 }
 
 fn asks<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
-    let may = scene
+    scene
         .asks
         .iter()
-        .filter(|(node, _)| is_ready(snapshot, *node));
-    may.map(|(node, op)| {
-        let mut card = empty_card(Topic::Ask, *node, (scene.scenario.show.op)(op));
-        let ask = Act::Ask {
-            client: scene.place(*node).unwrap_or_default(),
-            node: *node,
-            op: format!("{op:?}"),
-        };
-        card.deeds.push(button("Ask", [ask]));
-        card
-    })
-    .collect()
+        .filter(|(node, _)| is_ready(snapshot, *node))
+        .map(|(node, op)| {
+            let mut card = empty_card(Topic::Ask, *node, (scene.scenario.show.op)(op));
+            let ask = Act::Ask {
+                client: scene.place(*node).unwrap_or_default(),
+                node: *node,
+                op: format!("{op:?}"),
+            };
+            card.deeds.push(button("Ask", [ask]));
+            card
+        })
+        .collect()
 }
 
 /// The last call of each node's client, if it waits.
@@ -256,9 +260,10 @@ fn node<N: Node>(
     let mut add_button = |word: &str, act: Act| card.deeds.push(button(word, [act]));
     if machine.is_up() {
         add_button("Crash", Act::Crash(addr));
-        match machine.is_paused() {
-            true => add_button("Resume", Act::Resume(addr)),
-            false => add_button("Pause", Act::Pause(addr)),
+        if machine.is_paused() {
+            add_button("Resume", Act::Resume(addr));
+        } else {
+            add_button("Pause", Act::Pause(addr));
         }
         if machine.is_syncing() {
             add_button("Let the sync end", Act::FinishSync(addr));
@@ -267,17 +272,17 @@ fn node<N: Node>(
         add_button("Restart", Act::Restart(addr));
         add_button("Restart with an empty disk", Act::Amnesia(addr));
     }
+
     let touches = |link: &&(Addr, Addr)| link.0 == addr || link.1 == addr;
-    let (cut, links) = (
-        snapshot.cut.iter().filter(touches).count(),
-        2 * (snapshot.machines.len() - 1),
-    );
+    let cut = snapshot.cut.iter().filter(touches).count();
+    let links = 2 * (snapshot.machines.len() - 1);
     if cut < links {
         add_button("Cut off", Act::Outside(Outside::Isolate(addr)));
     }
     if cut > 0 {
         add_button("Connect again", Act::Outside(Outside::Rejoin(addr)));
     }
+
     let unsynced: Vec<_> = machine.disk.pending().collect();
     if machine.is_up() && !unsynced.is_empty() {
         let keep_all = |(name, ops): &(&node::driver::FileName, &[node::driver::DiskOp])| {

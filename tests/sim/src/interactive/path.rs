@@ -22,10 +22,12 @@ pub(super) fn plan<'p, N: Node>(scene: &Scene<N>, path: &'p [Choice]) -> Plan<'p
     let mut len = path.len();
     for (i, choice) in path.iter().enumerate() {
         if let Err(reason) = add_step(scene, &mut scope, &choice.act) {
-            (rejection, len) = (Some(reason), i);
+            rejection = Some(reason);
+            len = i;
             break;
         }
     }
+
     if path.iter().any(|choice| choice.act == Act::Tick)
         && let Some(wait) = scene.wait
     {
@@ -51,6 +53,7 @@ fn add_step<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Resul
     if *client >= MAX_CLIENTS {
         return Err(format!("the scene has no client {client}"));
     }
+
     let offered = || {
         scene
             .asks
@@ -65,6 +68,7 @@ fn add_step<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Resul
     else {
         return Err(format!("the scene's clients do not ask {node} for {op}"));
     };
+
     while scope.clients.len() <= *client {
         scope.clients.push(Vec::new());
     }

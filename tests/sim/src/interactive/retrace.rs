@@ -22,9 +22,10 @@ pub fn retrace(
     scenes: &[impl AsRef<dyn AnyScene>],
     trace: &Trace,
 ) -> Option<(usize, Vec<Choice>, Vec<String>)> {
-    let misfits = scenes.iter().map(|scene| scene.as_ref().misfit(trace));
-    let (_, index) = (misfits.enumerate())
-        .filter_map(|(index, misfit)| Some((misfit?, index)))
+    let (_, index) = scenes
+        .iter()
+        .enumerate()
+        .filter_map(|(index, scene)| Some((scene.as_ref().misfit(trace)?, index)))
         .min()?;
     let (path, left_out) = scenes[index].as_ref().retrace(trace);
     Some((index, path, left_out))
@@ -40,10 +41,12 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
     for (i, event) in trace.events.iter().enumerate() {
         if follower.run.path.len() >= MAX_STEPS {
             let rest = trace.events.len() - i;
-            let text = format!("the last {rest} events: you can explore at most {MAX_STEPS} steps");
-            follower.left_out.push(text);
+            follower.left_out.push(format!(
+                "the last {rest} events: you can explore at most {MAX_STEPS} steps"
+            ));
             break;
         }
+
         let next_note = follower.left_out.len();
         let can_continue = follower.event(event, &trace.events[i + 1..]);
         if let Some(text) = follower.left_out.get_mut(next_note) {
@@ -101,6 +104,7 @@ impl<'t, N: Node> Follower<'_, 't, N> {
                 None => return false,
             }
         }
+
         let steps = match event.k {
             Kind::Part => vec![self.link(event, Outside::Part)],
             Kind::Heal => vec![self.link(event, Outside::Heal)],
@@ -109,6 +113,7 @@ impl<'t, N: Node> Follower<'_, 't, N> {
         if steps.is_empty() && !needs_no_step(event) {
             self.left_out.push(String::new());
         }
+
         let parsed = steps.iter().filter_map(|step| step.parse().ok());
         self.run.path.extend(parsed);
         steps.is_empty() || !self.is_broken()
@@ -140,6 +145,7 @@ impl<'t, N: Node> Follower<'_, 't, N> {
             Kind::Resume => (Topic::Node, &["Resume"]),
             _ => return Vec::new(),
         };
+
         let sent = event.id.and_then(|id| self.sent.get(&id));
         let (from, text) = match (topic, sent) {
             (Topic::Message, Some((_, sent))) => (Some(sent.n), &sent.m),
@@ -150,6 +156,7 @@ impl<'t, N: Node> Follower<'_, 't, N> {
             Some((_, sent)) if topic == Topic::Message => sent.to,
             _ => Some(event.n),
         };
+
         let is_candidate =
             |offer: &&Offer| (offer.topic, offer.from, Some(offer.node)) == (topic, from, node);
         let candidates = || offers.iter().filter(is_candidate);
@@ -158,7 +165,11 @@ impl<'t, N: Node> Follower<'_, 't, N> {
         let first_word = |text: &str| text.split(' ').next().map(str::to_owned);
         let found = exact
             .or_else(|| candidates().find(|offer| first_word(&offer.text) == first_word(text)));
-        let original_id = |id: &Option<u64>| id.and_then(|id| self.sent.get(&id)).map(|s| s.0);
+
+        let original_id = |id: &Option<u64>| {
+            id.and_then(|id| self.sent.get(&id))
+                .map(|(original, _)| *original)
+        };
         let arrives_again = event.k == Kind::Recv
             && rest.iter().any(|later| {
                 later.k == Kind::Recv && original_id(&later.id) == sent.map(|entry| entry.0)

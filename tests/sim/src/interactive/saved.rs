@@ -24,6 +24,7 @@ pub fn saved(test: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
             );
         }
     }
+
     let paths = Regressions::paths(lab);
     let is_selected = |entry: &&Regression| {
         selected
@@ -39,6 +40,7 @@ pub fn saved(test: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
             );
             continue;
         };
+
         let steps = entry.steps.iter().flatten().map(|step| step.parse());
         match steps.collect::<Result<Vec<Choice>, _>>() {
             Ok(path) => scene.play(test, lab, path, Some(&entry.test)),
@@ -65,6 +67,7 @@ pub(super) fn play<N: Node>(
             parted.why
         );
     }
+
     let failure = playback.played.failure.filter(|_| frame.broken.is_some());
     let replay = name.map(|name| format!("cargo lab replay {lab} {name}"));
     test.account(

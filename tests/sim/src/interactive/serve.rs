@@ -63,6 +63,7 @@ pub fn serve(scenes: &[impl AsRef<dyn AnyScene>]) {
         Ok(question) => question,
         Err(err) => panic!("{}: {err}", file.display()),
     };
+
     let nonce = question.nonce.clone();
     let (frame, left_out, error) = match build_frame(scenes, &question) {
         Ok((frame, left_out)) => (Some(frame), left_out, None),
@@ -80,6 +81,7 @@ pub fn serve(scenes: &[impl AsRef<dyn AnyScene>]) {
         left_out,
         error,
     };
+
     let text = serde_json::to_string(&answer).expect("an answer is plain data");
     let temp_path = file.with_extension("part");
     let written = crate::files::replace(&file.with_extension("answer"), &temp_path, &text);
@@ -108,12 +110,14 @@ fn build_frame(
         let Some((index, path, left_out)) = retrace(scenes, &trace) else {
             let names: Vec<&str> = trace.nodes.iter().map(|lane| lane.name.as_str()).collect();
             return Err(format!(
-                "no scene in this lab has the same nodes as that run ({}): start from a scene instead",
+                "no scene in this lab has the same nodes as that run ({}): start from a scene \
+                 instead",
                 names.join(", ")
             ));
         };
         return Ok((scenes[index].as_ref().look(path, 1), left_out));
     }
+
     let all_scenes = || scenes.iter().map(AsRef::as_ref);
     let Some(scene) =
         all_scenes().find(|scene| question.scene.is_empty() || scene.name() == question.scene)
@@ -125,6 +129,7 @@ fn build_frame(
             names.join(", ")
         ));
     };
+
     let path: Result<Vec<Choice>, _> = question.path.iter().map(|step| step.parse()).collect();
     let path = path.map_err(|err| err.to_string())?;
     Ok((scene.look(path, question.newest), Vec::new()))

@@ -12,12 +12,15 @@ pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &C
     let name = |node: &Addr| scene.name_of(*node);
     let show = &scene.scenario.show;
     let message_label = |from: &Addr, to: &Addr, msg: &str| {
-        let all = script.waiting();
-        let found = all
+        script
+            .waiting()
             .iter()
-            .find(|(f, t, m)| (f, t) == (from, to) && format!("{m:?}") == *msg);
-        found.map_or_else(|| msg.to_owned(), |(_, _, m)| (show.msg)(m).text)
+            .find(|(sender, receiver, held)| {
+                (sender, receiver) == (from, to) && format!("{held:?}") == *msg
+            })
+            .map_or_else(|| msg.to_owned(), |(_, _, held)| (show.msg)(held).text)
     };
+
     let text = match &choice.act {
         Act::Deliver {
             from,
@@ -30,27 +33,36 @@ pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &C
             } else {
                 ""
             };
-            let (to_name, from_name) = (name(to), name(from));
             format!(
-                "{to_name} receives “{}” from {from_name}{suffix}",
-                message_label(from, to, msg)
+                "{} receives “{}” from {}{suffix}",
+                name(to),
+                message_label(from, to, msg),
+                name(from)
             )
         }
         Act::Lose { from, to, msg } => {
-            let (to_name, from_name) = (name(to), name(from));
             let label = message_label(from, to, msg);
-            format!("the network loses “{label}” from {from_name} to {to_name}")
+            format!(
+                "the network loses “{label}” from {} to {}",
+                name(from),
+                name(to)
+            )
         }
         Act::Fire { node, timer } => {
-            let pending = script.timers(*node).into_iter();
-            let found = pending.into_iter().find(|t| format!("{t:?}") == *timer);
-            let text = found.map_or_else(|| timer.clone(), show.timer);
+            let text = script
+                .timers(*node)
+                .into_iter()
+                .find(|pending| format!("{pending:?}") == *timer)
+                .map_or_else(|| timer.clone(), show.timer);
             format!("the timer “{text}” of {} fires", name(node))
         }
         Act::Ask { node, op, .. } => {
-            let mut asks = scene.asks.iter().filter(|(n, _)| n == node);
-            let found = asks.find(|(_, o)| format!("{o:?}").starts_with(op.as_str()));
-            let text = found.map_or_else(|| op.clone(), |(_, o)| (show.op)(o));
+            let text = scene
+                .asks
+                .iter()
+                .filter(|(addr, _)| addr == node)
+                .find(|(_, offered)| format!("{offered:?}").starts_with(op.as_str()))
+                .map_or_else(|| op.clone(), |(_, offered)| (show.op)(offered));
             format!("a client asks {} to {text}", name(node))
         }
         other => simple_sentence(scene, other),
@@ -80,8 +92,11 @@ fn simple_sentence<N: Node>(scene: &Scene<N>, act: &Act) -> String {
             format!("the link from {} to {} is cut", name(from), name(to))
         }
         Act::Outside(Outside::Heal(from, to)) => {
-            let (from, to) = (name(from), name(to));
-            format!("the link from {from} to {to} carries messages again")
+            format!(
+                "the link from {} to {} carries messages again",
+                name(from),
+                name(to)
+            )
         }
         Act::Outside(Outside::Isolate(node)) => format!("{} is cut off", name(node)),
         Act::Outside(Outside::Rejoin(node)) => format!("{} is connected again", name(node)),

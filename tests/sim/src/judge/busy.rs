@@ -20,6 +20,7 @@ pub(super) fn busy_lines(trace: &Trace, node: Addr, name: &str, until: u64) -> V
     if trace.folded + trace.left_out > 0 || sent().count() < MIN_BUSY_MESSAGES {
         return Vec::new();
     }
+
     let incoming = messages().filter(|event| event.to == Some(node.0));
     vec![
         format!("In the last second, {name} is busy:"),
@@ -37,10 +38,14 @@ fn tally<'t>(messages: impl Iterator<Item = &'t Event>) -> String {
     if counts.is_empty() {
         return "nothing".into();
     }
-    let mut kinds = Vec::from_iter(counts);
+
+    let mut kinds: Vec<_> = counts.into_iter().collect();
     kinds.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
-    let shown = kinds.iter().take(MAX_KINDS);
-    let mut parts = Vec::from_iter(shown.map(|(kind, count)| format!("{count} × {kind}")));
+    let mut parts: Vec<_> = kinds
+        .iter()
+        .take(MAX_KINDS)
+        .map(|(kind, count)| format!("{count} × {kind}"))
+        .collect();
     if kinds.len() > MAX_KINDS {
         parts.push("…".into());
     }

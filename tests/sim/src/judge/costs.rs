@@ -75,7 +75,9 @@ impl Costs {
         }
         self.longest
             .extend(self.latencies[run_start..].iter().max());
-        (self.runs, self.operations) = (self.runs + 1, self.latencies.len() as u64);
+        self.runs += 1;
+        self.operations = self.latencies.len() as u64;
+
         self.nodes.resize(
             self.nodes.len().max(outcome.counts.len()),
             Counts::default(),

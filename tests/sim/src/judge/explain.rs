@@ -25,8 +25,11 @@ pub(crate) fn explain<N: Node>(
     if !scenario.focused {
         return;
     }
-    let (named, until) = (&found.failure.violation.calls, found.failure.at);
+
+    let named = &found.failure.violation.calls;
+    let until = found.failure.at;
     let calls = &calls[..calls.partition_point(|call| call.asked <= until)];
+
     let mut rows = Vec::new();
     let mut busy = Vec::new();
     for mut operation in scenario_operations(scenario, calls) {
@@ -39,6 +42,7 @@ pub(crate) fn explain<N: Node>(
             };
             operation.first = retry;
         }
+
         let row = row(scenario, &operation, until);
         let is_overdue = row.answered.is_none() && found.failure.violation.broken_at.is_some();
         if let Some(trace) = trace.filter(|_| is_overdue && named.len() == 1) {
@@ -47,6 +51,7 @@ pub(crate) fn explain<N: Node>(
         }
         rows.push(row);
     }
+
     append_report(
         found,
         &rows,
@@ -62,6 +67,7 @@ fn append_report(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fa
         lines.push(format!("  … {omitted} earlier operations"));
     }
     lines.extend(timeline(&rows[omitted..]));
+
     let until = found.failure.at.as_micros();
     let faults = &faults[..faults.partition_point(|fault| fault.t <= until)];
     lines.extend_from_slice(busy);
@@ -84,6 +90,7 @@ fn append_report(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fa
     if faults.len() > max_faults {
         lines.push(format!("  … and {} more", faults.len() - max_faults));
     }
+
     found.failure.violation.message = lines.join("\n");
 }
 
@@ -103,14 +110,13 @@ fn row<N: Node>(
     let answer = operation.answer.filter(|answer| answer.at <= until);
     let end = match answer {
         Some(ret) => {
-            let (value, node) = (
-                (scenario.show.ret)(&ret.value),
-                scenario.name_of(operation.last.node),
-            );
+            let value = (scenario.show.ret)(&ret.value);
+            let node = scenario.name_of(operation.last.node);
             format!("→ {value} from {node} at {}", ret.at)
         }
         None => format!("→ no answer, asked at {}", operation.first.asked),
     };
+
     let client = operation
         .first
         .client
@@ -121,6 +127,7 @@ fn row<N: Node>(
     } else if operation.tries > 1 {
         text += &format!(", {} tries", operation.tries);
     }
+
     Row {
         asked: operation.first.asked_order,
         answered: answer.map(|ret| ret.order),
@@ -135,6 +142,7 @@ fn timeline(rows: &[Row]) -> Vec<String> {
     crate::sort::by_key(&mut positions, |position| *position);
     let column = |order: u64| 2 * positions.partition_point(|position| *position < order);
     let width = 2 * positions.len() + 1;
+
     let line = |row: &Row| {
         let from = column(row.asked);
         let bar = match row.answered {

@@ -65,6 +65,7 @@ impl<N: Node, S: Service<Op = N::Op, Ret = N::Ret>> Checker<N> for Linearizable<
                 .or_default()
                 .push(operation);
         }
+
         let check_key = |(_, operations)| {
             KeyHistory {
                 model: &self.0,
@@ -73,9 +74,10 @@ impl<N: Node, S: Service<Op = N::Op, Ret = N::Ret>> Checker<N> for Linearizable<
             }
             .violation_with_any_response(&merged.later_answers, step.is_traced())
         };
-        let found = keys.into_iter().filter_map(check_key);
-        let first = found.min_by_key(|violation| (violation.unknown, violation.broken_at));
-        first.map_or(Ok(()), Err)
+        keys.into_iter()
+            .filter_map(check_key)
+            .min_by_key(|violation| (violation.unknown, violation.broken_at))
+            .map_or(Ok(()), Err)
     }
 }
 
@@ -146,15 +148,19 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
             Verdict::NotLinearizable(_) => {}
             Verdict::Unknown(stuck) => {
                 let message = format!(
-                    "unknown (not a pass): too many operations on key {} overlap, so the judge can't try every order. \
-                     Until an operation gets a response, it overlaps with all the others: look for one that waits a long time",
+                    "unknown (not a pass): too many operations on key {} overlap, so the judge \
+                     can't try every order. Until an operation gets a response, it overlaps with \
+                     all the others: look for one that waits a long time",
                     stuck.key
                 );
                 return Some(Violation::unknown(S::INVARIANT, message));
             }
         }
-        let answered = self.operations.iter().enumerate();
-        let mut answers: Vec<_> = answered
+
+        let mut answers: Vec<_> = self
+            .operations
+            .iter()
+            .enumerate()
             .filter_map(|(index, operation)| Some((operation.answer?, index)))
             .collect();
         crate::sort::by_key(&mut answers, |(answer, _)| answer.order);
@@ -166,18 +172,24 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
         };
         let first_wrong = answers.partition_point(|(answer, _)| !is_wrong(answer.order));
         let (answer, wrong) = *answers.get(first_wrong).or(answers.last())?;
+
         let mut needed = vec![wrong];
         if should_explain {
             let earlier = answers[..first_wrong].iter().rev().map(|(_, index)| *index);
             needed.extend(self.needed(answer.order, earlier));
         }
+
         let operation = &self.operations[wrong];
-        let mut calls = self.calls.iter();
-        let answered = calls.find(|call| call.rets.iter().any(|ret| ret.order == answer.order));
+        let answered = self
+            .calls
+            .iter()
+            .find(|call| call.rets.iter().any(|ret| ret.order == answer.order));
         let node = answered.unwrap_or(operation.last).node;
-        let (op, ret) = (operation.op(), &answer.value);
+        let op = operation.op();
+        let ret = &answer.value;
         let message = format!(
-            "{node} answers {op:?} with {ret:?}, and no order of the operations so far gives this answer"
+            "{node} answers {op:?} with {ret:?}, and no order of the operations so far gives this \
+             answer"
         );
         let calls = needed.into_iter().map(|index| self.operations[index].id());
         Some(
@@ -191,7 +203,8 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
     /// Those of the `earlier` operations without whose answers there is no contradiction. An operation whose answer is forgotten
     /// may still take effect, so the contradiction that remains is a real one.
     fn needed(&self, end: u64, earlier: impl Iterator<Item = usize>) -> Vec<usize> {
-        let (mut forgotten, mut needed) = (Set::new(), Vec::new());
+        let mut forgotten = Set::new();
+        let mut needed = Vec::new();
         for index in earlier {
             forgotten.insert(index);
             match self.check(end, &forgotten, MAX_EXPLANATION_STEPS) {

@@ -22,14 +22,17 @@ impl<'c, O, R> Operation<'c, O, R> {
     pub fn id(&self) -> OpId {
         self.first.id
     }
+
     /// What was asked.
     pub fn op(&self) -> &'c O {
         &self.first.op
     }
+
     /// The value of the answer.
     pub fn ret(&self) -> Option<&'c R> {
         self.answer.map(|answer| &answer.value)
     }
+
     /// Whether this operation was answered before `other` began.
     pub fn precedes(&self, other: &Self) -> bool {
         self.answer
@@ -67,20 +70,20 @@ pub(super) fn merge<O: PartialEq, R>(
             .rets
             .last()
             .filter(|ret| call.done && !try_again(call.client, &ret.value));
-        let earlier = merged.iter_mut().rev();
+
+        let mut earlier = merged.iter_mut().rev();
         let retried = match (call.client, call.retry_of) {
             (Some(_), None) => None,
-            (Some(_), Some(first)) => earlier
-                .into_iter()
-                .find(|operation| operation.id() == first),
+            (Some(_), Some(first)) => earlier.find(|operation| operation.id() == first),
             (None, _) if call.process & INDEPENDENT != 0 => None,
-            (None, _) => earlier.into_iter().find(|operation| {
+            (None, _) => earlier.find(|operation| {
                 let was_answered = operation
                     .answer
                     .is_some_and(|ret| ret.order < call.asked_order);
                 *operation.op() == call.op && !was_answered
             }),
         };
+
         match retried {
             Some(operation) => {
                 operation.last = call;
@@ -103,6 +106,7 @@ pub(super) fn merge<O: PartialEq, R>(
             }),
         }
     }
+
     Merged {
         operations: merged,
         later_answers,

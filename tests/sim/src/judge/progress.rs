@@ -43,14 +43,19 @@ impl<N: Node> Checker<N> for Progress {
         if !has_calls {
             return Some(NO_CALLS);
         }
-        let retries_forever =
-            |it: &Client<N>| it.retries.as_ref().is_some_and(|it| it.most == u32::MAX);
+
+        let retries_forever = |client: &Client<N>| {
+            client
+                .retries
+                .as_ref()
+                .is_some_and(|retries| retries.most == u32::MAX)
+        };
         let needs_answers = scenario.must_answer
             || !scenario.asks_after_faults.is_zero()
             || scenario.clients.iter().any(retries_forever);
         (!needs_answers).then_some(
-            "`Progress` excuses every operation: no client retries forever, and none asks after the faults. Call `retrying` \
-             after you add the clients, or use `asking_after_faults`",
+            "`Progress` excuses every operation: no client retries forever, and none asks after \
+             the faults. Call `retrying` after you add the clients, or use `asking_after_faults`",
         )
     }
 
@@ -58,6 +63,7 @@ impl<N: Node> Checker<N> for Progress {
         let Some(scenario) = step.scenario() else {
             return self.check_script(step);
         };
+
         let faults_end = SimTime(micros(scenario.horizon));
         let is_too_short = scenario.quiet < self.within;
         for operation in scenario_operations(scenario, step.calls()) {
@@ -66,9 +72,12 @@ impl<N: Node> Checker<N> for Progress {
             if has_time_left || operation.answer.is_some_and(|answer| answer.at <= deadline) {
                 continue;
             }
-            let (node, client) = (operation.last.node, operation.first.client);
-            let retries =
-                client.and_then(|client| scenario.clients[client as usize].retries.as_ref());
+
+            let node = operation.last.node;
+            let retries = operation
+                .first
+                .client
+                .and_then(|client| scenario.clients[client as usize].retries.as_ref());
             let may_give_up = retries.is_none_or(|retries| retries.most < u32::MAX);
             let cannot_fail_over = retries.is_none_or(|retries| retries.next_node(node) == node);
             if (may_give_up && operation.first.asked < faults_end)
@@ -76,16 +85,20 @@ impl<N: Node> Checker<N> for Progress {
             {
                 continue;
             }
-            let (op, asked, within) = (operation.op(), operation.first.asked, self.within);
+
+            let op = operation.op();
+            let asked = operation.first.asked;
+            let within = self.within;
             if is_too_short {
                 let message = format!(
-                    "unknown (not a pass): {op:?} has no answer, but the run is too short for a deadline of {within:?}. \
-                     Write `scenario.lasting(ms({}), ms({}))`",
+                    "unknown (not a pass): {op:?} has no answer, but the run is too short for a \
+                     deadline of {within:?}. Write `scenario.lasting(ms({}), ms({}))`",
                     scenario.horizon.as_millis(),
                     2 * within.as_millis()
                 );
                 return Err(Violation::unknown(self.invariant, message));
             }
+
             let when = if asked >= faults_end {
                 format!("{within:?} after its first try")
             } else if step.has_had_faults() {
@@ -111,9 +124,10 @@ impl Progress {
             if is_excused || is_answered || deadline > step.now {
                 continue;
             }
+
             let message = format!(
-                "{:?} was asked at {}, and has no answer after {:?} without a fault. If the node may drop a request, retry it \
-                 or write `run.cancel(id)`",
+                "{:?} was asked at {}, and has no answer after {:?} without a fault. If the node \
+                 may drop a request, retry it or write `run.cancel(id)`",
                 call.op, call.asked, self.within
             );
             let violation = Violation::new(self.invariant, message).at([call.node]);

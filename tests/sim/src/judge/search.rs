@@ -100,6 +100,7 @@ impl<N: Node> Clone for Search<N> {
         *self
     }
 }
+
 impl<N: Node> Copy for Search<N> {}
 
 impl<N: Node> Search<N> {

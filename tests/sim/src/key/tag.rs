@@ -61,6 +61,7 @@ impl Tag {
         let mut parts = name.split('.');
         let keyword = parts.next()?;
         let numbers: Vec<u32> = parts.map(|part| part.parse().ok()).collect::<Option<_>>()?;
+
         let syntax = (key.kind, keyword, numbers.len());
         let tag = Tag::ALL.into_iter().find(|tag| tag.syntax() == syntax)?;
         Some((tag, numbers))

@@ -72,22 +72,26 @@ impl<'a, M: Model> Search<'a, M> {
             .partition(|operation| operation.returned.is_some());
         let answered = sorted.len();
         sorted.extend(unanswered);
+
         let mut order: Vec<(u64, usize, bool)> = Vec::with_capacity(2 * answered);
         for (i, operation) in sorted[..answered].iter().enumerate() {
             order.push((operation.invoked.place, i, false));
             order.push((operation.end(), i, true));
         }
         sort_events(&mut order);
+
         let len = order.len() + 2;
         let mut elements = vec![(0, 0); answered];
         let mut events = vec![(usize::MAX, true)];
         for (at, &(_, i, is_response)) in order.iter().enumerate() {
             events.push((i, is_response));
-            match is_response {
-                false => elements[i].0 = at + 1,
-                true => elements[i].1 = at + 1,
+            if is_response {
+                elements[i].1 = at + 1;
+            } else {
+                elements[i].0 = at + 1;
             }
         }
+
         Search {
             model,
             set: PlacedSet::new(answered, sorted.len() - answered),
@@ -118,14 +122,16 @@ impl<'a, M: Model> Search<'a, M> {
                 }
                 continue;
             };
+
             if steps == max_steps {
                 self.cursor = cursor;
                 return (steps, TurnResult::Paused);
             }
             steps += 1;
-            cursor = match self.place(operation, resume) {
-                true => Cursor::Answered(self.next[HEAD]),
-                false => resume,
+            cursor = if self.place(operation, resume) {
+                Cursor::Answered(self.next[HEAD])
+            } else {
+                resume
             };
         }
         (steps, TurnResult::Ordered)
@@ -143,6 +149,7 @@ impl<'a, M: Model> Search<'a, M> {
             let first = self.answered;
             *cursor = Cursor::Unanswered(first, self.operations[operation].end());
         }
+
         let Cursor::Unanswered(mut i, limit) = *cursor else {
             unreachable!("set just above")
         };
@@ -165,11 +172,13 @@ impl<'a, M: Model> Search<'a, M> {
         if is_unanswered && after == self.state {
             return false; // Any order with this operation is also valid without it.
         }
+
         self.set.insert(operation);
         if !self.tried.insert((self.set.key(), after.clone())) {
             self.set.remove(operation);
             return false;
         }
+
         if !is_unanswered {
             self.placed += 1;
             let (request, response) = self.elements[operation];
@@ -177,11 +186,13 @@ impl<'a, M: Model> Search<'a, M> {
             self.unlink(response);
         }
         let before = std::mem::replace(&mut self.state, after);
+
         // If any order begins here, then one that begins with this read does.
         let only_reads = |ret| self.model.only_reads(&details.op, ret);
-        let resume = match details.ret().is_some_and(only_reads) {
-            true => Cursor::Unanswered(self.operations.len(), 0),
-            false => resume,
+        let resume = if details.ret().is_some_and(only_reads) {
+            Cursor::Unanswered(self.operations.len(), 0)
+        } else {
+            resume
         };
         self.path.push(Placed {
             operation,
@@ -205,13 +216,15 @@ impl<'a, M: Model> Search<'a, M> {
     }
 
     fn unlink(&mut self, at: ListIndex) {
-        let (prev, next) = (self.prev[at], self.next[at]);
+        let prev = self.prev[at];
+        let next = self.next[at];
         self.next[prev] = next;
         self.prev[next] = prev;
     }
 
     fn relink(&mut self, at: ListIndex) {
-        let (prev, next) = (self.prev[at], self.next[at]);
+        let prev = self.prev[at];
+        let next = self.next[at];
         self.next[prev] = at;
         self.prev[next] = at;
     }
@@ -225,6 +238,7 @@ impl<'a, M: Model> Search<'a, M> {
         {
             return;
         }
+
         let mut at = self.next[HEAD];
         while !self.events[at].1 {
             at = self.next[at];

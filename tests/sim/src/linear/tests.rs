@@ -32,9 +32,11 @@ impl Model for Kv {
             Op::Get(key) | Op::Put(key, _) | Op::Cas(key, ..) => *key,
         }
     }
+
     fn start(&self, _key: &u8) -> u8 {
         0
     }
+
     fn apply(&self, state: &u8, op: &Op, ret: Option<&Ret>) -> Option<u8> {
         let (after, expected) = match *op {
             Op::Get(_) => (*state, Ret::Value(*state)),
@@ -44,6 +46,7 @@ impl Model for Kv {
         };
         ret.is_none_or(|ret| *ret == expected).then_some(after)
     }
+
     fn only_reads(&self, op: &Op, ret: &Ret) -> bool {
         matches!(op, Op::Get(_)) || *ret == Ret::Done(false)
     }
@@ -74,9 +77,11 @@ fn history(rows: impl IntoIterator<Item = Row>) -> History<Op, Ret> {
 fn put(from: u64, to: u64, value: u8) -> Row {
     (from, Some(to), Op::Put(0, value), Some(Ret::Done(true)))
 }
+
 fn get(from: u64, to: u64, value: u8) -> Row {
     (from, Some(to), Op::Get(0), Some(Ret::Value(value)))
 }
+
 fn judge(rows: impl IntoIterator<Item = Row>) -> Verdict {
     check(&Kv, &history(rows), STEPS)
 }
@@ -226,10 +231,9 @@ fn valid_rows(operations: u64, keys: u64, clients: u64, lost_every: u64) -> Vec<
                 (Op::Cas(key as u8, old, value), Ret::Done(true))
             }
         };
-        let (before, after) = (
-            (bits >> 32) % (8 * clients / 2),
-            (bits >> 44) % (8 * clients / 2),
-        );
+
+        let before = (bits >> 32) % (8 * clients / 2);
+        let after = (bits >> 44) % (8 * clients / 2);
         let moment = 1000 + i * 8;
         let answered = lost_every == 0 || i % lost_every != 0;
         rows.push((
@@ -266,6 +270,7 @@ fn brute_force(rows: &[Row], placed: u32, state: u8) -> bool {
     {
         return true;
     }
+
     (0..rows.len()).filter(is_unplaced).any(|i| {
         let (asked, _, op, ret) = rows[i];
         let must_wait = (0..rows.len())
@@ -301,7 +306,11 @@ fn row() -> impl Strategy<Value = Row> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 4000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 4000,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn it_agrees_with_trying_every_order(rows in proptest::collection::vec(row(), 0..7)) {

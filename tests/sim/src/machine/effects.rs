@@ -9,6 +9,7 @@ use std::time::Duration;
 pub trait RandomSource {
     /// A number below `n`; `n` is at least 1.
     fn choose(&mut self, n: u32) -> u32;
+
     /// A duration in `within`, for a timer.
     fn within(&mut self, within: Range<Duration>) -> Duration;
 }
@@ -31,14 +32,19 @@ pub trait EffectSink<N: Node> {
     fn sync_outcome(&mut self, _file: &FileName) -> SyncOutcome {
         SyncOutcome::Durable
     }
+
     /// A message leaves.
     fn send(&mut self, to: Addr, msg: N::Msg);
+
     /// A client gets an answer.
     fn ret(&mut self, id: OpId, ret: N::Ret, last: bool);
+
     /// A write is pending from here on.
     fn wrote(&mut self, _file: &FileName, _op: &DiskOp) {}
+
     /// A file is durable.
     fn synced(&mut self, _file: &FileName) {}
+
     /// A note that the learner's code leaves in the trace.
     fn note(&mut self, _text: String) {}
 }

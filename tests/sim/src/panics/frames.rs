@@ -51,13 +51,16 @@ pub(super) fn users_lines(backtrace: &str, panic_location: &str) -> Vec<String> 
         .map(tidy)
         .filter(|location| location != panic_location)
         .collect();
+
     // These are in the package under test. The others may be a library that it names by its path.
     if locations.iter().any(|location| location.starts_with("./")) {
         locations.retain(|location| location.starts_with("./"));
     }
+
     locations.dedup_by(|a, b| strip_trailing_number(a) == strip_trailing_number(b));
-    let innermost = locations.iter().take(MAX_CALLERS);
-    innermost
+    locations
+        .iter()
+        .take(MAX_CALLERS)
         .map(|location| location.trim_start_matches("./").to_string())
         .collect()
 }

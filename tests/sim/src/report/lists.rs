@@ -5,21 +5,26 @@ const COLUMNS: usize = 80;
 
 /// Breaks each indented line that's too long, such as an operation or a fault. It continues behind its bar or its number.
 pub(super) fn wrapped(message: &str) -> String {
-    let lines = message.split('\n').map(|line| {
-        if line.starts_with(' ') && line.chars().count() > COLUMNS {
-            wrapped_item(line)
-        } else {
-            line.to_string()
-        }
-    });
-    Vec::from_iter(lines).join("\n")
+    let lines: Vec<_> = message
+        .split('\n')
+        .map(|line| {
+            if line.starts_with(' ') && line.chars().count() > COLUMNS {
+                wrapped_item(line)
+            } else {
+                line.to_string()
+            }
+        })
+        .collect();
+    lines.join("\n")
 }
 
 fn wrapped_item(line: &str) -> String {
     let text = line.trim_start_matches(|ch: char| " [=].".contains(ch) || ch.is_ascii_digit());
     let marker = &line[..line.len() - text.len()];
     let indent = marker.len().min(COLUMNS / 2);
-    let (mut output, mut column) = (marker.to_string(), marker.len());
+
+    let mut output = marker.to_string();
+    let mut column = marker.len();
     for (nth, word) in text.split(' ').enumerate() {
         let length = word.chars().count();
         if nth > 0 && column + 1 + length > COLUMNS {

@@ -127,14 +127,17 @@ impl<'a, N: Node> Turn<'a, N> {
             .rev()
             .filter(move |call| call.client == me)
     }
+
     /// The calls of all clients so far, oldest first. With them, clients can react to each other.
     pub fn calls(&self) -> &'a [Call<N::Op, N::Ret>] {
         self.calls
     }
+
     /// The answer to the last call, if it came.
     pub fn last_answer(&self) -> Option<&'a N::Ret> {
         self.past().next().and_then(Call::answer)
     }
+
     /// One of `choices`, drawn at random. Use a different `which` for each draw of one turn.
     pub fn one_of<'call, T>(&self, which: u64, choices: &'call [T]) -> &'call T {
         &choices[self.draw.again(which).below(choices.len() as u64) as usize]

@@ -22,6 +22,8 @@ fn replace_addresses(names: &[(Addr, &str)], text: &str, only_names: bool) -> St
     while let Some(start) = rest.find('n') {
         let digits = rest[start + 1..].bytes().take_while(u8::is_ascii_digit);
         let end = start + 1 + digits.count();
+        let token = &rest[start..end];
+
         let is_boundary = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric() && c != '_');
         let before = rest[..start]
             .chars()
@@ -29,18 +31,17 @@ fn replace_addresses(names: &[(Addr, &str)], text: &str, only_names: bool) -> St
             .or(out.chars().next_back());
         let is_standalone =
             is_boundary(before) && before != Some('(') && is_boundary(rest[end..].chars().next());
-        let is_match = |(addr, name): &(Addr, &str)| {
-            addr.to_string() == rest[start..end] && **name != rest[start..end]
-        };
+        let is_match = |(addr, name): &(Addr, &str)| addr.to_string() == token && *name != token;
+
         out.push_str(&rest[..start]);
         match names.iter().position(is_match) {
             Some(index) if is_standalone => {
                 out.push_str(names[index].1);
                 if !std::mem::replace(&mut is_introduced[index], true) {
-                    out.push_str(&format!(" ({})", &rest[start..end]));
+                    out.push_str(&format!(" ({token})"));
                 }
             }
-            _ => out.push_str(&rest[start..end]),
+            _ => out.push_str(token),
         }
         rest = &rest[end..];
     }

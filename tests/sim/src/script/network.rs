@@ -15,6 +15,7 @@ impl<N: Node> Script<N> {
         let (from, to) = self.link(from, to);
         self.world.net_mut().hold(from, to);
     }
+
     /// As [`Script::hold`] for all links, so that you can [`Script::deliver`] new messages one by one. Messages that are already in
     /// flight still arrive by themselves.
     #[track_caller]
@@ -26,6 +27,7 @@ impl<N: Node> Script<N> {
             }
         }
     }
+
     /// Stops holding the link. Its held messages leave now, in the order in which they were sent, and take the link's delay. They
     /// arrive even if the link is cut.
     #[track_caller]
@@ -33,6 +35,7 @@ impl<N: Node> Script<N> {
         let (from, to) = self.link(from, to);
         self.world.net_mut().release(from, to);
     }
+
     /// As [`Script::release`] for all links.
     #[track_caller]
     pub fn release_all(&mut self) {
@@ -43,10 +46,12 @@ impl<N: Node> Script<N> {
             }
         }
     }
+
     /// The held messages: sender, receiver, content, in the order in which they were sent. Messages in flight aren't among them.
     pub fn waiting(&self) -> Vec<(Addr, Addr, &N::Msg)> {
         self.world.net().held()
     }
+
     /// Delivers the first held message from `from` to `to` that `predicate` accepts, right now and even if the link is cut. The test
     /// fails if there is none. A message in flight doesn't count.
     #[track_caller]
@@ -57,6 +62,7 @@ impl<N: Node> Script<N> {
         }
         self.unwind_if_failed();
     }
+
     /// Loses the first held message from `from` to `to` that `predicate` accepts. The test fails if there is none. A message in flight
     /// doesn't count.
     #[track_caller]
@@ -66,6 +72,7 @@ impl<N: Node> Script<N> {
             self.fail_no_such_message(from, to);
         }
     }
+
     #[track_caller]
     fn fail_no_such_message(&mut self, from: Addr, to: Addr) {
         self.fail(format!(
@@ -73,12 +80,14 @@ impl<N: Node> Script<N> {
             self.waiting()
         ));
     }
+
     /// Loses the next `n` messages that `from` sends to `to`. Messages that are already in flight or held aren't affected.
     #[track_caller]
     pub fn drop_next(&mut self, from: Addr, to: Addr, n: usize) {
         let (from, to) = self.link(from, to);
         self.world.net_mut().drop_next(from, to, n);
     }
+
     /// The next message sent from `from` to `to` arrives a second time, `later` after the first. Under
     /// [`Scenario::fifo()`](crate::Scenario::fifo()), both arrive at the later time. Messages that are already in flight or held
     /// aren't copied. If the link holds the original, the copy still arrives by itself.
@@ -87,6 +96,7 @@ impl<N: Node> Script<N> {
         let (from, to) = self.link(from, to);
         self.world.net_mut().duplicate_next(from, to, micros(later));
     }
+
     /// Messages from `from` to `to` that are sent or released from now on take this long. Those already in flight keep their time
     /// of arrival, so a new message can overtake them, except under [`Scenario::fifo()`](crate::Scenario::fifo()).
     #[track_caller]
@@ -94,6 +104,7 @@ impl<N: Node> Script<N> {
         let (from, to) = self.link(from, to);
         self.world.net_mut().set_delay(from, to, micros(delay));
     }
+
     /// Loses the messages that `from` sends to `to` from now on. Messages that are already in flight still arrive, and held ones
     /// stay held. To lose one of those, [`Script::hold`] the link before it's sent, and then [`Script::lose`] it.
     ///
@@ -106,6 +117,7 @@ impl<N: Node> Script<N> {
         }
         self.unwind_if_failed();
     }
+
     /// Messages that `from` sends to `to` from now on get through again. Lost messages stay lost, and a held link stays held.
     #[track_caller]
     pub fn heal_link(&mut self, from: Addr, to: Addr) {
@@ -113,6 +125,7 @@ impl<N: Node> Script<N> {
         self.world.heal_link(from, to);
         self.unwind_if_failed();
     }
+
     /// Cuts all links of `addr`, in both directions. As with [`Script::cut_link`], messages that are already in flight still arrive.
     #[track_caller]
     pub fn isolate(&mut self, addr: Addr) {
@@ -123,22 +136,23 @@ impl<N: Node> Script<N> {
             }
         }
     }
+
     /// Cuts all links between the groups, in both directions. A node that is in no group keeps its links. As with
     /// [`Script::cut_link`], messages that are already in flight still arrive.
     #[track_caller]
     pub fn partition(&mut self, groups: &[&[Addr]]) {
         for (i, group) in groups.iter().enumerate() {
             for other in groups.iter().skip(i + 1) {
-                for (a, b) in group
-                    .iter()
-                    .flat_map(|a| other.iter().map(move |b| (*a, *b)))
-                {
-                    self.cut_link(a, b);
-                    self.cut_link(b, a);
+                for &a in *group {
+                    for &b in *other {
+                        self.cut_link(a, b);
+                        self.cut_link(b, a);
+                    }
                 }
             }
         }
     }
+
     /// As [`Script::heal_link`] for all links.
     #[track_caller]
     pub fn heal(&mut self) {
@@ -150,10 +164,12 @@ impl<N: Node> Script<N> {
         }
         self.unwind_if_failed();
     }
+
     /// How many messages from `from` to `to` that `predicate` accepts were sent so far, whether or not they arrived.
     pub fn count_sent(&self, from: Addr, to: Addr, predicate: impl Fn(&N::Msg) -> bool) -> usize {
         self.count_sent_dyn(from, to, &predicate)
     }
+
     fn count_sent_dyn(&self, from: Addr, to: Addr, predicate: &dyn Fn(&N::Msg) -> bool) -> usize {
         let (from, to) = self.link(from, to);
         let sent = self.world.net().sent(from, to);

@@ -28,6 +28,7 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
         let first = repeat();
         let mut earlier = self.first_runs.iter().take(REPEATS);
         let invariant = &found.failure.violation.invariant;
+
         let evidence = if (1..REPEATS).any(|_| repeat() != first) {
             "a run failed, and repeating it gives different results."
         } else if earlier.any(|(seed, hash)| self.hash_of(*seed, None) != *hash) {
@@ -93,11 +94,13 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
                 run_shared_with(&scenario, self.checker.clone(), &options);
             (outcome.trace.expect("a trace was wanted"), facts)
         };
+
         // Two runs of such code can be equal by chance.
         let (trace, facts) = run();
         let other = (0..TWICE)
             .map(|_| run().0)
             .find(|other| other.events != trace.events);
+
         let (evidence, node, at) = describe_divergence(&trace, other);
         let violation = assumption::not_deterministic(&evidence, scenario.replay_advice).at([node]);
         self.swarm.hits += 1;
@@ -125,17 +128,24 @@ fn describe_divergence(first: &Trace, second: Option<Trace>) -> (String, Addr, S
         let evidence = "the same seed ran twice, and the two runs differed.";
         return (evidence.to_string(), Addr(0), SimTime(0));
     };
-    let sentences = (Narrator::sentences(first), Narrator::sentences(&second));
+
     let mismatch = first
         .events
         .iter()
         .zip(&second.events)
         .position(|(a, b)| a != b);
     let index = mismatch.unwrap_or(first.events.len().min(second.events.len()));
-    let sentence = |list: &[String]| list.get(index).cloned().unwrap_or("the end".to_string());
-    let (a, b) = (sentence(&sentences.0), sentence(&sentences.1));
+    let sentence = |trace: &Trace| {
+        Narrator::sentences(trace)
+            .get(index)
+            .cloned()
+            .unwrap_or("the end".to_string())
+    };
+    let a = sentence(first);
+    let b = sentence(&second);
     let event = first.events.get(index).or(second.events.get(index));
     let (node, time) = event.map_or((0, 0), |event| (event.n, event.t));
+
     let comparison = if a == b {
         format!("Both runs have: {a} But the state after it differs.")
     } else {

@@ -53,29 +53,40 @@ fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
             == (new_parts.name, new_parts.open, new_parts.items.len())
     {
         let start = |whole: &str, item: &str| item.as_ptr().addr() - whole.as_ptr().addr();
-        let (mut end, mut new_end, before) = (old.len(), new.len(), splices.len());
+        let splices_before = splices.len();
+        let mut end = old.len();
+        let mut new_end = new.len();
         let mut only_values_differ = true;
         for (old_item, new_item) in old_parts.items.iter().zip(&new_parts.items).rev() {
-            let (from, new_from) = (start(old, old_item), start(new, new_item));
+            let from = start(old, old_item);
+            let new_from = start(new, new_item);
             only_values_differ &=
                 old[from + old_item.len()..end] == new[new_from + new_item.len()..new_end];
-            let (key, value) = entry(old_item)
-                .zip(entry(new_item))
-                .map_or((false, (*old_item, *new_item)), |(old_item, new_item)| {
-                    (true, (old_item.1, new_item.1))
-                });
-            only_values_differ &= !key
-                || old_item[..start(old_item, value.0)] == new_item[..start(new_item, value.1)];
-            if value.0 != value.1 {
-                splice(offset + start(old, value.0), value.0, value.1, splices);
+
+            let (old_value, new_value) = match (entry(old_item), entry(new_item)) {
+                (Some((_, old_value)), Some((_, new_value))) => (old_value, new_value),
+                _ => (*old_item, *new_item),
+            };
+            let old_key = &old_item[..start(old_item, old_value)];
+            let new_key = &new_item[..start(new_item, new_value)];
+            only_values_differ &= old_key == new_key;
+            if old_value != new_value {
+                splice(
+                    offset + start(old, old_value),
+                    old_value,
+                    new_value,
+                    splices,
+                );
             }
-            (end, new_end) = (from, new_from);
+            end = from;
+            new_end = new_from;
         }
         if only_values_differ && old[..end] == new[..new_end] {
             return;
         }
-        splices.truncate(before);
+        splices.truncate(splices_before);
     }
+
     let starts = old.bytes().zip(new.bytes());
     let head = floor_char_boundary(old, starts.take_while(|(a, b)| a == b).count());
     let ends = old[head..].bytes().rev().zip(new[head..].bytes().rev());
@@ -85,16 +96,13 @@ fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
 }
 
 pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change {
-    let shortened = |text: &str| match text.len() > MAX_VALUE_BYTES {
-        true => {
-            let end = ceil_char_boundary(text, text.len() - MAX_VALUE_BYTES / 2);
-            format!(
-                "{} … {}",
-                &text[..floor_char_boundary(text, MAX_VALUE_BYTES / 2)],
-                &text[end..]
-            )
+    let shortened = |text: &str| {
+        if text.len() <= MAX_VALUE_BYTES {
+            return text.to_string();
         }
-        false => text.to_string(),
+        let head_end = floor_char_boundary(text, MAX_VALUE_BYTES / 2);
+        let tail_start = ceil_char_boundary(text, text.len() - MAX_VALUE_BYTES / 2);
+        format!("{} … {}", &text[..head_end], &text[tail_start..])
     };
     Change {
         path: path.trim_start_matches('.').to_string(),
@@ -107,6 +115,7 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
     if old == new {
         return;
     }
+
     let is_short = old.len().max(new.len()) <= MAX_UNSPLIT_BYTES && !path.is_empty();
     let both = parts(old).zip(parts(new));
     let Some((old_parts, new_parts)) = both.filter(|(old_parts, new_parts)| {
@@ -114,6 +123,7 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
     }) else {
         return found.push(change(path, Some(old), Some(new)));
     };
+
     if let (b'{', Some(old_entries), Some(new_entries)) =
         (old_parts.open, entries(&old_parts), entries(&new_parts))
     {
@@ -124,11 +134,10 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
             found,
         );
     }
+
     let pairs = || old_parts.items.iter().zip(&new_parts.items);
-    let (removed, added) = (
-        missing(&old_parts.items, &new_parts.items),
-        missing(&new_parts.items, &old_parts.items),
-    );
+    let removed = missing(&old_parts.items, &new_parts.items);
+    let added = missing(&new_parts.items, &old_parts.items);
     // In a queue, all items move. In a table, they stay in their places.
     let items_stay_put = pairs()
         .filter(|(old_item, new_item)| old_item != new_item)
@@ -147,11 +156,10 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
         }
         return;
     }
+
     let common_len = pairs().take_while(|(x, y)| x == y).count();
-    let (was, now) = (
-        old_parts.items[common_len..].join(", "),
-        new_parts.items[common_len..].join(", "),
-    );
+    let was = old_parts.items[common_len..].join(", ");
+    let now = new_parts.items[common_len..].join(", ");
     if old_parts.open == b'['
         && (was.is_empty() || now.is_empty() || removed.len() + added.len() == 0)
     {
@@ -164,6 +172,7 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
         };
         return found.push(change(&format!("{path}{from}"), was, now));
     }
+
     if !removed.is_empty() {
         found.push(change(path, Some(&removed.join(", ")), None));
     }
@@ -189,10 +198,14 @@ fn compare_entries(
     [old, new]: [&Entries<'_>; 2],
     found: &mut Vec<Change>,
 ) {
-    let child_path = |key: &str| match is_struct {
-        true => format!("{path}.{key}"),
-        false => format!("{path}[{key}]"),
+    let child_path = |key: &str| {
+        if is_struct {
+            format!("{path}.{key}")
+        } else {
+            format!("{path}[{key}]")
+        }
     };
+
     let mut unmatched = BTreeMap::new();
     for (index, (key, _)) in old.iter().enumerate() {
         unmatched.insert(*key, index);
@@ -215,6 +228,7 @@ fn missing<'t>(all: &[&'t str], others: &[&'t str]) -> Vec<&'t str> {
     for item in others {
         *counts.entry(item).or_default() += 1;
     }
+
     let mut found = Vec::new();
     for item in all {
         match counts.get_mut(item) {
@@ -297,11 +311,21 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), cases: 2_000, ..ProptestConfig::default() })]
+        #![proptest_config(ProptestConfig {
+            rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+            cases: 2_000,
+            ..ProptestConfig::default()
+        })]
 
         #[test]
-        fn the_splices_make_each_text_of_the_one_before(texts in prop::collection::vec("S \\{ [ab]: [é1è\"'(),: ]{0,4}, ?c: T\\([é1è,]{0,3}\\) \\}", 1..4)) {
-            let (mut fields, mut rebuilt) = (Fields::default(), String::new());
+        fn the_splices_make_each_text_of_the_one_before(
+            texts in prop::collection::vec(
+                "S \\{ [ab]: [é1è\"'(),: ]{0,4}, ?c: T\\([é1è,]{0,3}\\) \\}",
+                1..4,
+            )
+        ) {
+            let mut fields = Fields::default();
+            let mut rebuilt = String::new();
             for text in texts {
                 let mut detail = Detail::default();
                 fields.update(text.clone(), &mut detail);

@@ -14,6 +14,7 @@ pub fn figure(trace: &Trace, name: &str) -> String {
     let mut out = String::new();
     let mut narrator = Narrator::new(trace);
     let mut line = |text: String| writeln!(out, "{text}").expect("a String takes every write");
+
     line(format!(
         r#"<div class="trace" data-trace="{}">"#,
         escape(name)
@@ -22,6 +23,7 @@ pub fn figure(trace: &Trace, name: &str) -> String {
         r#"<p class="trace-title"><strong>{}</strong></p>"#,
         escape(&trace.title)
     ));
+
     line(r#"<ol class="trace-events">"#.to_owned());
     for event in &trace.events {
         let (sentence, changes) = narrator.tell(event);
@@ -43,12 +45,15 @@ pub fn figure(trace: &Trace, name: &str) -> String {
                 escape(&changes.join("; "))
             )
         };
-        let (time, sentence) = (clock_text(event.t), escape(&sentence));
+        let time = clock_text(event.t);
+        let sentence = escape(&sentence);
         line(format!(
-            r#"<li><span class="trace-time">{time}:</span> <span class="trace-text">{sentence}</span>{changes}</li>"#
+            "<li><span class=\"trace-time\">{time}:</span> <span \
+             class=\"trace-text\">{sentence}</span>{changes}</li>"
         ));
     }
     line("</ol>".to_owned());
+
     if let Some(violation) = &trace.violation {
         line(format!(
             r#"<p class="trace-violation"><strong>{} is broken at {}:</strong> {}</p>"#,

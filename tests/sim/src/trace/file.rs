@@ -34,6 +34,7 @@ impl Trace {
             .strip_suffix("]}")
             .expect("the events come last")
             .to_owned();
+
         for (i, event) in self.events.iter().enumerate() {
             out.push_str(if i == 0 { "\n" } else { ",\n" });
             out.push_str(&expect_json(serde_json::to_string(event)));
@@ -96,8 +97,8 @@ impl std::fmt::Display for TraceError {
             ),
             Self::Version(v) => write!(
                 f,
-                "this trace has version {v}, but this workbook reads version {VERSION}: regenerate it with the \
-                 command that made it"
+                "this trace has version {v}, but this workbook reads version {VERSION}: \
+                 regenerate it with the command that made it"
             ),
         }
     }

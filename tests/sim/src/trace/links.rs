@@ -14,12 +14,14 @@ pub fn links_text(cut: &[(u32, u32)], nodes: &[Lane]) -> String {
             }
         }
     }
+
     if cut.is_empty() {
         return "all links work".into();
     }
     if working.is_empty() {
         return "all links are cut".into();
     }
+
     let cut_text = listed(cut, nodes);
     let working_text = listed(&working, nodes);
     if working_text.len() < cut_text.len() {

@@ -62,6 +62,7 @@ impl<'t> Narrator<'t> {
             (Kind::Op, Some(id)) => drop(self.operations.insert(id, &event.m)),
             _ => {}
         }
+
         let sentence = self.sentence(event);
         (sentence, self.changes(event))
     }
@@ -99,6 +100,7 @@ impl<'t> Narrator<'t> {
                 .map_or_else(|| "nobody".to_owned(), |to| self.name(to))
         };
         let text = &event.m;
+
         match event.k {
             Kind::Send => match event.c {
                 Some(Class::Request) => format!("{who} asks {}: “{text}”.", to()),
@@ -182,7 +184,8 @@ impl<'t> Narrator<'t> {
 
 /// What the nodes' code has noted or printed, a line each.
 pub(crate) fn notes(trace: &Trace) -> String {
-    let (mut narrator, mut text) = (Narrator::new(trace), String::new());
+    let mut narrator = Narrator::new(trace);
+    let mut text = String::new();
     for event in &trace.events {
         let is_from_simulator = event.d.as_ref().is_some_and(|detail| detail.begins);
         if matches!(event.k, Kind::Note | Kind::Print) && !is_from_simulator {

@@ -21,6 +21,7 @@ pub fn parts(text: &str) -> Option<Parts<'_>> {
         .as_bytes()
         .first()
         .filter(|byte| b"{[(".contains(byte))?;
+
     let mut items = Vec::new();
     let mut rest = &rest[1..];
     loop {

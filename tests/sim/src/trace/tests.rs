@@ -15,15 +15,17 @@ fn lanes() -> Vec<Lane> {
 fn sample() -> Trace {
     let mut up = Event::new(Kind::Up, 0, 0);
     up.s.insert("holder".to_owned(), json!(null));
+
     let mut send = Event::new(Kind::Send, 1_500, 1);
-    (send.id, send.to, send.c, send.m) = (
-        Some(7),
-        Some(0),
-        Some(Class::Request),
-        "acquire <a> {{#x}}".to_owned(),
-    );
+    send.id = Some(7);
+    send.to = Some(0);
+    send.c = Some(Class::Request);
+    send.m = "acquire <a> {{#x}}".to_owned();
+
     let mut copy = Event::new(Kind::Dup, 1_600, 1);
-    (copy.id, copy.of) = (Some(8), Some(7));
+    copy.id = Some(8);
+    copy.of = Some(7);
+
     let mut recv = Event::new(Kind::Recv, 2_000, 0);
     recv.id = Some(7);
     recv.s.insert("holder".to_owned(), json!("A"));
@@ -31,8 +33,10 @@ fn sample() -> Trace {
         l: "lease → A".to_owned(),
         u: Some(1_002_000),
     }]);
+
     let mut lost = Event::new(Kind::Drop, 2_100, 1);
     lost.id = Some(8);
+
     let events = vec![
         up,
         send,
@@ -69,6 +73,7 @@ fn sample() -> Trace {
 fn a_trace_survives_its_file() {
     let trace = sample();
     assert_eq!(Trace::from_json(&trace.to_json()), Ok(trace.clone()));
+
     let empty = Trace {
         events: Vec::new(),
         ..trace
@@ -92,7 +97,8 @@ fn every_event_has_one_sentence() {
     let expected = [
         "Server starts.",
         "Client A asks server: “acquire <a> {{#x}}”.",
-        "The network copies “acquire <a> {{#x}}” from client A to server: it will arrive once more.",
+        "The network copies “acquire <a> {{#x}}” from client A to server: it will arrive once \
+         more.",
         "Server receives “acquire <a> {{#x}}” from client A.",
         "The network loses “acquire <a> {{#x}}” from client A to server.",
         "Server crashes and loses what was not safely on disk.",
@@ -146,6 +152,7 @@ fn times_and_values_are_for_people() {
         "12004.000 ms",
     ];
     assert_eq!(times, expected);
+
     assert_eq!(
         value_text(&json!({"a": [1, {"b": true}], "c": null, "d": []})),
         "a [1; b yes] · c – · d none"
@@ -165,6 +172,7 @@ fn a_terminal_gets_a_line_an_event_and_the_violation() {
     trace.kept = ["late:1>0#7", "cut:0.Expire#2", "cut:1>0#7+"]
         .map(str::to_owned)
         .to_vec();
+
     let output = text(&trace);
     let events = sample().events.len();
     assert!(output.lines().count() > events + 1, "{output}");

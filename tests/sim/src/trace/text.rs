@@ -17,6 +17,7 @@ pub fn text(trace: &Trace) -> String {
     let label = |id: u32| format!("{} (n{id})", narrator.name(id));
     let nodes: Vec<_> = trace.nodes.iter().map(|lane| label(lane.id)).collect();
     out += &format!("  nodes: {}\n", nodes.join(", "));
+
     // A focused trace has skipped many operations, and they explain nothing.
     let is_listed = |kept: &&String| trace.folded == 0 || !kept.starts_with("skip:");
     for kept in trace.kept.iter().filter(is_listed) {
@@ -25,6 +26,7 @@ pub fn text(trace: &Trace) -> String {
             .map(|key| fault_text(key, |id| narrator.name(id)));
         out += &format!("  kept: {kept}  {}\n", description.unwrap_or_default());
     }
+
     if trace.left_out > 0 {
         let count = trace.left_out;
         out +=
@@ -33,20 +35,25 @@ pub fn text(trace: &Trace) -> String {
     if trace.folded > 0 {
         let count = trace.folded;
         out += &format!(
-            "  hidden: {count} events that are periodic or far from the violation; --whole shows them\n"
+            "  hidden: {count} events that are periodic or far from the violation; --whole shows \
+             them\n"
         );
     }
+
     let mut line = |text: String| writeln!(out, "{text}").expect("a String takes every write");
     for event in &trace.events {
         let (sentence, changes) = narrator.tell(event);
         line(format!("  {:>12}  {sentence}", clock_text(event.t)));
         for change in changes {
-            let (field, now) = (field_name(&change.field), value_text(&change.now));
+            let field = field_name(&change.field);
+            let now = value_text(&change.now);
             line(format!("  {:>12}    {field} = {now}", ""));
         }
     }
+
     if let Some(violation) = &trace.violation {
-        let (at, invariant) = (clock_text(violation.t), &violation.invariant);
+        let at = clock_text(violation.t);
+        let invariant = &violation.invariant;
         line(format!(
             "  {at:>12}  BROKEN: {invariant}: {}",
             violation.message

@@ -61,6 +61,7 @@ impl Graph {
             }
         }
         events.sort_unstable();
+
         let mut latest: Vec<usize> = Vec::new();
         let mut predecessors: Vec<Vec<usize>> = vec![Vec::new(); txns.len()];
         for (_, is_end, i) in events {
@@ -132,12 +133,14 @@ impl Graph {
                 .filter(|to| within(*to))
                 .collect()
         };
+
         let mut predecessors = vec![Vec::new(); n];
         for from in (0..n).filter(|i| within(*i)) {
             for to in next(from) {
                 predecessors[to].push(from);
             }
         }
+
         let mut finished = Vec::new();
         let mut seen = vec![false; n];
         for root in (0..n).filter(|i| within(*i)) {
@@ -145,6 +148,7 @@ impl Graph {
                 depth_first(root, &next, &mut seen, &mut finished);
             }
         }
+
         let mut seen = vec![false; n];
         let mut components = Vec::new();
         for &root in finished.iter().rev() {
@@ -199,6 +203,7 @@ impl Graph {
         };
         let mut parents: BTreeMap<Walk, (Walk, Edge)> = BTreeMap::new();
         let mut queue = VecDeque::from([(first, 0)]);
+
         while let Some((walk, len)) = queue.pop_front() {
             if len == max_len {
                 return None;
@@ -290,6 +295,7 @@ fn anomaly<K: Debug, V: Debug>(
     for (txn, _) in steps {
         text.push_str(&format!("; T{txn} = {:?}", txns[*txn].mops));
     }
+
     Anomaly {
         name,
         real_time,

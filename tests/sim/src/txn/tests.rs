@@ -8,9 +8,11 @@ type TestTxn = Txn<char, u32>;
 fn append(key: char, value: u32) -> Mop<char, u32> {
     Mop::Append(key, value)
 }
+
 fn read(key: char, list: &[u32]) -> Mop<char, u32> {
     Mop::Read(key, list.to_vec())
 }
+
 /// A committed transaction that overlaps with all others.
 fn txn(mops: impl IntoIterator<Item = Mop<char, u32>>) -> TestTxn {
     Txn {
@@ -20,6 +22,7 @@ fn txn(mops: impl IntoIterator<Item = Mop<char, u32>>) -> TestTxn {
         ended: Some(100),
     }
 }
+
 fn timed(begun: u64, ended: u64, mops: impl IntoIterator<Item = Mop<char, u32>>) -> TestTxn {
     Txn {
         begun,
@@ -27,9 +30,11 @@ fn timed(begun: u64, ended: u64, mops: impl IntoIterator<Item = Mop<char, u32>>)
         ..txn(mops)
     }
 }
+
 fn with_end(end: End, txn: TestTxn) -> TestTxn {
     Txn { end, ..txn }
 }
+
 fn anomaly_names(txns: &[TestTxn]) -> Vec<Name> {
     anomalies(txns, false)
         .into_iter()
@@ -112,6 +117,7 @@ fn a_lost_update_and_read_skew_are_g_single() {
         txn([read('x', &[1, 2, 3])]),
     ];
     assert_eq!(anomaly_names(&lost), [Name::GSingle]);
+
     let skew = [
         txn([append('x', 1), append('y', 1)]),
         txn([read('x', &[]), read('y', &[1])]),
@@ -171,6 +177,7 @@ fn an_unknown_end_counts_when_it_was_seen_and_not_otherwise() {
         txn([read('x', &[1]), read('y', &[])]),
     ];
     assert_eq!(anomaly_names(&seen), [Name::GSingle]);
+
     let unseen = [
         with_end(End::Unknown, txn([append('x', 1), append('y', 1)])),
         txn([read('x', &[]), read('y', &[])]),
@@ -194,7 +201,8 @@ fn two_thousand_transactions_are_judged() {
     let mut txns = Vec::new();
     for i in 0..2000_u32 {
         let key = |k: u32| char::from(b'a' + (k % 10) as u8);
-        let (x, y) = (i * 7 % 10, i * 3 % 10);
+        let x = i * 7 % 10;
+        let y = i * 3 % 10;
         lists[x as usize].push(i);
         let mops = [append(key(x), i), read(key(y), &lists[y as usize])];
         txns.push(timed(u64::from(10 * i), u64::from(10 * i + 35), mops));
@@ -202,10 +210,12 @@ fn two_thousand_transactions_are_judged() {
             lists[x as usize].clear();
         }
     }
+
     // A cleared list is a store that lost its data: the reads contradict each other, at any size.
     let start = std::time::Instant::now();
     assert!(check(&txns, Level::StrictSerializable).is_err());
     println!("2000 transactions, a broken store: {:?}", start.elapsed());
+
     let before_loss: Vec<TestTxn> = txns.into_iter().take(150).collect();
     assert_eq!(check(&before_loss, Level::StrictSerializable), Ok(()));
 }
@@ -217,6 +227,7 @@ fn brute_force(txns: &[TestTxn], placed: u32, lists: &[Vec<u32>; 2], real_time: 
     if (0..txns.len()).all(|i| !is_unplaced(i) || txns[i].end != End::Committed) {
         return true;
     }
+
     (0..txns.len()).any(|i| {
         if !is_unplaced(i) || txns[i].end == End::Aborted {
             return false;
@@ -229,6 +240,7 @@ fn brute_force(txns: &[TestTxn], placed: u32, lists: &[Vec<u32>; 2], real_time: 
         if real_time && (0..txns.len()).any(must_precede) {
             return false;
         }
+
         let mut lists = lists.clone();
         for mop in &txns[i].mops {
             match mop {
@@ -267,6 +279,7 @@ fn histories() -> impl Strategy<Value = Vec<TestTxn>> {
                     ended: None,
                 })
                 .collect();
+
             let mut lists = [Vec::new(), Vec::new()];
             for (now, (i, kind, key, past)) in steps.into_iter().enumerate() {
                 let name = if key == 0 { 'x' } else { 'y' };
@@ -291,13 +304,19 @@ fn histories() -> impl Strategy<Value = Vec<TestTxn>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 6000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 6000,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn it_agrees_with_trying_every_serial_order(txns in histories()) {
-        for (level, real_time) in [(Level::Serializable, false), (Level::StrictSerializable, true)] {
+        let levels = [(Level::Serializable, false), (Level::StrictSerializable, true)];
+        for (level, real_time) in levels {
             let found = check(&txns, level);
-            prop_assert_eq!(found.is_ok(), brute_force(&txns, 0, &Default::default(), real_time), "{:?}", found);
+            let is_valid = brute_force(&txns, 0, &Default::default(), real_time);
+            prop_assert_eq!(found.is_ok(), is_valid, "{:?}", found);
         }
     }
 }

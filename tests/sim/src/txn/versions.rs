@@ -24,20 +24,21 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
     pub(super) fn read(txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Self {
         let mut writers = Map::new();
         for (i, txn) in txns.iter().enumerate() {
-            let mut last = Set::new();
+            let mut appended_keys = Set::new();
             for mop in txn.mops.iter().rev() {
                 if let Mop::Append(key, value) = mop {
-                    let last = last.insert(key);
+                    let last = appended_keys.insert(key);
                     let writer = Writer { txn: i, last };
                     let before = writers.insert((key.clone(), value.clone()), writer);
                     assert!(
                         before.is_none(),
-                        "{value:?} is appended to {key:?} twice: the checker needs a workload that uses a unique value \
-                         for every append"
+                        "{value:?} is appended to {key:?} twice: the checker needs a workload \
+                         that uses a unique value for every append"
                     );
                 }
             }
         }
+
         let mut versions = Versions {
             writers,
             order: Map::new(),
@@ -67,17 +68,20 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
                 }
                 Mop::Read(key, list) => (key, list),
             };
+
             let is_consistent = match seen.get(key) {
                 Some(expected) => expected == list,
                 None => own_appends.get(key).is_none_or(|tail| list.ends_with(tail)),
             };
             if !is_consistent {
                 let text = format!(
-                    "T{i} read {list:?} at {key:?}, which is not what it had read and written there before"
+                    "T{i} read {list:?} at {key:?}, which is not what it had read and written \
+                     there before"
                 );
                 found.push(anomaly(Name::Internal, vec![i], text));
                 return;
             }
+
             if !seen.contains_key(&key) {
                 let tail = own_appends.get(key).map_or(0, Vec::len);
                 self.add_read(i, key, &list[..list.len() - tail], found);
@@ -96,16 +100,19 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
             };
             self.committed[writer.txn] = true;
         }
+
         let distinct: Set<_> = list.iter().collect();
         if distinct.len() < list.len() {
             let text = format!("T{i} read {list:?} at {key:?}: a value appears twice");
             found.push(anomaly(Name::Incompatible, vec![i], text));
             return;
         }
+
         let longest = self.order.entry(key.clone()).or_default();
-        let (short, long) = match longest.len() < list.len() {
-            true => (&longest[..], list),
-            false => (list, &longest[..]),
+        let (short, long) = if longest.len() < list.len() {
+            (&longest[..], list)
+        } else {
+            (list, &longest[..])
         };
         if !long.starts_with(short) {
             let text = format!("T{i} read {list:?} at {key:?}, another transaction {longest:?}");
@@ -122,6 +129,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
                 self.committed[i] = false;
             }
         }
+
         let mut graph = Graph::new(self.committed.clone());
         let unseen = self.unseen();
         self.add_write_edges(&unseen, &mut graph);
@@ -141,6 +149,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
             .iter()
             .flat_map(|(key, list)| list.iter().map(move |value| (key, value)))
             .collect();
+
         let mut unseen: Map<&K, Set<usize>> = Map::new();
         for ((key, value), writer) in &self.writers {
             if self.committed[writer.txn] && !seen.contains(&(key, value)) {
@@ -193,6 +202,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
             if !read_keys.insert(key) {
                 continue;
             }
+
             let own_len = appended.get(key).copied().unwrap_or(0).min(list.len());
             let list = &list[..list.len() - own_len];
             self.report_aborted_reads(i, key, list, graph.committed(), found);
@@ -206,6 +216,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
                     found.push(anomaly(Name::G1b, vec![i, writer.txn], text));
                 }
             }
+
             let order = self.order.get(key).map_or(&[][..], Vec::as_slice);
             match order.get(list.len()) {
                 Some(next) => {

@@ -4,17 +4,22 @@ use crate::key::{FaultKey, FaultKind as Kind, Tag};
 
 /// `message 3 from client A to server is lost`; `name` says what a reader calls a node.
 pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String {
-    let (n, node) = (key.n & !FaultKey::COPY, name(key.a));
+    let n = key.n & !FaultKey::COPY;
+    let node = name(key.a);
     let copy = if key.n & FaultKey::COPY != 0 {
         "the copy of "
     } else {
         ""
     };
     let message = || format!("{copy}message {n} from {node} to {}", name(key.b));
-    let handler = || match key.name.is_none() {
-        true => format!("{} handles {}", name(key.b), message()),
-        false => format!("{node} handles {} {n}", key.name),
+    let handler = || {
+        if key.name.is_none() {
+            format!("{} handles {}", name(key.b), message())
+        } else {
+            format!("{node} handles {} {n}", key.name)
+        }
     };
+
     match key.kind {
         _ if Tag::read(&key).is_some() => "a part of the search's schedule".to_string(),
         Kind::Drop => format!("{} is lost", message()),
