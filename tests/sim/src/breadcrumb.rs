@@ -62,11 +62,11 @@ fn update(change: &dyn Fn(&mut Trail)) -> bool {
     })
 }
 
-pub(crate) fn name(addr: Addr, name: &str) {
+pub(crate) fn set_node_name(addr: Addr, name: &str) {
     update(&|trail| drop(trail.names.insert(addr, name.to_string())));
 }
 
-pub(crate) fn seed(seed: Option<u64>) {
+pub(crate) fn set_seed(seed: Option<u64>) {
     update(&|trail| trail.seed = seed);
 }
 
@@ -124,7 +124,7 @@ impl Trail {
         if let Some(event) = event {
             text += &format!(
                 ", with {}",
-                crate::report::cut(format!("{event:?}"), MAX_EVENT_BYTES)
+                crate::report::truncate(format!("{event:?}"), MAX_EVENT_BYTES)
             );
         }
         text.extend(self.seed.map(|seed| format!(" (seed {seed})")));

@@ -10,8 +10,8 @@ const MILLION: i64 = 1_000_000;
 /// A monotonic clock that runs `ppm` fast since the true time `from`, and a wall clock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Clock {
-    from: u64,
-    shown: u64,
+    base_true: u64,
+    base_local: u64,
     ppm: i32,
     wall_offset: i64,
 }
@@ -27,13 +27,13 @@ impl Clock {
 
     /// A boot: the monotonic clock restarts at zero.
     pub(crate) fn reset(&mut self, now: u64) {
-        self.from = now;
-        self.shown = 0;
+        self.base_true = now;
+        self.base_local = 0;
     }
 
     pub(crate) fn set_ppm(&mut self, now: u64, ppm: i32) {
-        self.shown = self.local(now).as_micros();
-        self.from = now;
+        self.base_local = self.local(now).as_micros();
+        self.base_true = now;
         self.ppm = ppm;
     }
 
@@ -43,15 +43,15 @@ impl Clock {
 
     #[inline]
     pub(crate) fn local(&self, now: u64) -> LocalTime {
-        let elapsed = now.saturating_sub(self.from);
+        let elapsed = now.saturating_sub(self.base_true);
         if self.ppm == 0 {
-            return LocalTime::from_micros(self.shown + elapsed);
+            return LocalTime::from_micros(self.base_local + elapsed);
         }
 
         let drift = (elapsed as i64)
             .saturating_mul(i64::from(self.ppm))
             .div_euclid(MILLION);
-        LocalTime::from_micros((self.shown + elapsed).saturating_add_signed(drift))
+        LocalTime::from_micros((self.base_local + elapsed).saturating_add_signed(drift))
     }
 
     pub(crate) fn wall(&self, now: u64) -> WallTime {
@@ -67,14 +67,14 @@ impl Clock {
     pub(crate) fn true_time(&self, local: LocalTime) -> SimTime {
         // Computed in 128 bits: a timer that is set to "never" is due at `u64::MAX`, which would be in the past as an
         // `i64`.
-        let mut elapsed = i128::from(local.as_micros()) - i128::from(self.shown);
+        let mut elapsed = i128::from(local.as_micros()) - i128::from(self.base_local);
         if self.ppm != 0 {
             let scaled = elapsed * i128::from(MILLION);
             let rate = i128::from(MILLION + i64::from(self.ppm));
             elapsed = scaled.div_euclid(rate) + i128::from(scaled.rem_euclid(rate) != 0);
         }
 
-        let at = i128::from(self.from) + elapsed;
+        let at = i128::from(self.base_true) + elapsed;
         SimTime(at.clamp(0, i128::from(u64::MAX)) as u64)
     }
 }

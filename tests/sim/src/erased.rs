@@ -17,7 +17,7 @@ impl<N: Node> Erased<N> {
     }
 
     /// As [`Erased::new`], but a checker that is erased already is not wrapped again.
-    pub(crate) fn of(checker: impl Checker<N>) -> Self {
+    pub(crate) fn new_or_clone(checker: impl Checker<N>) -> Self {
         match (&checker as &dyn Any).downcast_ref::<Erased<N>>() {
             Some(erased) => erased.clone(),
             None => Erased::new(checker),

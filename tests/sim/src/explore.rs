@@ -178,7 +178,7 @@ pub fn explore<N: Node, C: Checker<N>>(
     scope: &Scope<N>,
 ) -> Result<Explored, BadPrefix> {
     scope.budget.assert_within_limits(scenario);
-    match search::Search::fresh(scope, scenario, crate::erased::Erased::new(checker)) {
+    match search::Search::from_boot(scope, scenario, crate::erased::Erased::new(checker)) {
         Ok(search) => search.run(),
         Err(broken) => Ok(failed_at_boot(*broken)),
     }

@@ -48,7 +48,7 @@ pub struct Test {
     /// The lab of this test's scenarios. For a test without a scenario, only the runner knows the lab.
     lab: Option<&'static str>,
     /// The runs of [`Test::judge`], and the figures of [`Test::cost`].
-    judged: u64,
+    judged_runs: u64,
     costs: Vec<Cost>,
     /// The length of the trace of a failed random run.
     events: Option<usize>,
@@ -96,7 +96,7 @@ pub fn star(invariant: &'static str, mut body: fn(&mut Test)) {
 fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Test)) {
     let location = caller_location();
     panics::install();
-    panics::forget();
+    panics::reset();
     let channel = Channel::open();
     if channel.is_some() {
         panics::silence();
@@ -112,24 +112,24 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         tally: Tally::default(),
         review: Review::default(),
         lab: None,
-        judged: 0,
+        judged_runs: 0,
         costs: Vec::new(),
         events: None,
         replayed_faults: None,
         samples: Vec::new(),
     };
-    let is_required = kept::narrow(&mut test.settings) || is_required;
+    let is_required = kept::apply_pending_run(&mut test.settings) || is_required;
 
     // The runner has limits of its own.
     let limit = test.settings.handler_seconds;
     let _watchdog = (channel.is_none() && limit > 0)
         .then(|| Watchdog::start(test.settings.test.clone(), limit));
-    let result = panics::caught(|| body(&mut test));
+    let result = panics::catch(|| body(&mut test));
     let stray = panics::first_stray(channel.is_some());
 
     let record = test.verdict(result.err(), stray, location).shortened();
     let passed = record.outcome == Verdict::Passed;
-    let text = record.tell();
+    let text = record.describe();
     let backtrace = record.location.as_deref().and_then(panics::backtrace_at);
 
     match channel {
@@ -168,7 +168,7 @@ impl Test {
     pub fn check_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;
         if seen != wanted {
-            self.fail(unequal(&message, &seen, &wanted));
+            self.fail(describe_mismatch(&message, &seen, &wanted));
         }
     }
 
@@ -187,11 +187,11 @@ impl Test {
     #[track_caller]
     pub fn must_panic<T>(&mut self, code: impl FnOnce() -> T) -> String {
         self.checks += 1;
-        let result = panics::caught_on_purpose(code);
+        let result = panics::catch_expected(code);
         match result {
             Ok(_) => self.fail("this should have panicked, but didn't".to_string()),
             Err(panic) if panic.is_our_bug() => {
-                self.end_as(Failed::panicked(String::new(), &panic))
+                self.end_as(Failed::from_panic(String::new(), &panic))
             }
             Err(panic) => match panic.todo() {
                 Some(task) => self.end(Verdict::Todo, task.to_string()),
@@ -237,22 +237,22 @@ impl Test {
 
         self.checks += played.checks;
         self.tally.add(played.tally);
-        self.settings.sign(&mut played.trace);
+        self.settings.label_trace(&mut played.trace);
         self.traced = true;
         let failed = played.failure.is_some();
         if is_wanted || failed {
-            self.settings.keep_trace(&played.trace, &facts, failed);
+            self.settings.save_trace(&played.trace, &facts, failed);
         }
         self.lab.get_or_insert(scenario.lab);
 
         match (played.value, played.failure) {
             (Some(()), None) => {}
             (_, Some(failure)) => {
-                let mut failed = Failed::of(&failure, None);
+                let mut failed = Failed::from_failure(&failure, None);
                 failed.location = failure
                     .panic
                     .and_then(|panic| panic.location)
-                    .or(played.location.map(panics::tidy))
+                    .or(played.location.map(panics::normalize_location))
                     // This file starts explorations, but the useful location is the test's own call.
                     .filter(|location| !location.contains("sim/src/grade.rs"))
                     .or(Some(location));
@@ -267,7 +267,7 @@ impl Test {
 
     /// Counts a run that was made elsewhere, and ends the test if it failed; `run_name` names the run in the message.
     #[track_caller]
-    pub(crate) fn account(
+    pub(crate) fn add_external_run(
         &mut self,
         checks: u64,
         trace: &Trace,
@@ -277,11 +277,11 @@ impl Test {
     ) {
         let location = caller_location();
         self.checks += checks;
-        self.settings.keep_trace(trace, facts, failure.is_some());
+        self.settings.save_trace(trace, facts, failure.is_some());
         self.traced = true;
 
         if let Some(failure) = failure {
-            let mut failed = Failed::of(&failure, None);
+            let mut failed = Failed::from_failure(&failure, None);
             failed.location = failed.location.or(Some(location));
             if let Some(run_name) = run_name {
                 failed.message += &format!(" ({run_name})");
@@ -334,7 +334,7 @@ impl Test {
         let recorded = Regressions::of_test(scenario.lab, &self.settings.test);
         self.lab.get_or_insert(scenario.lab);
         let (swarm, facts) = swarm(scenarios, effort, checker, &self.settings, &recorded);
-        let vacuous = swarm.is_vacuous(scenario);
+        let vacuous = swarm.vacuous_reason(scenario);
         for scenario in scenarios {
             self.review.add(scenario, checker, swarm.asked > 0);
         }
@@ -356,16 +356,16 @@ impl Test {
         }
 
         if let Some(trace) = &mut trace {
-            self.settings.sign(trace);
+            self.settings.label_trace(trace);
             self.traced = true;
             if found.is_some() || Some(trace.kept.len()) > self.replayed_faults {
                 self.replayed_faults = Some(trace.kept.len());
-                self.settings.keep_trace(trace, &facts, found.is_some());
+                self.settings.save_trace(trace, &facts, found.is_some());
             }
         }
 
         if let Some(shrunk) = found {
-            self.report(scenario.lab, shrunk, trace.as_ref());
+            self.fail_with_shrunk(scenario.lab, shrunk, trace.as_ref());
         }
         if let (Some(reason), None) = (vacuous, self.settings.seed) {
             self.end(Verdict::Failed, reason);
@@ -374,8 +374,8 @@ impl Test {
     }
 
     #[track_caller]
-    fn report(&mut self, lab: &str, shrunk: Shrunk, trace: Option<&Trace>) -> ! {
-        let mut failed = Failed::of(&shrunk.failure, Some(&shrunk));
+    fn fail_with_shrunk(&mut self, lab: &str, shrunk: Shrunk, trace: Option<&Trace>) -> ! {
+        let mut failed = Failed::from_failure(&shrunk.failure, Some(&shrunk));
         self.events = trace.map(|trace| trace.events.len());
         if failed.location.is_none() {
             failed.location = Some(caller_location());
@@ -415,7 +415,7 @@ impl Test {
             location: Some(caller_location()),
             seed: None,
             kept: Vec::new(),
-            of: 0,
+            original_faults: 0,
         })
     }
 
@@ -425,7 +425,11 @@ impl Test {
     }
 }
 
-pub(crate) fn unequal(message: &dyn Display, seen: &dyn Debug, wanted: &dyn Debug) -> String {
+pub(crate) fn describe_mismatch(
+    message: &dyn Display,
+    seen: &dyn Debug,
+    wanted: &dyn Debug,
+) -> String {
     format!("{message}: seen {seen:?}, wanted {wanted:?}")
 }
 

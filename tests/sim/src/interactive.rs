@@ -132,7 +132,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
                     sentences.push(words::sentence(self.scene, script, next));
                 }
             };
-            let followed = panics::caught(|| {
+            let followed = panics::catch(|| {
                 observe(script, 0);
                 script.follow(&plan.scope, plan.steps, |script| {
                     taken += 1;
@@ -140,7 +140,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
                 });
             });
 
-            end_state = panics::caught(|| EndState::of(self.scene, script)).ok();
+            end_state = panics::catch(|| EndState::capture(self.scene, script)).ok();
             script.unwind_if_failed();
             if let Err(caught) = followed {
                 let message = caught.message.clone();

@@ -327,7 +327,7 @@ fn parse(text: &str) -> Option<FaultKey> {
     match target.split_once('.') {
         Some((a, name)) => {
             let key = FaultKey::handler(kind, a.parse().ok()?, Name::parse(name)?, n);
-            (is_in_handler || Tag::read(&key).is_some()).then_some(key)
+            (is_in_handler || Tag::parse(&key).is_some()).then_some(key)
         }
         _ if is_link || is_in_handler => None,
         _ => Some(FaultKey::node(kind, target.parse().ok()?, n)),

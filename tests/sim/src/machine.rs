@@ -180,7 +180,7 @@ impl<N: Node> Machine<N> {
             origins: &mut self.origins,
             is_damaged: self.is_damaged,
         };
-        let node = panics::caught(|| driver::boot(at, &*self.cfg, &mut env, out));
+        let node = panics::catch(|| driver::boot(at, &*self.cfg, &mut env, out));
         self.node = Some(node?);
         Ok(())
     }
@@ -205,7 +205,7 @@ impl<N: Node> Machine<N> {
             origins: &mut self.origins,
             is_damaged: self.is_damaged,
         };
-        panics::caught(|| driver::step(node, at, &*self.cfg, &mut env, input, out))
+        panics::catch(|| driver::step(node, at, &*self.cfg, &mut env, input, out))
     }
 
     /// Carries out the effects of one handler, as far as `interruption` allows. `effects` is empty afterwards.

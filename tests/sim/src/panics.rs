@@ -4,7 +4,7 @@
 mod frames;
 
 use crate::check::Violation;
-use crate::report::cut;
+use crate::report::truncate;
 use node::Addr;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::{Cell, RefCell};
@@ -47,7 +47,7 @@ impl Panic {
     pub(crate) fn callers(&self) -> String {
         BACKTRACE.with_borrow(|last| match (last, &self.location) {
             (Some((Some(recorded_at), backtrace)), Some(location)) if recorded_at == location => {
-                let lines = frames::users_lines(&backtrace.to_string(), location);
+                let lines = frames::user_callers(&backtrace.to_string(), location);
                 lines
                     .iter()
                     .map(|line| format!(", called from {line}"))
@@ -151,7 +151,7 @@ pub(crate) fn first_stray(any_thread: bool) -> Option<Panic> {
 }
 
 /// Forgets what [`first_stray`] knows: before a graded test begins.
-pub(crate) fn forget() {
+pub(crate) fn reset() {
     if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
         *first = None;
     }
@@ -173,10 +173,10 @@ pub(crate) fn forgive(panic: &Panic) {
 }
 
 /// As [`caught`], for a panic that a test expects. [`first_stray`] does not report it.
-pub(crate) fn caught_on_purpose<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
+pub(crate) fn catch_expected<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     let first = first_stray(true);
     let first_in_thread = first_stray(false);
-    let result = caught(code);
+    let result = catch(code);
 
     if let Ok(mut slot) = FIRST_IN_PROCESS.lock() {
         *slot = first;
@@ -186,7 +186,7 @@ pub(crate) fn caught_on_purpose<T>(code: impl FnOnce() -> T) -> Result<T, Panic>
 }
 
 /// Runs `code`; a panic is returned.
-pub(crate) fn caught<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
+pub(crate) fn catch<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     install();
     CATCH_DEPTH.set(CATCH_DEPTH.get() + 1);
     let result = panic::catch_unwind(AssertUnwindSafe(code));
@@ -209,13 +209,13 @@ fn describe(info: &PanicHookInfo<'_>) -> Panic {
         message: payload_message(info.payload()),
         location: info
             .location()
-            .map(|location| tidy(format!("{}:{}", location.file(), location.line()))),
+            .map(|location| normalize_location(format!("{}:{}", location.file(), location.line()))),
     }
 }
 
 /// A location with `/` on every system, and without its leading `../`: the compiler reaches a learner's files, and some of the
 /// tests, through `../..`.
-pub(crate) fn tidy(location: String) -> String {
+pub(crate) fn normalize_location(location: String) -> String {
     let location = location.replace('\\', "/");
     match location.rfind("../") {
         Some(offset) => location[offset + 3..].to_string(),
@@ -228,5 +228,5 @@ const MAX_MESSAGE_BYTES: usize = 8 * 1024;
 
 fn payload_message(payload: &(dyn std::any::Any + Send)) -> String {
     let text = crate::internal::panic::message(payload).unwrap_or("a panic without a message");
-    cut(text.to_string(), MAX_MESSAGE_BYTES)
+    truncate(text.to_string(), MAX_MESSAGE_BYTES)
 }

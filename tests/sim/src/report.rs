@@ -19,7 +19,7 @@ const MAX_MESSAGE_BYTES: usize = 16 * 1024;
 const DEFAULT_HANDLER_SECONDS: u64 = 10;
 
 /// Truncates a text to `max_bytes` bytes, and says so at its end.
-pub(crate) fn cut(mut text: String, max_bytes: usize) -> String {
+pub(crate) fn truncate(mut text: String, max_bytes: usize) -> String {
     let original_len = text.len();
     if original_len > max_bytes {
         text.truncate(floor_char_boundary(&text, max_bytes));
@@ -31,12 +31,12 @@ pub(crate) fn cut(mut text: String, max_bytes: usize) -> String {
 impl Record {
     /// Truncates the message, because the test would lose its verdict if the report file grew too large.
     pub(crate) fn shortened(mut self) -> Self {
-        self.message = cut(self.message, MAX_MESSAGE_BYTES);
+        self.message = truncate(self.message, MAX_MESSAGE_BYTES);
         self
     }
 
     /// What a person reads under plain `cargo test`.
-    pub(crate) fn tell(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let invariant = self.invariant.trim_start_matches("the kit: ");
         let label = match self.outcome {
             Verdict::Todo => "not yet implemented",
@@ -241,7 +241,7 @@ impl Settings {
     }
 
     /// Gives a trace its title: the test's title, or its name as a sentence, and the bug that was put in.
-    pub(crate) fn sign(&self, trace: &mut Trace) {
+    pub(crate) fn label_trace(&self, trace: &mut Trace) {
         if self.is_for_debugger() {
             trace.test = self.test.clone();
             trace.part = self.parts as usize;
@@ -259,7 +259,7 @@ impl Settings {
 
     /// The command that shows the failure again, event by event if there are any. A `>` in it is in
     /// quotes, or a shell would take it for a file.
-    pub(crate) fn replay(
+    pub(crate) fn replay_command(
         &self,
         lab: Option<&str>,
         seed: Option<u64>,
@@ -282,7 +282,7 @@ impl Settings {
 
     /// Writes the trace to the requested path. Without such a path, prints the nodes' notes of a failed run, so that they
     /// appear under the test.
-    pub(crate) fn keep_trace(&self, trace: &Trace, facts: &Facts, failed: bool) {
+    pub(crate) fn save_trace(&self, trace: &Trace, facts: &Facts, failed: bool) {
         let to_json = || {
             if self.is_for_debugger() {
                 trace.to_json_with(facts)

@@ -114,7 +114,7 @@ pub(crate) fn run_shared_with<N: Node, C: Checker<N>>(
 ) -> Finished<N> {
     let printed = Printed::from_here();
     let finished = match scenario.search {
-        Some(search) => (search.run)(search, scenario, Erased::of(checker), options),
+        Some(search) => (search.run)(search, scenario, Erased::new_or_clone(checker), options),
         None => World::run(scenario, checker, options),
     };
     printed.discard();

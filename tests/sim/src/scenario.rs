@@ -357,14 +357,14 @@ impl<N: Node> Scenario<N> {
 
     /// The share of a swarm's operations that must succeed, and the test for a success. At least one operation must
     /// succeed.
-    pub(crate) fn wanted(&self) -> Option<(f64, IsGood<N>)> {
+    pub(crate) fn required_successes(&self) -> Option<(f64, IsGood<N>)> {
         self.coverage
             .or(self.success.map(|is_success| (0.0, is_success)))
     }
 
     /// True for the panic of a node that stops on purpose.
     pub(crate) fn is_stop(&self, panic: &Panic) -> bool {
-        stops(&self.stops, panic)
+        is_deliberate_stop(&self.stops, panic)
     }
 
     /// Lets operations stay unanswered (a lock that waits forever).
@@ -375,6 +375,6 @@ impl<N: Node> Scenario<N> {
 }
 
 /// True if the panic's message contains one of `texts`; a task to do is never a stop.
-pub(crate) fn stops(texts: &[&str], panic: &Panic) -> bool {
+pub(crate) fn is_deliberate_stop(texts: &[&str], panic: &Panic) -> bool {
     panic.todo().is_none() && texts.iter().any(|text| panic.message.contains(text))
 }

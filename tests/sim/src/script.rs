@@ -119,7 +119,7 @@ impl<N: Node> Script<N> {
             unknown: None,
             explored: Tally::default(),
         };
-        let played = panics::caught(|| {
+        let played = panics::catch(|| {
             script.world.boot_all();
             script.unwind_if_failed_at(caller);
             schedule(&mut script);
@@ -196,8 +196,8 @@ impl<N: Node> Script<N> {
     }
 
     #[track_caller]
-    pub(crate) fn place(&self, addr: Addr) -> usize {
-        match self.world.place(addr) {
+    pub(crate) fn index_of(&self, addr: Addr) -> usize {
+        match self.world.index_of(addr) {
             Some(index) => index,
             None => panic!("{addr} isn't a node in this scenario"),
         }
@@ -205,18 +205,18 @@ impl<N: Node> Script<N> {
 
     #[track_caller]
     fn link(&self, from: Addr, to: Addr) -> (u16, u16) {
-        (self.place(from) as u16, self.place(to) as u16)
+        (self.index_of(from) as u16, self.index_of(to) as u16)
     }
 
     #[track_caller]
     fn host(&mut self, addr: Addr) -> &mut Host<N> {
-        let i = self.place(addr);
+        let i = self.index_of(addr);
         self.world.host_mut(i)
     }
 
     #[track_caller]
     fn require_up(&mut self, addr: Addr) -> usize {
-        let i = self.place(addr);
+        let i = self.index_of(addr);
         if !self.world.host(i).machine().is_up() {
             self.fail(format!("{addr} is down; it should be up here"));
         }
@@ -309,13 +309,13 @@ impl<N: Node> Script<N> {
 
     /// The node's pending timers.
     pub fn timers(&self, addr: Addr) -> Vec<&N::Timer> {
-        let host = self.world.host(self.place(addr));
+        let host = self.world.host(self.index_of(addr));
         host.pending_timers().collect()
     }
 
     /// What the node shows now; `None` if it is down or in the middle of a handler.
     pub fn view(&self, addr: Addr) -> Option<N::View> {
-        let host = self.world.host(self.place(addr));
+        let host = self.world.host(self.index_of(addr));
         host.view(self.world.now())
     }
 
@@ -326,7 +326,7 @@ impl<N: Node> Script<N> {
 
     /// When, in true time, the node's clock shows `local`.
     pub fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
-        let host = self.world.host(self.place(addr));
+        let host = self.world.host(self.index_of(addr));
         host.true_time(local)
     }
 

@@ -36,7 +36,7 @@ impl Shrunk {
         self.kept
             .iter()
             .filter(|key| key.is_fault())
-            .filter(|key| !Tag::Cut.marks(key) || phases_with_cuts.insert(key.n))
+            .filter(|key| !Tag::Cut.matches(key) || phases_with_cuts.insert(key.n))
             .count()
     }
 }
@@ -63,7 +63,7 @@ struct Replay {
 }
 
 impl Replay {
-    fn of<N: Node>(outcome: &Outcome<N>) -> Replay {
+    fn from_outcome<N: Node>(outcome: &Outcome<N>) -> Replay {
         Replay {
             failure: outcome.failure.clone(),
             faults: outcome.faults.clone(),
@@ -115,11 +115,17 @@ pub fn shrink<N: Node, C: Checker<N>>(
         let finished = run_shared_with(scenario, checker.clone(), &spec.clone().into());
         Replay {
             itemized: finished.itemized,
-            ..Replay::of(&finished.outcome)
+            ..Replay::from_outcome(&finished.outcome)
         }
     };
     let clients = scenario.clients.len() as u32;
-    shrink_with(&run, clients, scenario.focused, seed, Replay::of(outcome))
+    shrink_with(
+        &run,
+        clients,
+        scenario.focused,
+        seed,
+        Replay::from_outcome(outcome),
+    )
 }
 
 fn shrink_with(
@@ -217,7 +223,7 @@ impl Shrinker<'_> {
 
         if let Some(itemized) = self.replay(self.best.clone()).itemized {
             let mut prolonged = itemized.clone();
-            for end in prolonged.iter_mut().filter(|key| Tag::End.marks(key)) {
+            for end in prolonged.iter_mut().filter(|key| Tag::End.matches(key)) {
                 end.n += GRACE_MICROS;
             }
             if !self.try_with(prolonged) {
@@ -228,8 +234,8 @@ impl Shrinker<'_> {
         loop {
             self.drop_keys(&FaultKey::is_fault);
             let before = self.best.len();
-            self.drop_keys(&|key| Tag::Operation.marks(key));
-            self.drop_keys(&|key| Tag::Start.marks(key));
+            self.drop_keys(&|key| Tag::Operation.matches(key));
+            self.drop_keys(&|key| Tag::Start.matches(key));
             if self.best.len() == before {
                 return;
             }
@@ -237,7 +243,7 @@ impl Shrinker<'_> {
     }
 
     fn drop_faults(&mut self) {
-        self.drop_keys(&|key| key.kind != FaultKind::Skip && !Tag::End.marks(key));
+        self.drop_keys(&|key| key.kind != FaultKind::Skip && !Tag::End.matches(key));
     }
 
     /// Of the keys that `is_candidate`, leaves out all, halves, quarters, … and at last single ones, until no single one can go.

@@ -30,7 +30,7 @@ fn swaps(keys: &[u64]) -> Vec<usize> {
 }
 
 /// An insertion sort, for a few items or for items that are nearly sorted.
-pub(crate) fn few<T>(items: &mut [T], is_less: impl Fn(&T, &T) -> bool) {
+pub(crate) fn insertion<T>(items: &mut [T], is_less: impl Fn(&T, &T) -> bool) {
     for mut index in 1..items.len() {
         while index > 0 && is_less(&items[index], &items[index - 1]) {
             items.swap(index, index - 1);
@@ -54,7 +54,7 @@ mod tests {
 
             expected.sort_by_key(|item| item.0);
             super::by_key(&mut by_key, |item| item.0);
-            super::few(&mut by_insertion, |a, b| a.0 < b.0);
+            super::insertion(&mut by_insertion, |a, b| a.0 < b.0);
             assert_eq!((&by_key, &by_insertion), (&expected, &expected));
         }
     }

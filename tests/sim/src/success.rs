@@ -16,7 +16,7 @@ pub struct Tally {
 
 impl Tally {
     /// The tally of `calls`; zero if the scenario does not define a success.
-    pub(crate) fn of<N: Node>(
+    pub(crate) fn from_calls<N: Node>(
         is_success: Option<IsGood<N>>,
         calls: &[Call<N::Op, N::Ret>],
     ) -> Self {
@@ -39,7 +39,7 @@ impl Tally {
     }
 
     /// Why nothing can be concluded from these runs.
-    pub(crate) fn shows_nothing(self) -> Option<String> {
+    pub(crate) fn vacuous_reason(self) -> Option<String> {
         (self.asked > 0 && self.succeeded == 0).then(|| {
             format!(
                 "no invariant was broken, but none of the {} operations that clients asked for \

@@ -52,7 +52,7 @@ pub struct Swarm {
 
 impl Swarm {
     /// Why a swarm that found nothing shows nothing.
-    pub(crate) fn is_vacuous<N: Node>(&self, scenario: &Scenario<N>) -> Option<String> {
+    pub(crate) fn vacuous_reason<N: Node>(&self, scenario: &Scenario<N>) -> Option<String> {
         let Swarm { runs, asked, .. } = self;
         if scenario.clients.is_empty() || *runs < TWICE {
             return None;
@@ -64,7 +64,7 @@ impl Swarm {
             ));
         }
 
-        let (share, _) = scenario.wanted()?;
+        let (share, _) = scenario.required_successes()?;
         let wanted = ((share * *asked as f64).ceil() as u64).max(1);
         let seen = self.succeeded;
         (seen < wanted).then(|| {
@@ -94,7 +94,8 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
 ) -> (Swarm, Facts) {
     let mut runner = SwarmRunner::new(scenarios, checker, settings);
     let belongs_here = |kept: &Option<Vec<FaultKey>>| {
-        let plans_them = |search| search::plans(&search, kept.as_deref().unwrap_or_default());
+        let plans_them =
+            |search| search::could_have_planned(&search, kept.as_deref().unwrap_or_default());
         could_have_made(&scenarios[0], kept.as_deref())
             && scenarios[0].search.is_none_or(plans_them)
     };
@@ -250,7 +251,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         self.swarm.handlers += outcome.handlers;
         self.swarm.answers += outcome.answers;
         self.swarm.asked += outcome.calls.len() as u64;
-        if let Some((_, is_success)) = scenario.wanted() {
+        if let Some((_, is_success)) = scenario.required_successes() {
             self.swarm.succeeded += outcome
                 .calls
                 .iter()

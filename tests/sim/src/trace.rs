@@ -36,7 +36,7 @@ pub const UNLABELLED_MESSAGE: &str = "a message";
 
 /// A place in the code as [`Detail::at`] has it.
 pub fn line_of(location: &std::panic::Location<'_>) -> String {
-    crate::panics::tidy(format!("{}:{}", location.file(), location.line()))
+    crate::panics::normalize_location(format!("{}:{}", location.file(), location.line()))
 }
 
 #[cfg(test)]

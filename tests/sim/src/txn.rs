@@ -159,7 +159,7 @@ pub fn anomalies<K: Ord + Clone + Debug, V: Ord + Clone + Debug>(
     real_time: bool,
 ) -> Vec<Anomaly> {
     let mut found = Vec::new();
-    let graph = versions::Versions::read(txns, &mut found).graph(txns, &mut found);
+    let graph = versions::Versions::infer(txns, &mut found).into_graph(txns, &mut found);
     graph.anomalies(txns, false, &mut found);
     if real_time {
         graph.with_real_time(txns).anomalies(txns, true, &mut found);

@@ -1,7 +1,7 @@
 //! The check of [`Scenario::over_the_wire`](crate::Scenario::over_the_wire): would a real server receive this message?
 
 use crate::check::Violation;
-use crate::report::cut;
+use crate::report::truncate;
 use node::{Addr, Data, MAX_MESSAGE_BYTES};
 use std::fmt::Debug;
 
@@ -42,5 +42,5 @@ pub(crate) fn round_trip<M: Data>(
 }
 
 fn describe(msg: &dyn Debug) -> String {
-    cut(format!("{msg:?}"), MAX_SHOWN_BYTES)
+    truncate(format!("{msg:?}"), MAX_SHOWN_BYTES)
 }

@@ -112,7 +112,7 @@ struct Core<N: Node> {
 
 impl<N: Node> Core<N> {
     /// How many effects the handler that just ran asked for.
-    fn effects(&self) -> usize {
+    fn effect_count(&self) -> usize {
         count_effects(&self.out.effects)
     }
 
@@ -149,9 +149,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .map(|place| Host::new(place.addr, place.cfg.clone(), place.disk, seed))
             .collect();
 
-        breadcrumb::seed(seed);
+        breadcrumb::set_seed(seed);
         for place in &scenario.places {
-            breadcrumb::name(place.addr, &place.name);
+            breadcrumb::set_node_name(place.addr, &place.name);
         }
 
         let views = hosts.iter().map(|_| OnceCell::new()).collect();
@@ -198,7 +198,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         World { core, checker }
     }
 
-    fn record(&mut self, seed: Option<u64>) {
+    fn start_recording(&mut self, seed: Option<u64>) {
         let recorder = Recorder::new(&self.core.scenario, seed);
         self.core.net.recorder = Some(Box::new(recorder));
         for host in &mut self.core.hosts {
@@ -245,10 +245,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.record_view(i);
         }
 
-        self.look(i, event);
+        self.run_checkers(i, event);
         if let Some(sent) = self.core.net.watched.as_mut().map(std::mem::take) {
             for (from, to, msg) in &sent {
-                self.look(usize::from(*from), Event::Sent { to: *to, msg });
+                self.run_checkers(usize::from(*from), Event::Sent { to: *to, msg });
             }
         }
 
@@ -260,14 +260,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             let id = call.id;
             let last = call.done && unchecked.ret + 1 == call.rets.len();
             let ret = &call.rets[unchecked.ret].value.clone();
-            self.look(i, Event::Ret { id, ret, last });
+            self.run_checkers(i, Event::Ret { id, ret, last });
             if last {
                 self.after_answer(i, unchecked.call);
             }
         }
     }
 
-    fn look(&mut self, i: usize, event: Event<'_, N>) {
+    fn run_checkers(&mut self, i: usize, event: Event<'_, N>) {
         if self.failed() {
             self.core.failed_at.get_or_insert(self.core.net.addrs[i]);
             return;
@@ -286,7 +286,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let host = &hosts[i];
         let view = host.machine.view(host.clock.local(net.now));
         if let Some(recorder) = &mut net.recorder {
-            recorder.saw(host.machine.addr(), view.as_ref(), &host.clock);
+            recorder.record_view(host.machine.addr(), view.as_ref(), &host.clock);
         }
     }
 
@@ -328,7 +328,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     self.deliver(i, Waiting::Timer(timer));
                 }
             }
-            other => self.scheduled(other),
+            other => self.handle_scheduled(other),
         }
         true
     }

@@ -15,7 +15,7 @@ struct OpenCall<'g, N: Node> {
 }
 
 impl<N: Node> Setup<N> {
-    fn open(&self, counters: &Counters) -> impl Iterator<Item = OpenCall<'_, N>> {
+    fn open_calls(&self, counters: &Counters) -> impl Iterator<Item = OpenCall<'_, N>> {
         let clients = counters.clients.into_iter().zip(&self.scope.clients);
         clients.filter_map(|(client, asks)| {
             let number = client.open()?;
@@ -31,14 +31,14 @@ impl<N: Node> Setup<N> {
 
     /// Finds an operation that can never get an answer. `end` is a state without a next step. A pending timer that the scope
     /// does not let fire could still bring the answer, so a state with a timer proves nothing.
-    pub(super) fn unanswered<C>(&self, end: &State<N, C>) -> Option<Violation> {
+    pub(super) fn find_unanswered<C>(&self, end: &State<N, C>) -> Option<Violation> {
         if !self.must_answer || end.hosts.iter().any(|host| !host.timers.is_empty()) {
             return None;
         }
 
         let has_no_answer =
             |open: &OpenCall<'_, N>| end.counters.partly_answered & 1 << open.number == 0;
-        let OpenCall { id, node, op, .. } = self.open(&end.counters).find(has_no_answer)?;
+        let OpenCall { id, node, op, .. } = self.open_calls(&end.counters).find(has_no_answer)?;
         let message = format!("{node} was asked {op:?} and never answered");
         let violation = Violation::new(EVERY_OPERATION_ANSWERED, message);
         Some(violation.at([node]).about([id]))
@@ -56,7 +56,7 @@ impl<N: Node> Setup<N> {
             .iter()
             .filter(|call| !call.gone)
             .map(|call| (call.id, &call.op));
-        let mut ops = script_ops.chain(self.open(counters).map(|open| (open.id, open.op)));
+        let mut ops = script_ops.chain(self.open_calls(counters).map(|open| (open.id, open.op)));
         if let Some((_, op)) = ops.find(|(op_id, _)| *op_id == id)
             && let Some(node) = retired(op, answer).first()
         {

@@ -72,7 +72,7 @@ impl<N: Node, C: Clone + Hash> Skipped<N, C> {
     /// A state that was considered equal to one that had been seen.
     pub(super) fn seen(draft: Draft<'_, N, C>) -> Self {
         Skipped {
-            state: draft.state(),
+            state: draft.into_state(),
             assumed_equal: None,
         }
     }
@@ -81,7 +81,7 @@ impl<N: Node, C: Clone + Hash> Skipped<N, C> {
     pub(super) fn idle(draft: Draft<'_, N, C>, now: u64) -> Self {
         Skipped {
             assumed_equal: Some(draft.without_node_changes(now)),
-            state: draft.state(),
+            state: draft.into_state(),
         }
     }
 }
@@ -179,12 +179,15 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 return ControlFlow::Break(());
             }
             let fingerprint = next.draft.fingerprint(clients);
-            let view = next.draft.both().and_then(|(_, host)| host.view.clone());
+            let view = next
+                .draft
+                .host_change()
+                .and_then(|(_, host)| host.view.clone());
             successors.push(Successor {
                 idle: next.idle,
                 fingerprint,
                 view,
-                state: next.draft.state(),
+                state: next.draft.into_state(),
             });
             ControlFlow::Continue(())
         });
@@ -202,6 +205,6 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
 
         self.root = self.root.copy();
         self.seen.clear();
-        self.from.clear();
+        self.parents.clear();
     }
 }

@@ -20,7 +20,7 @@ pub(super) struct Draft<'a, N: Node, C> {
     /// The messages that this step has put in flight.
     sent: Vec<Packet<N::Msg>>,
     /// The checker after this step, if it was called.
-    looked: Option<C>,
+    checker: Option<C>,
     pub(super) counters: Counters,
 }
 
@@ -32,22 +32,22 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
             ticked_hosts: None,
             consumed: base.consumed,
             sent: Vec::new(),
-            looked: None,
+            checker: None,
             counters: base.counters,
         }
     }
 
     /// Stores the checker that has seen this step.
-    pub(super) fn looked(&mut self, checker: C) {
-        self.looked = Some(checker);
+    pub(super) fn set_checker(&mut self, checker: C) {
+        self.checker = Some(checker);
     }
 
     pub(super) fn checker(&self) -> &C {
-        self.looked.as_ref().unwrap_or(&self.before.checker)
+        self.checker.as_ref().unwrap_or(&self.before.checker)
     }
 
     /// A node has stepped.
-    pub(super) fn step(&mut self, index: usize, host: HostState<N>) {
+    pub(super) fn set_host(&mut self, index: usize, host: HostState<N>) {
         self.stepped = Some((index, host));
     }
 
@@ -68,7 +68,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
     }
 
     /// The node that stepped, before and after.
-    pub(super) fn both(&self) -> Option<(&HostState<N>, &HostState<N>)> {
+    pub(super) fn host_change(&self) -> Option<(&HostState<N>, &HostState<N>)> {
         let (index, host) = self.stepped.as_ref()?;
         Some((&self.before.hosts[*index], host))
     }
@@ -76,7 +76,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
     /// A node sends messages; those on a link that is cut are lost.
     pub(super) fn send(&mut self, setup: &Setup<N>, from: Addr, sends: &mut Vec<(Addr, N::Msg)>) {
         for (addr, msg) in sends.drain(..) {
-            let Some(to) = setup.place(addr) else {
+            let Some(to) = setup.index_of(addr) else {
                 continue;
             };
             let hash = fingerprint(&(from, addr, &msg));
@@ -101,7 +101,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
             || self.sent.iter().any(|packet| packet.hash == hash)
     }
 
-    pub(super) fn window<'w>(&'w self, setup: &'w Setup<N>, now: u64) -> StateView<'w, N> {
+    pub(super) fn view<'w>(&'w self, setup: &'w Setup<N>, now: u64) -> StateView<'w, N> {
         StateView {
             addrs: &setup.addrs,
             hosts: &self.before.hosts,
@@ -113,7 +113,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
     /// The fingerprint that represents the state in the set of seen states.
     pub(super) fn fingerprint(&self, clients: usize) -> u64 {
         let mut hosts = self.before.hosts_sum;
-        if let Some((old, new)) = self.both() {
+        if let Some((old, new)) = self.host_change() {
             hosts = hosts.wrapping_sub(old.hash).wrapping_add(new.hash);
         }
 
@@ -144,16 +144,16 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
             let old = &self.before.hosts[*index];
             let machine = old.machine.clone();
             let timers = host.timers.clone();
-            draft.step(
+            draft.set_host(
                 *index,
                 HostState::new(machine, old.clock, timers, now, old.input_hash),
             );
         }
-        draft.state()
+        draft.into_state()
     }
 
     /// The state itself.
-    pub(super) fn state(self) -> State<N, C> {
+    pub(super) fn into_state(self) -> State<N, C> {
         let before = self.before;
         let mut net = Vec::with_capacity(before.net.len() + self.sent.len());
         let consumed = self.consumed.unwrap_or(before.net.len());
@@ -161,7 +161,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         net.extend_from_slice(before.net.get(consumed + 1..).unwrap_or_default());
         if !self.sent.is_empty() {
             net.extend(self.sent.into_iter().map(Rc::new));
-            crate::sort::few(&mut net, |a, b| a.hash < b.hash);
+            crate::sort::insertion(&mut net, |a, b| a.hash < b.hash);
         }
 
         let mut hosts = self.ticked_hosts.unwrap_or_else(|| before.hosts.clone());
@@ -169,15 +169,19 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
             hosts[index] = Rc::new(host);
         }
 
-        let checker = self.looked.unwrap_or_else(|| before.checker.clone());
+        let checker = self.checker.unwrap_or_else(|| before.checker.clone());
         State::new(hosts, net, checker, self.counters)
     }
 }
 
 impl<N: Node> Setup<N> {
     /// Checks that all messages go to nodes that exist.
-    pub(super) fn known(&self, from: Addr, sends: &[(Addr, N::Msg)]) -> Result<(), Violation> {
-        match sends.iter().find(|(to, _)| self.place(*to).is_none()) {
+    pub(super) fn check_receivers(
+        &self,
+        from: Addr,
+        sends: &[(Addr, N::Msg)],
+    ) -> Result<(), Violation> {
+        match sends.iter().find(|(to, _)| self.index_of(*to).is_none()) {
             None => Ok(()),
             Some((to, _)) => {
                 let message = format!(

@@ -73,7 +73,7 @@ pub(super) struct Explorer<N: Node> {
     pub(super) setup: Setup<N>,
     pub(super) out: Output<N>,
     /// A reusable buffer for the next handler's effects.
-    pub(super) spare: Vec<Effect<N::Msg, N::Ret>>,
+    pub(super) spare_effects: Vec<Effect<N::Msg, N::Ret>>,
     pub(super) sends: Vec<(Addr, N::Msg)>,
     pub(super) rets: Vec<(OpId, N::Ret, bool)>,
     /// The fingerprints of the messages that have survived the wire.
@@ -91,7 +91,7 @@ impl<N: Node> Explorer<N> {
         Explorer {
             setup,
             out: Output::default(),
-            spare: Vec::new(),
+            spare_effects: Vec::new(),
             sends: Vec::new(),
             rets: Vec::new(),
             encoded: HashSet::default(),
@@ -108,22 +108,22 @@ impl<N: Node> Explorer<N> {
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         for packet in 0..state.net.len() {
-            self.packet(state, packet, visit)?;
+            self.expand_packet(state, packet, visit)?;
         }
         for client in 0..self.setup.scope.clients.len() {
-            self.client(state, client, visit)?;
+            self.expand_client(state, client, visit)?;
         }
         for host in 0..state.hosts.len() {
-            self.timers(state, host, visit)?;
+            self.expand_timers(state, host, visit)?;
         }
-        self.tick(state, visit)?;
+        self.expand_tick(state, visit)?;
         for host in 0..state.hosts.len() {
             self.expand_lifecycle(state, host, visit)?;
         }
         ControlFlow::Continue(())
     }
 
-    fn packet<C: Checker<N>>(
+    fn expand_packet<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
         packet: usize,
@@ -146,22 +146,22 @@ impl<N: Node> Explorer<N> {
                 without_packet,
                 visit,
             )?;
-            if state.counters.left.duplicates > 0 {
-                let mut base = Base::of(state);
-                base.counters.left.duplicates -= 1;
+            if state.counters.budget.duplicates > 0 {
+                let mut base = Base::from_state(state);
+                base.counters.budget.duplicates -= 1;
                 self.run(state, pick(true), message.to, input(), base, visit)?;
             }
         }
 
-        if state.counters.left.drops > 0 {
+        if state.counters.budget.drops > 0 {
             let mut base = without_packet;
-            base.counters.left.drops -= 1;
+            base.counters.budget.drops -= 1;
             self.visit_without_node(state, Pick::Lose { packet }, base, visit)?;
         }
         ControlFlow::Continue(())
     }
 
-    fn client<C: Checker<N>>(
+    fn expand_client<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
         client: usize,
@@ -169,16 +169,19 @@ impl<N: Node> Explorer<N> {
     ) -> ControlFlow<()> {
         let client_state = state.counters.clients[client];
         let asks = &self.setup.scope.clients[client];
-        let mut base = Base::of(state);
+        let mut base = Base::from_state(state);
 
         if let Some(open) = client_state.open() {
             let (addr, _) = asks[usize::from(client_state.asked) - 1];
-            let host = self.setup.place(addr).expect("a client asks known nodes");
-            if state.counters.left.cancels == 0 || !state.hosts[host].is_ready() {
+            let host = self
+                .setup
+                .index_of(addr)
+                .expect("a client asks known nodes");
+            if state.counters.budget.cancels == 0 || !state.hosts[host].is_ready() {
                 return ControlFlow::Continue(());
             }
             base.counters.stop_waiting(client);
-            base.counters.left.cancels -= 1;
+            base.counters.budget.cancels -= 1;
             let job = Job::Input(Input::Cancel(self.setup.op_id(open)));
             return self.run(state, Pick::Cancel { client }, host, job, base, visit);
         }
@@ -186,7 +189,10 @@ impl<N: Node> Explorer<N> {
         let Some((addr, op)) = asks.get(usize::from(client_state.asked)).cloned() else {
             return ControlFlow::Continue(());
         };
-        let host = self.setup.place(addr).expect("a client asks known nodes");
+        let host = self
+            .setup
+            .index_of(addr)
+            .expect("a client asks known nodes");
         if !state.hosts[host].is_ready() {
             return ControlFlow::Continue(());
         }
@@ -195,7 +201,7 @@ impl<N: Node> Explorer<N> {
         self.run(state, Pick::Ask { client }, host, job, base, visit)
     }
 
-    fn timers<C: Checker<N>>(
+    fn expand_timers<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
         host: usize,
@@ -209,9 +215,9 @@ impl<N: Node> Explorer<N> {
             if !self.may_fire(state, host_state, pending) {
                 continue;
             }
-            let mut base = Base::of(state);
+            let mut base = Base::from_state(state);
             if self.setup.scope.tick.is_none() {
-                base.counters.left.fires -= 1;
+                base.counters.budget.fires -= 1;
             }
             let job = Job::Input(Input::Timer(pending.timer.clone()));
             self.run(state, Pick::Fire { host, timer }, host, job, base, visit)?;
@@ -229,13 +235,13 @@ impl<N: Node> Explorer<N> {
             Some(_) => pending.due <= host.clock.local(self.setup.now(&state.counters)),
             None => {
                 let addr = host.machine.addr();
-                state.counters.left.fires > 0 && (self.setup.scope.may_fire)(addr, &pending.timer)
+                state.counters.budget.fires > 0 && (self.setup.scope.may_fire)(addr, &pending.timer)
             }
         }
     }
 
     /// Time passes: not while a timer of a running node is due, and not over a message that has to arrive first.
-    fn tick<C: Checker<N>>(
+    fn expand_tick<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
         visit: &mut Visit<'_, N, C>,
@@ -254,7 +260,7 @@ impl<N: Node> Explorer<N> {
             return ControlFlow::Continue(());
         }
 
-        let mut base = Base::of(state);
+        let mut base = Base::from_state(state);
         if self.setup.scope.prompt {
             let waiting = state
                 .net
@@ -262,9 +268,9 @@ impl<N: Node> Explorer<N> {
                 .filter(|packet| state.hosts[packet.to].is_ready());
             match u8::try_from(waiting.count())
                 .ok()
-                .and_then(|n| state.counters.left.late.checked_sub(n))
+                .and_then(|n| state.counters.budget.late.checked_sub(n))
             {
-                Some(left) => base.counters.left.late = left,
+                Some(left) => base.counters.budget.late = left,
                 None => return ControlFlow::Continue(()),
             }
         }
@@ -280,8 +286,8 @@ impl<N: Node> Explorer<N> {
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         let machine = &state.hosts[host].machine;
-        let left = state.counters.left;
-        let mut base = Base::of(state);
+        let left = state.counters.budget;
+        let mut base = Base::from_state(state);
 
         if !machine.is_up() {
             let pick = |erased| Pick::Restart { host, erased };
@@ -290,11 +296,11 @@ impl<N: Node> Explorer<N> {
                 pick(false),
                 host,
                 Job::Boot { erased: false },
-                Base::of(state),
+                Base::from_state(state),
                 visit,
             )?;
             if left.amnesias > 0 {
-                base.counters.left.amnesias -= 1;
+                base.counters.budget.amnesias -= 1;
                 self.run(
                     state,
                     pick(true),
@@ -313,22 +319,29 @@ impl<N: Node> Explorer<N> {
                 Pick::Resume { host },
                 host,
                 Job::Resume,
-                Base::of(state),
+                Base::from_state(state),
                 visit,
             )?;
         }
         if machine.is_syncing() {
             let pick = Pick::FinishSync { host };
-            self.run(state, pick, host, Job::FinishSync, Base::of(state), visit)?;
+            self.run(
+                state,
+                pick,
+                host,
+                Job::FinishSync,
+                Base::from_state(state),
+                visit,
+            )?;
         }
 
         if left.pauses > 0 && !machine.is_paused() && self.setup.scope.tick.is_some() {
-            let mut base = Base::of(state);
-            base.counters.left.pauses -= 1;
+            let mut base = Base::from_state(state);
+            base.counters.budget.pauses -= 1;
             self.run(state, Pick::Pause { host }, host, Job::Pause, base, visit)?;
         }
         if left.crashes > 0 {
-            base.counters.left.crashes -= 1;
+            base.counters.budget.crashes -= 1;
             self.run(state, Pick::Crash { host }, host, Job::Crash, base, visit)?;
         }
         ControlFlow::Continue(())

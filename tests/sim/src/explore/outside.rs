@@ -71,7 +71,7 @@ impl Outside {
 impl<N: Node> Script<N> {
     /// Applies the event. For a wait, the caller advances the time.
     #[track_caller]
-    pub(super) fn outside(&mut self, event: Outside) {
+    pub(super) fn apply_outside(&mut self, event: Outside) {
         match event {
             Outside::Wait(_) => {}
             Outside::Part(from, to) => self.cut_link(from, to),

@@ -224,7 +224,7 @@ impl<N: Node> Script<N> {
                 }
             }
             Act::Tick => {}
-            Act::Outside(event) => self.outside(*event),
+            Act::Outside(event) => self.apply_outside(*event),
             Act::Ask { client, .. } => {
                 let asks = scope.clients.get(*client).zip(clients.get_mut(*client));
                 match asks.and_then(|(asks, (asked, open))| Some((asks.get(*asked)?, asked, open)))
@@ -299,14 +299,14 @@ impl<N: Node> Script<N> {
             });
         }
 
-        let i = self.place(node);
+        let i = self.index_of(node);
         self.world.host_mut(i).script_next(script);
     }
 
     /// The network makes a copy of a message that waits.
     fn duplicate_held(&mut self, from: Addr, to: Addr, msg: &str) {
-        let from = self.place(from) as u16;
-        let to = self.place(to) as u16;
+        let from = self.index_of(from) as u16;
+        let to = self.index_of(to) as u16;
         self.world
             .net_mut()
             .copy_held(from, to, &|held| format!("{held:?}") == msg);

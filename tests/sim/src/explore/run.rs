@@ -12,7 +12,7 @@ use crate::clock::Clock;
 use crate::disk::Kept;
 use crate::machine::{EffectSink, Interruption, Machine, Progress, SyncOutcome, count_effects};
 use crate::panics::{self, Panic};
-use crate::scenario::stops;
+use crate::scenario::is_deliberate_stop;
 use node::driver::{Effect, FileName, Input, TimerChange};
 use node::{Addr, Node, OpId};
 use std::ops::ControlFlow;
@@ -36,7 +36,7 @@ pub(super) struct Base {
 }
 
 impl Base {
-    pub(super) fn of<N: Node, C>(state: &State<N, C>) -> Self {
+    pub(super) fn from_state<N: Node, C>(state: &State<N, C>) -> Self {
         Base {
             consumed: None,
             counters: state.counters,
@@ -136,7 +136,7 @@ impl<N: Node> Explorer<N> {
         let host = &step.state.hosts[step.host];
         let mut machine = host.machine.clone();
         let mut out = std::mem::take(&mut self.out);
-        out.effects = std::mem::take(&mut self.spare);
+        out.effects = std::mem::take(&mut self.spare_effects);
         out.timers.clear();
 
         let mut at = host.moment(step.now);
@@ -157,7 +157,7 @@ impl<N: Node> Explorer<N> {
             ..Execution::default()
         };
         let flow = match result {
-            Err(panic) if stops(&self.setup.stops, &panic) => {
+            Err(panic) if is_deliberate_stop(&self.setup.stops, &panic) => {
                 panics::forgive(&panic);
                 out.effects.clear();
                 // These still hold the messages and answers of the previous step.
@@ -234,7 +234,7 @@ impl<N: Node> Explorer<N> {
         execution: &mut Execution,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        let left = step.base.counters.left;
+        let left = step.base.counters.budget;
         if [
             left.crashes_in_handler,
             left.pauses,
@@ -323,7 +323,7 @@ impl<N: Node> Explorer<N> {
             }
         };
         effects.clear();
-        self.spare = effects;
+        self.spare_effects = effects;
 
         if let Progress::Done | Progress::Held = progress {
             return self.settle(step, machine, handled.timers, execution, visit);

@@ -29,7 +29,7 @@ pub(super) struct Search<N: Node, C> {
     /// What led to the root, from the scope's prefix.
     prefix: Vec<Choice>,
     /// For each state that was reached: the state before it, and which of its successors it is.
-    pub(super) from: Vec<(u32, u32)>,
+    pub(super) parents: Vec<(u32, u32)>,
     pub(super) seen: HashSet<u64, BuildHasherDefault<Already>>,
     pub(super) clients: usize,
     /// A sample of the states that were skipped as already seen.
@@ -62,7 +62,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             // What left before a link was cut still arrives: the links are cut below.
             cut: Vec::new(),
             calls: snapshot.calls,
-            watches: snapshot.checker.watches_messages(),
+            watches_messages: snapshot.checker.watches_messages(),
             stops: snapshot.stops,
             wire: snapshot.wire,
             max_effects: snapshot.max_effects,
@@ -83,7 +83,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                     due: scope.tick.map_or(LocalTime::default(), |_| *due),
                 })
                 .collect();
-            crate::sort::few(&mut timers, PendingTimer::lt);
+            crate::sort::insertion(&mut timers, PendingTimer::lt);
             hosts.push(Rc::new(HostState::new(machine, clock, timers, now, None)));
         }
 
@@ -97,16 +97,16 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
 
         let mut root = State::new(hosts, Vec::new(), snapshot.checker, counters);
         for (from, to, msg) in snapshot.messages {
-            let mut draft = Draft::new(&root, Base::of(&root));
+            let mut draft = Draft::new(&root, Base::from_state(&root));
             draft.send(&setup, from, &mut vec![(to, msg)]);
-            root = draft.state();
+            root = draft.into_state();
         }
         setup.cut = snapshot.cut;
         Search::new(setup, root)
     }
 
     /// Begins where all nodes of `scenario` have just booted, in order, with least draws.
-    pub(super) fn fresh(
+    pub(super) fn from_boot(
         scope: &Scope<N>,
         scenario: &Scenario<N>,
         checker: C,
@@ -117,7 +117,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             start: 0,
             cut: Vec::new(),
             calls: Vec::new(),
-            watches: checker.watches_messages(),
+            watches_messages: checker.watches_messages(),
             stops: scenario.stops.clone(),
             wire: scenario.wire,
             max_effects: scenario.max_effects,
@@ -149,7 +149,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             explorer: Explorer::new(setup),
             root,
             prefix: Vec::new(),
-            from: Vec::new(),
+            parents: Vec::new(),
             seen: HashSet::default(),
             skipped: Sample::default(),
         }
@@ -162,11 +162,11 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         };
         let job = Job::Boot { erased: false };
         let mut first = None;
-        let base = Base::of(&self.root);
+        let base = Base::from_state(&self.root);
         let _ = self
             .explorer
             .run(&self.root, pick, host, job, base, &mut |_, next| {
-                first = Some((next.draft.state(), next.broken));
+                first = Some((next.draft.into_state(), next.broken));
                 ControlFlow::Break(())
             });
 
@@ -182,7 +182,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 step: text.clone(),
                 why: format!("{err}"),
             })?;
-            let (choice, state, broken) = self.find(&wanted).map_err(|why| BadPrefix {
+            let (choice, state, broken) = self.find_step(&wanted).map_err(|why| BadPrefix {
                 step: text.clone(),
                 why,
             })?;
@@ -196,7 +196,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
     }
 
     /// The one possible next step that matches `wanted`.
-    fn find(&mut self, wanted: &Choice) -> Result<PrefixStep<N, C>, String> {
+    fn find_step(&mut self, wanted: &Choice) -> Result<PrefixStep<N, C>, String> {
         let mut exact = None;
         let mut partial_matches = Vec::new();
         let mut possible = Vec::new();
@@ -204,11 +204,11 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         let _ = self.explorer.expand(root, &mut |setup, next| {
             let choice = setup.choice(root, next.pick, next.execution);
             if choice == *wanted {
-                exact = Some((choice, next.draft.state(), next.broken));
+                exact = Some((choice, next.draft.into_state(), next.broken));
                 return ControlFlow::Break(());
             }
             if wanted.abbreviates(&choice) {
-                partial_matches.push((choice, next.draft.state(), next.broken));
+                partial_matches.push((choice, next.draft.into_state(), next.broken));
             } else {
                 possible.push(choice.to_string());
             }
@@ -258,8 +258,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
 
     fn breadth_first(&mut self, printed: Printed) -> Explored {
         let mut level = vec![(ROOT, self.root.copy())];
-        self.from.push((ROOT, 0));
-        let first = Draft::new(&self.root, Base::of(&self.root));
+        self.parents.push((ROOT, 0));
+        let first = Draft::new(&self.root, Base::from_state(&self.root));
         self.seen.insert(first.fingerprint(self.clients));
 
         let mut depth = 0;
@@ -302,7 +302,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         next_level: &mut Vec<(u32, State<N, C>)>,
     ) -> Option<Found> {
         let seen = &mut self.seen;
-        let parents = &mut self.from;
+        let parents = &mut self.parents;
         let clients = self.clients;
         let skipped = &mut self.skipped;
 
@@ -329,7 +329,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 }
 
                 if seen.insert(next.draft.fingerprint(clients)) {
-                    next_level.push((parents.len() as u32, next.draft.state()));
+                    next_level.push((parents.len() as u32, next.draft.into_state()));
                     parents.push((id, nth));
                 } else {
                     skipped.offer(|| Skipped::seen(next.draft));
@@ -339,7 +339,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             });
 
         if is_final && found.is_none() && self.explorer.setup.scope.at_end {
-            found = self.at_end(state).map(|broken| Found {
+            found = self.check_final_state(state).map(|broken| Found {
                 state_id: id,
                 nth: None,
                 broken,
@@ -348,7 +348,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         found
     }
 
-    fn at_end(&self, state: &State<N, C>) -> Option<Box<Broken>> {
+    fn check_final_state(&self, state: &State<N, C>) -> Option<Box<Broken>> {
         let setup = &self.explorer.setup;
         let now = setup.now(&state.counters);
         let node = *setup.addrs.first()?;
@@ -361,7 +361,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         let step = Step::new(SimTime(now), node, Event::End, &view);
 
         let run_checker = || state.checker.clone().at_end(&step).err();
-        let violation = setup.unanswered(state).or_else(run_checker)?;
+        let violation = setup.find_unanswered(state).or_else(run_checker)?;
         let node = violation.nodes.first().copied().unwrap_or(node);
         Some(Box::new(Broken {
             violation,
@@ -375,7 +375,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         let mut steps: Vec<u32> = found.nth.into_iter().collect();
         let mut at = found.state_id;
         while at != ROOT {
-            let (state_id, nth) = self.from[at as usize];
+            let (state_id, nth) = self.parents[at as usize];
             steps.push(nth);
             at = state_id;
         }
@@ -392,7 +392,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 if to_skip == 0 {
                     taken = Some((
                         setup.choice(&state, next.pick, next.execution),
-                        next.draft.state(),
+                        next.draft.into_state(),
                     ));
                     return ControlFlow::Break(());
                 }
@@ -424,7 +424,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             states: self.seen.len(),
             steps: self.explorer.steps,
             tally: Tally {
-                asked: self.explorer.setup.asks(),
+                asked: self.explorer.setup.operation_count(),
                 succeeded: self.explorer.succeeded,
             },
             depth,

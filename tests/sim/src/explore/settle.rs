@@ -52,12 +52,12 @@ impl<N: Node> Explorer<N> {
             }
         });
         let host = HostState::new(machine, step.clock, timers, step.now, input_hash);
-        draft.step(step.host, host);
+        draft.set_host(step.host, host);
 
         let node = self.setup.addrs[step.host];
         let result = self
             .setup
-            .known(node, &self.sends)
+            .check_receivers(node, &self.sends)
             .and_then(|()| self.encode_sends(node))
             .and_then(|()| self.run_checkers(step, &mut draft, execution));
         let broken = result.err().map(|violation| Broken {
@@ -109,7 +109,7 @@ impl<N: Node> Explorer<N> {
             Pick::Fire { .. } => scope.tick.is_none(),
             _ => false,
         };
-        let Some((old, new)) = after.both() else {
+        let Some((old, new)) = after.host_change() else {
             return false;
         };
 
@@ -135,15 +135,17 @@ impl<N: Node> Explorer<N> {
         let node = setup.addrs[step.host];
         let mut checker = step.state.checker.clone();
         let mut counters = draft.counters;
-        let view = draft.window(setup, step.now);
-        let is_up = draft.both().is_some_and(|(_, host)| host.machine.is_up());
+        let view = draft.view(setup, step.now);
+        let is_up = draft
+            .host_change()
+            .is_some_and(|(_, host)| host.machine.is_up());
         let is_paused = is_up && matches!(execution.interruption, Interruption::PauseAfter(_));
         let mut check = |event| checker.after(&Step::new(SimTime(step.now), node, event, &view));
 
         match &step.job {
             Job::Boot { .. } => check(Event::Boot)?,
             Job::Input(Input::Message(from, msg)) => {
-                let msg = setup.watches.then_some(msg);
+                let msg = setup.watches_messages.then_some(msg);
                 check(Event::Message { from: *from, msg })?;
             }
             Job::Input(Input::Timer(timer)) => check(Event::Timer(timer))?,
@@ -154,7 +156,7 @@ impl<N: Node> Explorer<N> {
             Job::Crash => {}
         }
 
-        if setup.watches {
+        if setup.watches_messages {
             for (to, msg) in &self.sends {
                 check(Event::Sent { to: *to, msg })?;
             }
@@ -180,7 +182,7 @@ impl<N: Node> Explorer<N> {
             check(Event::Pause)?;
         }
 
-        draft.looked(checker);
+        draft.set_checker(checker);
         draft.counters = counters;
         Ok(())
     }
@@ -203,13 +205,13 @@ impl<N: Node, C> Move<'_, N, C> {
 fn charge_budget(counters: &mut Counters, execution: &Execution) {
     match execution.interruption {
         Interruption::Never => {}
-        Interruption::CrashAfter(_) => counters.left.crashes_in_handler -= 1,
-        Interruption::PauseAfter(_) => counters.left.pauses -= 1,
+        Interruption::CrashAfter(_) => counters.budget.crashes_in_handler -= 1,
+        Interruption::PauseAfter(_) => counters.budget.pauses -= 1,
     }
     match execution.sync {
         None => {}
-        Some((_, BadSync::Slow)) => counters.left.slow_syncs -= 1,
-        Some((_, BadSync::Failed)) => counters.left.failed_syncs -= 1,
+        Some((_, BadSync::Slow)) => counters.budget.slow_syncs -= 1,
+        Some((_, BadSync::Failed)) => counters.budget.failed_syncs -= 1,
     }
 }
 
@@ -228,6 +230,6 @@ fn changed_timers<T: Ord + Clone>(
             timers.push(PendingTimer { timer, due });
         }
     }
-    crate::sort::few(&mut timers, PendingTimer::lt);
+    crate::sort::insertion(&mut timers, PendingTimer::lt);
     timers
 }

@@ -106,7 +106,7 @@ impl ClientState {
 /// The small fields of a state, which are copied and not shared.
 #[derive(Clone, Copy)]
 pub(super) struct Counters {
-    pub(super) left: Budget,
+    pub(super) budget: Budget,
     pub(super) tick: u32,
     /// Operations asked since the start, by all clients.
     pub(super) asked: u8,
@@ -122,7 +122,7 @@ pub(super) struct Counters {
 impl Counters {
     pub(super) fn new(budget: Budget) -> Self {
         Counters {
-            left: budget,
+            budget,
             tick: 0,
             asked: 0,
             done: 0,
@@ -141,7 +141,7 @@ impl Counters {
     }
 
     pub(super) fn hash_into(&self, hasher: &mut FastHasher, clients: usize) {
-        self.left.hash(hasher);
+        self.budget.hash(hasher);
         hasher.write_u64(u64::from(self.tick) << 32 | u64::from(self.asked));
         hasher.write_u64(self.script_done);
         if clients > 0 {
@@ -209,7 +209,7 @@ pub(super) struct Setup<N: Node> {
     /// The calls of the script that came before.
     pub(super) calls: Vec<Call<N::Op, N::Ret>>,
     /// Whether the checker watches messages.
-    pub(super) watches: bool,
+    pub(super) watches_messages: bool,
     /// The panic messages of nodes that stop themselves on purpose.
     pub(super) stops: Vec<&'static str>,
     /// The scenario's settings of these names.
@@ -229,7 +229,7 @@ impl<N: Node> Setup<N> {
     }
 
     /// How many operations clients may ask, if it is known which answers are a success.
-    pub(super) fn asks(&self) -> u64 {
+    pub(super) fn operation_count(&self) -> u64 {
         let all = self.scope.clients.iter().map(Vec::len).sum::<usize>();
         self.success.map_or(0, |_| all as u64)
     }
@@ -239,7 +239,7 @@ impl<N: Node> Setup<N> {
         OpId::external(self.calls.len() as u64 + u64::from(number))
     }
 
-    pub(super) fn place(&self, addr: Addr) -> Option<usize> {
+    pub(super) fn index_of(&self, addr: Addr) -> Option<usize> {
         self.addrs.iter().position(|other| *other == addr)
     }
 }

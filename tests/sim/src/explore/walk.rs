@@ -31,7 +31,7 @@ impl Sight {
         timers: impl Iterator<Item = N::Timer>,
     ) -> (String, Vec<String>, u64) {
         let mut timers: Vec<String> = timers.map(|timer| format!("{timer:?}")).collect();
-        crate::sort::few(&mut timers, String::lt);
+        crate::sort::insertion(&mut timers, String::lt);
         let view = format!("{:?}", machine.view(now));
         (view, timers, fingerprint(machine))
     }
@@ -46,7 +46,7 @@ pub fn wander<N: Node, C: Checker<N>>(
     seed: u64,
     len: usize,
 ) -> Vec<(Choice, Sight)> {
-    let Ok(mut search) = Search::fresh(scope, scenario, checker) else {
+    let Ok(mut search) = Search::from_boot(scope, scenario, checker) else {
         return Vec::new();
     };
 
@@ -65,7 +65,7 @@ pub fn wander<N: Node, C: Checker<N>>(
             if to_skip == 0 {
                 let choice = setup.choice(&state, next.pick, next.execution);
                 let now = setup.now(&next.draft.counters);
-                taken = Some((choice, next.draft.state(), now, next.broken.is_some()));
+                taken = Some((choice, next.draft.into_state(), now, next.broken.is_some()));
                 return ControlFlow::Break(());
             }
             to_skip -= 1;

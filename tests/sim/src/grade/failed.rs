@@ -15,20 +15,20 @@ pub(super) struct Failed {
     pub(super) location: Option<String>,
     pub(super) seed: Option<u64>,
     pub(super) kept: Vec<FaultKey>,
-    pub(super) of: usize,
+    pub(super) original_faults: usize,
 }
 
 impl Failed {
-    pub(super) fn of(failure: &Failure, shrunk: Option<&Shrunk>) -> Self {
+    pub(super) fn from_failure(failure: &Failure, shrunk: Option<&Shrunk>) -> Self {
         let mut failed = match &failure.panic {
-            Some(panic) => Failed::panicked(failure.violation.invariant.clone(), panic),
+            Some(panic) => Failed::from_panic(failure.violation.invariant.clone(), panic),
             None => Failed {
                 verdict: if failure.violation.unknown {
                     Verdict::Unknown
                 } else {
                     Verdict::Failed
                 },
-                ..Failed::panicked(failure.violation.invariant.clone(), &Panic::default())
+                ..Failed::from_panic(failure.violation.invariant.clone(), &Panic::default())
             },
         };
 
@@ -38,12 +38,12 @@ impl Failed {
         if let Some(shrunk) = shrunk {
             failed.seed = Some(shrunk.seed);
             failed.kept.clone_from(&shrunk.kept);
-            failed.of = shrunk.of;
+            failed.original_faults = shrunk.of;
         }
         failed
     }
 
-    pub(super) fn panicked(invariant: String, panic: &Panic) -> Self {
+    pub(super) fn from_panic(invariant: String, panic: &Panic) -> Self {
         let todo = panic.todo();
         let (verdict, invariant) = match todo {
             Some(_) => (Verdict::Todo, invariant),
@@ -57,7 +57,7 @@ impl Failed {
             location: panic.location.clone(),
             seed: None,
             kept: Vec::new(),
-            of: 0,
+            original_faults: 0,
         }
     }
 }

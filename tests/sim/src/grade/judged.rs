@@ -55,7 +55,7 @@ impl Test {
         }
 
         let costs = self.run_swarm(&scenarios, effort, checker);
-        self.judged += costs.runs;
+        self.judged_runs += costs.runs;
 
         if self.settings.seed.is_none()
             && let Some(scenario) = self.settings.with_details(&scenarios[0])
@@ -175,7 +175,7 @@ impl Test {
         }
 
         let message = format!("{name}: {seen:.1}, but the budget is {budget}");
-        self.traced = self.judged > 0;
+        self.traced = self.judged_runs > 0;
 
         // Of several judges, the one that has measured this figure, or else the last.
         let sample = std::mem::take(&mut self.samples)
@@ -194,8 +194,8 @@ impl Test {
             });
             // The budget is checked only in a run of all seeds.
             trace.seed = None;
-            self.settings.sign(&mut trace);
-            self.settings.keep_trace(&trace, &facts, true);
+            self.settings.label_trace(&mut trace);
+            self.settings.save_trace(&trace, &facts, true);
         }
         self.end(Verdict::Failed, message)
     }

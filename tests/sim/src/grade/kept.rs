@@ -53,7 +53,7 @@ impl KeptRun {
 }
 
 /// Narrows the settings to the run that this thread checks, if any. The options of a replay come first.
-pub(super) fn narrow(settings: &mut Settings) -> bool {
+pub(super) fn apply_pending_run(settings: &mut Settings) -> bool {
     let Some(run) = PENDING_RUN.take() else {
         return false;
     };

@@ -16,7 +16,7 @@ impl Test {
         let is_replay = self.settings.seed.is_some() || self.settings.schedule.is_some();
         self.review
             .mistake()
-            .or(self.tally.shows_nothing())
+            .or(self.tally.vacuous_reason())
             .filter(|_| !is_replay)
     }
 
@@ -40,7 +40,7 @@ impl Test {
             .failed
             .or_else(|| {
                 let is_swallowed = panic.is_none();
-                let mut failed = Failed::panicked(invariant.clone(), &panic.or(stray)?);
+                let mut failed = Failed::from_panic(invariant.clone(), &panic.or(stray)?);
                 if is_swallowed && failed.verdict == Verdict::Panicked {
                     failed.message += SWALLOWED;
                 }
@@ -52,7 +52,7 @@ impl Test {
                     verdict,
                     message,
                     location: Some(test_location),
-                    ..Failed::panicked(invariant.clone(), &Panic::default())
+                    ..Failed::from_panic(invariant.clone(), &Panic::default())
                 })
             });
 
@@ -61,10 +61,12 @@ impl Test {
             Verdict::Todo | Verdict::Passed => None,
             // A check of plain values has no events to replay.
             _ if !self.traced => None,
-            _ => self.settings.replay(self.lab, failed.seed, &failed.kept),
+            _ => self
+                .settings
+                .replay_command(self.lab, failed.seed, &failed.kept),
         });
 
-        let failed = failed.unwrap_or_else(|| Failed::panicked(invariant, &Panic::default()));
+        let failed = failed.unwrap_or_else(|| Failed::from_panic(invariant, &Panic::default()));
         Record {
             v: 1,
             kit: KIT_VERSION,
@@ -79,13 +81,13 @@ impl Test {
             invariant: failed.invariant,
             seed: failed.seed,
             kept: failed.kept.iter().map(FaultKey::to_string).collect(),
-            of: Some(failed.of as u64),
+            of: Some(failed.original_faults as u64),
             message: failed.message,
-            location: failed.location.map(panics::tidy),
+            location: failed.location.map(panics::normalize_location),
             replay,
             hits: self.counted.map(|(hits, _)| hits),
             runs: self.counted.map(|(_, runs)| runs),
-            judged: Some(self.judged).filter(|runs| *runs > 0),
+            judged: Some(self.judged_runs).filter(|runs| *runs > 0),
             events: self.events,
             costs: self.costs,
         }

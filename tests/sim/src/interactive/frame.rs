@@ -99,7 +99,7 @@ pub(super) fn views<N: Node>(script: &Script<N>) -> Vec<Option<Value>> {
 }
 
 impl EndState {
-    pub(super) fn of<N: Node>(scene: &Scene<N>, script: &Script<N>) -> Self {
+    pub(super) fn capture<N: Node>(scene: &Scene<N>, script: &Script<N>) -> Self {
         let snapshot = script.snapshot();
         let sight = script.sight();
         let micros = snapshot.now.as_micros();

@@ -113,7 +113,7 @@ pub(super) fn offers<N: Node>(
         let mut time = empty_card(Topic::Time, Addr(0), "time".to_owned());
         for len in [wait, wait * 10] {
             let act = Act::Outside(Outside::Wait(len));
-            let word = format!("Let {} pass", words::time(len));
+            let word = format!("Let {} pass", words::format_millis(len));
             time.deeds.push(button(&word, [act]));
         }
         cards.push(time);
@@ -218,7 +218,7 @@ fn asks<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Off
         .map(|(node, op)| {
             let mut card = empty_card(Topic::Ask, *node, (scene.scenario.show.op)(op));
             let ask = Act::Ask {
-                client: scene.place(*node).unwrap_or_default(),
+                client: scene.index_of(*node).unwrap_or_default(),
                 node: *node,
                 op: format!("{op:?}"),
             };

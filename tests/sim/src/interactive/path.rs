@@ -43,7 +43,7 @@ pub(super) fn plan<'p, N: Node>(scene: &Scene<N>, path: &'p [Choice]) -> Plan<'p
 fn add_step<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Result<(), String> {
     if let Some(unknown) = mentioned_nodes(act)
         .into_iter()
-        .find(|addr| scene.place(*addr).is_none())
+        .find(|addr| scene.index_of(*addr).is_none())
     {
         return Err(format!("the scene has no node {unknown}"));
     }

@@ -48,7 +48,7 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
         }
 
         let next_note = follower.left_out.len();
-        let can_continue = follower.event(event, &trace.events[i + 1..]);
+        let can_continue = follower.follow_event(event, &trace.events[i + 1..]);
         if let Some(text) = follower.left_out.get_mut(next_note) {
             text.clone_from(&sentences[i]);
         }
@@ -69,7 +69,7 @@ struct Follower<'s, 't, N: Node> {
 
 impl<'t, N: Node> Follower<'_, 't, N> {
     /// False once an invariant is broken: nothing comes after that.
-    fn event(&mut self, event: &'t Event, rest: &[Event]) -> bool {
+    fn follow_event(&mut self, event: &'t Event, rest: &[Event]) -> bool {
         match (event.k, event.id) {
             (Kind::Send, Some(id)) => drop(self.sent.insert(id, (id, event))),
             (Kind::Dup, Some(id)) => {

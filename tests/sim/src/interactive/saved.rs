@@ -70,7 +70,7 @@ pub(super) fn play<N: Node>(
 
     let failure = playback.played.failure.filter(|_| frame.broken.is_some());
     let replay = name.map(|name| format!("cargo lab replay {lab} {name}"));
-    test.account(
+    test.add_external_run(
         playback.played.checks,
         &frame.trace,
         &playback.facts,

@@ -49,7 +49,7 @@ impl<N: Node> Scene<N> {
         self
     }
 
-    pub(super) fn place(&self, node: Addr) -> Option<usize> {
+    pub(super) fn index_of(&self, node: Addr) -> Option<usize> {
         self.scenario
             .places
             .iter()

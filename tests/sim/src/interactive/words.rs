@@ -74,7 +74,7 @@ pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &C
 fn simple_sentence<N: Node>(scene: &Scene<N>, act: &Act) -> String {
     let name = |node: &Addr| scene.name_of(*node);
     match act {
-        Act::Tick => format!("{} pass", time(scene.wait.unwrap_or_default())),
+        Act::Tick => format!("{} pass", format_millis(scene.wait.unwrap_or_default())),
         Act::Cancel { client } => {
             let place = scene.places().get(*client);
             let owner =
@@ -87,7 +87,7 @@ fn simple_sentence<N: Node>(scene: &Scene<N>, act: &Act) -> String {
         Act::Pause(node) => format!("{} is paused", name(node)),
         Act::Resume(node) => format!("{} goes on", name(node)),
         Act::FinishSync(node) => format!("the slow sync of {} ends", name(node)),
-        Act::Outside(Outside::Wait(len)) => format!("{} pass", time(*len)),
+        Act::Outside(Outside::Wait(len)) => format!("{} pass", format_millis(*len)),
         Act::Outside(Outside::Part(from, to)) => {
             format!("the link from {} to {} is cut", name(from), name(to))
         }
@@ -140,7 +140,7 @@ fn describe_execution(choice: &Choice) -> String {
     text
 }
 
-pub(super) fn time(time: Duration) -> String {
+pub(super) fn format_millis(time: Duration) -> String {
     match time.as_micros() {
         us if us % 1000 == 0 => format!("{} ms", us / 1000),
         us => format!("{}.{:03} ms", us / 1000, us % 1000),

@@ -56,7 +56,7 @@ impl Tag {
     }
 
     /// The tag of a key that has one, and the numbers in its name.
-    pub(crate) fn read(key: &FaultKey) -> Option<(Tag, Vec<u32>)> {
+    pub(crate) fn parse(key: &FaultKey) -> Option<(Tag, Vec<u32>)> {
         let name = key.name.to_string();
         let mut parts = name.split('.');
         let keyword = parts.next()?;
@@ -67,7 +67,7 @@ impl Tag {
         Some((tag, numbers))
     }
 
-    pub(crate) fn marks(self, key: &FaultKey) -> bool {
-        key.kind == self.syntax().0 && Tag::read(key).is_some_and(|(tag, _)| tag == self)
+    pub(crate) fn matches(self, key: &FaultKey) -> bool {
+        key.kind == self.syntax().0 && Tag::parse(key).is_some_and(|(tag, _)| tag == self)
     }
 }

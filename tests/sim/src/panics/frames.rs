@@ -1,6 +1,6 @@
 //! Finds the user's lines in the text of a backtrace. Stable Rust has no other way to read its frames.
 
-use super::tidy;
+use super::normalize_location;
 
 /// The most lines that a report names.
 const MAX_CALLERS: usize = 3;
@@ -40,7 +40,7 @@ pub(super) fn shortened(location: &str) -> &str {
 }
 
 /// The innermost line of each of the user's files, between the panic at `location` and the simulator.
-pub(super) fn users_lines(backtrace: &str, panic_location: &str) -> Vec<String> {
+pub(super) fn user_callers(backtrace: &str, panic_location: &str) -> Vec<String> {
     let mut locations: Vec<String> = backtrace
         .lines()
         .filter_map(|line| line.trim_start().strip_prefix("at "))
@@ -48,7 +48,7 @@ pub(super) fn users_lines(backtrace: &str, panic_location: &str) -> Vec<String> 
         .skip_while(|location| is_library(location))
         .take_while(|location| !location.contains(SIMULATOR))
         .filter(|location| !is_library(location))
-        .map(tidy)
+        .map(normalize_location)
         .filter(|location| location != panic_location)
         .collect();
 
@@ -97,7 +97,7 @@ mod tests {
         at /book/tests/sim/src/machine.rs:190:9
         at ./tests/simulation.rs:5:1";
         assert_eq!(
-            users_lines(backtrace, ""),
+            user_callers(backtrace, ""),
             ["src/wrapper.rs:40", "src/lib.rs:7"]
         );
     }

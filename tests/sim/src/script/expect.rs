@@ -1,7 +1,7 @@
 //! A script's checks. A check that fails ends the script.
 
 use super::Script;
-use crate::grade::unequal;
+use crate::grade::describe_mismatch;
 use node::Node;
 use std::fmt::{Debug, Display};
 
@@ -30,7 +30,7 @@ impl<N: Node> Script<N> {
     pub fn expect_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;
         if seen != wanted {
-            self.fail(unequal(&message, &seen, &wanted));
+            self.fail(describe_mismatch(&message, &seen, &wanted));
         }
     }
 }

@@ -20,7 +20,7 @@ impl<N: Node> Script<N> {
     /// As [`Script::crash`], but `keep` says what the disk keeps of the unsynced writes of each file.
     #[track_caller]
     pub fn crash_keeping(&mut self, addr: Addr, mut keep: impl FnMut(&str) -> Kept) {
-        let i = self.place(addr);
+        let i = self.index_of(addr);
         if !self.world.host(i).machine().is_up() {
             self.fail(format!(
                 "{addr} is down; it should be up here, because the script crashes it. After \
@@ -45,7 +45,7 @@ impl<N: Node> Script<N> {
     /// The node restarts after a crash. It gets the messages that are still in flight, even those sent before the crash.
     #[track_caller]
     pub fn restart(&mut self, addr: Addr) {
-        let i = self.place(addr);
+        let i = self.index_of(addr);
         if self.world.host(i).machine().is_up() {
             self.fail(format!("{addr} is up; it should be down here"));
         }
@@ -56,7 +56,7 @@ impl<N: Node> Script<N> {
     /// The message with which the node stopped itself (see [`crate::Scenario::stops_on`]); `None` if it did not, or has
     /// restarted since.
     pub fn stopped(&self, addr: Addr) -> Option<String> {
-        let host = self.world.host(self.place(addr));
+        let host = self.world.host(self.index_of(addr));
         host.stopped().map(str::to_owned)
     }
 
@@ -64,7 +64,7 @@ impl<N: Node> Script<N> {
     /// it.
     #[track_caller]
     pub fn damage(&mut self, addr: Addr, file: &str, change: impl FnOnce(&mut Vec<u8>)) {
-        let i = self.place(addr);
+        let i = self.index_of(addr);
         if self.world.host(i).machine().is_up() {
             self.fail(format!("{addr} is up; crash it before you damage its disk"));
         }
@@ -153,7 +153,7 @@ impl<N: Node> Script<N> {
     /// The wall clock of the node steps by `micros` microseconds. Pending timers don't move.
     #[track_caller]
     pub fn step_wall(&mut self, addr: Addr, micros: i64) {
-        let i = self.place(addr);
+        let i = self.index_of(addr);
         self.world.step_wall(i, micros);
         self.unwind_if_failed();
     }
@@ -162,7 +162,7 @@ impl<N: Node> Script<N> {
     /// rate for the time that they have left.
     #[track_caller]
     pub fn set_rate(&mut self, addr: Addr, ppm: i32) {
-        let i = self.place(addr);
+        let i = self.index_of(addr);
         self.world.set_rate(i, ppm);
         self.unwind_if_failed();
     }
@@ -186,12 +186,12 @@ impl<N: Node> Script<N> {
 
     /// The content of a file on the node's disk, as the node reads it. Only for tests of a file format that is given.
     pub fn file(&self, addr: Addr, file: &str) -> Option<Vec<u8>> {
-        let disk = self.world.host(self.place(addr)).disk();
+        let disk = self.world.host(self.index_of(addr)).disk();
         disk.read(file).map(<[u8]>::to_vec)
     }
 
     /// How many syncs the node has made.
     pub fn count_syncs(&self, addr: Addr) -> usize {
-        self.world.host(self.place(addr)).syncs() as usize
+        self.world.host(self.index_of(addr)).syncs() as usize
     }
 }

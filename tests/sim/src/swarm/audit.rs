@@ -60,7 +60,7 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
     pub(super) fn dependent_clones(&self, seed: u64) -> Option<Violation> {
         let scenario = self.scenario(seed);
         let clones_differ = scenario.search?.clones_differ?;
-        clones_differ(&scenario, Erased::of(self.checker.clone()), seed)
+        clones_differ(&scenario, Erased::new_or_clone(self.checker.clone()), seed)
             .then(assumption::dependent_clones)
     }
 

@@ -117,7 +117,7 @@ impl<'t> Narrator<'t> {
                     "The network loses “{}” from {} to {}.",
                     sent.m,
                     self.name(sent.n),
-                    self.to(sent)
+                    self.receiver_name(sent)
                 ),
                 None => format!("The network loses a message of {}.", self.name(event.n)),
             },
@@ -126,7 +126,7 @@ impl<'t> Narrator<'t> {
                     "The network copies “{}” from {} to {}: it will arrive once more.",
                     sent.m,
                     self.name(sent.n),
-                    self.to(sent)
+                    self.receiver_name(sent)
                 ),
                 None => format!("The network copies a message of {}.", self.name(event.n)),
             },
@@ -176,7 +176,7 @@ impl<'t> Narrator<'t> {
         id.and_then(|id| self.messages.get(&id).copied())
     }
 
-    fn to(&self, sent: &Event) -> String {
+    fn receiver_name(&self, sent: &Event) -> String {
         sent.to
             .map_or_else(|| "nobody".to_owned(), |to| self.name(to))
     }

@@ -21,7 +21,7 @@ pub(super) struct Versions<K, V> {
 }
 
 impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
-    pub(super) fn read(txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Self {
+    pub(super) fn infer(txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Self {
         let mut writers = Map::new();
         for (i, txn) in txns.iter().enumerate() {
             let mut appended_keys = Set::new();
@@ -123,7 +123,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
     }
 
     /// The dependencies, and the aborted and intermediate reads on the way.
-    pub(super) fn graph(mut self, txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Graph {
+    pub(super) fn into_graph(mut self, txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Graph {
         for (i, txn) in txns.iter().enumerate() {
             if txn.end == End::Aborted {
                 self.committed[i] = false;

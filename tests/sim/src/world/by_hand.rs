@@ -66,7 +66,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     fn take_over(&mut self) -> bool {
         let Some(choices) = self
             .recorder()
-            .and_then(|recorder| recorder.lines.due_choices())
+            .and_then(|recorder| recorder.lines.take_due_choices())
         else {
             return false;
         };
@@ -205,7 +205,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     return net.lose(&packet);
                 }
                 if let Action::DeliverCopy(_) = action {
-                    let copy = net.copy(&packet);
+                    let copy = net.duplicate(&packet);
                     net.schedule(std::mem::replace(&mut packet, copy), 0);
                 }
                 self.deliver(packet.to.into(), Waiting::Message(packet));

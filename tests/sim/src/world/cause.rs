@@ -48,7 +48,7 @@ const NAMED: u32 = 1 << 31;
 
 impl<T: Hash + Debug> Cause<'_, T> {
     /// The handler's key, without its count for timers and boots.
-    pub(super) fn at(&self, node: u32) -> HandlerKey {
+    pub(super) fn handler_key(&self, node: u32) -> HandlerKey {
         let named = |tag: u64| NAMED | (mix(tag) >> 33) as u32;
         let for_client = |tag: u64, client: Option<u32>| {
             named(tag << 32 | u64::from(client.unwrap_or(u32::MAX)))
@@ -68,7 +68,7 @@ impl<T: Hash + Debug> Cause<'_, T> {
         HandlerKey { a, b, n }
     }
 
-    pub(super) fn why(&self) -> CauseKind {
+    pub(super) fn kind(&self) -> CauseKind {
         match self {
             Cause::Boot => CauseKind::Boot,
             Cause::Op(..) => CauseKind::Client,
@@ -90,7 +90,7 @@ impl<T: Hash + Debug> Cause<'_, T> {
     }
 
     /// The key of a fault in this handler.
-    pub(super) fn fault(&self, kind: FaultKind, key: HandlerKey) -> FaultKey {
+    pub(super) fn fault_key(&self, kind: FaultKind, key: HandlerKey) -> FaultKey {
         if let Cause::Message { from, nth } = self {
             let copy = if nth & COPY != 0 { FaultKey::COPY } else { 0 };
             let n = u64::from(nth & !COPY) | copy;
@@ -102,11 +102,11 @@ impl<T: Hash + Debug> Cause<'_, T> {
 
 impl HandlerKey {
     /// Timers and boots: which firing.
-    pub(super) fn nth(self, n: u64) -> Self {
+    pub(super) fn with_count(self, n: u64) -> Self {
         HandlerKey { n, ..self }
     }
 
-    pub(super) fn what(self) -> u32 {
+    pub(super) fn input_id(self) -> u32 {
         self.b
     }
 

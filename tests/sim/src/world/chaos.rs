@@ -48,7 +48,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         for i in 0..self.core.hosts.len() {
             let key = FaultKey::node(FaultKind::Drift, self.addr(i).0, 0);
             let may_strike = scenario.faults.may_strike(FaultKind::Drift, self.addr(i));
-            if may_strike && bound > 0 && self.core.net.injector.injects(key, scenario.faults.drift)
+            if may_strike
+                && bound > 0
+                && self
+                    .core
+                    .net
+                    .injector
+                    .should_inject(key, scenario.faults.drift)
             {
                 let draw = key
                     .draw(self.core.net.injector.seed)
@@ -69,10 +75,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.queue.push(horizon, Scheduled::Quiet);
     }
 
-    pub(super) fn scheduled(&mut self, event: Scheduled) {
+    pub(super) fn handle_scheduled(&mut self, event: Scheduled) {
         match event {
             Scheduled::Deliver(_) | Scheduled::Timer { .. } => {}
-            Scheduled::Slot(slot) => self.slot(slot),
+            Scheduled::Slot(slot) => self.plan_slot(slot),
             Scheduled::Fault(index) => {
                 let (key, host) = self.core.chaos.planned[index as usize];
                 let first_event = self.recorded_events();
@@ -108,15 +114,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 let host = &mut self.core.hosts[usize::from(host)];
                 host.machine.disk.set_capacity(host.disk_capacity);
             }
-            Scheduled::Turn(client) => self.turn(client),
-            Scheduled::Ask(client) => self.client_asks(client),
+            Scheduled::Turn(client) => self.take_turn(client),
+            Scheduled::Ask(client) => self.send_request(client),
             Scheduled::GiveUp(call) => self.give_up(call as usize),
             Scheduled::Retire(host) => self.retire(host.into()),
             Scheduled::Quiet => self.end_faults(),
         }
     }
 
-    fn slot(&mut self, slot: u32) {
+    fn plan_slot(&mut self, slot: u32) {
         let scenario = self.core.scenario.clone();
         let faults = &scenario.faults;
         let n = u64::from(slot);
@@ -152,7 +158,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     fn plan_fault(&mut self, key: FaultKey, rate: f64) {
-        if !self.core.net.injector.injects(key, rate) {
+        if !self.core.net.injector.should_inject(key, rate) {
             return;
         }
 
@@ -171,7 +177,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Carries out a planned fault; false if it had no target.
     fn inject(&mut self, key: FaultKey, host: Option<u16>) -> bool {
         let draw = key.draw(self.core.net.injector.seed);
-        let named = self.core.net.place(node::Addr(key.a));
+        let named = self.core.net.index_of(node::Addr(key.a));
         let node = host.or(named).map(usize::from);
         let scenario = self.core.scenario.clone();
         let faults = &scenario.faults;
@@ -187,7 +193,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             }
             (FaultKind::Aimed, _) => self.inject_aimed(key, draw),
             (FaultKind::AfterAnswer | FaultKind::AfterSync, Some(i)) => {
-                self.strike(i, faults.triggered[key.b as usize].with, draw)
+                self.apply_strike(i, faults.triggered[key.b as usize].with, draw)
             }
             (FaultKind::PowerCut, _) => self.power_cut(draw),
             (FaultKind::NodeGone, Some(i)) => {
@@ -195,11 +201,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 true
             }
             (FaultKind::LinkGone, Some(i)) => self.sever(i as u16, node::Addr(key.b)),
-            (FaultKind::Crash, Some(i)) => self.crash_for(i, draw, false),
+            (FaultKind::Crash, Some(i)) => self.try_crash(i, draw, false),
             (FaultKind::Amnesia, Some(i)) => {
-                self.core.chaos.erased_disks < faults.max_amnesia && self.crash_for(i, draw, true)
+                self.core.chaos.erased_disks < faults.max_amnesia && self.try_crash(i, draw, true)
             }
-            (FaultKind::Pause, Some(i)) => self.pause_for(i, draw),
+            (FaultKind::Pause, Some(i)) => self.try_pause(i, draw),
             (FaultKind::Step, Some(i)) => self.step_wall_randomly(i, draw),
             (FaultKind::FullDisk, Some(i)) => {
                 let disk = &mut self.core.hosts[i].machine.disk;
@@ -227,11 +233,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 && scenario.faults.may_strike(key.kind, host.addr())
         };
         let found = (0..n).map(|k| (start + k) % n).find(has_role);
-        found.is_some_and(|i| self.strike(i, aim.with, draw))
+        found.is_some_and(|i| self.apply_strike(i, aim.with, draw))
     }
 
     /// Strikes node `i`; false if the fault cannot happen now.
-    fn strike(&mut self, i: usize, with: Strike, draw: Draw) -> bool {
+    fn apply_strike(&mut self, i: usize, with: Strike, draw: Draw) -> bool {
         let scenario = self.core.scenario.clone();
         let n = self.core.hosts.len();
         let others: Vec<u16> = (0..n as u16).filter(|j| usize::from(*j) != i).collect();
@@ -246,8 +252,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .below(AIMED_CRASH_POINTS) as usize;
 
         match with {
-            Strike::Crash => self.crash_for(i, draw, false),
-            Strike::Pause => self.pause_for(i, draw),
+            Strike::Crash => self.try_crash(i, draw, false),
+            Strike::Pause => self.try_pause(i, draw),
             Strike::CrashInHandler => {
                 self.may_take_down() && self.plan_interruption(i, Interruption::CrashAfter(effects))
             }
@@ -331,7 +337,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let now = self.now();
         let follow_up = self.core.chaos.follow_up.take();
         if let Some(recorder) = self.recorder() {
-            recorder.lines.fault(key, now, Some(first_event)).follow_up = follow_up;
+            recorder
+                .lines
+                .record_fault(key, now, Some(first_event))
+                .follow_up = follow_up;
         }
     }
 

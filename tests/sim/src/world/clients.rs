@@ -60,7 +60,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     /// A client decides on its next operation: after an answer, or when none can come any more.
-    pub(super) fn turn(&mut self, client: u32) {
+    pub(super) fn take_turn(&mut self, client: u32) {
         let scenario = self.core.scenario.clone();
         let client_count = self.core.clients.len() as u64;
         let process = &mut self.core.clients[client as usize];
@@ -166,7 +166,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         process.failed_tries = 0;
         process.nth += 1;
         process.next = Some(ask);
-        self.client_asks(client);
+        self.send_request(client);
     }
 
     /// A try at `failed` had no result. The client retries, or abandons the operation.
@@ -189,7 +189,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.queue.push(at, Scheduled::Ask(client));
     }
 
-    pub(super) fn client_asks(&mut self, client: u32) {
+    pub(super) fn send_request(&mut self, client: u32) {
         let scenario = &self.core.scenario;
         let has_retries = scenario.clients[client as usize].retries.is_some();
         let end = micros(scenario.horizon + scenario.asks_after_faults);
@@ -206,7 +206,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .skips
             .iter()
             .any(|skip| skip.contains(&(process.nth - 1)));
-        let Some(i) = self.core.net.place(ask.node).map(usize::from) else {
+        let Some(i) = self.core.net.index_of(ask.node).map(usize::from) else {
             panic!(
                 "a client asks {}, which isn't a node in this scenario",
                 ask.node
@@ -254,7 +254,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
         let key = FaultKey::node(FaultKind::Cancel, client, nth - 1);
         let faults = &self.core.scenario.faults;
-        if self.core.net.injector.injects(key, faults.cancel) && faults.may_strike(key.kind, node) {
+        if self.core.net.injector.should_inject(key, faults.cancel)
+            && faults.may_strike(key.kind, node)
+        {
             self.core.net.inject(key);
             let draw = key
                 .draw(self.core.net.injector.seed)
@@ -278,7 +280,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let Call {
             id, node, client, ..
         } = *call;
-        if let Some(i) = self.core.net.place(node) {
+        if let Some(i) = self.core.net.index_of(node) {
             self.deliver(i.into(), Waiting::Cancel(id));
         }
         if let Some(client) = client {

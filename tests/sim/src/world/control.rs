@@ -24,7 +24,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             None,
             FaultInjector::disabled(),
         );
-        world.record(None);
+        world.start_recording(None);
         world
     }
 
@@ -38,8 +38,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     /// A node's index in the scenario's order.
-    pub(crate) fn place(&self, addr: Addr) -> Option<usize> {
-        self.core.net.place(addr).map(usize::from)
+    pub(crate) fn index_of(&self, addr: Addr) -> Option<usize> {
+        self.core.net.index_of(addr).map(usize::from)
     }
 
     pub(crate) fn host(&self, i: usize) -> &Host<N> {
@@ -155,7 +155,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// How much succeeded of what clients asked for.
     pub(crate) fn tally(&self) -> Tally {
-        Tally::of::<N>(self.core.scenario.success, &self.core.net.calls)
+        Tally::from_calls::<N>(self.core.scenario.success, &self.core.net.calls)
     }
 
     /// The trace and its facts, if they were recorded. `kept` is what a replay kept of the seed's faults.

@@ -34,7 +34,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         stopped < self.core.scenario.faults.max_down
     }
 
-    pub(super) fn crash_for(&mut self, i: usize, draw: Draw, erase: bool) -> bool {
+    pub(super) fn try_crash(&mut self, i: usize, draw: Draw, erase: bool) -> bool {
         let was_up = self.core.hosts[i].machine.is_up();
         let was_ready = self.core.hosts[i].is_ready();
         if !was_up || (was_ready && !self.may_take_down()) {
@@ -50,16 +50,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         true
     }
 
-    pub(super) fn pause_for(&mut self, i: usize, draw: Draw) -> bool {
+    pub(super) fn try_pause(&mut self, i: usize, draw: Draw) -> bool {
         if !self.core.hosts[i].is_ready() || !self.may_take_down() {
             return false;
         }
         self.pause(i);
-        self.resume_after(i, draw);
+        self.schedule_resume(i, draw);
         true
     }
 
-    pub(super) fn resume_after(&mut self, i: usize, draw: Draw) {
+    pub(super) fn schedule_resume(&mut self, i: usize, draw: Draw) {
         let time = draw_within(
             draw.again(stream::fault::PAUSE_TIME),
             &self.core.scenario.faults.pause_for,
@@ -85,11 +85,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     /// A handler was paused between two of its effects.
-    pub(super) fn paused_in_handler(&mut self, i: usize) {
+    pub(super) fn show_pause_in_handler(&mut self, i: usize) {
         self.show_pause(i, IN_HANDLER);
         if !self.core.net.scripted {
             let draw = self.mid_handler_draw(i);
-            self.resume_after(i, draw);
+            self.schedule_resume(i, draw);
         }
     }
 
@@ -107,7 +107,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
         host.overdue_pauses += 1;
         let key = Tag::LateTimers.key(host.addr().0, &[], host.overdue_pauses);
-        if self.core.net.injector.injects(key, LATE_TIMERS_SHARE) {
+        if self.core.net.injector.should_inject(key, LATE_TIMERS_SHARE) {
             self.core.net.inject(key);
             self.delay_timers(i);
         }
@@ -139,8 +139,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     /// Whether the effects of the handler that just ran are interrupted, and where.
-    pub(super) fn interruption(&mut self, i: usize, cause: &Cause<'_, N::Timer>) -> Interruption {
-        let effects = self.core.effects();
+    pub(super) fn choose_interruption(
+        &mut self,
+        i: usize,
+        cause: &Cause<'_, N::Timer>,
+    ) -> Interruption {
+        let effects = self.core.effect_count();
         // Other nodes may have crashed since the interruption was planned, so check the limit
         // again. A script's interruption always happens.
         if let Some(Interruption::CrashAfter(count) | Interruption::PauseAfter(count)) =
@@ -185,7 +189,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return Interruption::Never;
         };
 
-        let key = cause.fault(kind, handler_key);
+        let key = cause.fault_key(kind, handler_key);
         let may_strike = faults.may_strike(kind, addr);
         if !injector.allows(key) || !may_strike || !self.may_take_down() {
             return Interruption::Never;
@@ -237,11 +241,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         host.machine.crash(|name, pending| {
             let kept = keep(name, pending);
             if let Some(recorder) = recorder {
-                recorder.lines.crash_keeps(addr, name, pending, kept);
+                recorder.lines.record_disk_damage(addr, name, pending, kept);
             }
             kept
         });
-        host.forget();
+        host.reset_after_crash();
         self.core.net.note_fault();
 
         let now = self.core.net.now;

@@ -69,7 +69,7 @@ impl<N: Node> Network<N> {
                 + draw
                     .again(stream::message::DUPLICATE_DELAY)
                     .below(self.lateness_span);
-            let copy = self.copy(&packet);
+            let copy = self.duplicate(&packet);
             if self.fifo.is_some() {
                 self.schedule(packet, delay);
                 return self.schedule(copy, delay);
@@ -89,14 +89,16 @@ impl<N: Node> Network<N> {
         })
     }
 
-    pub(super) fn copy(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {
-        self.next_id += 1;
+    pub(super) fn duplicate(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {
+        self.last_message_id += 1;
         if let Some(recorder) = &mut self.recorder {
             let from = self.addrs[usize::from(packet.from)];
-            recorder.lines.dup(self.now, from, packet.id, self.next_id);
+            recorder
+                .lines
+                .record_duplicate(self.now, from, packet.id, self.last_message_id);
         }
         Packet {
-            id: self.next_id,
+            id: self.last_message_id,
             nth: packet.nth | COPY,
             ..packet.clone()
         }
@@ -106,7 +108,7 @@ impl<N: Node> Network<N> {
         self.note_fault();
         if let Some(recorder) = &mut self.recorder {
             let from = self.addrs[usize::from(packet.from)];
-            recorder.lines.lost(self.now, from, packet.id);
+            recorder.lines.record_drop(self.now, from, packet.id);
             if self.is_cut(packet.from, packet.to) {
                 self.remark("the link is cut");
             }
@@ -143,8 +145,8 @@ impl<N: Node> Network<N> {
     /// Encodes and decodes a message: what comes out must be what went in.
     pub(super) fn round_trip(&mut self, from: u16, msg: N::Msg) -> N::Msg {
         let received =
-            crate::wire::round_trip(self.addrs[usize::from(from)], &msg, &mut self.bytes);
-        self.counts[usize::from(from)].bytes += self.bytes.len() as u64;
+            crate::wire::round_trip(self.addrs[usize::from(from)], &msg, &mut self.encode_buffer);
+        self.counts[usize::from(from)].bytes += self.encode_buffer.len() as u64;
         received.unwrap_or_else(|violation| {
             self.fail(violation);
             msg

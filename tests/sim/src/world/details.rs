@@ -33,7 +33,7 @@ pub(super) enum Requested<'a> {
 #[derive(Clone, Default)]
 pub(super) struct Details {
     nodes: Map<u32, NodeDetails>,
-    read: usize,
+    formatted_bytes: usize,
 }
 
 /// The bytes of a saved value, and its text.
@@ -69,11 +69,11 @@ impl Details {
         fields: &mut dyn FnMut() -> Option<String>,
         head: &mut Detail,
     ) {
-        if self.read < MAX_FORMATTED_BYTES
+        if self.formatted_bytes < MAX_FORMATTED_BYTES
             && let Some(mut text) = fields()
         {
-            self.read += text.len();
-            if self.read >= MAX_FORMATTED_BYTES {
+            self.formatted_bytes += text.len();
+            if self.formatted_bytes >= MAX_FORMATTED_BYTES {
                 text = "(the fields are too large to follow any further)".into();
             }
             self.nodes
@@ -85,7 +85,7 @@ impl Details {
     }
 
     /// If `event` is an effect, gives it the details of the moment at which its handler asked for it.
-    pub(super) fn carried_out(&mut self, event: &mut Event, handler: usize) {
+    pub(super) fn attach_to(&mut self, event: &mut Event, handler: usize) {
         let queued = &mut self.nodes.entry(event.n).or_default().queued;
         if let Some(index) = queued.iter().position(|effect| effect.kind == event.k) {
             event.d = queued.drain(..=index).next_back().map(|effect| {
@@ -115,7 +115,7 @@ impl Lines {
     }
 
     /// The value behind the label of the last event.
-    pub(super) fn whole(&mut self, value: &dyn Debug) {
+    pub(super) fn set_full_text(&mut self, value: &dyn Debug) {
         if let Some(event) = self.last_event()
             && let Some(whole) = full_text(&event.m, value)
         {
@@ -124,7 +124,14 @@ impl Lines {
     }
 
     /// A call has reached a paused node.
-    pub(super) fn held(&mut self, time: u64, addr: Addr, id: OpId, first_try: OpId, label: String) {
+    pub(super) fn record_held_call(
+        &mut self,
+        time: u64,
+        addr: Addr,
+        id: OpId,
+        first_try: OpId,
+        label: String,
+    ) {
         if self.is_detailed() {
             self.facts.held_calls.push(HeldCall {
                 time: time + self.shift,
@@ -148,14 +155,14 @@ impl Lines {
     }
 
     /// The handler of this group has returned. `clock` is what the node's own clock shows.
-    pub(super) fn handled(
+    pub(super) fn record_handler(
         &mut self,
         (time, addr, clock): (u64, Addr, u64),
         fields: &mut dyn FnMut() -> Option<String>,
         (requests, mut origins): (&[Requested<'_>], Vec<Origin>),
         disk: &Disk,
     ) {
-        let (Some(details), Some(head)) = (&mut self.details, self.lines.get_mut(self.first))
+        let (Some(details), Some(head)) = (&mut self.details, self.lines.get_mut(self.group_start))
         else {
             return;
         };
@@ -166,7 +173,7 @@ impl Lines {
 
         let node = details.nodes.entry(addr.0).or_default();
         let mut events = if is_boot {
-            node.found(disk)
+            node.recovered_values(disk)
         } else {
             Vec::new()
         };
@@ -197,7 +204,7 @@ impl Lines {
                 Requested::Send(to, text) => (Kind::Send, format!("the message {text} to {to}")),
                 Requested::Ret(_, text) => (Kind::Ret, format!("the answer {text}")),
                 Requested::Write(file, op) => {
-                    node.write(
+                    node.record_write(
                         file,
                         op,
                         origin.and_then(|origin| origin.value),
@@ -226,7 +233,7 @@ impl Lines {
                 kind,
                 detail,
                 description,
-                handler: self.first,
+                handler: self.group_start,
                 requested_at: time + self.shift,
             });
         }
@@ -239,7 +246,7 @@ impl Lines {
     }
 
     /// A crash keeps this part of the writes to `file` that were not synced.
-    pub(super) fn crash_keeps(
+    pub(super) fn record_disk_damage(
         &mut self,
         addr: Addr,
         file: &FileName,
@@ -285,7 +292,7 @@ impl Lines {
     }
 
     /// Lists what the crash of the last event has destroyed.
-    pub(super) fn losses(&mut self, time: u64, addr: Addr) {
+    pub(super) fn record_losses(&mut self, time: u64, addr: Addr) {
         let Some(details) = &mut self.details else {
             return;
         };
@@ -326,7 +333,13 @@ impl NodeDetails {
     }
 
     /// `value` is what `node::save` or `node::append_record` has written.
-    fn write(&mut self, file: &FileName, op: &DiskOp, value: Option<String>, detail: &mut Detail) {
+    fn record_write(
+        &mut self,
+        file: &FileName,
+        op: &DiskOp,
+        value: Option<String>,
+        detail: &mut Detail,
+    ) {
         detail.name = file.to_string();
         let saved = self.saved.entry(file.clone()).or_default();
         let (DiskOp::Replace(bytes), Some(value)) = (op, &value) else {
@@ -346,7 +359,7 @@ impl NodeDetails {
     }
 
     /// The saved values that a restart finds on the disk.
-    fn found(&mut self, disk: &Disk) -> Vec<(Kind, String, Detail)> {
+    fn recovered_values(&mut self, disk: &Disk) -> Vec<(Kind, String, Detail)> {
         let mut found = Vec::new();
         for (file, saved) in self.saved.iter_mut() {
             let kept = saved

@@ -33,9 +33,10 @@ impl<N: Node> HostEffects<'_, N> {
         self.net.addrs[usize::from(self.from)]
     }
 
-    fn fault(&mut self, kind: FaultKind, rate: f64) -> Option<Draw> {
+    fn try_inject(&mut self, kind: FaultKind, rate: f64) -> Option<Draw> {
         let key = FaultKey::node(kind, self.addr().0, *self.syncs);
-        if !self.net.injector.injects(key, rate) || !self.faults.may_strike(kind, self.addr()) {
+        if !self.net.injector.should_inject(key, rate) || !self.faults.may_strike(kind, self.addr())
+        {
             return None;
         }
         self.net.inject(key);
@@ -75,12 +76,12 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
             return SyncOutcome::Slow;
         }
         if self
-            .fault(FaultKind::BadSync, self.faults.bad_sync)
+            .try_inject(FaultKind::BadSync, self.faults.bad_sync)
             .is_some()
         {
             return SyncOutcome::Failed;
         }
-        if let Some(draw) = self.fault(FaultKind::SlowSync, self.faults.slow_sync) {
+        if let Some(draw) = self.try_inject(FaultKind::SlowSync, self.faults.slow_sync) {
             let time = draw_within(draw.again(stream::fault::SYNC_TIME), &self.faults.slow_for);
             return self.finish_sync_after(time);
         }
@@ -93,7 +94,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
     }
 
     fn ret(&mut self, id: OpId, ret: N::Ret, last: bool) {
-        self.net.answer(self.from, id, ret, last);
+        self.net.respond(self.from, id, ret, last);
     }
 
     fn wrote(&mut self, file: &FileName, op: &DiskOp) {
@@ -104,7 +105,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         }
         let addr = self.addr();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.lines.wrote(self.net.now, addr, file, op);
+            recorder.lines.record_write(self.net.now, addr, file, op);
         }
     }
 
@@ -114,14 +115,14 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         }
         let addr = self.addr();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.lines.synced(self.net.now, addr, file);
+            recorder.lines.record_sync(self.net.now, addr, file);
         }
     }
 
     fn note(&mut self, text: String) {
         let addr = self.addr();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.lines.note(self.net.now, addr, text);
+            recorder.lines.record_note(self.net.now, addr, text);
         }
     }
 }

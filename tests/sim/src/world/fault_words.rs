@@ -52,7 +52,7 @@ impl InjectedFault {
 
 impl Lines {
     /// A fault has caused the events `since` that index, or is about to cause its events.
-    pub(super) fn fault(
+    pub(super) fn record_fault(
         &mut self,
         key: FaultKey,
         time: u64,
@@ -63,8 +63,8 @@ impl Lines {
             key,
             extra_keys: Vec::new(),
             time,
-            handler: self.first,
-            cut: Cut::of(key, self.events(events.start)),
+            handler: self.group_start,
+            cut: Cut::infer(key, self.events(events.start)),
             events,
             follow_up: None,
         });
@@ -72,7 +72,7 @@ impl Lines {
     }
 
     /// A crash among the events from this index on is a planned switch-off.
-    pub(super) fn retired_since(&mut self, first: usize) {
+    pub(super) fn record_retirement(&mut self, first: usize) {
         if let Some(crash) = self.position(first, &|event| event.k == Kind::Crash) {
             self.facts.retirements.push(self.id_at(crash));
         }

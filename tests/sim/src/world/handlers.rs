@@ -39,7 +39,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.before_handler(i);
         let Core { hosts, out, .. } = &mut self.core;
         let host = &mut hosts[i];
-        host.begin(&Cause::Boot);
+        host.begin_handler(&Cause::Boot);
         host.clock.reset(now);
         host.stopped = None;
         if std::mem::take(&mut host.erased) {
@@ -58,7 +58,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let now = self.core.net.now;
         let addr = self.addr(i);
         if let Some(recorder) = self.recorder() {
-            recorder.lines.recv(now, addr, packet.id);
+            recorder.lines.record_receive(now, addr, packet.id);
         }
 
         self.core.net.delivered += 1;
@@ -80,7 +80,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             timer.hash(digest);
         }
         if let Some(recorder) = self.recorder() {
-            recorder.timer(now, addr, &timer);
+            recorder.record_timer(now, addr, &timer);
         }
 
         let progress = self.step(i, &Cause::Timer(&timer), Input::Timer(timer.clone()));
@@ -98,7 +98,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let cause = Cause::Op(call.client, self.core.net.turns[index]);
         let caller = (call.client, call.retry_of);
         if let Some(recorder) = self.recorder() {
-            recorder.op(now, addr, id, &op, caller);
+            recorder.record_request(now, addr, id, &op, caller);
         }
 
         let progress = self.step(i, &cause, Input::Op(id, op.clone()));
@@ -110,7 +110,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let now = self.core.net.now;
         let addr = self.addr(i);
         if let Some(recorder) = self.recorder() {
-            recorder.lines.left(now, addr, id.number());
+            recorder.lines.record_cancel(now, addr, id.number());
         }
 
         let index = id.number() as usize;
@@ -127,7 +127,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if host.machine.is_paused() {
             let net = &mut self.core.net;
             if let (Waiting::Op(id), Some(recorder)) = (&input, &mut net.recorder) {
-                recorder.held(net.now, &net.calls[id.number() as usize]);
+                recorder.record_held_call(net.now, &net.calls[id.number() as usize]);
             }
             host.wait(input);
         } else if host.machine.is_up() {
@@ -171,7 +171,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             hosts, out, net, ..
         } = &mut self.core;
         let host = &mut hosts[i];
-        host.begin(cause);
+        host.begin_handler(cause);
         let at = host.moment(net.now);
         let result = host.machine.handle(at, &mut host.random, input, out);
         self.settle(i, cause, result)
@@ -194,7 +194,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     ) -> Progress {
         self.enter(Stage::Handled(i), Stage::Settled(i));
         self.core.handlers += 1;
-        self.core.last_handler = (i, cause.why());
+        self.core.last_handler = (i, cause.kind());
         let core = &mut self.core;
         if let Some(recorder) = &mut core.net.recorder {
             let out = result.is_ok().then_some(&core.out);
@@ -221,7 +221,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let interruption = if self.core.out.effects.is_empty() {
             Interruption::Never
         } else {
-            self.interruption(i, cause)
+            self.choose_interruption(i, cause)
         };
 
         let Core {
@@ -278,7 +278,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Some(recorder) if panic.is_in_library() => format!(
                 "{}, while it handled {}",
                 panic.callers(),
-                recorder.lines.input()
+                recorder.lines.describe_input()
             ),
             _ => String::new(),
         };
@@ -317,7 +317,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
 
         if std::mem::take(&mut self.core.paused_in_handler) {
-            self.paused_in_handler(i);
+            self.show_pause_in_handler(i);
         }
         self.try_take_over();
     }

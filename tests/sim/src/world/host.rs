@@ -128,12 +128,12 @@ impl<N: Node> Host<N> {
 
     /// A handler starts, called for `cause`. Its key names its random draws.
     #[inline]
-    pub(super) fn begin(&mut self, cause: &Cause<'_, N::Timer>) {
-        let mut handler_key = cause.at(self.machine.addr().0);
+    pub(super) fn begin_handler(&mut self, cause: &Cause<'_, N::Timer>) {
+        let mut handler_key = cause.handler_key(self.machine.addr().0);
         if let Cause::Boot | Cause::Timer(_) = cause {
-            let firings = self.firings.entry(handler_key.what()).or_default();
+            let firings = self.firings.entry(handler_key.input_id()).or_default();
             *firings = self.first_firing.max(*firings);
-            handler_key = handler_key.nth(*firings);
+            handler_key = handler_key.with_count(*firings);
             *firings += 1;
         }
 
@@ -294,7 +294,7 @@ impl<N: Node> Host<N> {
     }
 
     /// After a crash: timers, waiting input and the planned interruption are gone.
-    pub(super) fn forget(&mut self) {
+    pub(super) fn reset_after_crash(&mut self) {
         self.epoch = self.epoch.wrapping_add(1);
         for pending in &mut self.timers {
             pending.active = false;

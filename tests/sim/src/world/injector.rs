@@ -49,7 +49,7 @@ impl FaultInjector {
     }
 
     /// True if the seed has this fault and the run keeps it. The caller records it when it happens.
-    pub(super) fn injects(&self, key: FaultKey, rate: f64) -> bool {
+    pub(super) fn should_inject(&self, key: FaultKey, rate: f64) -> bool {
         rate > 0.0 && !self.disabled && key.draw(self.seed).chance(rate) && self.allows(key)
     }
 

@@ -54,7 +54,7 @@ pub(super) struct Lines {
     printed: Printed,
     group: u64,
     /// The index of this handler's first event.
-    pub(super) first: usize,
+    pub(super) group_start: usize,
     views: small::Map<Addr, Map<String, Value>>,
     bands: small::Map<Addr, Vec<Band>>,
     dull: Set<u64>,
@@ -83,7 +83,7 @@ impl Lines {
             printed: Printed::default(),
             lines: Vec::new(),
             group: 0,
-            first: 0,
+            group_start: 0,
             views: small::Map::new(),
             bands: small::Map::new(),
             dull: Set::new(),
@@ -96,7 +96,7 @@ impl Lines {
     }
 
     /// The reader's choices, once, as soon as the run has reached the event at which the reader takes over.
-    pub(super) fn due_choices(&mut self) -> Option<Vec<usize>> {
+    pub(super) fn take_due_choices(&mut self) -> Option<Vec<usize>> {
         self.takeover
             .take_if(|takeover| takeover.after <= self.lines.len())
             .map(|takeover| takeover.choices)
@@ -112,7 +112,7 @@ impl Lines {
     pub(super) fn push(&mut self, kind: Kind, time: u64, node: Addr) -> &mut Event {
         let mut event = Event::new(kind, time + self.shift, node.0);
         if let Some(details) = &mut self.details {
-            details.carried_out(&mut event, self.first);
+            details.attach_to(&mut event, self.group_start);
         }
         let group = self.group;
         self.lines.push(Line { event, group });
@@ -123,7 +123,7 @@ impl Lines {
     /// The event that begins a group: what a handler was called with, or a fault.
     pub(super) fn begin(&mut self, kind: Kind, time: u64, node: Addr) -> &mut Event {
         self.group += 1;
-        self.first = self.lines.len();
+        self.group_start = self.lines.len();
         self.push(kind, time, node)
     }
 
@@ -132,7 +132,7 @@ impl Lines {
         event.m = text;
         match kind {
             Kind::Note => event.detail().begins = true,
-            Kind::Crash => self.losses(time, node),
+            Kind::Crash => self.record_losses(time, node),
             _ => {}
         }
     }
@@ -153,7 +153,7 @@ impl Lines {
     }
 
     /// The client of the call `id` has given up.
-    pub(super) fn left(&mut self, time: u64, node: Addr, id: u64) {
+    pub(super) fn record_cancel(&mut self, time: u64, node: Addr, id: u64) {
         self.begin_text(
             Kind::Note,
             time,
@@ -161,11 +161,11 @@ impl Lines {
             format!("the client of operation {id} goes away"),
         );
         if self.is_detailed() {
-            self.lines[self.first].event.of = Some(id);
+            self.lines[self.group_start].event.of = Some(id);
         }
     }
 
-    pub(super) fn sent(
+    pub(super) fn record_send(
         &mut self,
         time: u64,
         node: Addr,
@@ -184,7 +184,7 @@ impl Lines {
         event.c = Some(label.class);
     }
 
-    pub(super) fn dup(&mut self, time: u64, node: Addr, of: u64, id: u64) {
+    pub(super) fn record_duplicate(&mut self, time: u64, node: Addr, of: u64, id: u64) {
         if self.dull.contains(&of) {
             self.dull.insert(id);
         }
@@ -193,15 +193,15 @@ impl Lines {
         event.of = Some(of);
     }
 
-    pub(super) fn lost(&mut self, time: u64, node: Addr, id: u64) {
+    pub(super) fn record_drop(&mut self, time: u64, node: Addr, id: u64) {
         self.push(Kind::Drop, time, node).id = Some(id);
     }
 
-    pub(super) fn recv(&mut self, time: u64, node: Addr, id: u64) {
+    pub(super) fn record_receive(&mut self, time: u64, node: Addr, id: u64) {
         self.begin(Kind::Recv, time, node).id = Some(id);
     }
 
-    pub(super) fn asked(
+    pub(super) fn record_request(
         &mut self,
         time: u64,
         node: Addr,
@@ -221,13 +221,13 @@ impl Lines {
         }
     }
 
-    pub(super) fn answered(&mut self, time: u64, node: Addr, id: u64, text: String) {
+    pub(super) fn record_response(&mut self, time: u64, node: Addr, id: u64, text: String) {
         let event = self.push(Kind::Ret, time, node);
         event.id = Some(id);
         event.m = text;
     }
 
-    pub(super) fn wrote(&mut self, time: u64, node: Addr, file: &FileName, op: &DiskOp) {
+    pub(super) fn record_write(&mut self, time: u64, node: Addr, file: &FileName, op: &DiskOp) {
         let count = |bytes: u64| format!("{bytes} byte{}", if bytes == 1 { "" } else { "s" });
         let text = match op {
             DiskOp::Append(bytes) => format!(
@@ -257,25 +257,25 @@ impl Lines {
     }
 
     /// The next event is a crash in a power cut.
-    pub(super) fn power_fails(&mut self) {
+    pub(super) fn record_power_cut(&mut self) {
         self.power_cuts.push(self.len());
     }
 
-    pub(super) fn synced(&mut self, time: u64, node: Addr, file: &FileName) {
+    pub(super) fn record_sync(&mut self, time: u64, node: Addr, file: &FileName) {
         self.push(Kind::Sync, time, node).m = file.to_string();
     }
 
-    pub(super) fn note(&mut self, time: u64, node: Addr, text: String) {
+    pub(super) fn record_note(&mut self, time: u64, node: Addr, text: String) {
         self.push(Kind::Note, time, node).m = text;
     }
 
-    pub(super) fn link(&mut self, kind: Kind, time: u64, from: Addr, to: Addr) {
+    pub(super) fn record_link(&mut self, kind: Kind, time: u64, from: Addr, to: Addr) {
         self.begin(kind, time, from).to = Some(to.0);
     }
 
     /// What the node shows after this group's first event.
-    pub(super) fn shows(&mut self, node: Addr, view: Option<&View<'_>>, clock: &Clock) {
-        let Some(line) = self.lines.get_mut(self.first) else {
+    pub(super) fn record_view(&mut self, node: Addr, view: Option<&View<'_>>, clock: &Clock) {
+        let Some(line) = self.lines.get_mut(self.group_start) else {
             return;
         };
         if line.event.k == Kind::Crash {
@@ -371,7 +371,7 @@ impl Lines {
             return (self.head, self.facts);
         }
 
-        let hidden = self.hidden();
+        let hidden = self.hidden_messages();
         let (shown, left_out): (Vec<Line>, Vec<Line>) = self.lines.into_iter().partition(|line| {
             line.event
                 .id
@@ -384,7 +384,7 @@ impl Lines {
     }
 
     /// The dull messages whose receipt changed nothing and caused no event that is shown.
-    fn hidden(&self) -> Set<u64> {
+    fn hidden_messages(&self) -> Set<u64> {
         let mut hidden = self.dull.clone();
         // Latest first: a receipt that only led to hidden messages may be hidden itself.
         let mut visible_group = None;

@@ -54,7 +54,7 @@ impl<N: Node> Network<N> {
         let duplicate_after = script.duplicate_next.take();
         let hold = script.hold;
         if let Some(later) = duplicate_after {
-            let copy = self.copy(&packet);
+            let copy = self.duplicate(&packet);
             self.schedule(copy, delay + later);
         }
         if hold {
@@ -171,7 +171,7 @@ impl<N: Node> Network<N> {
     pub(crate) fn copy_held(&mut self, from: u16, to: u16, predicate: &dyn Fn(&N::Msg) -> bool) {
         let held = &self.script(from, to).held;
         if let Some(packet) = held.iter().find(|packet| predicate(&packet.msg)).cloned() {
-            let copy = self.copy(&packet);
+            let copy = self.duplicate(&packet);
             self.script(from, to).held.push_back(copy);
         }
     }

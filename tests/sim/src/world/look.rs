@@ -14,7 +14,7 @@ impl<N: Node> Look<N> for Core<N> {
     }
 
     fn view(&self, addr: Addr) -> Option<&N::View> {
-        let i = usize::from(self.net.place(addr)?);
+        let i = usize::from(self.net.index_of(addr)?);
         self.has_cached_views.set(true);
         let host = &self.hosts[i];
         let view = || host.machine.view(host.clock.local(self.net.now));
@@ -22,14 +22,14 @@ impl<N: Node> Look<N> for Core<N> {
     }
 
     fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
-        match self.net.place(addr) {
+        match self.net.index_of(addr) {
             Some(i) => self.hosts[usize::from(i)].clock.true_time(local),
             None => SimTime(self.net.now),
         }
     }
 
     fn local_time(&self, addr: Addr) -> LocalTime {
-        match self.net.place(addr) {
+        match self.net.index_of(addr) {
             Some(i) => self.hosts[usize::from(i)].clock.local(self.net.now),
             None => LocalTime::default(),
         }
@@ -41,13 +41,13 @@ impl<N: Node> Look<N> for Core<N> {
 
     fn counts(&self, addr: Addr) -> Counts {
         self.net
-            .place(addr)
+            .index_of(addr)
             .map_or(Counts::default(), |i| self.net.counts[usize::from(i)])
     }
 
     fn is_gone(&self, addr: Addr) -> bool {
         self.net
-            .place(addr)
+            .index_of(addr)
             .is_some_and(|i| self.hosts[usize::from(i)].gone)
     }
 

@@ -53,7 +53,7 @@ pub(super) struct Rates {
     pub(super) duplicate: u64,
     pub(super) late: u64,
     pub(super) lost_kinds: Option<Draw>,
-    any: bool,
+    has_faults: bool,
 }
 
 fn threshold(rate: f64) -> u64 {
@@ -61,13 +61,13 @@ fn threshold(rate: f64) -> u64 {
 }
 
 impl Rates {
-    fn of<N: Node>(faults: &Faults<N>) -> Self {
+    fn from_faults<N: Node>(faults: &Faults<N>) -> Self {
         Rates {
             drop: threshold(faults.drop),
             duplicate: threshold(faults.duplicate),
             late: threshold(faults.late),
             lost_kinds: None,
-            any: faults.drop + faults.duplicate + faults.late > 0.0,
+            has_faults: faults.drop + faults.duplicate + faults.late > 0.0,
         }
     }
 }
@@ -111,12 +111,12 @@ pub(crate) struct Network<N: Node> {
     wire: bool,
     /// If links keep order: for each, when its last message arrives.
     pub(super) fifo: Option<Vec<u64>>,
-    pub(super) bytes: Vec<u8>,
+    pub(super) encode_buffer: Vec<u8>,
     pub(super) digest: Option<Digest>,
     pub(super) recorder: Option<Box<Recorder<N>>>,
     pub(super) violation: Option<Violation>,
     pub(super) scripted: bool,
-    pub(super) next_id: u64,
+    pub(super) last_message_id: u64,
     pub(super) delivered: u64,
     pub(super) answers: u64,
     pub(super) successes: u64,
@@ -176,7 +176,7 @@ impl<N: Node> Network<N> {
             outbox: None,
             tap: None,
             injector,
-            rates: Rates::of(&scenario.faults),
+            rates: Rates::from_faults(&scenario.faults),
             only: scenario.faults.only.clone(),
             min_delay,
             delay_span,
@@ -184,12 +184,12 @@ impl<N: Node> Network<N> {
             lateness_span,
             wire: scenario.wire,
             fifo: scenario.fifo.then(|| vec![0; link_count]),
-            bytes: Vec::new(),
+            encode_buffer: Vec::new(),
             digest: None,
             recorder: None,
             violation: None,
             scripted,
-            next_id: 0,
+            last_message_id: 0,
             delivered: 0,
             answers: 0,
             successes: 0,
@@ -197,7 +197,7 @@ impl<N: Node> Network<N> {
     }
 
     #[inline]
-    pub(super) fn place(&self, addr: Addr) -> Option<u16> {
+    pub(super) fn index_of(&self, addr: Addr) -> Option<u16> {
         let index = *self.indices.get(addr.0 as usize)?;
         (index != NO_NODE).then_some(index)
     }
@@ -218,7 +218,7 @@ impl<N: Node> Network<N> {
     pub(super) fn set_drop(&mut self, rate: f64, lost_kinds: Option<Draw>) {
         self.rates.drop = threshold(rate);
         self.rates.lost_kinds = lost_kinds;
-        self.rates.any |= rate > 0.0 || lost_kinds.is_some();
+        self.rates.has_faults |= rate > 0.0 || lost_kinds.is_some();
     }
 
     /// The next message of each link gets at least this number.
@@ -234,7 +234,7 @@ impl<N: Node> Network<N> {
         link.sent += 1;
         Packet {
             nth: (link.sent - 1) as u32 | COPY,
-            ..self.copy(packet)
+            ..self.duplicate(packet)
         }
     }
 
@@ -242,7 +242,7 @@ impl<N: Node> Network<N> {
     pub(super) fn inject(&mut self, key: FaultKey) {
         self.injector.record(key);
         if let Some(recorder) = &mut self.recorder {
-            recorder.lines.fault(key, self.now, None);
+            recorder.lines.record_fault(key, self.now, None);
         }
     }
 
@@ -258,7 +258,7 @@ impl<N: Node> Network<N> {
     }
 
     pub(super) fn send(&mut self, from: u16, to_addr: Addr, msg: N::Msg) {
-        let Some(to) = self.place(to_addr) else {
+        let Some(to) = self.index_of(to_addr) else {
             let sender = self.addrs[usize::from(from)];
             let message = format!(
                 "{sender} sends to {to_addr}, but there is no such node: check its address book"
@@ -281,8 +281,8 @@ impl<N: Node> Network<N> {
             watched.push((from, to_addr, msg.clone()));
         }
 
-        self.next_id += 1;
-        let id = self.next_id;
+        self.last_message_id += 1;
+        let id = self.last_message_id;
         let link = self.link(from, to);
         let nth = link.sent;
         let cut = link.cuts > 0;
@@ -297,7 +297,7 @@ impl<N: Node> Network<N> {
         };
         if let Some(recorder) = &mut self.recorder {
             let sender = self.addrs[usize::from(from)];
-            recorder.send(self.now, sender, to_addr, packet.id, &packet.msg);
+            recorder.record_send(self.now, sender, to_addr, packet.id, &packet.msg);
         }
         if let Some(outbox) = self.outbox.as_mut().filter(|_| from != to) {
             outbox.push((self.now, packet.clone()));
@@ -314,13 +314,13 @@ impl<N: Node> Network<N> {
         }
         let draw = Draw::new(self.injector.seed, key);
         let delay = self.min_delay + draw.again(stream::message::DELAY).below(self.delay_span);
-        if self.rates.any && !self.injector.disabled && from != to {
+        if self.rates.has_faults && !self.injector.disabled && from != to {
             return self.route_with_faults(packet, nth, draw, delay);
         }
         self.schedule(packet, delay);
     }
 
-    pub(super) fn answer(&mut self, from: u16, id: OpId, value: N::Ret, last: bool) {
+    pub(super) fn respond(&mut self, from: u16, id: OpId, value: N::Ret, last: bool) {
         let sender = self.addrs[usize::from(from)];
         let number = usize::try_from(id.number()).unwrap_or(usize::MAX);
         let is_inner = id == OpId::inner(id.number());
@@ -340,7 +340,7 @@ impl<N: Node> Network<N> {
                 .as_mut()
                 .filter(|recorder| recorder.lines.is_detailed())
             {
-                recorder.ret(self.now, sender, id.number(), &value);
+                recorder.record_response(self.now, sender, id.number(), &value);
                 self.remark("the client has left, and does not get it");
             }
             return;
@@ -354,7 +354,7 @@ impl<N: Node> Network<N> {
         }
 
         if let Some(recorder) = &mut self.recorder {
-            recorder.ret(self.now, sender, id.number(), &value);
+            recorder.record_response(self.now, sender, id.number(), &value);
         }
         if let Some(digest) = &mut self.digest {
             digest.add(id.number() << 1 | u64::from(last));

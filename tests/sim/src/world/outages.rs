@@ -58,7 +58,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         for (i, addr) in addrs.iter().enumerate() {
             let key = FaultKey::node(FaultKind::PostponedSyncs, addr.0, 0);
             let injector = &self.core.net.injector;
-            if injector.injects(key, faults.postponed_syncs) && faults.may_strike(key.kind, *addr) {
+            if injector.should_inject(key, faults.postponed_syncs)
+                && faults.may_strike(key.kind, *addr)
+            {
                 self.core.net.inject(key);
                 self.core.hosts[i].postponement.is_on = true;
             }
@@ -68,7 +70,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Schedules a fault for any moment before the faults end.
     fn plan_once(&mut self, key: FaultKey, rate: f64) {
         let injector = &self.core.net.injector;
-        if injector.injects(key, rate) {
+        if injector.should_inject(key, rate) {
             let at = key
                 .draw(injector.seed)
                 .again(stream::fault::START)
@@ -94,7 +96,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.crash(i, draw);
             }
             if let Some(recorder) = self.recorder() {
-                recorder.lines.power_fails();
+                recorder.lines.record_power_cut();
             }
             self.show_crash_and_plan_restart(i, POWER_CUT, draw);
             has_crashed = true;
@@ -104,7 +106,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Crashes a node, and restarts it within a millisecond; false if it may not crash now.
     pub(super) fn crash_and_restart(&mut self, i: usize, draw: Draw) -> bool {
-        let crashed = self.crash_for(i, draw, false);
+        let crashed = self.try_crash(i, draw, false);
         if crashed {
             // The usual restart comes later, and then finds the node running.
             let host = i as u16;
@@ -126,7 +128,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let first_event = self.recorded_events();
         self.switch_off(i, "it is retired, and never restarts");
         if let Some(recorder) = self.recorder() {
-            recorder.lines.retired_since(first_event);
+            recorder.lines.record_retirement(first_event);
         }
     }
 
@@ -142,7 +144,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Cuts a link forever, in both directions.
     pub(super) fn sever(&mut self, a: u16, b: Addr) -> bool {
-        let Some(b) = self.core.net.place(b) else {
+        let Some(b) = self.core.net.index_of(b) else {
             return false;
         };
         self.cut_link(a, b);

@@ -77,7 +77,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .iter()
                 .map(|(from, to)| (id(*from), id(*to)))
                 .collect();
-            recorder.lines.fault_cuts(index, links, extra_keys);
+            recorder.lines.record_partition(index, links, extra_keys);
         }
     }
 
@@ -103,7 +103,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn heal_partition(&mut self, index: usize) {
         let now = self.now();
         if let Some(recorder) = self.recorder() {
-            recorder.lines.partition_heals(index, now);
+            recorder.lines.record_heal(index, now);
         }
         for (from, to) in std::mem::take(&mut self.core.chaos.partitions[index]) {
             self.heal_link(from, to);
@@ -132,7 +132,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let receiver = self.addr(to.into());
         let now = self.core.net.now;
         if let Some(recorder) = self.recorder() {
-            recorder.lines.link(kind, now, sender, receiver);
+            recorder.lines.record_link(kind, now, sender, receiver);
         }
         self.after(from.into(), Event::Network);
     }

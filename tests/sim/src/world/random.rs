@@ -64,7 +64,7 @@ impl HostRandomness {
 
     /// All tries of a client's operation have the same key. Each still gets numbers of its own, because a node may use them as ids.
     pub(super) fn begin_try(&mut self, handler_key: HandlerKey) {
-        let (last, tries) = self.tries.entry(handler_key.what()).or_default();
+        let (last, tries) = self.tries.entry(handler_key.input_id()).or_default();
         let earlier_tries = if *last == handler_key { *tries } else { 0 };
         *last = handler_key;
         *tries = earlier_tries + 1;
@@ -115,7 +115,7 @@ mod tests {
         let draws = |operations: &[u32]| -> Vec<u32> {
             let mut random = HostRandomness::new(Some(7));
             let draw = |nth: &u32| {
-                random.begin_try(Cause::<()>::Op(Some(0), *nth).at(1));
+                random.begin_try(Cause::<()>::Op(Some(0), *nth).handler_key(1));
                 random.choose(u32::MAX)
             };
             operations.iter().map(draw).collect()

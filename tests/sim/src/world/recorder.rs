@@ -52,24 +52,24 @@ impl<N: Node> Recorder<N> {
         }
     }
 
-    pub(super) fn send(&mut self, time: u64, addr: Addr, to: Addr, id: u64, msg: &N::Msg) {
+    pub(super) fn record_send(&mut self, time: u64, addr: Addr, to: Addr, id: u64, msg: &N::Msg) {
         let label = (self.show.msg)(msg);
         let is_dull = (self.show.dull)(msg);
         if !is_dull && let Some(messages) = &mut self.messages {
             messages.push((id, msg.clone()));
         }
-        self.lines.sent(time, addr, to, id, label, is_dull);
-        self.lines.whole(msg);
+        self.lines.record_send(time, addr, to, id, label, is_dull);
+        self.lines.set_full_text(msg);
     }
 
-    pub(super) fn timer(&mut self, time: u64, addr: Addr, timer: &N::Timer) {
+    pub(super) fn record_timer(&mut self, time: u64, addr: Addr, timer: &N::Timer) {
         self.lines
             .begin_text(Kind::Timer, time, addr, (self.show.timer)(timer));
-        self.lines.whole(timer);
+        self.lines.set_full_text(timer);
     }
 
     /// `caller` is the client's index, and its first try if this is a retry.
-    pub(super) fn op(
+    pub(super) fn record_request(
         &mut self,
         time: u64,
         addr: Addr,
@@ -77,20 +77,23 @@ impl<N: Node> Recorder<N> {
         op: &N::Op,
         caller: (Option<u32>, Option<OpId>),
     ) {
-        self.lines.asked(time, addr, id, (self.show.op)(op), caller);
-        self.lines.whole(op);
+        self.lines
+            .record_request(time, addr, id, (self.show.op)(op), caller);
+        self.lines.set_full_text(op);
     }
 
     /// `call` waits, because its node is paused.
-    pub(super) fn held(&mut self, time: u64, call: &Call<N::Op, N::Ret>) {
+    pub(super) fn record_held_call(&mut self, time: u64, call: &Call<N::Op, N::Ret>) {
         let first_try = call.retry_of.unwrap_or(call.id);
         let label = (self.show.op)(&call.op);
-        self.lines.held(time, call.node, call.id, first_try, label);
+        self.lines
+            .record_held_call(time, call.node, call.id, first_try, label);
     }
 
-    pub(super) fn ret(&mut self, time: u64, addr: Addr, id: u64, ret: &N::Ret) {
-        self.lines.answered(time, addr, id, (self.show.ret)(ret));
-        self.lines.whole(ret);
+    pub(super) fn record_response(&mut self, time: u64, addr: Addr, id: u64, ret: &N::Ret) {
+        self.lines
+            .record_response(time, addr, id, (self.show.ret)(ret));
+        self.lines.set_full_text(ret);
     }
 
     /// A handler has returned, and has asked for `out`; `None` if it has panicked. None of its effects has happened yet.
@@ -129,10 +132,10 @@ impl<N: Node> Recorder<N> {
         let formatter_and_node = self.fields.zip(machine.node());
         let fields = &mut || {
             formatter_and_node
-                .and_then(|(fields, node)| panics::caught_on_purpose(|| fields(node)).ok())
+                .and_then(|(fields, node)| panics::catch_expected(|| fields(node)).ok())
         };
         let clock = host.clock.local(time).as_micros();
-        self.lines.handled(
+        self.lines.record_handler(
             (time, addr, clock),
             fields,
             (&requests, origins),
@@ -141,14 +144,14 @@ impl<N: Node> Recorder<N> {
     }
 
     /// What the node shows after the first event of the last handler or fault.
-    pub(super) fn saw(&mut self, addr: Addr, view: Option<&N::View>, clock: &Clock) {
+    pub(super) fn record_view(&mut self, addr: Addr, view: Option<&N::View>, clock: &Clock) {
         let Some(view) = view else {
-            return self.lines.shows(addr, None, clock);
+            return self.lines.record_view(addr, None, clock);
         };
         let view = View {
             fields: &|| serde_json::to_value(view),
             bands: &|| (self.show.bands)(view),
         };
-        self.lines.shows(addr, Some(&view), clock);
+        self.lines.record_view(addr, Some(&view), clock);
     }
 }

@@ -34,7 +34,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let injector = FaultInjector::new(spec.seed, spec.kept.clone());
         let mut world = World::new(scenario.clone(), checker, Some(spec.seed), injector);
         if spec.trace {
-            world.record(Some(spec.seed));
+            world.start_recording(Some(spec.seed));
         }
         if spec.hash {
             world.core.net.digest = Some(Digest::default());

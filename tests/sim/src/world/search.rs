@@ -67,8 +67,8 @@ pub(crate) fn run<N: Node>(
 }
 
 /// Whether `search` plans phases like those among the `kept` keys. A test can have a general search, and one with comebacks.
-pub(crate) fn plans<N: Node>(search: &Search<N>, kept: &[FaultKey]) -> bool {
-    let starts = kept.iter().filter(|key| Tag::Start.marks(key));
+pub(crate) fn could_have_planned<N: Node>(search: &Search<N>, kept: &[FaultKey]) -> bool {
+    let starts = kept.iter().filter(|key| Tag::Start.matches(key));
     let mut phases = Phase::all_among(kept);
     phases.extend(starts.map(|key| Phase::from_code(key.a)));
     phases.iter().all(|phase| match phase.kind() {
@@ -162,7 +162,7 @@ impl<N: Node> SearchRun<N> {
     /// Plays only the schedule, or else the phases, among the `kept` faults.
     fn replay(mut self, kept: &[FaultKey]) -> World<N, Erased<N>> {
         let phases = Phase::all_among(kept);
-        let schedule = Schedule::among(kept);
+        let schedule = Schedule::from_keys(kept);
         if !schedule.is_empty() {
             self.mode = Mode::Following;
             self.follow(&schedule);

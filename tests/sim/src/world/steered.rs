@@ -62,7 +62,7 @@ impl<N: Node> Steered<N> {
         injector.disabled = true;
         let mut world = World::new(scenario, checker, Some(seed), injector);
         if record {
-            world.record(Some(seed));
+            world.start_recording(Some(seed));
         }
 
         world.boot_all();
@@ -294,7 +294,7 @@ impl<N: Node> Steered<N> {
     pub fn copy(&mut self, message: u64, delay: u64) {
         let found = self.flying().find(|(.., packet)| packet.id == message);
         if let Some(packet) = found.map(|(.., packet)| packet.clone()) {
-            let copy = self.world.net_mut().copy(&packet);
+            let copy = self.world.net_mut().duplicate(&packet);
             self.world.net_mut().schedule(copy, delay);
         }
     }

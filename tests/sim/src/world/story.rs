@@ -81,9 +81,9 @@ impl<N: Node> Story<N> {
         self.world.run_to_end();
     }
 
-    fn place(&self, node: Addr) -> usize {
+    fn index_of(&self, node: Addr) -> usize {
         self.world
-            .place(node)
+            .index_of(node)
             .unwrap_or_else(|| panic!("{node} isn't a node in this scenario"))
     }
 
@@ -94,7 +94,7 @@ impl<N: Node> Story<N> {
 
     /// Whether a node runs or is paused.
     pub fn is_up(&self, node: Addr) -> bool {
-        self.world.host(self.place(node)).machine.is_up()
+        self.world.host(self.index_of(node)).machine.is_up()
     }
 
     /// The clients' calls so far.

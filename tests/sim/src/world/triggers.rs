@@ -89,7 +89,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         net.successes += u64::from(is_success);
 
         for node in retired.into_iter().flatten() {
-            if let Some(host) = net.place(node) {
+            if let Some(host) = net.index_of(node) {
                 net.queue.push(net.now, Scheduled::Retire(host));
             }
         }
@@ -109,7 +109,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 ..key
             };
             if trigger.after == effect
-                && self.core.net.injector.injects(key, trigger.rate)
+                && self.core.net.injector.should_inject(key, trigger.rate)
                 && faults.may_strike(key.kind, self.addr(i))
             {
                 self.schedule_fault(key, Some(i as u16), self.core.net.now);

@@ -21,7 +21,7 @@ pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String 
     };
 
     match key.kind {
-        _ if Tag::read(&key).is_some() => "a part of the search's schedule".to_string(),
+        _ if Tag::parse(&key).is_some() => "a part of the search's schedule".to_string(),
         Kind::Drop => format!("{} is lost", message()),
         Kind::Duplicate => format!("{} arrives twice", message()),
         Kind::Late => format!("{} is late", message()),

@@ -33,7 +33,7 @@ fn link_of(event: &Event) -> Link {
 
 impl Cut {
     /// What the fault with this key has cut, as far as the key and the `caused` events tell.
-    pub(super) fn of<'t>(key: FaultKey, caused: impl Iterator<Item = &'t Event>) -> Option<Cut> {
+    pub(super) fn infer<'t>(key: FaultKey, caused: impl Iterator<Item = &'t Event>) -> Option<Cut> {
         let links = match key.kind {
             FaultKind::LinkGone => vec![(key.a, key.b), (key.b, key.a)],
             _ => caused
@@ -62,7 +62,7 @@ impl InjectedFault {
 
 impl Lines {
     /// The last fault has made the partition with this index.
-    pub(in crate::world) fn fault_cuts(
+    pub(in crate::world) fn record_partition(
         &mut self,
         partition: usize,
         links: Vec<Link>,
@@ -78,7 +78,7 @@ impl Lines {
         }
     }
 
-    pub(in crate::world) fn partition_heals(&mut self, partition: usize, time: u64) {
+    pub(in crate::world) fn record_heal(&mut self, partition: usize, time: u64) {
         let event = self.len();
         let mut cuts = self
             .faults

@@ -83,7 +83,7 @@ impl Lines {
         let first_event = self.events(fault.events.start).next();
         Some(match (fault.key.kind, fault.follow_up) {
             (FaultKind::Drop, _) => {
-                let message = self.message(self.last_sent(fault)?);
+                let message = self.describe_message(self.last_sent(fault)?);
                 format!("the network loses {message}{}", rest_of_series(group))
             }
             (FaultKind::Late, _) => self.describe_delay(fault)? + &rest_of_series(group),
@@ -108,7 +108,7 @@ impl Lines {
                 let client = self.clients.get(fault.key.a as usize)?;
                 format!("{client} will not wait for its answer")
             }
-            _ if Tag::LateTimers.marks(&fault.key) => {
+            _ if Tag::LateTimers.matches(&fault.key) => {
                 let lag = duration_text(micros(TIMER_LAG));
                 format!("{node} resumes, and the timers that are due wait for {lag} more")
             }
@@ -147,7 +147,7 @@ impl Lines {
             span += ", including its wait at the paused node";
         }
 
-        let message = self.message(sent);
+        let message = self.describe_message(sent);
         Some(match fault.key.kind {
             FaultKind::Late => format!("the network delays {message} {span}"),
             _ => format!("the network copies {message}, and delays the copy {span}"),
@@ -165,7 +165,7 @@ impl Lines {
             [false, false] => "",
         };
 
-        let message = self.message(sent);
+        let message = self.describe_message(sent);
         let time = clock_text(sent.t);
         Some(format!(
             "a copy of the old {message}, sent at {time}, arrives{route}"
@@ -260,15 +260,15 @@ impl Lines {
     }
 
     /// What the last handler was called with.
-    pub(in crate::world) fn input(&self) -> String {
-        let event = self.event_at(self.first);
+    pub(in crate::world) fn describe_input(&self) -> String {
+        let event = self.event_at(self.group_start);
         match (event.k, event.id) {
             (Kind::Recv, Some(id)) => {
                 let original = self
                     .find_message_event(Kind::Dup, id)
                     .and_then(|copy| self.event_at(copy).of);
                 match self.find_message_event(Kind::Send, original.unwrap_or(id)) {
-                    Some(sent) => self.message(self.event_at(sent)),
+                    Some(sent) => self.describe_message(self.event_at(sent)),
                     None => crate::trace::UNLABELLED_MESSAGE.into(),
                 }
             }
@@ -279,7 +279,7 @@ impl Lines {
         }
     }
 
-    fn message(&self, sent: &Event) -> String {
+    fn describe_message(&self, sent: &Event) -> String {
         let label = self.with_names(&sent.m);
         let text = match label.len() {
             0 => crate::trace::UNLABELLED_MESSAGE.to_string(),

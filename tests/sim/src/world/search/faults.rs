@@ -90,7 +90,7 @@ impl<N: Node> SearchRun<N> {
 
             let [sender, receiver] = [from, to].map(|node| self.world.addr(node.into()).0);
             let key = || Tag::Cut.key(sender, &[receiver], phase.code().into());
-            if self.keeps(&key) {
+            if self.keep_fault(&key) {
                 links.push((from, to));
                 if self.world.recorder().is_some() {
                     keys.push(key());
@@ -146,7 +146,7 @@ impl<N: Node> SearchRun<N> {
 
         let addr = self.world.addr(node);
         let key = || tag.key(addr.0, &[], phase.code().into());
-        if !is_possible || !self.keeps(&key) {
+        if !is_possible || !self.keep_fault(&key) {
             return;
         }
 

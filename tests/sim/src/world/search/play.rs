@@ -303,7 +303,7 @@ impl<N: Node> SearchRun<N> {
         let key = self.next_key(FaultKind::Reboot, handler.node);
         let may_crash = plan.crash_prone.contains(handler.node) && handler.cause != CauseKind::Boot;
         let chance = plan.crash_rate * handler.fault_weight();
-        if !may_crash || !self.world.core.net.injector.injects(key, chance) {
+        if !may_crash || !self.world.core.net.injector.should_inject(key, chance) {
             return false;
         }
         if !self.may_stop(handler.node, FaultKind::Crash)

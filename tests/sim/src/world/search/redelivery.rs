@@ -115,7 +115,7 @@ impl<N: Node> SearchRun<N> {
     pub(super) fn try_redelivery(&mut self, plan: &Plan, node: usize, chance: f64) -> bool {
         let key = self.next_key(FaultKind::Echo, node);
         let can_receive = !self.world.failed() && self.world.host(node).is_ready();
-        if !can_receive || !self.world.core.net.injector.injects(key, chance) {
+        if !can_receive || !self.world.core.net.injector.should_inject(key, chance) {
             return false;
         }
         // On a link that keeps its order, an old message cannot follow a newer one.

@@ -57,8 +57,8 @@ impl Entry {
         }
     }
 
-    fn read(key: &FaultKey) -> Option<(Timestamp, Entry)> {
-        let (tag, numbers) = Tag::read(key)?;
+    fn from_key(key: &FaultKey) -> Option<(Timestamp, Entry)> {
+        let (tag, numbers) = Tag::parse(key)?;
         let (&order, rest) = numbers.split_first()?;
         let phase = Phase::from_code(key.a);
         let entry = match (tag, rest) {
@@ -100,9 +100,9 @@ pub(super) struct Schedule(Vec<(Timestamp, Entry)>);
 
 impl Schedule {
     /// The entries among these keys, without the operations of phases that do not begin.
-    pub(super) fn among(keys: &[FaultKey]) -> Schedule {
-        let mut entries: Vec<_> = keys.iter().filter_map(Entry::read).collect();
-        crate::sort::few(&mut entries, |a, b| a.1.rank() < b.1.rank());
+    pub(super) fn from_keys(keys: &[FaultKey]) -> Schedule {
+        let mut entries: Vec<_> = keys.iter().filter_map(Entry::from_key).collect();
+        crate::sort::insertion(&mut entries, |a, b| a.1.rank() < b.1.rank());
         entries.dedup_by_key(|(_, entry)| entry.rank());
 
         let mut current_phase = None;
@@ -150,7 +150,7 @@ impl<N: Node> SearchRun<N> {
     }
 
     /// Whether a crash, a pause or a cut in the plan of a phase happens. Only a schedule can leave it out.
-    pub(super) fn keeps(&mut self, key: &dyn Fn() -> FaultKey) -> bool {
+    pub(super) fn keep_fault(&mut self, key: &dyn Fn() -> FaultKey) -> bool {
         let injector = &mut self.world.core.net.injector;
         match self.mode {
             Mode::Searching => {}

@@ -80,7 +80,7 @@ fn step(world: &mut TestWorld) {
 
 #[track_caller]
 fn assert_fires(rule: &str, code: impl FnOnce()) {
-    let message = panics::caught_on_purpose(code).expect_err(rule).message;
+    let message = panics::catch_expected(code).expect_err(rule).message;
     assert!(
         message.starts_with(OUR_BUG) && message.contains(rule),
         "{rule}: {message}"

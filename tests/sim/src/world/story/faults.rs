@@ -24,7 +24,7 @@ impl<N: Node> Story<N> {
         let mut links = Vec::new();
         for from in senders {
             for to in receivers.iter().filter(|to| *to != from) {
-                links.push((self.place(*from) as u16, self.place(*to) as u16));
+                links.push((self.index_of(*from) as u16, self.index_of(*to) as u16));
             }
         }
         links
@@ -54,7 +54,7 @@ impl<N: Node> Story<N> {
 
     /// Cuts a link in both directions, beyond the time for faults. Messages that are already in flight still arrive.
     pub fn separate_forever(&mut self, a: Addr, b: Addr) {
-        let a = self.place(a) as u16;
+        let a = self.index_of(a) as u16;
         self.inject(true, &|story| _ = story.world.sever(a, b));
     }
 
@@ -75,7 +75,7 @@ impl<N: Node> Story<N> {
         let indices: Vec<usize> = nodes
             .iter()
             .filter(|node| self.is_up(**node))
-            .map(|node| self.place(*node))
+            .map(|node| self.index_of(*node))
             .collect();
 
         self.inject(!indices.is_empty(), &|story| {
@@ -94,7 +94,7 @@ impl<N: Node> Story<N> {
 
     /// The node crashes, and never restarts. Messages that it has already sent still arrive.
     pub fn stop_forever(&mut self, node: Addr) {
-        let index = self.place(node);
+        let index = self.index_of(node);
         self.inject(!self.world.host(index).gone, &|story| {
             story.world.switch_off(index, "it never restarts");
         });
@@ -102,7 +102,7 @@ impl<N: Node> Story<N> {
 
     /// The node handles nothing until [`Story::start`]. Messages to it wait, and those that it has already sent still arrive.
     pub fn pause(&mut self, node: Addr) {
-        let index = self.place(node);
+        let index = self.index_of(node);
         let is_ready = self.world.host(index).is_ready();
         self.inject(is_ready, &|story| story.world.pause(index));
     }
@@ -115,7 +115,7 @@ impl<N: Node> Story<N> {
     /// Those of the nodes that are paused resume, and those that are down restart.
     pub fn start(&mut self, nodes: &[Addr]) {
         for node in nodes {
-            let index = self.place(*node);
+            let index = self.index_of(*node);
             let host = self.world.host(index);
             if self.world.failed() || host.gone || host.stopped.is_some() {
                 continue;
@@ -130,7 +130,7 @@ impl<N: Node> Story<N> {
 
     /// The node's wall clock steps by `micros` microseconds. Pending timers don't move.
     pub fn step_wall(&mut self, node: Addr, micros: i64) {
-        let index = self.place(node);
+        let index = self.index_of(node);
         self.inject(true, &|story| story.world.step_wall(index, micros));
     }
 

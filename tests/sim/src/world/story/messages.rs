@@ -29,8 +29,8 @@ impl<N: Node> Network<N> {
 
         let [from, to] = [packet.from, packet.to].map(|end| self.addrs[usize::from(end)].0);
         let key = FaultKey::link(FaultKind::Late, from, to, packet.nth.into());
-        let is_held =
-            tap.holding.contains(&(packet.from, packet.to)) && self.injector.injects(key, 1.0);
+        let is_held = tap.holding.contains(&(packet.from, packet.to))
+            && self.injector.should_inject(key, 1.0);
         if is_held {
             self.inject(key);
             self.remark("late");
@@ -54,7 +54,7 @@ impl<N: Node> Story<N> {
 
     /// The newest kept message of a node. It is for given nodes, whose messages are the same in every design.
     pub fn last_sent(&self, node: Addr) -> Option<&N::Msg> {
-        let from = self.place(node) as u16;
+        let from = self.index_of(node) as u16;
         let sent = &self.world.core.net.tap.as_ref()?.sent;
         let (_, packet) = sent.iter().rfind(|(_, packet)| packet.from == from)?;
         Some(&packet.msg)
@@ -87,7 +87,7 @@ impl<N: Node> Story<N> {
     /// The first `count` kept messages that were sent to a node `since` this time arrive again now. None crosses a cut link.
     pub fn repeat(&mut self, node: Addr, since: Duration, count: usize) {
         let first_key = self.next_fault_key().n * MAX_REPEATED as u64;
-        let index = self.place(node);
+        let index = self.index_of(node);
         let net = &self.world.core.net;
         let times = micros(since)..net.now.saturating_sub(net.min_delay);
         let old: Vec<Packet<N::Msg>> = net
