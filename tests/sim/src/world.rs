@@ -1,27 +1,32 @@
-//! [`World`]: the simulated world of one run. Random runs and scripts both drive it.
+//! The simulated world of one run, which both random runs and scripts drive.
 //!
-//! | file | what is there |
+//! [`World::advance`] takes the next event from a queue, runs the handler or injects the fault, and
+//! shows the result to the checkers. Throughout this module, `i` is a node's index in the scenario,
+//! and plain integer times are microseconds of true time.
+//!
+//! | file | contents |
 //! |---|---|
 //! | `run.rs` | a random run, from the first boot to its outcome |
-//! | `control.rs`, `host_control.rs`, `link_script.rs` | what scripts read and order |
-//! | `search.rs` | a run that a search directs: phases, probes and redeliveries |
-//! | `story.rs` | a seeded run whose outline a test has written |
-//! | `steered.rs` | a seeded run whose faults come from outside, for the book's live pictures |
+//! | `control.rs`, `host_control.rs`, `link_script.rs` | the interface for scripts |
+//! | `search.rs` | a run that a search directs, with phases, probes and redeliveries |
+//! | `story.rs` | a seeded run that follows a test's outline |
+//! | `steered.rs` | a seeded run whose caller injects the faults, for interactive diagrams |
 //! | `by_hand.rs` | a replay that a reader takes over |
-//! | `look.rs` | what checkers see |
-//! | `queue.rs` | the scheduled events |
-//! | `host.rs`, `random.rs` | one simulated computer: machine, clocks, timers, randomness |
-//! | `stream.rs` | the names of the random streams |
-//! | `handlers.rs`, `cause.rs` | the run of one handler, and the stable key of its decisions |
-//! | `effects.rs` | what the effects of a handler do |
-//! | `network.rs`, `delivery.rs` | links and messages in flight; the delivery of one message |
-//! | `injector.rs`, `chaos.rs` | which faults happen; the faults that are planned by time slots |
-//! | `crashes.rs`, `partitions.rs` | crashes and pauses; links that are cut |
-//! | `outages.rs`, `triggers.rs` | power cuts, and nodes and links that are gone; faults that follow an effect, and postponed syncs |
+//! | `look.rs` | the interface for checkers |
+//! | `queue.rs` | the event queue |
+//! | `host.rs`, `random.rs` | one simulated computer, with its clocks, timers and randomness |
+//! | `stream.rs` | the numbers of the random streams |
+//! | `handlers.rs`, `cause.rs` | running a handler, and the stable key for its decisions |
+//! | `effects.rs` | applying a handler's effects |
+//! | `network.rs`, `delivery.rs` | links, messages in flight, and their faults |
+//! | `injector.rs`, `chaos.rs` | deciding which faults happen, and planning them by time slot |
+//! | `crashes.rs`, `partitions.rs` | crashes, pauses and cut links |
+//! | `outages.rs` | power cuts, and permanent failures of nodes and links |
+//! | `triggers.rs` | faults that follow an effect, and postponed syncs |
 //! | `clients.rs` | the clients of random runs |
-//! | `recorder.rs`, `lines.rs`, `details.rs`, `fault_words.rs` | the trace: its labels, its events, what a replay adds, and its faults in words |
-//! | `snapshot.rs` | a state from which an exploration can start |
-//! | `self_check.rs` | the rules that all of these files have to keep |
+//! | `recorder.rs`, `lines.rs`, `details.rs`, `fault_words.rs` | recording the trace |
+//! | `snapshot.rs` | the state from which an exploration starts |
+//! | `self_check.rs` | the simulator's own invariants |
 
 mod by_hand;
 mod cause;
@@ -82,14 +87,17 @@ pub(crate) use host::Host;
 pub(crate) use host_control::HandlerScript;
 pub use snapshot::Snapshot;
 
-/// The world without its checkers.
+/// The world without its checkers, so that they can borrow it.
 struct Core<N: Node> {
     scenario: Arc<Scenario<N>>,
     hosts: Vec<Host<N>>,
     net: Network<N>,
+    /// The effects and timers of the current handler. The buffers are reused.
     out: Output<N>,
+    /// Each node's view, which is only computed if a checker asks for it.
     views: Vec<OnceCell<Option<N::View>>>,
     has_cached_views: Cell<bool>,
+    /// The number of handler calls so far.
     handlers: u64,
     /// The index of the node whose handler ran last, and why it ran.
     last_handler: (usize, CauseKind),
@@ -97,13 +105,13 @@ struct Core<N: Node> {
     this_ms: u64,
     /// The time of the last event, and the number of events at that time.
     last_events: (u64, u32),
-    /// The handler that just ran was paused between two of its effects.
+    /// Whether the current handler was paused between two of its effects.
     paused_in_handler: bool,
     chaos: Chaos,
     clients: Vec<Process<N>>,
-    /// The handler's panic, if that is the violation.
+    /// The panic, if the violation is that a handler panicked.
     panic: Option<Panic>,
-    /// Where the violation was seen.
+    /// The node where the violation was detected.
     failed_at: Option<Addr>,
     stage: Stage,
     /// Whether [`World::check_everything`] runs before each event.
@@ -111,12 +119,11 @@ struct Core<N: Node> {
 }
 
 impl<N: Node> Core<N> {
-    /// How many effects the handler that just ran asked for.
+    /// Counts the effects of the current handler.
     fn effect_count(&self) -> usize {
         count_effects(&self.out.effects)
     }
 
-    /// Clears the cached views, because something has changed.
     #[inline]
     fn invalidate_views(&mut self) {
         if self.has_cached_views.replace(false) {
@@ -134,7 +141,7 @@ pub(crate) struct World<N: Node, C> {
 }
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// A world before its nodes have booted. Without a seed it is the world of a script.
+    /// Creates a world whose nodes haven't booted yet. A script's world has no seed.
     fn new(
         scenario: Arc<Scenario<N>>,
         checker: C,
@@ -178,7 +185,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         World { core, checker }
     }
 
-    /// An independent copy of the world between two events.
+    /// Returns an independent copy of the world. Only call this between events.
     fn fork(&self) -> Self {
         self.ensure_idle();
         let core = &self.core;
@@ -223,7 +230,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.failed_at.get_or_insert(at);
     }
 
-    /// Why the run failed, if it did.
+    /// Takes the run's failure, if any, and replaces the addresses in its message with names.
     pub(crate) fn take_failure(&mut self) -> Option<Failure> {
         let mut violation = self.core.net.violation.take()?;
         violation.message = self.core.scenario.with_names(&violation.message);
@@ -237,7 +244,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         })
     }
 
-    /// Shows the world to the checkers after an event of node `i`, then each fresh answer.
+    /// Shows the checkers an event of node `i`, followed by the messages and responses that they
+    /// haven't seen yet.
     fn after(&mut self, i: usize, event: Event<'_, N>) {
         self.enter_checkers(i, event);
         self.core.invalidate_views();
@@ -290,7 +298,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Carries out the next event at or before `until`; false if there is none.
+    /// Carries out the next event, or returns false if there's none at or before `until`.
     pub(crate) fn advance(&mut self, until: u64) -> bool {
         self.ensure_idle();
         if self.core.checks_everything {
@@ -333,7 +341,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         true
     }
 
-    /// The number of events that have happened in the present microsecond.
+    /// Returns how many events have happened in the current microsecond.
     fn events_now(&self) -> u32 {
         let (time, count) = self.core.last_events;
         if time == self.now() { count } else { 0 }
@@ -357,7 +365,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Starts a call, whose number is its id. `client` is the client's index and the number of its operation.
+    /// Sends a request to node `i`, and returns its ID. If it's from one of the scenario's clients,
+    /// `client` has that client's index and the number of its operation.
     pub(crate) fn ask(
         &mut self,
         i: usize,
@@ -390,7 +399,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         id
     }
 
-    /// Runs the checks of a run that is cut short.
+    /// Runs the final checks for a run that's cut short.
     fn check_so_far(&mut self) {
         self.ensure_idle();
         if self.failed() {
@@ -406,7 +415,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Fails if a client still waits for the first answer to a call, from the call with the number `first` on.
+    /// Fails the run if a client is still waiting for its first response. Calls before the index
+    /// `first` are ignored.
     pub(crate) fn check_answers(&mut self, first: usize) {
         let mut calls = self.core.net.calls[first..].iter();
         if let Some(call) = calls.find(|call| !call.done && !call.gone && call.rets.is_empty()) {

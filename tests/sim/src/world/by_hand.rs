@@ -1,7 +1,8 @@
-//! Taking over by hand: a replay stops after one event, and a reader chooses the next ones.
+//! Lets a reader take over a replay after some event, and choose what happens next.
 //!
-//! This happens inside the test's own run, so the nodes, the clients and the checkers are exactly those that have failed. Each
-//! choice is the number of an [`Offer`], and each further choice replays the run.
+//! This happens inside the test's own run, so the nodes, clients and checkers are exactly the ones
+//! that failed. Nothing waits for input: we apply the choices so far, put the next [`Offer`]s in
+//! the trace, and end the run. Each new choice replays it from the start.
 
 use crate::check::{Checker, Event, Violation};
 use crate::disk::Kept;
@@ -13,12 +14,12 @@ use crate::world::host::Waiting;
 use crate::world::queue::Scheduled;
 use node::Node;
 
-/// In the place of an invariant: the run has ended because it waits for the next choice.
+/// The pseudo-invariant with which we end the run to wait for the next choice.
 pub(super) const TAKEN_OVER: &str = "taken over by hand";
-/// The most idle clients whose next operation is offered.
+/// The menu offers the next request of at most this many idle clients.
 const MAX_OFFERED_CLIENTS: usize = 4;
 
-/// A message is named by its id, and a node, a timer or a client by its index.
+/// What a choice does. Messages are identified by ID, and nodes, timers and clients by index.
 #[derive(Clone, Copy)]
 enum Action {
     Deliver(u64),
@@ -33,10 +34,11 @@ enum Action {
     Isolate(usize),
     Heal,
     Ask(u32),
-    /// For this number of microseconds.
+    /// Runs the simulation for this many microseconds.
     Run(u64),
 }
 
+/// The available choices. Each offer describes the action with the same index.
 #[derive(Default)]
 struct Menu {
     offers: Vec<Offer>,
@@ -56,7 +58,8 @@ impl Menu {
 }
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// Called between two events. Returns true if the reader has taken over here, and the run has thereby ended.
+    /// If the replay has reached the point where the reader takes over, applies their choices, ends
+    /// the run and returns true. Call this between events.
     #[inline]
     pub(super) fn try_take_over(&mut self) -> bool {
         self.core.net.recorder.is_some() && self.take_over()
@@ -115,6 +118,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
         let mut links = Vec::new();
         for packet in net.in_flight() {
+            // On a FIFO link, only the oldest message is offered.
             if net.fifo.is_some() && links.contains(&(packet.from, packet.to)) {
                 continue;
             }
@@ -258,7 +262,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Lets the time pass without an event. What was due before is late.
+    /// Jumps ahead to `until`, and reschedules every event that was due by then for that time.
     pub(super) fn postpone_all(&mut self, until: u64) {
         let queue = &mut self.core.net.queue;
         let mut overdue = Vec::new();

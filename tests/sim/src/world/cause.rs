@@ -1,4 +1,7 @@
-//! [`Cause`]: why a handler runs. [`HandlerKey`]: the stable key that follows from it, for the handler's random decisions.
+//! Identifies each handler call by its input, which gives its random decisions a stable key.
+//!
+//! A running count of handlers wouldn't work. Removing one fault would renumber all later handlers,
+//! and so change their faults.
 
 use crate::digest::Digest;
 use crate::key::{Draw, FaultKey, FaultKind, mix};
@@ -6,22 +9,22 @@ use crate::name::Name;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-/// Why a handler runs.
+/// The input that a handler was called for.
 pub(super) enum Cause<'a, T> {
     Boot,
-    /// The sender, and which of its messages to this node.
+    /// The `nth` message from the address `from` to this node.
     Message {
         from: u32,
         nth: u32,
     },
     Timer(&'a T),
-    /// The client, if it is a random run's, and which of its operations.
+    /// A request: the client's index (`None` in a script) and the number of its operation.
     Op(Option<u32>, u32),
-    /// As [`Cause::Op`]; the client goes away.
+    /// A client gave up. The fields are the same as in [`Cause::Op`].
     Cancel(Option<u32>, u32),
 }
 
-/// The kind of a [`Cause`], as far as a search tells them apart.
+/// The kinds of [`Cause`] that a search distinguishes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum CauseKind {
     Boot,
@@ -30,24 +33,26 @@ pub(super) enum CauseKind {
     Other,
 }
 
-/// A flag in the number of a message: the message is the network's copy.
+/// The bit of a message's number that marks a duplicate.
 pub(super) const COPY: u32 = 1 << 31;
 
-/// Identifies one handler of a run: by a message's link and number, by a timer and its firing, or by a client and its
-/// operation. A running number would not do: without one fault, all later handlers would have other numbers, and so other
-/// faults.
+/// Identifies one handler call in a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct HandlerKey {
+    /// The sender of a message, or else the node itself.
     a: u32,
+    /// The receiver of a message, or else a hash of the input with the bit [`NAMED`].
     b: u32,
+    /// The number of the message, operation, firing or boot.
     n: u64,
 }
 
-/// A flag in [`HandlerKey::b`]: the value is not an address.
+/// The bit of [`HandlerKey::b`] that says it isn't an address.
 const NAMED: u32 = 1 << 31;
 
 impl<T: Hash + Debug> Cause<'_, T> {
-    /// The handler's key, without its count for timers and boots.
+    /// Returns the key of this input's handler at `node`. For a timer or a boot, the caller still
+    /// has to set the count.
     pub(super) fn handler_key(&self, node: u32) -> HandlerKey {
         let named = |tag: u64| NAMED | (mix(tag) >> 33) as u32;
         let for_client = |tag: u64, client: Option<u32>| {
@@ -89,7 +94,7 @@ impl<T: Hash + Debug> Cause<'_, T> {
         }
     }
 
-    /// The key of a fault in this handler.
+    /// Returns the key of a fault in this handler.
     pub(super) fn fault_key(&self, kind: FaultKind, key: HandlerKey) -> FaultKey {
         if let Cause::Message { from, nth } = self {
             let copy = if nth & COPY != 0 { FaultKey::COPY } else { 0 };
@@ -101,7 +106,6 @@ impl<T: Hash + Debug> Cause<'_, T> {
 }
 
 impl HandlerKey {
-    /// Timers and boots: which firing.
     pub(super) fn with_count(self, n: u64) -> Self {
         HandlerKey { n, ..self }
     }
@@ -110,7 +114,7 @@ impl HandlerKey {
         self.b
     }
 
-    /// A draw that belongs to this handler.
+    /// Returns this handler's draw for one kind of decision.
     #[inline]
     pub(super) fn draw(self, kind: u8, seed: u64) -> Draw {
         Draw::new(seed, Draw::key(kind, self.a, self.b, self.n))

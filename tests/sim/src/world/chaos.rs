@@ -1,4 +1,8 @@
-//! The faults of a random run that are planned by time slots: when they happen, and what they do.
+//! Plans and injects the timed faults of a random run, such as crashes and partitions.
+//!
+//! Time is divided into slots. At the start of each slot, we decide which faults it has, and queue
+//! each one for a random time within it. A fault only counts if it's still possible when that time
+//! comes. For example, a node that's already down can't crash.
 
 use crate::check::{Checker, Event};
 use crate::fault::Strike;
@@ -14,18 +18,20 @@ use crate::world::queue::Scheduled;
 use crate::world::stream;
 use node::Node;
 
-/// The planned faults of a run, and the partitions that will heal.
+/// The state of a run's timed faults.
 #[derive(Clone, Default)]
 pub(super) struct Chaos {
-    /// Each with the index of the node that it strikes, if its key does not name this node.
+    /// The faults that have been queued, each with its target's index unless the key already names
+    /// that node.
     pub(super) planned: Vec<(FaultKey, Option<u16>)>,
+    /// The links that each partition cuts. The list is emptied when it heals.
     pub(super) partitions: Vec<Vec<(u16, u16)>>,
     pub(super) erased_disks: usize,
-    /// Whether a clock that drifts does so as far as the scenario allows.
+    /// Whether a drifting clock always drifts at the scenario's maximum rate.
     pub(super) drifts_to_the_bound: bool,
     /// See [`Search::with_late_timers`](crate::judge::Search::with_late_timers).
     pub(super) has_late_timers: bool,
-    /// What the fault that is being injected will do later.
+    /// The later consequence of the fault that's being injected, for the trace.
     follow_up: Option<FollowUp>,
 }
 
@@ -41,7 +47,8 @@ const PER_NODE_FAULTS: [FaultKind; 5] = [
 ];
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// What is drawn before the first boot, and the first time slot.
+    /// Decides the faults that apply to the entire run, and schedules the first slot and the end of
+    /// the faults. Call this before the nodes boot.
     pub(super) fn begin_chaos(&mut self) {
         let scenario = self.core.scenario.clone();
         let bound = u64::from(scenario.drift_ppm);
@@ -75,6 +82,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.queue.push(horizon, Scheduled::Quiet);
     }
 
+    /// Carries out any event other than a message or a timer.
     pub(super) fn handle_scheduled(&mut self, event: Scheduled) {
         match event {
             Scheduled::Deliver(_) | Scheduled::Timer { .. } => {}
@@ -122,6 +130,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    /// Plans the faults of a slot, and schedules the next slot.
     fn plan_slot(&mut self, slot: u32) {
         let scenario = self.core.scenario.clone();
         let faults = &scenario.faults;
@@ -174,7 +183,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.queue.push(at, Scheduled::Fault(n as u32));
     }
 
-    /// Carries out a planned fault; false if it had no target.
+    /// Carries out a planned fault. Returns false if it can't happen now.
     fn inject(&mut self, key: FaultKey, host: Option<u16>) -> bool {
         let draw = key.draw(self.core.net.injector.seed);
         let named = self.core.net.index_of(node::Addr(key.a));
@@ -236,7 +245,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         found.is_some_and(|i| self.apply_strike(i, aim.with, draw))
     }
 
-    /// Strikes node `i`; false if the fault cannot happen now.
+    /// Applies an aimed or triggered fault to node `i`. Returns false if it can't happen now.
     fn apply_strike(&mut self, i: usize, with: Strike, draw: Draw) -> bool {
         let scenario = self.core.scenario.clone();
         let n = self.core.hosts.len();
@@ -317,7 +326,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.after(i, Event::Clock);
     }
 
-    /// Leaves a line in the trace; checkers do not see it.
+    /// Adds an event to the trace, without showing it to the checkers.
     pub(super) fn trace_event(&mut self, i: usize, kind: Kind, text: String) {
         let now = self.core.net.now;
         let addr = self.addr(i);
@@ -326,13 +335,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// The number of events in the trace so far; 0 if there is no trace.
+    /// Returns the number of events in the trace so far, or 0 if there is no trace.
     pub(super) fn recorded_events(&self) -> usize {
         let recorder = self.core.net.recorder.as_ref();
         recorder.map_or(0, |recorder| recorder.lines.len())
     }
 
-    /// Notes in the trace that a fault has caused all events from `first_event` on.
+    /// Records that the fault `key` caused all of the trace's events from `first_event` on.
     pub(super) fn trace_fault(&mut self, key: FaultKey, first_event: usize) {
         let now = self.now();
         let follow_up = self.core.chaos.follow_up.take();
@@ -344,7 +353,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Faults end: partitions heal, paused machines resume, slow syncs finish.
+    /// Starts the quiet time: heals partitions, frees up disks, finishes slow syncs and resumes
+    /// paused nodes.
     fn end_faults(&mut self) {
         self.core.net.injector.disabled = true;
         for n in 0..self.core.chaos.partitions.len() {

@@ -1,4 +1,8 @@
-//! Sequential clients of random runs.
+//! Drives the scenario's clients in a random run.
+//!
+//! A client alternates between two events. At [`Scheduled::Turn`], it looks at the result of its
+//! last call, and either retries or chooses a new request. At [`Scheduled::Ask`], after its think
+//! time, it sends that request.
 
 use crate::call::Call;
 use crate::check::Checker;
@@ -16,17 +20,19 @@ use std::ops::Range;
 /// The state of one client.
 #[derive(Clone)]
 pub(super) struct Process<N: Node> {
+    /// How many operations it has chosen.
     nth: u64,
+    /// Its current [process number](crate::Call::process).
     number: u64,
-    /// The operation that the client will ask after its think time.
+    /// The request that it will send after its think time.
     next: Option<Ask<N>>,
-    /// Its open call.
+    /// The index of the call that it's waiting for.
     open: Option<usize>,
-    /// It begins no further operation by itself.
+    /// Whether it has stopped starting operations by itself.
     is_suspended: bool,
     /// The operations that a shrunk run leaves out.
     skips: Vec<Range<u64>>,
-    /// The first try of its present operation, and the number of tries that have failed.
+    /// The first try of the current operation, once that try has failed.
     first_try: Option<OpId>,
     failed_tries: u32,
 }
@@ -59,7 +65,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// A client decides on its next operation: after an answer, or when none can come any more.
+    /// Lets a client decide what to do next, unless it's still waiting for a response.
     pub(super) fn take_turn(&mut self, client: u32) {
         let scenario = self.core.scenario.clone();
         let client_count = self.core.clients.len() as u64;
@@ -70,6 +76,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 return;
             }
             if !call.done {
+                // The call may still take effect, so the client continues as a new process.
                 process.number += client_count;
             }
             process.open = None;
@@ -108,7 +115,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.queue.push(at, Scheduled::Ask(client));
     }
 
-    /// From here on, the clients retry, but begin an operation only when they are prompted.
+    /// Stops clients from starting operations unless they're [prompted](World::prompt). They still
+    /// retry.
     pub(super) fn suspend_clients(&mut self) {
         for process in &mut self.core.clients {
             process.is_suspended = true;
@@ -123,13 +131,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Whether a client has no operation under way.
+    /// Returns whether a client has no operation in progress.
     pub(super) fn is_idle(&self, client: u32) -> bool {
         let process = &self.core.clients[client as usize];
         process.open.is_none() && process.next.is_none()
     }
 
-    /// `None` if there is no such client.
+    /// Returns the idle clients, or `None` if all are busy.
     pub(super) fn idle_clients(&self) -> Option<Vec<u32>> {
         let idle: Vec<u32> = (0..self.core.clients.len() as u32)
             .filter(|client| self.is_idle(*client))
@@ -137,7 +145,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         (!idle.is_empty()).then_some(idle)
     }
 
-    /// What a client knows when it decides on its next operation.
+    /// Returns the input from which a client chooses its next operation.
     pub(super) fn next_turn(&self, client: u32, draw: Draw) -> Turn<'_, N> {
         Turn {
             client,
@@ -148,18 +156,18 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// A client leaves out its operations before this one.
+    /// Makes a client skip its operations before number `turn`.
     pub(super) fn skip_to_turn(&mut self, client: u32, turn: u32) {
         let process = &mut self.core.clients[client as usize];
         process.nth = process.nth.max(turn.into());
     }
 
-    /// The number of a client's next operation.
+    /// Returns the number of a client's next operation.
     pub(super) fn turn_of(&self, client: u32) -> u32 {
         self.core.clients[client as usize].nth as u32
     }
 
-    /// An idle client begins this operation at once.
+    /// Makes an idle client send this request immediately.
     pub(super) fn prompt(&mut self, client: u32, ask: Ask<N>) {
         let process = &mut self.core.clients[client as usize];
         process.first_try = None;
@@ -169,7 +177,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.send_request(client);
     }
 
-    /// A try at `failed` had no result. The client retries, or abandons the operation.
+    /// Schedules the next try after one at `failed`, or abandons the operation if the client is out
+    /// of tries.
     fn retry(&mut self, client: u32, failed: Addr, op: N::Op) {
         let Some(retries) = &self.core.scenario.clients[client as usize].retries else {
             return;
@@ -237,6 +246,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.ask(i, ask.op, Some((client, nth as u32)), number);
     }
 
+    /// Schedules the call's timeout, and possibly a `Cancel` fault.
     fn plan_giving_up(&mut self, client: u32, call: usize, node: Addr) {
         let now = self.core.net.now;
         let nth = self.core.clients[client as usize].nth;
@@ -269,7 +279,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// A client goes away before its answer.
+    /// Makes the client of `call` stop waiting, and notifies the node. Does nothing if the call has
+    /// already ended.
     pub(crate) fn give_up(&mut self, call: usize) {
         let call = &mut self.core.net.calls[call];
         if call.done || call.gone {

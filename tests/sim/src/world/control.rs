@@ -1,4 +1,5 @@
-//! What scripts and schedules read of a world, and what they order in it.
+//! The methods through which scripts, including replays of the explorer's schedules, inspect and
+//! control a world.
 
 use crate::call::Call;
 use crate::check::{Checker, Violation};
@@ -16,7 +17,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// The world of a script, before its nodes have booted: nothing is random, and the trace is recorded.
+    /// Creates the world for a script, in which nothing is random and the trace is always recorded.
+    /// Its nodes haven't booted yet.
     pub(crate) fn scripted(scenario: &Scenario<N>, checker: C) -> Self {
         let mut world = World::new(
             Arc::new(scenario.clone()),
@@ -32,12 +34,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         &self.core.scenario
     }
 
-    /// The nodes' addresses, in the scenario's order.
+    /// Returns the nodes' addresses, in the scenario's order.
     pub(crate) fn addrs(&self) -> &[Addr] {
         &self.core.net.addrs
     }
 
-    /// A node's index in the scenario's order.
+    /// Returns a node's index in the scenario's order.
     pub(crate) fn index_of(&self, addr: Addr) -> Option<usize> {
         self.core.net.index_of(addr).map(usize::from)
     }
@@ -58,7 +60,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         &mut self.core.net
     }
 
-    /// Notes the faults that last while a script lets time pass. A crash and a lost message are noted when they happen.
+    /// Marks the calls so far as disturbed if a fault is in effect. A script calls this before it
+    /// lets time pass. Crashes and lost messages are noted when they happen.
     pub(crate) fn note_lasting_faults(&mut self) {
         if self.core.net.is_impaired() || self.core.hosts.iter().any(Host::is_impaired) {
             self.core.net.note_fault();
@@ -69,24 +72,24 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         &self.core.net.calls
     }
 
-    /// How many handlers have run.
+    /// Returns how many handlers have run.
     pub(crate) fn handlers(&self) -> u64 {
         self.core.handlers
     }
 
-    /// True time in microseconds.
+    /// Returns the true time in microseconds.
     pub(crate) fn now(&self) -> u64 {
         self.core.net.now
     }
 
-    /// Lets true time pass without an event.
+    /// Advances the time without handling any events.
     #[track_caller]
     pub(crate) fn skip_to(&mut self, at: u64) {
         self.ensure(at >= self.now(), "time never goes back");
         self.core.net.now = at;
     }
 
-    /// Fires a pending timer before it is due; false if it is not pending.
+    /// Fires a timer early. Returns false if it isn't pending.
     pub(crate) fn fire(&mut self, i: usize, timer: &N::Timer) -> bool {
         let is_pending = self.core.hosts[i].take_timer(timer);
         if is_pending {
@@ -95,7 +98,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         is_pending
     }
 
-    /// Delivers the first held message of the link that `predicate` accepts; false if there is none.
+    /// Delivers the link's first held message that satisfies `predicate`. Returns false if there is
+    /// none.
     pub(crate) fn deliver_held(
         &mut self,
         from: u16,
@@ -109,7 +113,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         true
     }
 
-    /// Loses the first held message of the link that `predicate` accepts; false if there is none.
+    /// Loses the link's first held message that satisfies `predicate`. Returns false if there is
+    /// none.
     pub(crate) fn lose_held(
         &mut self,
         from: u16,
@@ -123,8 +128,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         true
     }
 
-    /// For a schedule of the explorer: every message is held from here on until a step delivers it, also those that wait
-    /// for a paused node. Late timers of a paused node are pending again.
+    /// Prepares to follow one of the explorer's schedules, where every delivery and timer is an
+    /// explicit step. All messages are held from now on, including those waiting at a paused node,
+    /// and that node's overdue timers become pending again.
     pub(crate) fn hold_all(&mut self) {
         self.core.net.hold_all();
         let now = self.core.net.now;
@@ -133,14 +139,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 match waiting {
                     Waiting::Message(packet) => self.core.net.hold_packet(packet),
                     Waiting::Timer(timer) => host.put_back_timer(&timer, now),
-                    // The explorer knows the calls of its own clients only: this one is handled on resume.
+                    // The explorer only knows its own clients' calls, so this one is handled when
+                    // the node resumes.
                     other => host.wait(other),
                 }
             }
         }
     }
 
-    /// The trace shows later events this much later than they happen, in microseconds.
+    /// Makes the trace show subsequent events `by` microseconds later than they happen.
     pub(crate) fn shift_trace(&mut self, by: u64) {
         if let Some(recorder) = self.recorder() {
             recorder.lines.shift = by;
@@ -153,12 +160,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.panic = Some(panic);
     }
 
-    /// How much succeeded of what clients asked for.
+    /// Counts the clients' requests and successes.
     pub(crate) fn tally(&self) -> Tally {
         Tally::from_calls::<N>(self.core.scenario.success, &self.core.net.calls)
     }
 
-    /// The trace and its facts, if they were recorded. `kept` is what a replay kept of the seed's faults.
+    /// Finishes the trace and its facts, if the run was recorded. `kept` are the keys to list in
+    /// it.
     pub(crate) fn take_trace(
         &mut self,
         failure: Option<&Failure>,
@@ -171,7 +179,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let (mut trace, facts) = recorder.lines.finish(violation, kept, keeps_all_events);
 
         if let Some(draw) = scenario.draw {
-            // `collect` would compile a sort for each lab.
+            // `collect` would instantiate a sort for each lab.
             let mut messages = BTreeMap::new();
             for (id, message) in recorder.messages.unwrap_or_default() {
                 messages.insert(id, message);

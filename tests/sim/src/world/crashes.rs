@@ -1,4 +1,7 @@
-//! Hosts that crash, restart, pause and resume, between handlers and in the middle of one.
+//! Crashes, pauses and slow syncs, both between handlers and partway through a handler's effects.
+//!
+//! A crash has two parts. [`World::crash`] changes the state, and [`World::show_crash`] reports it.
+//! If it interrupts a handler, the checkers see the handler's own event in between.
 
 use crate::check::{Checker, Event};
 use crate::disk::{Kept, size};
@@ -15,15 +18,15 @@ use node::Node;
 use node::driver::{DiskOp, Effect};
 use std::time::Duration;
 
-/// What a trace says about a crash or a pause that interrupts a handler.
+/// How a trace describes a crash or a pause that interrupts a handler.
 pub(super) const IN_HANDLER: &str = "between two effects of one handler";
 /// How long after a pause a late timer fires.
 pub(super) const TIMER_LAG: Duration = Duration::from_millis(1);
-/// The share of the pauses after which timers are late, if the test asks for that.
+/// The fraction of pauses after which timers are late, if the test enables that.
 const LATE_TIMERS_SHARE: f64 = 0.5;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// True if one more node may be down or paused: see [`crate::Faults::max_down`].
+    /// Returns whether [`crate::Faults::max_down`] allows one more node to be down or paused.
     pub(super) fn may_take_down(&self) -> bool {
         let stopped = self
             .core
@@ -34,6 +37,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         stopped < self.core.scenario.faults.max_down
     }
 
+    /// Crashes node `i` for a random time. Returns false if it's already down, or if too many nodes
+    /// are.
     pub(super) fn try_crash(&mut self, i: usize, draw: Draw, erase: bool) -> bool {
         let was_up = self.core.hosts[i].machine.is_up();
         let was_ready = self.core.hosts[i].is_ready();
@@ -50,6 +55,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         true
     }
 
+    /// Pauses node `i` for a random time. Returns false if it isn't running, or if too many nodes
+    /// are down.
     pub(super) fn try_pause(&mut self, i: usize, draw: Draw) -> bool {
         if !self.core.hosts[i].is_ready() || !self.may_take_down() {
             return false;
@@ -84,7 +91,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.after(i, Event::Pause);
     }
 
-    /// A handler was paused between two of its effects.
+    /// Reports a pause between two effects. In a random run, also schedules its end.
     pub(super) fn show_pause_in_handler(&mut self, i: usize) {
         self.show_pause(i, IN_HANDLER);
         if !self.core.net.scripted {
@@ -93,7 +100,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Lets the input that waits for a paused node overtake its due timers.
+    /// Lets the input that's waiting at a paused node overtake its overdue timers.
     pub(crate) fn delay_timers(&mut self, i: usize) {
         let net = &mut self.core.net;
         self.core.hosts[i].delay_overdue_timers(i as u16, net.now, TIMER_LAG, &mut net.queue);
@@ -132,13 +139,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.show_resumed(i, progress);
     }
 
-    /// Draws that belong to the handler that just ran.
+    /// Returns the draw for a crash or a pause in the node's latest handler.
     pub(super) fn mid_handler_draw(&self, i: usize) -> Draw {
         let handler_key = self.core.hosts[i].handler_key;
         handler_key.draw(FaultKind::CrashInHandler as u8, self.core.net.injector.seed)
     }
 
-    /// Whether the effects of the handler that just ran are interrupted, and where.
+    /// Decides whether the current handler's effects are interrupted, and where.
     pub(super) fn choose_interruption(
         &mut self,
         i: usize,
@@ -171,7 +178,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return Interruption::Never;
         }
 
-        // One draw for all, with thresholds: this is asked for every handler of a run.
+        // This runs for nearly every handler, so we split a single draw into two 32-bit rolls.
         let addr = host.machine.addr();
         let handler_key = host.handler_key;
         let draw = handler_key.draw(HANDLER, injector.seed);
@@ -207,7 +214,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Crashes a machine; `draw` decides what its disk keeps of what was not synced.
+    /// Crashes a machine. `draw` decides which unsynced writes survive, unless a script does.
     pub(super) fn crash(&mut self, i: usize, draw: Draw) {
         let scripted = self.core.net.scripted;
         let mut file = 0;
@@ -230,6 +237,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         });
     }
 
+    /// Crashes a machine, and makes its clients stop waiting. The caller still has to report the
+    /// crash.
     pub(crate) fn crash_keeping(
         &mut self,
         i: usize,
@@ -259,7 +268,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Shows a crash to the trace and the checkers, and schedules the restart.
+    /// Reports a crash to the trace and the checkers. In a random run, also schedules the restart,
+    /// unless the node stopped on purpose.
     pub(crate) fn show_crash(&mut self, i: usize, description: &str) {
         let draw = self.mid_handler_draw(i);
         self.show_crash_and_plan_restart(i, description, draw);
@@ -287,8 +297,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 }
 
-/// A number of effects after which a handler has synced or sent something, and has not yet done its last write or sync. `None` for
-/// most handlers, which write once, sync, and only then send.
+/// Picks a crash point at which the handler has already synced or sent something, but hasn't done
+/// its last write or sync. Returns the number of effects before that point.
+///
+/// Most handlers write once, sync, and only then send, so they have no such point.
 fn mid_update_point<M, R>(effects: &[Effect<M, R>], draw: Draw) -> Option<usize> {
     let is_write = |effect: &Effect<M, R>| matches!(effect, Effect::Disk { .. });
     let is_sync = |effect: &Effect<M, R>| matches!(effect, Effect::Sync { .. });

@@ -1,4 +1,7 @@
-//! The delivery of one message: it may be lost, late, duplicated, held by a script, or encoded and decoded.
+//! Decides whether a message is lost, late or duplicated, and schedules its arrival.
+//!
+//! Stored seeds depend on which random bits each decision uses, and on the order in which a message
+//! and its duplicate are queued. For the links of a script, see `link_script.rs`.
 
 use crate::key::{Draw, FaultKey, FaultKind};
 use crate::world::cause::COPY;
@@ -8,10 +11,12 @@ use crate::world::stream;
 use crate::world::variant::variant_of;
 use node::Node;
 
-/// The share of the kinds of messages that a link loses, in a phase of a search that loses kinds.
+/// The chance that a link loses all messages of one kind, in a search's phase of selective loss.
 const LOST_KIND_CHANCE: f64 = 0.3;
 
 impl<N: Node> Network<N> {
+    /// Schedules `packet` to arrive after `delay`, but never ahead of an earlier message on a FIFO
+    /// link.
     #[inline]
     pub(super) fn schedule(&mut self, packet: Packet<N::Msg>, delay: u64) {
         let mut at = self.now + delay;
@@ -24,6 +29,7 @@ impl<N: Node> Network<N> {
         self.queue.push(at, Scheduled::Deliver(slot));
     }
 
+    /// Routes the `nth` message of a link, applying the faults that its `draw` selects.
     pub(super) fn route_with_faults(
         &mut self,
         packet: Packet<N::Msg>,
@@ -80,7 +86,7 @@ impl<N: Node> Network<N> {
         self.schedule(packet, delay);
     }
 
-    /// Whether the link loses all messages of this kind at present.
+    /// Returns whether the packet's link currently loses all messages of its kind.
     fn loses_its_kind(&self, packet: &Packet<N::Msg>) -> bool {
         self.rates.lost_kinds.is_some_and(|draw| {
             let link = u64::from(packet.from) << 16 | u64::from(packet.to);
@@ -89,6 +95,8 @@ impl<N: Node> Network<N> {
         })
     }
 
+    /// Returns a copy of `packet` with a new ID, and records it in the trace. The caller has to
+    /// deliver it.
     pub(super) fn duplicate(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {
         self.last_message_id += 1;
         if let Some(recorder) = &mut self.recorder {
@@ -104,6 +112,7 @@ impl<N: Node> Network<N> {
         }
     }
 
+    /// Records the loss of a packet that isn't in the queue.
     pub(super) fn lose(&mut self, packet: &Packet<N::Msg>) {
         self.note_fault();
         if let Some(recorder) = &mut self.recorder {
@@ -115,7 +124,7 @@ impl<N: Node> Network<N> {
         }
     }
 
-    /// Loses the messages that are on their way over a link that is cut.
+    /// Loses the messages that are in flight on cut links, in the order they were sent.
     pub(super) fn lose_on_cut_links(&mut self) {
         let mut lost = Vec::new();
         for (_, event) in self.queue.iter() {
@@ -142,7 +151,8 @@ impl<N: Node> Network<N> {
         self.links[usize::from(from) * n + usize::from(to)].cuts > 0
     }
 
-    /// Encodes and decodes a message: what comes out must be what went in.
+    /// Encodes and decodes a message, and counts its bytes. Fails the run unless it comes out
+    /// unchanged.
     pub(super) fn round_trip(&mut self, from: u16, msg: N::Msg) -> N::Msg {
         let received =
             crate::wire::round_trip(self.addrs[usize::from(from)], &msg, &mut self.encode_buffer);

@@ -1,5 +1,9 @@
-//! [`Details`]: what a detailed trace adds to the [`Lines`]: the nodes' fields, their saved values, the lines of their code, and
-//! what their crashes destroy. No code here is generic.
+//! The extra information in a detailed trace: the nodes' fields, their saved values, the source
+//! lines of their effects, and what their crashes destroy. No code here is generic.
+//!
+//! An effect can happen long after its handler returned, or never. We therefore queue each effect's
+//! details when the handler returns, and attach them to its event when it's carried out. Whatever
+//! is still queued at a crash is reported as lost.
 
 use crate::disk::{Disk, Kept, size};
 use crate::small::Map;
@@ -14,19 +18,20 @@ use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The most bytes of `Debug` text that one run reads of its nodes. A run with more takes several seconds.
+/// How much `Debug` text of its nodes one run may generate. Any more would take several seconds.
 const MAX_FORMATTED_BYTES: usize = 400_000_000;
 
-/// The number of a file's saved values that are remembered.
+/// How many of a file's earlier saved values we remember.
 const MAX_OLD_VALUES: usize = 16;
 
-/// An effect or a timer that a handler has asked for, with its label.
+/// An effect or a timer change that a handler requested, with its label.
 pub(super) enum Requested<'a> {
     Send(Addr, String),
     Ret(OpId, String),
     Write(&'a FileName, &'a DiskOp),
     Sync(&'a FileName),
-    /// With its value, because timers can share a label, and its duration, unless it is stopped.
+    /// A timer's label, its value (since timers can share a label), and its duration unless it's
+    /// being canceled.
     Timer(String, &'a dyn Debug, Option<Duration>),
 }
 
@@ -42,11 +47,11 @@ type Saved = (Arc<[u8]>, String);
 #[derive(Clone, Default)]
 struct NodeDetails {
     fields: Fields,
-    /// The last values that were saved in each file. A crash may go back to any of them.
+    /// The latest values saved in each file. A crash may go back to any of them.
     saved: Map<FileName, Vec<Saved>>,
     /// The effects that have not happened yet, in order.
     queued: VecDeque<QueuedEffect>,
-    /// What the crash under way has done to the files: a sentence, and its facts.
+    /// What the current crash did to each file, as a sentence and as facts.
     losses: Vec<(String, Damage)>,
 }
 
@@ -54,15 +59,15 @@ struct NodeDetails {
 struct QueuedEffect {
     kind: Kind,
     detail: Detail,
-    /// What a crash before it prevents.
+    /// How to refer to the effect if a crash prevents it.
     description: String,
-    /// The first line of the handler that has asked for it, and its time.
+    /// The index of its handler's first line.
     handler: usize,
     requested_at: u64,
 }
 
 impl Details {
-    /// Notes in `head` how a handler has changed the fields of its node.
+    /// Records in `head` how a handler changed its node's fields.
     fn track_fields(
         &mut self,
         addr: Addr,
@@ -84,7 +89,8 @@ impl Details {
         }
     }
 
-    /// If `event` is an effect, gives it the details of the moment at which its handler asked for it.
+    /// If `event` is an effect, moves its queued details into it. `handler` is the index of the
+    /// current handler's first line.
     pub(super) fn attach_to(&mut self, event: &mut Event, handler: usize) {
         let queued = &mut self.nodes.entry(event.n).or_default().queued;
         if let Some(index) = queued.iter().position(|effect| effect.kind == event.k) {
@@ -103,6 +109,7 @@ impl Lines {
         self.details.is_some()
     }
 
+    /// Returns the latest event, but only in a detailed trace.
     fn last_event(&mut self) -> Option<&mut Event> {
         self.details.as_ref()?;
         Some(&mut self.lines.last_mut()?.event)
@@ -114,7 +121,7 @@ impl Lines {
         }
     }
 
-    /// The value behind the label of the last event.
+    /// Adds the `Debug` text of `value` to the latest event, if it differs from the label.
     pub(super) fn set_full_text(&mut self, value: &dyn Debug) {
         if let Some(event) = self.last_event()
             && let Some(whole) = full_text(&event.m, value)
@@ -123,7 +130,7 @@ impl Lines {
         }
     }
 
-    /// A call has reached a paused node.
+    /// Records that a call reached a paused node.
     pub(super) fn record_held_call(
         &mut self,
         time: u64,
@@ -143,7 +150,7 @@ impl Lines {
         }
     }
 
-    /// Calls an [`OpId`] in a timer, a message or a fault what the fields call it.
+    /// Abbreviates each [`OpId`] in the labels of events and faults, to match the nodes' fields.
     pub(super) fn shorten_ids(&mut self) {
         if self.is_detailed() {
             let labels = self.lines.iter_mut().map(|line| &mut line.event.m);
@@ -154,7 +161,8 @@ impl Lines {
         }
     }
 
-    /// The handler of this group has returned. `clock` is what the node's own clock shows.
+    /// Records the details of the handler that just returned, and queues those of its effects.
+    /// `clock` is the time on the node's own clock.
     pub(super) fn record_handler(
         &mut self,
         (time, addr, clock): (u64, Addr, u64),
@@ -178,7 +186,8 @@ impl Lines {
             Vec::new()
         };
 
-        // A test's wrapper only passes on the answer of the node inside it, perhaps under another id.
+        // A test's wrapper only forwards the response of the node inside it, possibly under another
+        // ID, so we want the inner node's source line.
         origins.retain(|origin| {
             !matches!(origin.deed, Deed::Ret(_))
                 || !line_of(origin.place).starts_with("tests/graded")
@@ -245,7 +254,7 @@ impl Lines {
         }
     }
 
-    /// A crash keeps this part of the writes to `file` that were not synced.
+    /// Notes what a crash does to the unsynced writes of `file`, for [`Lines::record_losses`].
     pub(super) fn record_disk_damage(
         &mut self,
         addr: Addr,
@@ -262,7 +271,7 @@ impl Lines {
             _ => format!("the last {count} writes to {file:?}, which were not synced"),
         };
         let (lost, is_torn) = match &pending[kept.whole.min(pending.len())..] {
-            // A tear behind the last byte leaves the record whole.
+            // A tear after the last byte leaves the write intact.
             [DiskOp::Append(bytes), rest @ ..] if kept.torn >= bytes.len() => (rest, false),
             lost @ [DiskOp::Append(_), ..] => (lost, kept.torn > 0),
             lost => (lost, false),
@@ -291,7 +300,8 @@ impl Lines {
         node.losses.push((text, damage));
     }
 
-    /// Lists what the crash of the last event has destroyed.
+    /// Follows a crash's event with one for each affected file, and one for each effect that it
+    /// prevented.
     pub(super) fn record_losses(&mut self, time: u64, addr: Addr) {
         let Some(details) = &mut self.details else {
             return;
@@ -323,7 +333,8 @@ impl Lines {
 }
 
 impl NodeDetails {
-    /// A file that was just removed counts, because its removal needs a sync too.
+    /// Returns whether there's a file to sync. One that was just removed counts, because its
+    /// removal needs a sync too.
     fn has_file(&self, file: &FileName, disk: &Disk) -> bool {
         let is_written =
             |effect: &QueuedEffect| effect.kind == Kind::Write && effect.detail.name == **file;
@@ -332,7 +343,8 @@ impl NodeDetails {
             || self.queued.iter().any(is_written)
     }
 
-    /// `value` is what `node::save` or `node::append_record` has written.
+    /// Describes a write in `detail`. `value` is the text of what `node::save` or
+    /// `node::append_record` wrote.
     fn record_write(
         &mut self,
         file: &FileName,
@@ -358,7 +370,8 @@ impl NodeDetails {
         saved.push((bytes.clone(), value.clone()));
     }
 
-    /// The saved values that a restart finds on the disk.
+    /// Returns an event for each saved value that a restart finds on the disk, and forgets the
+    /// values that were lost.
     fn recovered_values(&mut self, disk: &Disk) -> Vec<(Kind, String, Detail)> {
         let mut found = Vec::new();
         for (file, saved) in self.saved.iter_mut() {
@@ -392,13 +405,14 @@ impl Requested<'_> {
     }
 }
 
-/// The text of a value, if its label differs from it. A lab that draws its own traces has no labels yet.
+/// Returns the `Debug` text of `value`, unless it equals the label or the label is empty. A lab
+/// that draws its own traces adds its labels later.
 fn full_text(label: &str, value: &dyn Debug) -> Option<String> {
     let whole = (!label.is_empty()).then(|| format!("{value:?}"))?;
     (whole != label).then_some(whole)
 }
 
-/// A replay calls an [`OpId`] `call#8`.
+/// Replaces the `Debug` text of each client's [`OpId`] with a short form such as `call#8`.
 fn with_short_ids(text: String) -> String {
     const LONG: &str = "OpId { inner: false, number: ";
     if !text.contains(LONG) {

@@ -1,4 +1,5 @@
-//! [`HostEffects`]: the effects of one host on the [`Network`], the trace and its syncs.
+//! Applies a host's effects to the rest of the world. Messages and responses go to the [`Network`],
+//! disk operations are counted and traced, and each sync is given its outcome.
 
 use crate::disk::size;
 use crate::fault::Faults;
@@ -15,9 +16,11 @@ use node::{Addr, Node, OpId};
 use std::collections::VecDeque;
 use std::hash::Hash;
 
-/// Receives the effects of one host's machine.
+/// The sink for one machine's effects. Most fields are borrowed from its [`Host`](super::Host),
+/// which documents them.
 pub(super) struct HostEffects<'a, N: Node> {
     pub(super) net: &'a mut Network<N>,
+    /// The host's index.
     pub(super) from: u16,
     pub(super) epoch: u16,
     pub(super) syncs: &'a mut u64,
@@ -33,6 +36,7 @@ impl<N: Node> HostEffects<'_, N> {
         self.net.addrs[usize::from(self.from)]
     }
 
+    /// Decides whether a fault hits the current sync. If so, records it and returns its draw.
     fn try_inject(&mut self, kind: FaultKind, rate: f64) -> Option<Draw> {
         let key = FaultKey::node(kind, self.addr().0, *self.syncs);
         if !self.net.injector.should_inject(key, rate) || !self.faults.may_strike(kind, self.addr())
@@ -57,6 +61,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         *self.syncs += 1;
         self.net.counts[usize::from(self.from)].syncs += 1;
 
+        // Outcomes that a script or an aimed fault arranged take precedence over random ones.
         if let Some(outcome) = self.scripted_syncs.pop_front() {
             return outcome;
         }

@@ -1,4 +1,8 @@
-//! The list of a random run's faults, with their facts. A key says little, so both come from the events that a fault has caused.
+//! Builds the list of faults that a learner sees in a report, along with their facts.
+//!
+//! A key such as `crash:2@7` doesn't say how long the node was down, or whether it mattered. We
+//! therefore remember where each fault happened in the trace, and work out its impact from the
+//! surrounding events once the run is over.
 
 mod cuts;
 mod sentences;
@@ -10,40 +14,40 @@ use crate::world::lines::Lines;
 use cuts::Cut;
 use std::ops::Range;
 
-/// The least number of losses, or of delays, on one link that are a series. The same holds for the strikes of one key.
+/// It takes this many losses or delays on one link, or occurrences of one key, to be listed as a
+/// single series.
 const MIN_SERIES_LEN: usize = 3;
 
-/// A fault that has happened, and its place among the lines.
+/// A fault that happened, and its position in the trace.
 #[derive(Clone)]
 pub(super) struct InjectedFault {
-    /// Which fault it is.
     key: FaultKey,
-    /// The other keys of a fault that has several: one for each link that a phase cuts.
+    /// The fault's other keys. A phase's partition has a key for each link.
     extra_keys: Vec<FaultKey>,
     /// True time in microseconds.
     time: u64,
-    /// The first event of the handler that has run last.
+    /// The index of the first event of the latest handler.
     handler: usize,
-    /// The events that it has caused, if they are all there. Otherwise the range is empty, and they follow.
+    /// The events that it caused. If it was recorded before them, this is an empty range at their
+    /// start.
     events: Range<usize>,
-    /// The links that it has cut.
     cut: Option<Cut>,
     pub(super) follow_up: Option<FollowUp>,
 }
 
-/// What a fault does later, where its own events do not tell.
+/// A later consequence of a fault that can't be inferred from its own events.
 #[derive(Clone, Copy)]
 pub(super) enum FollowUp {
-    /// A handler of the node with this id is interrupted by this event.
+    /// A handler of the node with this ID will be interrupted by this kind of event.
     Interruption(u32, Kind),
-    /// The next sync of the node with this id is slow.
+    /// The next sync of the node with this ID will be slow.
     SlowSync(u32),
-    /// It ends at this true time.
+    /// The fault ends at this true time.
     EndsAt(u64),
 }
 
 impl InjectedFault {
-    /// The kind, the sender and the receiver, if the fault loses or delays a message.
+    /// Returns the kind, the sender and the receiver, if the fault loses or delays a message.
     fn series(&self) -> Option<(FaultKind, u32, u32)> {
         let FaultKey { kind, a, b, .. } = self.key;
         matches!(kind, FaultKind::Drop | FaultKind::Late).then_some((kind, a, b))
@@ -51,7 +55,8 @@ impl InjectedFault {
 }
 
 impl Lines {
-    /// A fault has caused the events `since` that index, or is about to cause its events.
+    /// Records a fault that caused the events from index `since` on. If that's `None`, its events
+    /// are about to follow.
     pub(super) fn record_fault(
         &mut self,
         key: FaultKey,
@@ -71,15 +76,15 @@ impl Lines {
         self.faults.last_mut().expect("it was just added")
     }
 
-    /// A crash among the events from this index on is a planned switch-off.
+    /// Marks the first crash from index `first` on as a planned shutdown.
     pub(super) fn record_retirement(&mut self, first: usize) {
         if let Some(crash) = self.position(first, &|event| event.k == Kind::Crash) {
             self.facts.retirements.push(self.id_at(crash));
         }
     }
 
-    /// The faults that a reader can notice, and the impact of each. A cut that has lost no message is not among them, unless the
-    /// reader takes over while it lasts.
+    /// Returns the faults to list, and the impact of each. A cut that didn't lose any message is
+    /// left out, unless the reader took over and it's still in effect.
     pub(super) fn listed_faults(&self) -> (Vec<Fault>, Vec<FaultImpact>) {
         let mut faults = Vec::new();
         let mut impacts = Vec::new();
@@ -111,8 +116,8 @@ impl Lines {
         (faults, impacts)
     }
 
-    /// A series of losses or delays on one link is one fault for a reader, and so is a cut that lasts for several phases.
-    /// So are the strikes of one key, such as a crash at each retry of an operation.
+    /// Groups the faults that a reader would see as one: a series of losses or delays on a link, a
+    /// cut that spans several phases, or repeats of one key, such as a crash on every retry.
     fn fault_groups(&self) -> Vec<Vec<&InjectedFault>> {
         let mut groups: Vec<Vec<&InjectedFault>> = Vec::new();
         for fault in self.faults.iter().filter(|fault| fault.key.is_fault()) {
@@ -137,13 +142,14 @@ impl Lines {
         groups
     }
 
-    /// Whether the fault's key strikes again and again. Losses, delays and cuts have their own groups.
+    /// Returns whether the fault's key keeps recurring. Losses, delays and cuts don't count,
+    /// because they're grouped by their own rules.
     fn recurs(&self, fault: &InjectedFault) -> bool {
         let occurrences = self.faults.iter().filter(|other| other.key == fault.key);
         fault.series().is_none() && fault.cut.is_none() && occurrences.count() >= MIN_SERIES_LEN
     }
 
-    /// The message that the fault loses or delays, or the copy that it makes.
+    /// Returns the message that the fault loses or delays, or the copy that it makes.
     fn message_id(&self, fault: &InjectedFault) -> Option<u64> {
         match fault.key.kind {
             FaultKind::Drop | FaultKind::Late => self.last_sent(fault)?.id,
@@ -191,7 +197,7 @@ impl Lines {
         impact
     }
 
-    /// The indices of the crashes or pauses that the fault has caused.
+    /// Returns the indices of the crashes and pauses that the fault caused.
     fn stops(&self, fault: &InjectedFault) -> Vec<usize> {
         let (node, kind) = match (fault.key.kind, fault.follow_up) {
             (_, Some(FollowUp::Interruption(node, kind))) => {
@@ -220,7 +226,8 @@ impl Lines {
             .collect()
     }
 
-    /// The index of the event in which the fault shows first. `lost` are the messages that its cut has lost.
+    /// Returns the index of the first event in which the fault is visible. `lost` has the messages
+    /// that its cut lost.
     fn first_visible_event(&self, fault: &InjectedFault, lost: &[u64]) -> Option<usize> {
         let start = fault.events.start;
         if let Some(id) = self.message_id(fault) {
@@ -264,7 +271,7 @@ impl Lines {
         Some(from + self.events(from).position(is_wanted)?)
     }
 
-    /// The index of the node's next event of one of these kinds.
+    /// Returns the index of the node's next event of one of these kinds.
     fn find_node_event(&self, node: u32, kinds: &[Kind], from: usize) -> Option<usize> {
         self.position(from, &|event| event.n == node && kinds.contains(&event.k))
     }
@@ -273,6 +280,8 @@ impl Lines {
         self.position(0, &|event| event.k == kind && event.id == Some(id))
     }
 
+    /// Returns the last `Send` before the fault. For a fault on a link, that's the affected
+    /// message.
     fn last_sent(&self, fault: &InjectedFault) -> Option<&Event> {
         self.lines[..fault.events.start]
             .iter()

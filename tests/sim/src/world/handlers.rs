@@ -1,4 +1,12 @@
-//! The run of one handler: its input, its effects, and the state of its machine after it.
+//! Runs a node's handlers.
+//!
+//! Every handler goes through four stages, with nothing else in between. `self_check.rs` enforces
+//! the order.
+//!
+//! 1. [`World::step`] or [`World::boot`] calls the handler.
+//! 2. [`World::settle`] applies its timers and effects. The machine may crash or pause here.
+//! 3. [`World::after`] shows the handler's event to the checkers.
+//! 4. [`World::finish`] reports the crash or pause from stage 2, if there was one.
 
 use crate::assumption::too_many_effects;
 use crate::check::{Checker, Event};
@@ -53,7 +61,6 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.finish(i, progress);
     }
 
-    /// A message has arrived (or waited for the node's resumption).
     pub(super) fn on_message(&mut self, i: usize, packet: Packet<N::Msg>) {
         let now = self.core.net.now;
         let addr = self.addr(i);
@@ -88,7 +95,6 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.finish(i, progress);
     }
 
-    /// The node is handed the call `id`.
     pub(super) fn on_op(&mut self, i: usize, id: OpId) {
         let now = self.core.net.now;
         let addr = self.addr(i);
@@ -147,7 +153,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Handles what has waited, as long as the node is neither down nor paused again.
+    /// Handles the input that arrived during a pause, until the node crashes or is paused again.
     pub(super) fn catch_up(&mut self, i: usize) {
         while !self.failed() && self.core.hosts[i].is_ready() {
             let Some(input) = self.core.hosts[i].next_waiting() else {
@@ -157,6 +163,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    /// Runs a handler and settles it. The caller still has to call `after` and `finish`.
     pub(super) fn step(
         &mut self,
         i: usize,
@@ -185,7 +192,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// After a handler: its timers, then its effects.
+    /// Applies the timers and then the effects of the handler that just returned, or deals with its
+    /// panic.
     pub(super) fn settle(
         &mut self,
         i: usize,
@@ -243,7 +251,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         progress
     }
 
-    /// Lets a node's machine carry out effects.
+    /// Calls `run` with a node's machine and the sink for its effects.
     pub(super) fn with_sink<T>(
         &mut self,
         i: usize,
@@ -286,7 +294,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.panic.get_or_insert(panic);
     }
 
-    /// Crashes a machine that is at its crash point or has stopped itself. Its node shows nothing from here on.
+    /// Crashes the machine if it reached a crash point or stopped itself. `finish` reports the
+    /// crash later.
     pub(super) fn crash_if_stopped(&mut self, i: usize, progress: &Progress) {
         if matches!(progress, Progress::CrashPoint | Progress::Stopped(_)) {
             let draw = self
@@ -296,7 +305,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// After the checkers have seen the handler: shows the crash or pause that interrupted it.
+    /// Reports the crash or pause that interrupted a handler. The checkers must have seen the
+    /// handler's own event first.
     pub(super) fn finish(&mut self, i: usize, progress: Progress) {
         self.enter(Stage::Shown(i), Stage::Idle);
         let is_shown = self.core.net.unchecked_rets.is_empty();
@@ -322,7 +332,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.try_take_over();
     }
 
-    /// After held effects have left: shows it, and the crash if the machine stopped at one of them.
+    /// Takes held effects that were just carried out through the last two stages, as an
+    /// [`Event::Resume`].
     pub(super) fn show_resumed(&mut self, i: usize, progress: Progress) {
         self.enter(Stage::Idle, Stage::Settled(i));
         self.crash_if_stopped(i, &progress);

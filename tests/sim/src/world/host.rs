@@ -1,4 +1,7 @@
-//! [`Host`]: one simulated computer: its machine with its clocks, timers, waiting input and randomness.
+//! A simulated computer: a [`Machine`], plus its clock, timers, randomness and planned faults.
+//!
+//! Resetting or canceling a timer leaves its event in the queue. An event only means that a timer
+//! *may* be due, and [`Host::timer_due`] checks whether it really is.
 
 use crate::clock::Clock;
 use crate::disk::Kept;
@@ -15,14 +18,14 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A timer that is or was pending. Its entry stays reserved while the queue refers to it.
+/// A timer that is or was pending. Its slot stays reserved as long as the queue refers to it.
 #[derive(Clone)]
 pub(super) struct TimerSlot<T> {
     pub(super) timer: T,
     pub(super) active: bool,
-    /// On the node's own clock.
+    /// When it's due, on the node's own clock.
     pub(super) due: LocalTime,
-    /// The earliest true time at which the queue will ask for it; `u64::MAX` is never.
+    /// The true time of its next event in the queue, or `u64::MAX` if it has none.
     queued_at: u64,
 }
 
@@ -53,45 +56,48 @@ pub(super) enum SlowSync {
     UntilFinished,
 }
 
-/// One simulated computer.
 #[derive(Clone)]
 pub(crate) struct Host<N: Node> {
     pub(super) machine: Machine<N>,
     pub(super) clock: Clock,
     pub(super) timers: Vec<TimerSlot<N::Timer>>,
     pub(super) waiting: VecDeque<Waiting<N>>,
-    /// The number of timers in `waiting`. It is usually 0; otherwise each change of a timer searches `waiting`.
+    /// The number of timers in `waiting`. It's usually 0, which saves searching `waiting` whenever
+    /// a timer changes.
     overdue_timers: usize,
     pub(super) random: HostRandomness,
-    /// The handler that runs, or ran last.
+    /// The key of the current or latest handler.
     pub(super) handler_key: HandlerKey,
-    /// How often each timer has fired so far, and how often the node has booted.
+    /// How many times each timer has fired and the node has booted, by [`HandlerKey::input_id`].
     firings: Map<u32, u64>,
-    /// The number at which these counts begin.
+    /// The minimum for those counts. See [`Host::count_from`].
     first_firing: u64,
-    /// The pauses so far in which a timer has come due, if such timers can be late.
+    /// The number of pauses during which a timer became due. It's only counted if timers can be
+    /// late.
     pub(super) overdue_pauses: u64,
-    /// Syncs asked for so far.
+    /// The number of the latest sync.
     pub(super) syncs: u64,
     /// Applies to the next handler that has more effects than the interruption's count.
     pub(super) planned_interruption: Option<Interruption>,
     /// In a search, the chance of a crash in a handler that writes after it has synced or sent.
     pub(super) mid_update_crash_rate: f64,
-    /// The next sync is slow: until a script ends it, or for this number of microseconds.
+    /// Set if the next sync will be slow.
     pub(super) next_slow_sync: Option<SlowSync>,
     pub(super) fail_next_sync: bool,
-    /// From a schedule: the outcomes of the next syncs, and what the disk keeps at the next crash.
+    /// The outcomes of the next syncs, from one of the explorer's schedules.
     pub(super) scripted_syncs: VecDeque<SyncOutcome>,
+    /// What the disk keeps in the next crash, from that schedule.
     pub(super) scripted_kept: Vec<(FileName, Kept)>,
     /// Counts crashes, so that an event that was scheduled before a crash has no effect after it.
     pub(super) epoch: u16,
-    /// The disk is lost; the node finds it empty at its next start.
+    /// Whether the node will find an empty disk when it next boots.
     pub(super) erased: bool,
-    /// The node never restarts.
+    /// Whether the node is down for good.
     pub(super) gone: bool,
     pub(super) postponement: Postponement,
+    /// The disk's capacity when no fault has filled it up.
     pub(super) disk_capacity: u64,
-    /// The panic message with which the node stopped itself, if it has not started since.
+    /// The panic message with which the node stopped itself, until it restarts.
     pub(super) stopped: Option<String>,
 }
 
@@ -126,7 +132,7 @@ impl<N: Node> Host<N> {
         }
     }
 
-    /// A handler starts, called for `cause`. Its key names its random draws.
+    /// Computes the key of the handler that's about to run, which determines its random draws.
     #[inline]
     pub(super) fn begin_handler(&mut self, cause: &Cause<'_, N::Timer>) {
         let mut handler_key = cause.handler_key(self.machine.addr().0);
@@ -144,7 +150,7 @@ impl<N: Node> Host<N> {
         }
     }
 
-    /// The next firing of each timer, and the next boot, sync and pause get at least this number.
+    /// Makes the numbers of future firings, boots, syncs and pauses at least `first`.
     pub(super) fn count_from(&mut self, first: u64) {
         self.first_firing = first;
         self.syncs = self.syncs.max(first);
@@ -160,8 +166,10 @@ impl<N: Node> Host<N> {
         }
     }
 
-    /// Timers take effect when the handler ends. A timer that came due while the node was paused is still pending: it can
-    /// be cancelled or set again.
+    /// Drains and applies a handler's timer changes. `index` is this host's index.
+    ///
+    /// A timer that became due during a pause hasn't fired yet, so it can still be canceled or
+    /// reset.
     pub(super) fn change_timers(
         &mut self,
         index: u16,
@@ -206,8 +214,8 @@ impl<N: Node> Host<N> {
         pending.active = true;
         pending.due = due;
 
-        // A timer that is only moved later keeps its old place in the queue, and is put back when
-        // it comes up: an election timer is moved by every heartbeat.
+        // A timer that only moves later, as an election timer does on every heartbeat, keeps its
+        // old event. `timer_due` requeues it when that event comes up.
         let at = self.clock.true_time(due).as_micros().max(now);
         if at < pending.queued_at {
             pending.queued_at = at;
@@ -240,7 +248,7 @@ impl<N: Node> Host<N> {
         free.unwrap_or(self.timers.len() - 1)
     }
 
-    /// The queue asks for a timer at `now`: `Some` if it fires.
+    /// Handles a timer's event from the queue. Returns the timer if it really fires now.
     #[inline]
     pub(super) fn timer_due(
         &mut self,
@@ -270,7 +278,7 @@ impl<N: Node> Host<N> {
         Some(pending.timer.clone())
     }
 
-    /// The clock's rate has changed: every pending timer is due at another true time.
+    /// Queues every pending timer again, for example because the clock's rate has changed.
     pub(super) fn requeue_timers(&mut self, index: u16, now: u64, queue: &mut Queue) {
         for (entry, pending) in self.timers.iter_mut().enumerate() {
             if pending.active {
@@ -282,7 +290,8 @@ impl<N: Node> Host<N> {
         }
     }
 
-    /// The queue has dropped its events up to `until`. A canceled timer mustn't count on one of them when it's set again.
+    /// Notes that the queue has dropped its events up to `until`. A canceled timer mustn't rely on
+    /// one of them when it's set again.
     pub(super) fn unqueue_timers(&mut self, until: u64) {
         for pending in self
             .timers
@@ -293,7 +302,6 @@ impl<N: Node> Host<N> {
         }
     }
 
-    /// After a crash: timers, waiting input and the planned interruption are gone.
     pub(super) fn reset_after_crash(&mut self) {
         self.epoch = self.epoch.wrapping_add(1);
         for pending in &mut self.timers {
@@ -305,7 +313,7 @@ impl<N: Node> Host<N> {
         self.planned_interruption = None;
     }
 
-    /// Keeps input that arrives while the node is paused.
+    /// Queues input that arrived while the node is paused.
     pub(super) fn wait(&mut self, input: Waiting<N>) {
         self.overdue_timers += usize::from(matches!(input, Waiting::Timer(_)));
         self.waiting.push_back(input);
@@ -321,7 +329,8 @@ impl<N: Node> Host<N> {
         self.overdue_timers > 0
     }
 
-    /// The timers that have come due in a pause fire only `after` this time, and in the same order.
+    /// Resets the timers that became due during a pause, so that they fire after `after`, in the
+    /// same order.
     pub(super) fn delay_overdue_timers(
         &mut self,
         index: u16,
@@ -343,7 +352,7 @@ impl<N: Node> Host<N> {
         std::mem::take(&mut self.waiting)
     }
 
-    /// Returns whether the file exists.
+    /// Corrupts a file, or returns false if it doesn't exist.
     pub(crate) fn damage(&mut self, file: &str, change: impl FnOnce(&mut Vec<u8>)) -> bool {
         self.machine.is_damaged = true;
         self.machine.disk.damage(file, change)
@@ -354,9 +363,9 @@ impl<N: Node> Host<N> {
     }
 }
 
-/// What the simulator's costly checks ask.
+/// The conditions that `World::check_everything` verifies.
 impl<N: Node> Host<N> {
-    /// Whether it has nothing that a crash destroys.
+    /// Returns true if the host has none of the state that a crash destroys.
     pub(super) fn is_blank(&self) -> bool {
         let machine = &self.machine;
         let is_stalled = machine.is_paused() || machine.is_syncing() || machine.is_mid_step();
@@ -368,7 +377,8 @@ impl<N: Node> Host<N> {
         self.overdue_timers == self.waiting.iter().filter(is_timer).count()
     }
 
-    /// `is_queued` says whether the queue asks for a timer's entry at a time.
+    /// Returns true if every pending timer has an event by the time it's due. `is_queued` says
+    /// whether the queue has an event for a given time and slot.
     pub(super) fn has_queued_its_timers(
         &self,
         now: u64,

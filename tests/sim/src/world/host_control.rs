@@ -1,4 +1,5 @@
-//! What scripts and schedules read of a host, and what they order for its next handlers.
+//! The methods through which a script inspects a host, and arranges faults and draws for its next
+//! handlers.
 
 use crate::disk::{Disk, Kept};
 use crate::machine::{Interruption, Machine, SyncOutcome};
@@ -8,17 +9,17 @@ use node::driver::FileName;
 use node::{Addr, LocalTime, Node};
 use std::time::Duration;
 
-/// How the next handler of a node goes.
+/// The draws and faults of a node's next handler, from one of the explorer's schedules.
 #[derive(Default)]
 pub(crate) struct HandlerScript {
-    /// The results of its `choose` draws; the least value where the list ends.
+    /// The results of its calls to `choose`. Any further calls get the minimum.
     pub(crate) choices: Vec<u32>,
-    /// The results of its `set_timer_within` draws; the least value where the list ends.
+    /// The results of its calls to `set_timer_within`. Any further calls get the minimum.
     pub(crate) times: Vec<Duration>,
     pub(crate) interruption: Interruption,
     /// The outcomes of its first syncs.
     pub(crate) syncs: Vec<SyncOutcome>,
-    /// What the disk keeps of unsynced writes, if the node crashes.
+    /// Which unsynced writes survive if the node crashes.
     pub(crate) kept: Vec<(FileName, Kept)>,
 }
 
@@ -31,7 +32,7 @@ impl<N: Node> Host<N> {
         &self.machine
     }
 
-    /// Whether the node is down or stalled, or a script has ordered that it will be.
+    /// Returns whether the node is down or stalled, or a script has arranged for it to be.
     pub(super) fn is_impaired(&self) -> bool {
         let is_stalled = self.machine.is_paused() || self.machine.is_syncing();
         let will_stall = self.planned_interruption.is_some() || self.next_slow_sync.is_some();
@@ -46,37 +47,37 @@ impl<N: Node> Host<N> {
         &mut self.machine.disk
     }
 
-    /// What the node shows at this true time; `None` if it is down or in the middle of a step.
+    /// Returns the node's view at the true time `now`, or `None` if it's down or in the middle of a
+    /// step.
     pub(crate) fn view(&self, now: u64) -> Option<N::View> {
         self.machine.view(self.clock.local(now))
     }
 
-    /// What the node's clock shows at this true time.
+    /// Converts true time to the node's clock.
     pub(crate) fn local_time(&self, now: u64) -> LocalTime {
         self.clock.local(now)
     }
 
-    /// When, in true time, the node's clock shows `local`.
+    /// Converts a time on the node's clock to true time.
     pub(crate) fn true_time(&self, local: LocalTime) -> SimTime {
         self.clock.true_time(local)
     }
 
-    /// How many syncs the node has made.
+    /// Returns how many syncs the node has made.
     pub(crate) fn syncs(&self) -> u64 {
         self.syncs
     }
 
-    /// The message with which the node stopped itself, if it has not started since.
+    /// Returns the message with which the node stopped itself, unless it has restarted since.
     pub(crate) fn stopped(&self) -> Option<&str> {
         self.stopped.as_deref()
     }
 
-    /// The pending timers.
     pub(crate) fn pending_timers(&self) -> impl Iterator<Item = &N::Timer> {
         self.due_timers().map(|(timer, _)| timer)
     }
 
-    /// The pending timers, and when each is due on the node's clock.
+    /// Returns the pending timers, and when each is due on the node's clock.
     pub(super) fn due_timers(&self) -> impl Iterator<Item = (&N::Timer, LocalTime)> {
         self.timers
             .iter()
@@ -84,12 +85,12 @@ impl<N: Node> Host<N> {
             .map(|pending| (&pending.timer, pending.due))
     }
 
-    /// Input that waits for the paused node.
+    /// Returns the input that's waiting for the node to resume.
     pub(super) fn waiting(&self) -> impl Iterator<Item = &Waiting<N>> {
         self.waiting.iter()
     }
 
-    /// Takes a pending timer before it is due; false if it is not pending.
+    /// Deactivates a timer so that the caller can fire it early. Returns false if it isn't pending.
     pub(super) fn take_timer(&mut self, timer: &N::Timer) -> bool {
         let found = self
             .timers
@@ -102,7 +103,7 @@ impl<N: Node> Host<N> {
         true
     }
 
-    /// A timer that came due in a pause is pending again, and due now.
+    /// Makes a timer that became due during a pause pending again, and due now.
     pub(super) fn put_back_timer(&mut self, timer: &N::Timer, now: u64) {
         let due = self.clock.local(now);
         let pending = self
@@ -119,17 +120,15 @@ impl<N: Node> Host<N> {
         self.planned_interruption = Some(interruption);
     }
 
-    /// The next sync takes until the script finishes it.
     pub(crate) fn slow_next_sync(&mut self) {
         self.next_slow_sync = Some(SlowSync::UntilFinished);
     }
 
-    /// The next sync fails.
     pub(crate) fn fail_next_sync(&mut self) {
         self.fail_next_sync = true;
     }
 
-    /// The node finds an empty disk at its next start.
+    /// Makes the node find an empty disk when it next boots.
     pub(crate) fn lose_disk(&mut self) {
         self.erased = true;
     }
@@ -148,7 +147,7 @@ impl<N: Node> Host<N> {
         self.random = super::random::HostRandomness::new(Some(seed));
     }
 
-    /// Sets how the next handler goes, in place of all earlier orders.
+    /// Replaces the scripted draws, interruption and sync outcomes with those of `script`.
     pub(crate) fn script_next(&mut self, script: HandlerScript) {
         let is_uninterrupted = script.interruption == Interruption::Never;
         self.random.scripted_choices = script.choices.into();

@@ -1,25 +1,28 @@
-//! [`FaultInjector`]: decides which faults happen in one run.
+//! Decides which faults happen in a run.
+//!
+//! A fault has to pass two tests. Its key's draw has to fall below the fault's rate, and in a
+//! replay, the key has to be on the list of faults to keep. Shrinking works by shortening that
+//! list.
 
 use crate::key::{Draw, FaultKey};
 use crate::time::micros;
 use std::ops::Range;
 use std::time::Duration;
 
-/// Decides which faults happen in this run, and records those that did.
 #[derive(Clone, Default)]
 pub(super) struct FaultInjector {
     pub(super) seed: u64,
-    /// Sorted. `None`: all that the seed has.
+    /// The sorted keys that a replay keeps. `None` keeps all of the seed's faults.
     pub(super) kept: Option<Vec<FaultKey>>,
+    /// The faults that have happened so far, in order.
     pub(super) injected: Vec<FaultKey>,
-    /// In a replay of whole phases of a search: the keys that can replace those of the phases.
+    /// If the run replays entire phases of a search, the keys of the equivalent schedule.
     pub(super) schedule: Vec<FaultKey>,
-    /// True when no fault may happen any more, and always in a script.
+    /// Set once the time for faults is over, and always in a script.
     pub(super) disabled: bool,
 }
 
 impl FaultInjector {
-    /// The faults of `seed`, or those among them that `kept` names.
     pub(super) fn new(seed: u64, mut kept: Option<Vec<FaultKey>>) -> Self {
         if let Some(kept) = &mut kept {
             kept.sort_unstable();
@@ -32,7 +35,6 @@ impl FaultInjector {
         }
     }
 
-    /// Injects nothing.
     pub(super) fn disabled() -> Self {
         FaultInjector {
             disabled: true,
@@ -40,7 +42,7 @@ impl FaultInjector {
         }
     }
 
-    /// True if the run keeps this fault: a replay keeps only some of those that the seed has.
+    /// Returns false if this is a replay that leaves out the fault.
     pub(super) fn allows(&self, key: FaultKey) -> bool {
         match &self.kept {
             None => true,
@@ -48,7 +50,8 @@ impl FaultInjector {
         }
     }
 
-    /// True if the seed has this fault and the run keeps it. The caller records it when it happens.
+    /// Returns whether the fault should happen. If it then does, the caller has to
+    /// [record](Self::record) it.
     pub(super) fn should_inject(&self, key: FaultKey, rate: f64) -> bool {
         rate > 0.0 && !self.disabled && key.draw(self.seed).chance(rate) && self.allows(key)
     }
@@ -57,14 +60,15 @@ impl FaultInjector {
         self.injected.push(key);
     }
 
-    /// The keys of the same run, in which each fault has a key of its own. `None` if that holds for `injected`.
+    /// Returns the run's keys with its phases replaced by their schedule, so that each fault has
+    /// its own key. Returns `None` if there's no schedule to substitute.
     pub(super) fn itemized(&self) -> Option<Vec<FaultKey>> {
         let others = self.injected.iter().filter(|key| !key.is_phase());
         (!self.schedule.is_empty()).then(|| others.chain(&self.schedule).copied().collect())
     }
 }
 
-/// A duration in `range`, in microseconds.
+/// Returns a random duration in `range`, in microseconds.
 pub(super) fn draw_within(draw: Draw, range: &Range<Duration>) -> u64 {
     let start = micros(range.start);
     start + draw.below(micros(range.end).saturating_sub(start).max(1))

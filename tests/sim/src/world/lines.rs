@@ -1,4 +1,8 @@
-//! [`Lines`]: the events of a run as text, and the trace that is made of them. No code here is generic.
+//! Collects a run's events, and turns them into a [`Trace`] at the end.
+//!
+//! This is the non-generic half of the recorder, so all values arrive here as text. Events come in
+//! *groups*. A group starts with a handler's input or a fault, and includes the effects that
+//! follow.
 
 mod fold;
 
@@ -16,17 +20,16 @@ use node::driver::{DiskOp, FileName};
 use node::{Addr, OpId};
 use serde_json::{Map, Value};
 
-/// The most bytes that a trace keeps of what one handler prints.
+/// How much of one handler's printed output a trace keeps.
 const MAX_PRINTED_BYTES: u64 = 2_000;
 
 #[derive(Clone)]
 pub(super) struct Line {
     pub(super) event: Event,
-    /// The events of one handler have the same group.
     pub(super) group: u64,
 }
 
-/// A node's view. It is read only if a line shows it.
+/// A node's view, which is only serialized if an event needs it.
 pub(super) struct View<'v> {
     pub(super) fields: &'v dyn Fn() -> serde_json::Result<Value>,
     pub(super) bands: &'v dyn Fn() -> Vec<BandLabel>,
@@ -34,37 +37,39 @@ pub(super) struct View<'v> {
 
 #[derive(Clone)]
 pub(super) struct Lines {
+    /// The trace without its events.
     pub(super) head: Trace,
     /// The names of the scenario's clients.
     pub(super) clients: Vec<String>,
     pub(super) lines: Vec<Line>,
     /// `None` unless the trace is detailed.
     pub(super) details: Option<Details>,
-    /// The faults so far.
     pub(super) faults: Vec<InjectedFault>,
-    /// The indices of the crashes that a power cut has caused.
+    /// The indices of the crashes that were part of a power cut.
     pub(super) power_cuts: Vec<usize>,
-    /// The facts so far. Those of the faults are added at the end.
+    /// The facts so far. The faults' impacts are added at the end.
     pub(super) facts: Facts,
-    /// Until the reader has taken over.
+    /// The reader's choices, until the run reaches them.
     takeover: Option<Takeover>,
-    /// The number of the lines that belong to the trace. A script or a search can add more before it notices the run's end.
+    /// How many lines belong to the trace. A script or a search can add more before it notices that
+    /// the run has ended.
     pub(super) end: usize,
     /// Where the output of the running handler begins.
     printed: Printed,
     group: u64,
-    /// The index of this handler's first event.
+    /// The index of the current group's first event.
     pub(super) group_start: usize,
+    /// Each node's latest view, so that events only have to list the changes.
     views: small::Map<Addr, Map<String, Value>>,
     bands: small::Map<Addr, Vec<Band>>,
+    /// The IDs of the [dull](crate::Show::dull) messages.
     dull: Set<u64>,
-    /// Added to every time: a schedule of the explorer has many steps at one moment, and a reader
-    /// wants them one after another.
+    /// An offset that's added to every time. It spreads out the simultaneous steps of the
+    /// explorer's schedules.
     pub(super) shift: u64,
 }
 
 impl Lines {
-    /// `head` is the trace without events.
     pub(super) fn new(
         head: Trace,
         clients: Vec<String>,
@@ -95,7 +100,7 @@ impl Lines {
         self.lines.len()
     }
 
-    /// The reader's choices, once, as soon as the run has reached the event at which the reader takes over.
+    /// Takes the reader's choices, if the run has reached the event where they take over.
     pub(super) fn take_due_choices(&mut self) -> Option<Vec<usize>> {
         self.takeover
             .take_if(|takeover| takeover.after <= self.lines.len())
@@ -109,6 +114,7 @@ impl Lines {
         self.end = self.len();
     }
 
+    /// Adds an event to the current group.
     pub(super) fn push(&mut self, kind: Kind, time: u64, node: Addr) -> &mut Event {
         let mut event = Event::new(kind, time + self.shift, node.0);
         if let Some(details) = &mut self.details {
@@ -120,7 +126,7 @@ impl Lines {
         &mut self.lines[last].event
     }
 
-    /// The event that begins a group: what a handler was called with, or a fault.
+    /// Adds an event that starts a new group.
     pub(super) fn begin(&mut self, kind: Kind, time: u64, node: Addr) -> &mut Event {
         self.group += 1;
         self.group_start = self.lines.len();
@@ -152,7 +158,7 @@ impl Lines {
         }
     }
 
-    /// The client of the call `id` has given up.
+    /// Records that the client of call `id` gave up.
     pub(super) fn record_cancel(&mut self, time: u64, node: Addr, id: u64) {
         self.begin_text(
             Kind::Note,
@@ -256,7 +262,7 @@ impl Lines {
         EventId::of(&last.event, earlier.iter().map(|line| &line.event))
     }
 
-    /// The next event is a crash in a power cut.
+    /// Marks the next event, which has to be a crash, as part of a power cut.
     pub(super) fn record_power_cut(&mut self) {
         self.power_cuts.push(self.len());
     }
@@ -273,7 +279,7 @@ impl Lines {
         self.begin(kind, time, from).to = Some(to.0);
     }
 
-    /// What the node shows after this group's first event.
+    /// Attaches the changes in a node's view and bands to the current group's first event.
     pub(super) fn record_view(&mut self, node: Addr, view: Option<&View<'_>>, clock: &Clock) {
         let Some(line) = self.lines.get_mut(self.group_start) else {
             return;
@@ -327,7 +333,7 @@ impl Lines {
         }
     }
 
-    /// The events from this index on.
+    /// Returns the events from this index on.
     pub(super) fn events(&self, from: usize) -> impl Iterator<Item = &Event> {
         self.lines[from..].iter().map(|line| &line.event)
     }
@@ -336,8 +342,8 @@ impl Lines {
         self.dull.contains(&message)
     }
 
-    /// The finished trace, without heartbeats that changed nothing, and with timers that led to nothing folded. If it
-    /// `keeps_all_events`, it has all events.
+    /// Builds the trace. Unless `keeps_all_events` is set, it omits dull messages that changed
+    /// nothing, and folds repeated timers that did nothing.
     pub(super) fn finish(
         mut self,
         violation: Option<(u64, &Violation)>,
@@ -383,10 +389,11 @@ impl Lines {
         (self.head, self.facts)
     }
 
-    /// The dull messages whose receipt changed nothing and caused no event that is shown.
+    /// Returns the IDs of the dull messages whose delivery neither changed the view nor caused a
+    /// visible event.
     fn hidden_messages(&self) -> Set<u64> {
         let mut hidden = self.dull.clone();
-        // Latest first: a receipt that only led to hidden messages may be hidden itself.
+        // Go backward, because a delivery that only led to hidden messages can be hidden too.
         let mut visible_group = None;
         for line in self.lines.iter().rev() {
             let event = &line.event;
@@ -407,7 +414,7 @@ impl Lines {
     }
 }
 
-/// Operations have numbers of their own.
+/// Returns true if this kind of event has the ID of a call, rather than of a message.
 fn is_call(kind: Kind) -> bool {
     matches!(kind, Kind::Op | Kind::Ret)
 }

@@ -1,4 +1,7 @@
-//! [`LinkScript`]: what a script orders for a link: hold, lose, delay or duplicate its messages.
+//! Scripted links, which hold, lose, delay or duplicate messages on a test's command.
+//!
+//! A held message stays with its link instead of going into the event queue. Nodes are identified
+//! by index, and times are in microseconds.
 
 use crate::sort;
 use crate::world::network::{Network, Packet};
@@ -6,7 +9,7 @@ use crate::world::queue::Scheduled;
 use node::{Addr, Node};
 use std::collections::VecDeque;
 
-/// What a script has ordered for a link, and the messages that the link holds.
+/// A link's instructions from the script, and the messages that it's holding.
 #[derive(Clone)]
 pub(super) struct LinkScript<M> {
     hold: bool,
@@ -15,7 +18,7 @@ pub(super) struct LinkScript<M> {
     duplicate_next: Option<u64>,
     delay: Option<u64>,
     held: VecDeque<Packet<M>>,
-    /// All that was sent.
+    /// Every message that was sent on the link, including lost ones.
     sent: Vec<M>,
 }
 
@@ -37,7 +40,7 @@ impl<N: Node> Network<N> {
         self.link(from, to).script.get_or_insert_default()
     }
 
-    /// In a script, a link does what the script has ordered.
+    /// Routes a new message according to its link's instructions.
     pub(super) fn route_scripted(&mut self, packet: Packet<N::Msg>) {
         let Packet { from, to, .. } = packet;
         let default_delay = self.min_delay;
@@ -64,24 +67,23 @@ impl<N: Node> Network<N> {
         }
     }
 
-    /// A fault may keep the calls so far from their answers.
+    /// Records that a fault may have kept the calls so far from getting their responses.
     pub(super) fn note_fault(&mut self) {
         self.disturbed_calls = self.calls.len();
     }
 
-    /// Whether some link is cut, or holds or delays its messages.
+    /// Returns whether any link is cut, or is holding or delaying its messages.
     pub(super) fn is_impaired(&self) -> bool {
         let mut scripts = self.links.iter().filter_map(|link| link.script.as_deref());
         scripts.any(|script| script.hold || script.delay > Some(self.min_delay))
             || self.links.iter().any(|link| link.cuts > 0)
     }
 
-    /// Messages on the link are held from here on.
     pub(crate) fn hold(&mut self, from: u16, to: u16) {
         self.script(from, to).hold = true;
     }
 
-    /// Held messages leave in order, and the link holds no more.
+    /// Stops holding the link, and schedules its held messages in order.
     pub(crate) fn release(&mut self, from: u16, to: u16) {
         let delay = self.min_delay;
         let script = self.script(from, to);
@@ -92,17 +94,15 @@ impl<N: Node> Network<N> {
         }
     }
 
-    /// The next `n` messages on the link are lost.
     pub(crate) fn drop_next(&mut self, from: u16, to: u16, n: usize) {
         self.script(from, to).drop_next = n;
     }
 
-    /// The next message on the link arrives a second time, `later` microseconds after the first.
+    /// Makes the link's next message arrive again, `later` after the original.
     pub(crate) fn duplicate_next(&mut self, from: u16, to: u16, later: u64) {
         self.script(from, to).duplicate_next = Some(later);
     }
 
-    /// Messages on the link take `delay` microseconds from here on.
     pub(crate) fn set_delay(&mut self, from: u16, to: u16, delay: u64) {
         self.script(from, to).delay = Some(delay);
     }
@@ -118,7 +118,7 @@ impl<N: Node> Network<N> {
         held
     }
 
-    /// The messages that links hold: sender, receiver, content, in the order in which they were sent.
+    /// Returns the held messages as (sender, receiver, message), in the order they were sent.
     pub(crate) fn held(&self) -> Vec<(Addr, Addr, &N::Msg)> {
         let addr = |i: u16| self.addrs[usize::from(i)];
         self.held_packets()
@@ -127,7 +127,7 @@ impl<N: Node> Network<N> {
             .collect()
     }
 
-    /// All messages in flight, held or not, in the order in which they were sent.
+    /// Returns all messages in flight, held or not, in the order in which they were sent.
     pub(super) fn in_flight(&self) -> Vec<&Packet<N::Msg>> {
         let mut all = self.held_packets();
         all.extend(self.packets.iter());
@@ -135,7 +135,7 @@ impl<N: Node> Network<N> {
         all
     }
 
-    /// Takes the message with this id out of the network, held or not.
+    /// Takes the message with this ID out of the network, held or not.
     pub(super) fn take_in_flight(&mut self, id: u64) -> Option<Packet<N::Msg>> {
         for script in self
             .links
@@ -155,7 +155,7 @@ impl<N: Node> Network<N> {
         self.packets.take(slot)
     }
 
-    /// Takes the first held message of the link that `predicate` accepts.
+    /// Takes the link's first held message that satisfies `predicate`.
     pub(super) fn take_held(
         &mut self,
         from: u16,
@@ -167,7 +167,7 @@ impl<N: Node> Network<N> {
         held.remove(index)
     }
 
-    /// Makes a copy of the first held message of the link that `predicate` accepts. The link holds the copy too.
+    /// Duplicates the link's first held message that satisfies `predicate`, and holds the copy too.
     pub(crate) fn copy_held(&mut self, from: u16, to: u16, predicate: &dyn Fn(&N::Msg) -> bool) {
         let held = &self.script(from, to).held;
         if let Some(packet) = held.iter().find(|packet| predicate(&packet.msg)).cloned() {
@@ -176,19 +176,19 @@ impl<N: Node> Network<N> {
         }
     }
 
-    /// All messages that were sent on the link so far.
+    /// Returns all messages that were sent on the link so far.
     pub(crate) fn sent(&self, from: u16, to: u16) -> &[N::Msg] {
         let link = &self.links[usize::from(from) * self.addrs.len() + usize::from(to)];
         link.script.as_deref().map_or(&[], |script| &script.sent)
     }
 
-    /// Holds `packet` at the end of its link.
+    /// Adds `packet` to its link's held messages.
     pub(super) fn hold_packet(&mut self, packet: Packet<N::Msg>) {
         self.script(packet.from, packet.to).held.push_back(packet);
     }
 
-    /// Every link holds its messages from here on, also those that have left already. Orders for single messages are
-    /// cancelled.
+    /// Holds all messages on every link, including those already in flight. This cancels any
+    /// pending `drop_next` or `duplicate_next`.
     pub(super) fn hold_all(&mut self) {
         let n = self.addrs.len() as u16;
         for (from, to) in (0..n).flat_map(|from| (0..n).map(move |to| (from, to))) {

@@ -1,4 +1,7 @@
-//! What checkers see of the world.
+//! Gives checkers read access to the simulated world.
+//!
+//! A node's view is only computed when a checker asks for it, and is then cached until the next
+//! event.
 
 use crate::call::Call;
 use crate::check::Look;

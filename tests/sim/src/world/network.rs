@@ -1,5 +1,8 @@
-//! [`Network`]: all of the world that a node's effects can reach: links, messages in flight, clients' calls, the event
-//! queue and the fault injector.
+//! The part of the world that a node's effects can reach: links, messages in flight, clients'
+//! calls, the event queue and the fault injector.
+//!
+//! It's separate from the hosts, so that a host can be borrowed while its effects are applied.
+//! Nodes are identified by their index in the scenario, and times are in microseconds.
 
 use crate::call::{Call, Ret};
 use crate::check::Violation;
@@ -25,9 +28,9 @@ use std::hash::Hash;
 pub(super) struct Packet<M> {
     pub(super) from: u16,
     pub(super) to: u16,
-    /// Which message of its link, with [`crate::world::cause::COPY`] if it is the network's copy.
+    /// The message's number on its link. A duplicate also has the bit [`COPY`].
     pub(super) nth: u32,
-    /// The message's id in the trace.
+    /// The message's ID in the trace.
     pub(super) id: u64,
     pub(super) msg: M,
 }
@@ -35,23 +38,25 @@ pub(super) struct Packet<M> {
 /// One direction between two nodes.
 #[derive(Clone)]
 pub(super) struct Link<M> {
+    /// Adding a message's number to this gives the key of its draw.
     base_key: u64,
     sent: u64,
     /// How many partitions and scripted cuts block it.
     pub(super) cuts: u32,
-    /// In scripts and stories only; boxed because other runs have none.
+    /// Only scripts and stories use this, so it's boxed.
     pub(super) script: Option<Box<LinkScript<M>>>,
 }
 
 /// The width of the random number that decides each of a message's faults.
 pub(super) const ROLL_BITS: u32 = 21;
 
-/// The rates of a link's faults, as thresholds for 21 bits each.
+/// The rates of message faults. A fault happens if its roll is below the threshold here.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Rates {
     pub(super) drop: u64,
     pub(super) duplicate: u64,
     pub(super) late: u64,
+    /// If set, selects the kinds of messages that each link always loses.
     pub(super) lost_kinds: Option<Draw>,
     has_faults: bool,
 }
@@ -72,7 +77,8 @@ impl Rates {
     }
 }
 
-/// An answer that checkers have not seen yet.
+/// A response that the checkers haven't seen yet, as indices into the calls and that call's
+/// responses.
 #[derive(Clone)]
 pub(super) struct UncheckedRet {
     pub(super) call: usize,
@@ -83,22 +89,26 @@ pub(super) struct UncheckedRet {
 pub(crate) struct Network<N: Node> {
     pub(super) now: u64,
     pub(super) queue: Queue,
+    /// The messages in flight. Each has a `Deliver` event in the queue.
     pub(super) packets: Slab<Packet<N::Msg>>,
+    /// Indexed by `from * addrs.len() + to`.
     pub(super) links: Vec<Link<N::Msg>>,
+    /// Maps an address to its node's index, or to [`NO_NODE`].
     indices: Vec<u16>,
     pub(super) addrs: Vec<Addr>,
     pub(super) calls: Vec<Call<N::Op, N::Ret>>,
     /// For each call, the number of its operation among those of its client.
     pub(super) turns: Vec<u32>,
+    /// The number of requests and responses so far, which gives each its position.
     pub(super) order: u64,
-    /// In a script: how many calls had begun when a fault was last in force.
+    /// How many of a script's calls had started when a fault was last in effect.
     pub(super) disturbed_calls: usize,
     pub(super) unchecked_rets: Vec<UncheckedRet>,
-    /// Messages that a checker wants to see.
+    /// The messages that the checker hasn't seen yet, if it watches messages.
     pub(super) watched: Option<Vec<(u16, Addr, N::Msg)>>,
-    /// In a search: the messages between nodes that it has not seen yet, each with the time at which it was sent.
+    /// The messages between nodes that a search hasn't collected yet, with their send times.
     pub(super) outbox: Option<Vec<(u64, Packet<N::Msg>)>>,
-    /// In a story that holds or repeats messages.
+    /// Set in a story that holds or repeats messages.
     pub(super) tap: Option<Tap<N::Msg>>,
     pub(super) injector: FaultInjector,
     pub(super) rates: Rates,
@@ -109,11 +119,13 @@ pub(crate) struct Network<N: Node> {
     pub(super) min_lateness: u64,
     pub(super) lateness_span: u64,
     wire: bool,
-    /// If links keep order: for each, when its last message arrives.
+    /// If links are FIFO, the arrival time of each link's latest message.
     pub(super) fifo: Option<Vec<u64>>,
     pub(super) encode_buffer: Vec<u8>,
+    /// The hash of the run so far, if one was requested.
     pub(super) digest: Option<Digest>,
     pub(super) recorder: Option<Box<Recorder<N>>>,
+    /// The first violation, which ends the run.
     pub(super) violation: Option<Violation>,
     pub(super) scripted: bool,
     pub(super) last_message_id: u64,
@@ -124,7 +136,6 @@ pub(crate) struct Network<N: Node> {
     pub(super) counts: Vec<Counts>,
 }
 
-/// In the table of places: no node has this address.
 const NO_NODE: u16 = u16::MAX;
 
 impl<N: Node> Network<N> {
@@ -207,28 +218,30 @@ impl<N: Node> Network<N> {
         &mut self.links[usize::from(from) * n + usize::from(to)]
     }
 
-    /// Whether faults of this kind may strike the link.
+    /// Returns whether faults of this kind may hit the link.
     pub(super) fn may_strike(&self, kind: FaultKind, from: u16, to: u16) -> bool {
         let ends = [from, to].map(|end| self.addrs[usize::from(end)]);
         let listed = self.only.iter().find(|(limited, _)| *limited == kind);
         listed.is_none_or(|(_, nodes)| ends.iter().any(|end| nodes.contains(end)))
     }
 
-    /// Sets the chance that a message is lost, and the draw that chooses the kinds of messages that are always lost.
+    /// Sets the chance that a message is lost, and the draw that chooses the kinds of messages that
+    /// are always lost.
     pub(super) fn set_drop(&mut self, rate: f64, lost_kinds: Option<Draw>) {
         self.rates.drop = threshold(rate);
         self.rates.lost_kinds = lost_kinds;
         self.rates.has_faults |= rate > 0.0 || lost_kinds.is_some();
     }
 
-    /// The next message of each link gets at least this number.
+    /// Makes the number of each link's next message at least `first`.
     pub(super) fn count_from(&mut self, first: u64) {
         for link in &mut self.links {
             link.sent = link.sent.max(first);
         }
     }
 
-    /// A copy of an old message. It has a new number, so that its handler draws other random numbers than that of any other copy.
+    /// Duplicates an old message. The copy gets a new number, so that its handler's draws differ
+    /// from those for any other copy.
     pub(super) fn copy_for_redelivery(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {
         let link = self.link(packet.from, packet.to);
         link.sent += 1;
@@ -238,7 +251,7 @@ impl<N: Node> Network<N> {
         }
     }
 
-    /// A fault strikes now. The events that it causes follow.
+    /// Records a fault. Call this before adding the events that it causes.
     pub(super) fn inject(&mut self, key: FaultKey) {
         self.injector.record(key);
         if let Some(recorder) = &mut self.recorder {
@@ -246,7 +259,7 @@ impl<N: Node> Network<N> {
         }
     }
 
-    /// Says in a detailed trace what is unusual about the last event.
+    /// Annotates the latest event of a detailed trace.
     pub(super) fn remark(&mut self, message: &str) {
         if let Some(recorder) = &mut self.recorder {
             recorder.lines.remark(message);
@@ -257,6 +270,7 @@ impl<N: Node> Network<N> {
         self.violation.get_or_insert(violation);
     }
 
+    /// Checks, records and routes a node's message.
     pub(super) fn send(&mut self, from: u16, to_addr: Addr, msg: N::Msg) {
         let Some(to) = self.index_of(to_addr) else {
             let sender = self.addrs[usize::from(from)];
@@ -320,6 +334,8 @@ impl<N: Node> Network<N> {
         self.schedule(packet, delay);
     }
 
+    /// Passes a node's response to its client. Fails the run if the node never got that request, or
+    /// has already sent its final response.
     pub(super) fn respond(&mut self, from: u16, id: OpId, value: N::Ret, last: bool) {
         let sender = self.addrs[usize::from(from)];
         let number = usize::try_from(id.number()).unwrap_or(usize::MAX);

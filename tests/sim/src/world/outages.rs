@@ -1,4 +1,4 @@
-//! Faults of a larger scale: power cuts, and nodes and links that never come back.
+//! Large-scale faults: power cuts, and permanent failures of nodes and links.
 
 use crate::check::{Checker, Event};
 use crate::disk::Kept;
@@ -9,14 +9,14 @@ use crate::world::queue::Scheduled;
 use crate::world::stream;
 use node::{Addr, Node};
 
-/// What a trace says about each crash of a power cut.
+/// How a trace describes each crash in a power cut.
 const POWER_CUT: &str = "the power fails, and what was not synced may be lost";
 
-/// A node that restarts at once is up again within this number of microseconds.
+/// The maximum downtime of a node that restarts immediately.
 pub(super) const RESTART_MICROS: u64 = 1_000;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// Draws the faults that are decided once for a whole run.
+    /// Decides the faults that happen at most once per run.
     pub(super) fn plan_outages(&mut self) {
         let scenario = self.core.scenario.clone();
         let faults = &scenario.faults;
@@ -67,7 +67,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Schedules a fault for any moment before the faults end.
+    /// With probability `rate`, schedules the fault for a random time before the faults end.
     fn plan_once(&mut self, key: FaultKey, rate: f64) {
         let injector = &self.core.net.injector;
         if injector.should_inject(key, rate) {
@@ -79,7 +79,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Crashes all nodes that a power cut may strike; false if none of them runs.
+    /// Crashes all the nodes that a power cut may hit. Returns false if none of them was up.
     pub(super) fn power_cut(&mut self, draw: Draw) -> bool {
         let keeps_nothing = draw.again(stream::fault::UNSYNCED_WRITES).bits() & 1 == 0;
         let mut has_crashed = false;
@@ -104,11 +104,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         has_crashed
     }
 
-    /// Crashes a node, and restarts it within a millisecond; false if it may not crash now.
+    /// Crashes a node and restarts it within a millisecond. Returns false if it can't crash now.
     pub(super) fn crash_and_restart(&mut self, i: usize, draw: Draw) -> bool {
         let crashed = self.try_crash(i, draw, false);
         if crashed {
-            // The usual restart comes later, and then finds the node running.
+            // The crash has also scheduled an ordinary restart, which does nothing if the node is
+            // already up.
             let host = i as u16;
             let epoch = self.core.hosts[i].epoch;
             let downtime = 1 + draw
@@ -123,7 +124,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         crashed
     }
 
-    /// Switches off a node that the system no longer needs.
+    /// Shuts down a node that the system no longer needs.
     pub(super) fn retire(&mut self, i: usize) {
         let first_event = self.recorded_events();
         self.switch_off(i, "it is retired, and never restarts");
@@ -132,7 +133,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Stops a node forever. `reason` is for the trace.
+    /// Shuts down a node for good. `reason` appears in the trace.
     pub(super) fn switch_off(&mut self, i: usize, reason: &str) {
         if std::mem::replace(&mut self.core.hosts[i].gone, true) {
             return;
@@ -142,7 +143,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.after(i, Event::Crash);
     }
 
-    /// Cuts a link forever, in both directions.
+    /// Cuts a link for good, in both directions. Returns false if there's no node `b`.
     pub(super) fn sever(&mut self, a: u16, b: Addr) -> bool {
         let Some(b) = self.core.net.index_of(b) else {
             return false;

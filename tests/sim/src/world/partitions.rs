@@ -1,4 +1,7 @@
-//! Partitions and links that are cut, in random runs and scripts.
+//! Cuts and heals links, individually or as a partition.
+//!
+//! Partitions can overlap, so each link counts its cuts, and only works again when all of them have
+//! healed. A link is a pair of node indices: the sender and the receiver.
 
 use crate::check::{Checker, Event};
 use crate::key::{Draw, FaultKey, FaultKind};
@@ -22,7 +25,7 @@ enum Shape {
 const SHAPES: [Shape; 3] = [Shape::Symmetric, Shape::OneWay, Shape::Bridged];
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// The links that a random partition cuts.
+    /// Splits the nodes into two random sides, and returns the links to cut.
     pub(super) fn draw_partition(&self, draw: Draw) -> Vec<(u16, u16)> {
         let nodes = self.core.hosts.len() as u16;
         if nodes < 2 {
@@ -39,7 +42,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let mut sides: Vec<bool> = (0..nodes)
             .map(|i| sides_draw.again(i.into()).bits() & 1 == 1)
             .collect();
-        // Neither side is empty.
+        // If all nodes ended up on one side, move one across.
         let lone_node = draw
             .again(stream::fault::PARTITION_LONE_NODE)
             .below(u64::from(nodes)) as usize;
@@ -67,7 +70,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.may_strike(FaultKind::Partition, from, to)
     }
 
-    /// Notes in the trace that the last fault has made the last partition, together with the faults of `extra_keys`.
+    /// Records in the trace that the latest fault created the latest partition. `extra_keys` are
+    /// that fault's other keys, if it has several.
     pub(super) fn trace_partition(&mut self, extra_keys: &[FaultKey]) {
         let net = &mut self.core.net;
         if let Some(recorder) = &mut net.recorder {
@@ -81,6 +85,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    /// Cuts `links` for `duration` microseconds. Returns false if there are none.
     pub(super) fn partition_for(&mut self, links: Vec<(u16, u16)>, duration: u64) -> bool {
         if links.is_empty() {
             return false;

@@ -1,44 +1,49 @@
-//! [`Queue`]: the scheduled events in the order of true time. Events of one time happen in the order in which they were
-//! scheduled.
+//! The simulator's event queue.
+//!
+//! Events come out in order of true time, and simultaneous ones in the order they were pushed.
+//! Stored seeds depend on that order.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// A scheduled event. It is small because the heap moves it about.
+/// A scheduled event. It only holds indices, because the heap moves its entries around a lot.
+///
+/// An event with an `epoch` is ignored if the host has crashed since it was scheduled.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Scheduled {
-    /// A message arrives: its index among the packets.
+    /// The message in this slot of the network's [`Slab`] arrives.
     Deliver(u32),
-    /// A timer may be due: the index of its node, and its index among the node's timers.
+    /// One of a host's timers may be due.
     Timer { host: u16, entry: u16 },
     /// A time slot begins.
     Slot(u32),
-    /// A planned fault happens: its index in the plan.
+    /// The planned fault with this index happens.
     Fault(u32),
-    /// A partition heals: its index among the partitions.
+    /// The partition with this index heals.
     Heal(u32),
-    /// A node restarts, if it is still in that epoch.
+    /// A node restarts.
     Restart { host: u16, epoch: u16 },
     /// A paused node resumes.
     Resume { host: u16, epoch: u16 },
     /// A slow sync ends.
     SyncDone { host: u16, epoch: u16 },
-    /// A disk has room again.
+    /// This host's disk is no longer full.
     Room(u16),
     /// A client decides on its next operation.
     Turn(u32),
-    /// A client asks what it decided on.
+    /// A client sends the request that it chose.
     Ask(u32),
-    /// A client gives up its call.
+    /// The client of this call stops waiting.
     GiveUp(u32),
-    /// A node that is no longer needed is switched off.
+    /// A node that's no longer needed is shut down.
     Retire(u16),
-    /// Faults end.
+    /// The time for faults ends.
     Quiet,
 }
 
 impl Scheduled {
-    /// Packs the event into 4 bits of kind and 28 bits of indices, so that an entry of the heap is 16 bytes.
+    /// Packs the event into 4 bits of kind and 28 bits of indices, so that an entry of the heap is
+    /// 16 bytes.
     #[inline]
     fn pack(self) -> u32 {
         let pair = |kind: u32, host: u16, low: u16| {
@@ -89,7 +94,8 @@ impl Scheduled {
 
 #[derive(Clone, Default)]
 pub(super) struct Queue {
-    /// Time, sequence number, packed [`Scheduled`]: from high bits to low.
+    /// From high bits to low, each entry has the time (64 bits), a sequence number (32) and a
+    /// packed [`Scheduled`] (32).
     heap: BinaryHeap<Reverse<u128>>,
     seq: u32,
 }
@@ -103,7 +109,7 @@ impl Queue {
             .push(Reverse(u128::from(at) << 64 | u128::from(low)));
     }
 
-    /// The next event at or before `until`.
+    /// Removes the next event and returns it with its time, unless that's after `until`.
     #[inline]
     pub(super) fn pop_until(&mut self, until: u64) -> Option<(u64, Scheduled)> {
         let next = self.heap.peek()?.0;
@@ -115,18 +121,17 @@ impl Queue {
         Some((at, Scheduled::unpack(next as u32)))
     }
 
-    /// The time of the next event.
     pub(super) fn next_time(&self) -> Option<u64> {
         self.heap.peek().map(|next| (next.0 >> 64) as u64)
     }
 
-    /// All events with their times, in no order.
+    /// Iterates over all events and their times, in arbitrary order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (u64, Scheduled)> {
         let entry = |word: u128| ((word >> 64) as u64, Scheduled::unpack(word as u32));
         self.heap.iter().map(move |word| entry(word.0))
     }
 
-    /// The indices of the packets that will arrive, in ascending order.
+    /// Returns the slots of all scheduled messages, in ascending order.
     pub(super) fn deliveries(&self) -> Vec<u32> {
         let mut slots: Vec<_> = self
             .iter()
@@ -144,7 +149,7 @@ impl Queue {
     }
 }
 
-/// Values with stable indices; free indices are reused.
+/// Stores values in numbered slots, and reuses a slot once its value is taken.
 #[derive(Clone)]
 pub(super) struct Slab<T> {
     values: Vec<Option<T>>,
@@ -184,7 +189,7 @@ impl<T> Slab<T> {
         self.values[slot as usize].as_ref()
     }
 
-    /// Whether these are the indices of its values, in ascending order.
+    /// Returns whether `slots`, which has to be sorted, lists exactly the occupied slots.
     pub(super) fn has_exactly(&self, slots: Vec<u32>) -> bool {
         (0..)
             .zip(&self.values)

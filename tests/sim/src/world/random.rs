@@ -1,4 +1,7 @@
-//! [`HostRandomness`]: the random numbers that one host's handlers draw.
+//! The randomness behind a node's `cx.choose` and `cx.set_timer_within`.
+//!
+//! In a random run, each result depends on the seed, the handler's key, and how many draws that
+//! handler has made. Adding or removing other handlers doesn't shift it.
 
 use crate::key::Draw;
 use crate::machine::RandomSource;
@@ -17,10 +20,10 @@ pub(super) const CLIENT: u8 = 103;
 pub(super) const HANDLER: u8 = 104;
 pub(super) const SEARCH: u8 = 105;
 
-/// How many microseconds a timeout that a search has chosen can differ from the end of its range.
+/// How close to the start or end of its range a biased timeout is.
 const BIAS_WINDOW_MICROS: u64 = 2_000;
 
-/// Where in its range a random timeout lies.
+/// Where in its range a random timeout falls.
 #[derive(Clone, Copy, Default)]
 pub(super) enum TimeoutBias {
     /// Anywhere.
@@ -32,15 +35,15 @@ pub(super) enum TimeoutBias {
     Long,
 }
 
-/// A node's randomness: keyed by the handler and the number of the draw in it, or set by a script.
 #[derive(Clone, Default)]
 pub(super) struct HostRandomness {
     seed: u64,
-    /// In a script: the least value, unless the script has set one.
+    /// If set, draws come from the scripted queues, and return the minimum once those are empty.
     is_scripted: bool,
     handler_key: HandlerKey,
     draws: u64,
-    /// For each client, the key of its last operation here, and how often it has been tried.
+    /// For each client, the key of its latest operation at this node and the number of tries so
+    /// far.
     tries: Map<u32, (HandlerKey, u64)>,
     /// Only a search changes it.
     pub(super) timeout_bias: TimeoutBias,
@@ -62,7 +65,8 @@ impl HostRandomness {
         self.draws = 0;
     }
 
-    /// All tries of a client's operation have the same key. Each still gets numbers of its own, because a node may use them as ids.
+    /// Like `begin`, for a client's request. All tries of an operation have the same key, but each
+    /// has to get different numbers, because a node may use them as IDs.
     pub(super) fn begin_try(&mut self, handler_key: HandlerKey) {
         let (last, tries) = self.tries.entry(handler_key.input_id()).or_default();
         let earlier_tries = if *last == handler_key { *tries } else { 0 };

@@ -1,4 +1,7 @@
-//! [`Recorder`]: writes down what happened, for people. Slow, so it runs in scripts and on replay only.
+//! Records a run's trace. That's slow, so we only do it in scripts and replays.
+//!
+//! The recorder is generic and gets compiled for each lab, so all it does is turn the lab's values
+//! into text. [`Lines`] does the rest.
 
 use crate::call::Call;
 use crate::clock::Clock;
@@ -11,13 +14,12 @@ use crate::world::lines::{Lines, View};
 use node::driver::{Effect, Output, TimerChange};
 use node::{Addr, Node, OpId};
 
-/// Labels the values of a lab, and leaves all else to [`Lines`].
 #[derive(Clone)]
 pub(super) struct Recorder<N: Node> {
     show: Show<N>,
     fields: Option<fn(&N) -> String>,
     pub(super) lines: Lines,
-    /// The messages that are not dull, in the order of their ids, if the scenario draws its own traces.
+    /// If the scenario draws its own traces, the messages that aren't dull, in order of ID.
     pub(super) messages: Option<Vec<(u64, N::Msg)>>,
 }
 
@@ -68,7 +70,8 @@ impl<N: Node> Recorder<N> {
         self.lines.set_full_text(timer);
     }
 
-    /// `caller` is the client's index, and its first try if this is a retry.
+    /// Records a request. `caller` has the client's index and, for a retry, the ID of the first
+    /// try.
     pub(super) fn record_request(
         &mut self,
         time: u64,
@@ -82,7 +85,7 @@ impl<N: Node> Recorder<N> {
         self.lines.set_full_text(op);
     }
 
-    /// `call` waits, because its node is paused.
+    /// Records that `call` has to wait because its node is paused.
     pub(super) fn record_held_call(&mut self, time: u64, call: &Call<N::Op, N::Ret>) {
         let first_try = call.retry_of.unwrap_or(call.id);
         let label = (self.show.op)(&call.op);
@@ -96,7 +99,8 @@ impl<N: Node> Recorder<N> {
         self.lines.set_full_text(ret);
     }
 
-    /// A handler has returned, and has asked for `out`; `None` if it has panicked. None of its effects has happened yet.
+    /// Records what a handler printed and, in a detailed trace, what it requested. Call this before
+    /// carrying out its effects. `out` is `None` if it panicked.
     pub(super) fn after_handler(&mut self, time: u64, host: &mut Host<N>, out: Option<&Output<N>>) {
         let machine = &mut host.machine;
         let addr = machine.addr();
@@ -129,6 +133,7 @@ impl<N: Node> Recorder<N> {
             }
         }
 
+        // A panic in the node's `Debug` mustn't change the run.
         let formatter_and_node = self.fields.zip(machine.node());
         let fields = &mut || {
             formatter_and_node
@@ -143,7 +148,7 @@ impl<N: Node> Recorder<N> {
         );
     }
 
-    /// What the node shows after the first event of the last handler or fault.
+    /// Records the node's view after the latest handler or fault.
     pub(super) fn record_view(&mut self, addr: Addr, view: Option<&N::View>, clock: &Clock) {
         let Some(view) = view else {
             return self.lines.record_view(addr, None, clock);

@@ -1,4 +1,5 @@
-//! One random run, from the first boot to its outcome.
+//! The life cycle of a random run: setting up the world, running its events, and collecting the
+//! outcome. Searches and stories reuse these steps.
 
 use crate::check::Checker;
 use crate::digest::Digest;
@@ -24,7 +25,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         world.into_finished(options)
     }
 
-    /// The world of a random run, before its nodes have booted.
+    /// Creates the world for a random run. Its nodes haven't booted yet.
     pub(super) fn for_random_run(
         scenario: &Arc<Scenario<N>>,
         checker: C,
@@ -42,22 +43,25 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         world
     }
 
+    /// Plans the faults, boots the nodes and starts the clients.
     pub(super) fn begin(&mut self) {
         self.begin_chaos();
         self.boot_all();
         self.begin_clients();
     }
 
-    /// Carries out the events up to this time, or to the first broken invariant.
+    /// Carries out the events up to `until`, stopping early if an invariant breaks.
     pub(super) fn run_until(&mut self, until: u64) {
         while !self.failed() && self.advance(until) {}
     }
 
+    /// Runs through the quiet time, and then does the final checks.
     pub(super) fn run_to_end(&mut self) {
         let until = micros(self.core.scenario.horizon + self.core.scenario.quiet);
         self.run_until(until);
         if !self.failed() {
-            // Not `skip_to`: a story may have waited beyond this time, but the last checks judge the scenario's own end.
+            // We can't use `skip_to`, because a story may have waited past this time. The final
+            // checks should still see the scenario's own end.
             self.core.net.now = until;
             self.end();
         }

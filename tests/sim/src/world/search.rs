@@ -1,19 +1,21 @@
-//! One run of a [`Search`]: a series of phases, and after some of them a probe on a copy of the world.
+//! One run of a [`Search`]: a series of phases, some of which are followed by a probe on a copy of
+//! the world. `tests/proofs/docs/search.md` explains the design.
 //!
-//! A replay makes no copies. It plays the phases that it keeps, then the steps of the probe that it keeps, and then runs to the end.
-//! A phase that is not kept takes no time, so shrinking makes the run shorter. `tests/proofs/docs/search.md` explains the design.
+//! A replay doesn't copy the world. It plays the phases that were kept, then the kept steps of the
+//! probe, and then runs to the end. A phase that was left out takes no time, so shrinking makes the
+//! run shorter.
 //!
-//! | file | what is there |
+//! | file | contents |
 //! |---|---|
-//! | `phase.rs` | the identity of a phase, and its key |
+//! | `phase.rs` | identifying a phase by its key |
 //! | `plan.rs`, `node_set.rs` | what a phase does, as plain data |
-//! | `planner.rs`, `rng.rs` | draws each plan from the seed |
-//! | `play.rs` | plays a plan, event by event |
-//! | `schedule.rs` | the same run with fixed moments, from which single faults can be removed |
-//! | `faults.rs` | cuts links, and pauses, crashes and restarts nodes |
-//! | `operations.rs` | chooses the client that asks next |
-//! | `redelivery.rs` | the messages so far, and the one that arrives again |
-//! | `clones.rs` | checks that a copy of a run is independent of its original |
+//! | `planner.rs`, `rng.rs` | generating each plan from the seed |
+//! | `play.rs` | playing a plan, event by event |
+//! | `schedule.rs` | the same run with fixed times, so that individual faults can be removed |
+//! | `faults.rs` | cutting links, and pausing, crashing and restarting nodes |
+//! | `operations.rs` | choosing the next client and its request |
+//! | `redelivery.rs` | delivering old messages again |
+//! | `clones.rs` | checking that a copy of a run is independent of its original |
 
 mod clones;
 mod faults;
@@ -55,7 +57,8 @@ pub(crate) fn run<N: Node>(
         return new_run(options).replay(kept).into_finished(options);
     }
 
-    // Each probe would copy the recorder. So the search records nothing, and a replay of its faults makes the trace.
+    // Every probe would have to clone the recorder, so we search without one and get the trace from
+    // a replay.
     let untraced = options.clone().traced(false);
     let found = new_run(&untraced).search().into_finished(&untraced);
     if !options.spec().trace {
@@ -66,7 +69,8 @@ pub(crate) fn run<N: Node>(
     run(search, scenario, checker, &replay)
 }
 
-/// Whether `search` plans phases like those among the `kept` keys. A test can have a general search, and one with comebacks.
+/// Returns whether the phases in `kept` are the kind that `search` plans. A test can have both a
+/// general search and one with comebacks.
 pub(crate) fn could_have_planned<N: Node>(search: &Search<N>, kept: &[FaultKey]) -> bool {
     let starts = kept.iter().filter(|key| Tag::Start.matches(key));
     let mut phases = Phase::all_among(kept);
@@ -77,25 +81,21 @@ pub(crate) fn could_have_planned<N: Node>(search: &Search<N>, kept: &[FaultKey])
     })
 }
 
-/// A world with what the search remembers of it. A node is named by its index in the scenario.
+/// A world, and the search's own state for it. Nodes are identified by their index in the scenario.
 struct SearchRun<N: Node> {
-    /// The nodes, the network and the clients.
     world: World<N, Erased<N>>,
-    /// What the test has asked for.
     search: Search<N>,
-    /// Draws the plan of each phase.
     planner: Planner,
     /// The candidates for a redelivery.
     sent: MessageLog<N>,
-    /// The partition of the present phase, by its index among the run's partitions.
+    /// The index of the current phase's partition.
     partition: Option<usize>,
-    /// The nodes that the present phase has paused or keeps down.
+    /// The nodes that the current phase has paused or is keeping down.
     stopped: Vec<usize>,
-    /// For each node, the number in the key of the latest decision about a restart or a redelivery.
+    /// For each node, a counter that numbers the decisions about restarts and redeliveries.
     decisions: Vec<u64>,
     /// What the planner knows about the run so far.
     activity: Activity,
-    /// Whether it writes or follows a schedule.
     mode: Mode,
 }
 
@@ -125,7 +125,8 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Plays all phases of the seed. Returns the first copy of the world that fails in a probe, or else the world itself.
+    /// Plays all phases of the seed. Returns the first copy of the world that fails in a probe, or
+    /// else the world itself.
     fn search(mut self) -> World<N, Erased<N>> {
         let series = self.planner.series();
         self.boot(Phase::main(series, 0));
@@ -159,7 +160,7 @@ impl<N: Node> SearchRun<N> {
         self.world
     }
 
-    /// Plays only the schedule, or else the phases, among the `kept` faults.
+    /// Plays the schedule in `kept`, or its phases if it doesn't have a schedule.
     fn replay(mut self, kept: &[FaultKey]) -> World<N, Erased<N>> {
         let phases = Phase::all_among(kept);
         let schedule = Schedule::from_keys(kept);
@@ -178,7 +179,8 @@ impl<N: Node> SearchRun<N> {
         self.world
     }
 
-    /// Boots the nodes. A failure at the boot belongs to the `first` phase, because a replay without phases plays nothing.
+    /// Boots the nodes. A failure during the boot is attributed to the `first` phase, because a
+    /// replay without any phases does nothing.
     fn boot(&mut self, first: Phase) {
         let plan = self.planner.plan(first, self.activity);
         self.bias_timeouts(plan.short_timeouts);
@@ -204,7 +206,8 @@ impl<N: Node> SearchRun<N> {
         self.world.check_so_far();
     }
 
-    /// Ends all faults, and runs to the scenario's end. The clients decide by themselves again when they ask.
+    /// Ends all faults, lets the clients choose their own timing again, and runs to the end of the
+    /// scenario.
     fn run_to_end(&mut self) {
         if self.world.failed() {
             return;
@@ -221,9 +224,10 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// An independent copy of the run.
+    /// Returns an independent copy of the run.
     fn fork(&mut self) -> Self {
-        // The two logs share their messages, whereas the network's outbox would be cloned.
+        // Empty the outbox first. It would be cloned, whereas the two logs can share their
+        // messages.
         self.sent.collect_from(&mut self.world.core.net);
         SearchRun {
             world: self.world.fork(),
@@ -234,7 +238,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// The key of the search's next decision about a node.
+    /// Returns the key of the search's next decision about a node.
     fn next_key(&mut self, kind: FaultKind, node: usize) -> FaultKey {
         self.decisions[node] += 1;
         FaultKey::node(kind, self.world.addr(node).0, self.decisions[node])

@@ -1,7 +1,8 @@
-//! The rules that the simulator itself has to keep. Breaking one is a bug in this crate, and ends the test without a result.
+//! The simulator's own invariants. Breaking one is a bug in this crate, so the test ends as unknown
+//! instead of blaming the learner.
 //!
-//! Learners pay for these checks on every event, so only those that take constant time are always on. `LAB_SELF_CHECK=1` adds
-//! [`World::check_everything`], which our proofs use.
+//! Learners pay for these checks on every event, so only those that take constant time are always
+//! on. `LAB_SELF_CHECK=1` adds [`World::check_everything`], which our proofs use.
 
 #[cfg(test)]
 mod tests;
@@ -16,10 +17,10 @@ use node::Node;
 const STAGE_ORDER_RULE: &str =
     "a handler goes through `step`, `settle`, `after` and `finish`, with nothing in between";
 
-/// How far the work on one handler has come. The number is its node's index.
+/// How far the current handler has been processed, along with its node's index.
 ///
-/// The stages follow each other in this order, and nothing else happens in between. Effects that have waited for a pause or a
-/// slow sync skip `Handled`.
+/// The stages follow each other in this order, and nothing else happens in between. Effects that
+/// waited for a pause or a slow sync skip `Handled`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
     /// Between two events, or after `finish`.
@@ -32,7 +33,7 @@ pub(super) enum Stage {
     Shown(usize),
 }
 
-/// Whether `LAB_SELF_CHECK` asks for the costly checks.
+/// Returns whether `LAB_SELF_CHECK` enables the expensive checks.
 pub(super) fn wants_full_checks() -> bool {
     std::env::var_os("LAB_SELF_CHECK").is_some_and(|value| value == "1")
 }
@@ -49,7 +50,8 @@ fn report(rule: &str, seed: Option<u64>, now: u64) -> ! {
 }
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// A run that has failed is exempt, because it stops wherever it is: a node may have panicked halfway through its boot.
+    /// Panics with `rule` unless `holds` is true. A failed run is exempt because it stops wherever
+    /// it is. For example, a node may have panicked halfway through its boot.
     #[inline]
     #[track_caller]
     pub(super) fn ensure(&self, holds: bool, rule: &str) {
@@ -72,7 +74,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.ensure(self.core.stage == Stage::Idle, STAGE_ORDER_RULE);
     }
 
-    /// Node `i` is about to run a handler.
+    /// Checks that node `i` can start a handler, and advances the stage.
     #[inline]
     pub(super) fn enter_handler(&mut self, i: usize) {
         self.enter(Stage::Idle, Stage::Handled(i));
@@ -81,7 +83,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.ensure(is_clean, "no effect is left over from an earlier handler");
     }
 
-    /// The checkers are about to see this event of node `i`.
+    /// Checks that this is the right stage to show `event` to the checkers. For a handler's event,
+    /// also advances the stage.
     #[inline]
     pub(super) fn enter_checkers(&mut self, i: usize, event: Event<'_, N>) {
         match event {
@@ -95,7 +98,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Compares the queue, the network, the hosts and the calls with each other. It reads them all, so it's slow.
+    /// Checks that the queue, the network, the hosts and the calls are consistent. It reads all of
+    /// them, so it's slow.
     #[inline(never)]
     pub(super) fn check_everything(&self) {
         let net = &self.core.net;

@@ -1,4 +1,4 @@
-//! [`Snapshot`]: the state of a script's world, from which an exploration can start.
+//! Captures the state of a script's world, so that the explorer can continue from it.
 
 use crate::call::Call;
 use crate::check::Checker;
@@ -10,37 +10,36 @@ use crate::world::World;
 use crate::world::host::Waiting;
 use node::{Addr, LocalTime, Node};
 
-/// The state of a run: an exploration can start from it.
+/// A copy of a run's state between two events.
 pub struct Snapshot<N: Node, C> {
     /// True time.
     pub now: SimTime,
-    /// In the scenario's order.
+    /// The nodes, in the scenario's order.
     pub machines: Vec<Machine<N>>,
     /// Each node's clocks, in the scenario's order.
     pub(crate) clocks: Vec<Clock>,
     /// Pending timers and when they are due on their node's clock.
     pub timers: Vec<(Addr, N::Timer, LocalTime)>,
-    /// Messages in flight or held: sender, receiver, content.
+    /// The messages that haven't been handled yet, as (sender, receiver, message).
     pub messages: Vec<(Addr, Addr, N::Msg)>,
-    /// Links that are cut, in that direction.
+    /// The cut links, as (sender, receiver).
     pub cut: Vec<(Addr, Addr)>,
     /// The calls so far.
     pub calls: Vec<Call<N::Op, N::Ret>>,
     /// The panic messages of nodes that stop themselves on purpose.
     pub(crate) stops: Vec<&'static str>,
-    /// The scenario's settings of these names.
+    /// This field and the next three are copied from the scenario.
     pub(crate) wire: bool,
     pub(crate) max_effects: usize,
     pub(crate) retired: Option<Retired<N>>,
     pub(crate) must_answer: bool,
-    /// Which answers are a success.
+    /// Decides which responses count as successes.
     pub(crate) success: Option<IsGood<N>>,
-    /// The checkers with their memory.
+    /// The checkers, with their current state.
     pub checker: C,
 }
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// The state now.
     pub(crate) fn snapshot(&self) -> Snapshot<N, C> {
         let core = &self.core;
         let addr = |i: u16| core.net.addrs[usize::from(i)];
@@ -59,6 +58,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             })
         });
 
+        // Similarly, a timer that's waiting for a paused node is still pending, and due now.
         let timers = core.hosts.iter().flat_map(|host| {
             let overdue = host.waiting().filter_map(|waiting| match waiting {
                 Waiting::Timer(timer) => Some((timer, host.local_time(core.net.now))),

@@ -1,7 +1,9 @@
-//! [`Steered`]: a seeded world in which the caller causes all faults. The package `live` builds the book's pictures on it.
+//! A seeded world in which the caller injects all the faults. The `live` package builds the book's
+//! interactive diagrams on it.
 //!
-//! Nothing here unwinds, so it also works in WebAssembly. A node is named by its index in the scenario, and times are
-//! microseconds of true time. The caller checks that an order is possible: only a node that is up can crash.
+//! Nothing here unwinds, so it also works in WebAssembly. Nodes are identified by their index in
+//! the scenario, and times are microseconds of true time. The caller has to check that an action is
+//! possible. For example, only a node that's up can crash.
 
 use crate::call::Call;
 use crate::check::{Event, Violation};
@@ -19,17 +21,17 @@ use crate::world::queue::Scheduled;
 use node::{LocalTime, Node};
 use std::sync::Arc;
 
-/// A run whose delays, draws and clients follow from a seed, as in a random run.
+/// A run whose delays, draws and clients are determined by a seed, as in a random run.
 pub struct Steered<N: Node> {
     world: World<N, Erased<N>>,
-    /// Each with the time that it still needs.
+    /// The held messages, each with its remaining travel time.
     held: Vec<(Packet<N::Msg>, u64)>,
 }
 
 /// A message that its receiver has not handled yet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Flight {
-    /// Its id in the trace.
+    /// Its ID in the trace.
     pub id: u64,
     /// The sender.
     pub from: usize,
@@ -50,13 +52,14 @@ pub enum Whereabouts {
     Waiting,
 }
 
-/// Installs the simulator's panic hook now. A hook that is set afterwards replaces it, and sees the panics of nodes too.
+/// Installs the simulator's panic hook right away. A hook that you set afterward replaces it, and
+/// so sees the nodes' panics too.
 pub fn install_panic_hook() {
     panics::install();
 }
 
 impl<N: Node> Steered<N> {
-    /// Boots the nodes, and starts the scenario's clients. The scenario's faults are not used.
+    /// Boots the nodes, and starts the scenario's clients. The scenario's faults aren't used.
     pub fn new(scenario: Arc<Scenario<N>>, checker: Erased<N>, seed: u64, record: bool) -> Self {
         let mut injector = FaultInjector::new(seed, None);
         injector.disabled = true;
@@ -73,17 +76,18 @@ impl<N: Node> Steered<N> {
         }
     }
 
-    /// True time.
+    /// Returns the current true time.
     pub fn now(&self) -> u64 {
         self.world.now()
     }
 
-    /// The time of the next scheduled event. Such an event may turn out to do nothing.
+    /// Returns the time of the next scheduled event. Such an event may turn out to do nothing.
     pub fn next_time(&self) -> Option<u64> {
         self.world.core.net.queue.next_time()
     }
 
-    /// Carries out the next event at or before `until`. If there is none, it lets the time pass and returns false.
+    /// Carries out the next event. If there's none by `until`, skips to that time and returns
+    /// false.
     pub fn advance(&mut self, until: u64) -> bool {
         let happened = self.world.advance(until);
         if !happened {
@@ -92,36 +96,36 @@ impl<N: Node> Steered<N> {
         happened
     }
 
-    /// Whether an invariant is broken, or a node has panicked. Such a run must not go on.
+    /// Returns whether an invariant broke or a node panicked. If so, don't continue the run.
     pub fn has_failed(&self) -> bool {
         self.world.failed()
     }
 
-    /// The broken invariant.
+    /// Returns the violation that ended the run, if any.
     pub fn violation(&self) -> Option<Violation> {
         let mut violation = self.world.core.net.violation.clone()?;
         violation.message = self.world.scenario().with_names(&violation.message);
         Some(violation)
     }
 
-    /// The panic of a node.
+    /// Returns the node's panic that ended the run, if any.
     pub fn panic(&self) -> Option<&Panic> {
         self.world.core.panic.as_ref()
     }
 
-    /// The recorded events from this index on.
+    /// Returns the recorded events from this index on.
     pub fn events(&self, from: usize) -> impl Iterator<Item = &trace::Event> {
         let recorder = self.world.core.net.recorder.iter();
         recorder.flat_map(move |recorder| recorder.lines.events(from))
     }
 
-    /// Whether a recorded message is dull: see [`crate::Show::dull`].
+    /// Returns whether a recorded message is [dull](crate::Show::dull).
     pub fn is_dull(&self, message: u64) -> bool {
         let recorder = self.world.core.net.recorder.as_ref();
         recorder.is_some_and(|recorder| recorder.lines.is_dull(message))
     }
 
-    /// The trace so far, if the run is recorded.
+    /// Returns the trace so far, if the run is recorded.
     pub fn trace(&self) -> Option<Trace> {
         let recorder = self.world.core.net.recorder.clone()?;
         let violation = self.violation();
@@ -131,32 +135,32 @@ impl<N: Node> Steered<N> {
         Some(trace)
     }
 
-    /// The calls so far.
+    /// Returns the calls so far.
     pub fn calls(&self) -> &[Call<N::Op, N::Ret>] {
         self.world.calls()
     }
 
-    /// Tells whether a node is up, paused or syncing.
+    /// Returns a node's machine, which knows whether it's up, paused or syncing.
     pub fn machine(&self, node: usize) -> &Machine<N> {
         self.world.host(node).machine()
     }
 
-    /// What a node shows; `None` if it is down or in the middle of a step.
+    /// Returns a node's view, or `None` if it's down or in the middle of a step.
     pub fn view(&self, node: usize) -> Option<N::View> {
         self.world.host(node).view(self.now())
     }
 
-    /// What a node's clock shows.
+    /// Reads a node's clock.
     pub fn local_time(&self, node: usize) -> LocalTime {
         self.world.host(node).local_time(self.now())
     }
 
-    /// When a node's clock shows `local`.
+    /// Returns the true time at which a node's clock reads `local`.
     pub fn true_time(&self, node: usize, local: LocalTime) -> u64 {
         self.world.host(node).true_time(local).as_micros()
     }
 
-    /// A node's pending timers, and when each is due.
+    /// Returns a node's pending timers, and when each is due.
     pub fn timers(&self, node: usize) -> impl Iterator<Item = (&N::Timer, u64)> {
         self.world
             .host(node)
@@ -164,13 +168,14 @@ impl<N: Node> Steered<N> {
             .map(move |(timer, due)| (timer, self.true_time(node, due)))
     }
 
-    /// Whether a sync of the node hangs, or its next one will.
+    /// Returns whether the node's current or next sync hangs.
     pub fn is_stalled(&self, node: usize) -> bool {
         let host = self.world.host(node);
         host.next_slow_sync.is_some() || host.machine.is_syncing()
     }
 
-    /// The node crashes, and stays down. Its disk keeps what was synced, and is no longer stalled.
+    /// Crashes the node until [`Steered::restart`]. Its disk keeps what was synced, and is no
+    /// longer stalled.
     pub fn crash(&mut self, node: usize) {
         self.world.crash_keeping(node, |_, _| Kept::SYNCED);
         self.world.host_mut(node).next_slow_sync = None;
@@ -178,7 +183,7 @@ impl<N: Node> Steered<N> {
         self.world.after(node, Event::Crash);
     }
 
-    /// The node starts again, with its disk or with an empty one.
+    /// Restarts a crashed node.
     pub fn restart(&mut self, node: usize, with_empty_disk: bool) {
         if with_empty_disk {
             self.world.host_mut(node).lose_disk();
@@ -187,23 +192,23 @@ impl<N: Node> Steered<N> {
         self.world.boot(node);
     }
 
-    /// The node handles nothing until [`Steered::resume`].
+    /// Pauses the node until [`Steered::resume`].
     pub fn pause(&mut self, node: usize) {
         self.world.pause(node);
     }
 
-    /// The node handles what has waited, and continues.
+    /// Resumes the node, which then handles the input that was waiting.
     pub fn resume(&mut self, node: usize) {
         self.world.resume(node);
     }
 
-    /// The node's next sync takes until [`Steered::unstall`].
+    /// Makes the node's next sync hang until [`Steered::unstall`].
     pub fn stall(&mut self, node: usize) {
         self.world.host_mut(node).slow_next_sync();
         self.note(node, "its disk stalls, so its next sync does not end");
     }
 
-    /// The node's disk works again.
+    /// Ends a stall, and finishes the sync if one is hanging.
     pub fn unstall(&mut self, node: usize) {
         self.world.host_mut(node).next_slow_sync = None;
         if self.machine(node).is_syncing() {
@@ -218,9 +223,9 @@ impl<N: Node> Steered<N> {
         self.world.fire(node, timer);
     }
 
-    /// A client of its own sends an operation to the node.
+    /// Sends a request to the node from a new, one-off client.
     pub fn ask(&mut self, node: usize, op: N::Op) {
-        // The scenario's clients count their processes from 0.
+        // Stay clear of the scenario's clients, whose process numbers start at 0.
         let process = (1 << 32) + self.calls().len() as u64;
         self.world.ask(node, op, None, process);
     }
@@ -229,12 +234,12 @@ impl<N: Node> Steered<N> {
         self.world.trace_event(node, Kind::Note, text.to_owned());
     }
 
-    /// Whether the link is cut, in this direction.
+    /// Returns whether the link is cut, in this direction.
     pub fn is_cut(&self, from: usize, to: usize) -> bool {
         self.world.net().is_cut(from as u16, to as u16)
     }
 
-    /// Cuts or heals a link, in this direction. Messages that are under way still arrive.
+    /// Cuts or heals one direction of a link. Messages in flight still arrive.
     pub fn set_cut(&mut self, from: usize, to: usize, is_cut: bool) {
         match (self.is_cut(from, to), is_cut) {
             (false, true) => self.world.cut_link(from as u16, to as u16),
@@ -243,7 +248,7 @@ impl<N: Node> Steered<N> {
         }
     }
 
-    /// The messages that are not handled yet, oldest first.
+    /// Returns the messages that haven't been handled yet, oldest first.
     pub fn flights(&self) -> Vec<Flight> {
         let flight = |packet: &Packet<N::Msg>, place| Flight {
             id: packet.id,
@@ -270,27 +275,27 @@ impl<N: Node> Steered<N> {
         all
     }
 
-    /// Loses a message that is flying or held.
+    /// Loses a message that's in flight or held.
     pub fn lose(&mut self, message: u64) {
         if let Some((packet, _)) = self.take(message) {
             self.world.net_mut().lose(&packet);
         }
     }
 
-    /// Stops a flying message.
+    /// Stops a message in flight until [`Steered::release`].
     pub fn hold(&mut self, message: u64) {
         let taken = self.take(message);
         self.held.extend(taken);
     }
 
-    /// A held message travels the rest of its way.
+    /// Lets a held message travel the rest of the way.
     pub fn release(&mut self, message: u64) {
         if let Some((packet, remaining)) = self.take(message) {
             self.world.net_mut().schedule(packet, remaining);
         }
     }
 
-    /// A copy of a flying message leaves now, and arrives after `delay`.
+    /// Duplicates a message in flight. The copy arrives after `delay`.
     pub fn copy(&mut self, message: u64, delay: u64) {
         let found = self.flying().find(|(.., packet)| packet.id == message);
         if let Some(packet) = found.map(|(.., packet)| packet.clone()) {
@@ -299,7 +304,7 @@ impl<N: Node> Steered<N> {
         }
     }
 
-    /// Each flying message, with the time of its arrival and its entry in the queue.
+    /// Iterates over the messages in flight, each with its arrival time and its slot.
     fn flying(&self) -> impl Iterator<Item = (u64, u32, &Packet<N::Msg>)> {
         let net = self.world.net();
         net.queue.iter().filter_map(|(at, event)| match event {
@@ -308,7 +313,7 @@ impl<N: Node> Steered<N> {
         })
     }
 
-    /// Takes a message out of the network, with the time that it still needs.
+    /// Removes a held or flying message, and returns it with its remaining travel time.
     fn take(&mut self, message: u64) -> Option<(Packet<N::Msg>, u64)> {
         if let Some(index) = self
             .held

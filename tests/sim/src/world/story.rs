@@ -1,4 +1,6 @@
-//! [`Story`]: a random run whose outline a test has written.
+//! Stories, which are random runs that follow an outline written by a test.
+//!
+//! This file handles time, randomness and clients. The submodules add the faults.
 
 mod faults;
 mod messages;
@@ -19,29 +21,35 @@ use std::time::Duration;
 
 pub(super) use messages::Tap;
 
-/// How many draws, and how many orders, an [episode](Story::begin_episode) may have without shifting those of the next.
+/// How many draws, and how many faults, an [episode](Story::begin_episode) can have without
+/// shifting those of the next one.
 const KEYS_PER_EPISODE: u64 = 1_000;
 
 /// The outline of a [`Story`].
 pub type Plot<N> = fn(&mut Story<N>);
 
-/// A run in which a [`Plot`] orders the faults and the operations, for [`Test::stories`](crate::Test::stories).
+/// A run whose faults and operations are directed by a [`Plot`]. See
+/// [`Test::stories`](crate::Test::stories).
 ///
-/// Unlike a [`Script`](crate::Script), a story has a seed, so it suits a node of any design: delays and `cx.choose` are random, and
-/// the scenario's own [`Faults`](crate::Faults) happen too. A failure is shrunk and replayed as that of any random run.
+/// Unlike a [`Script`](crate::Script), a story has a seed, so it works for a node of any design.
+/// Delays and `cx.choose` are random, and the scenario's own [`Faults`](crate::Faults) happen too.
+/// A failure is shrunk and replayed like that of any random run.
 ///
-/// A plot leaves the verdict to the checker, because shrinking can leave out any of its faults and operations. An order that is not possible, such as the
-/// crash of a node that is down, does nothing. The ordered faults end with the scenario's time for faults, at the latest.
-/// As in a script, `only` and `max_down` do not limit them, and `fifo` does not limit a message that is held or repeated.
+/// Leave all assertions to the checker, because shrinking can remove any of the plot's faults and
+/// operations. An impossible action, such as crashing a node that's down, does nothing. Unless
+/// they're permanent, the plot's faults end when the scenario's time for faults does.
+///
+/// As in a script, `only` and `max_down` don't limit the plot's faults, and `fifo` doesn't apply to
+/// a message that it holds or repeats.
 pub struct Story<N: Node> {
     world: World<N, Erased<N>>,
-    /// Marks the run among the keys of its faults.
+    /// The key that marks the run as this story.
     key: FaultKey,
     /// How many random numbers the plot has drawn.
     draws: u64,
-    /// How many faults it has ordered.
+    /// How many faults the plot has requested.
     fault_count: u64,
-    /// The partitions that it has begun, by their indices among those of the run.
+    /// The indices of the plot's partitions that [`Story::heal`] hasn't healed yet.
     partitions: Vec<usize>,
 }
 
@@ -87,68 +95,68 @@ impl<N: Node> Story<N> {
             .unwrap_or_else(|| panic!("{node} isn't a node in this scenario"))
     }
 
-    /// All nodes, in the scenario's order.
+    /// Returns all nodes, in the scenario's order.
     pub fn nodes(&self) -> Vec<Addr> {
         self.world.addrs().to_vec()
     }
 
-    /// Whether a node runs or is paused.
+    /// Returns whether a node is running or paused.
     pub fn is_up(&self, node: Addr) -> bool {
         self.world.host(self.index_of(node)).machine.is_up()
     }
 
-    /// The clients' calls so far.
+    /// Returns the clients' calls so far.
     pub fn calls(&self) -> &[Call<N::Op, N::Ret>] {
         self.world.calls()
     }
 
-    /// Makes the later random numbers and keys independent of the branches that the plot has taken since the last such call. So
-    /// shrinking can change one episode, and the next keeps its faults.
+    /// Starts a new episode, whose random numbers and fault keys don't depend on which branches the
+    /// plot took earlier. Shrinking can then change one episode without disturbing the next.
     pub fn begin_episode(&mut self) {
         self.draws = (self.draws + 1).next_multiple_of(KEYS_PER_EPISODE);
         self.fault_count = (self.fault_count + 1).next_multiple_of(KEYS_PER_EPISODE);
     }
 
-    /// The next random number of the plot.
+    /// Returns the plot's next random draw.
     pub fn draw(&mut self) -> Draw {
         self.draws += 1;
         let seed = self.world.core.net.injector.seed;
         self.key.draw(seed).again(self.draws)
     }
 
-    /// One of `choices`, drawn at random.
+    /// Picks one of `choices` at random.
     pub fn one_of<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.draw().below(choices.len() as u64) as usize]
     }
 
-    /// A random time in this range.
+    /// Picks a random duration in `range`.
     pub fn within(&mut self, range: Range<Duration>) -> Duration {
         Duration::from_micros(draw_within(self.draw(), &range))
     }
 
-    /// The true time since the start of the run.
+    /// Returns the true time since the start of the run.
     pub fn now(&self) -> Duration {
         Duration::from_micros(self.world.now())
     }
 
-    /// Lets a random time in this range pass.
+    /// Runs the simulation for a random duration in `range`.
     pub fn wait(&mut self, range: Range<Duration>) {
         let time = self.within(range);
         self.wait_for(time, &|_| false);
     }
 
-    /// Lets time pass until this time since the start of the run.
+    /// Runs the simulation until `time`, which is measured from the start of the run.
     pub fn wait_until(&mut self, time: Duration) {
         self.wait_for(time.saturating_sub(self.now()), &|_| false);
     }
 
-    /// Lets time pass until `count` more handlers have run, at most for `limit`.
+    /// Runs the simulation until `count` more handlers have run, but no longer than `limit`.
     pub fn wait_for_handlers(&mut self, limit: Duration, count: u64) {
         let last = self.world.handlers() + count;
         self.wait_for(limit, &|story| story.world.handlers() >= last);
     }
 
-    /// Lets time pass until `is_done`, at most for `limit`.
+    /// Runs the simulation until `is_done` returns true, but no longer than `limit`.
     pub fn wait_for(&mut self, limit: Duration, is_done: &dyn Fn(&Self) -> bool) {
         let deadline = self.world.now() + micros(limit);
         while !self.world.failed() && !is_done(self) {
@@ -162,12 +170,13 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// Whether the client with this index has no operation under way.
+    /// Returns whether the client with this index has no operation in progress.
     pub fn is_idle(&self, client: u32) -> bool {
         self.world.is_idle(client)
     }
 
-    /// If the client is idle, and the scenario still lets clients ask, it begins this operation now. It retries as usual.
+    /// Makes a client send a request now, and retry it as usual. Does nothing if the client is
+    /// busy, or if the scenario's time for requests is over.
     pub fn ask(&mut self, client: u32, node: Addr, op: &dyn Fn(&Turn<'_, N>) -> N::Op) {
         self.begin_operation(client, &|turn| {
             Some(Ask {
@@ -178,13 +187,13 @@ impl<N: Node> Story<N> {
         });
     }
 
-    /// As [`Story::ask`], but the client chooses the node and the operation.
+    /// Like [`Story::ask`], but the client chooses the node and the operation.
     pub fn prompt(&mut self, client: u32) {
         let next = self.world.scenario().clients[client as usize].next.clone();
         self.begin_operation(client, &*next);
     }
 
-    /// From here on, the clients begin operations by themselves.
+    /// Lets the clients start operations by themselves from now on.
     pub fn wake_clients(&mut self) {
         self.world.wake_clients();
     }
@@ -199,12 +208,10 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// Whether faults may still happen.
     fn allows_faults(&self) -> bool {
         !self.world.failed() && !self.world.core.net.injector.disabled
     }
 
-    /// The key of the plot's next order.
     fn next_fault_key(&mut self) -> FaultKey {
         self.fault_count += 1;
         FaultKey::node(FaultKind::Aimed, self.key.a, self.fault_count)

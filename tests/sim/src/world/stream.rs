@@ -1,22 +1,23 @@
-//! The names of the random streams.
+//! The numbers of the random streams.
 //!
-//! A decision has one [`Draw`](crate::key::Draw), and `draw.again(stream)` gives an independent number for each of its aspects: when
-//! a crash happens, how long it lasts, what it leaves on the disk. Two aspects of one decision need different streams. Aspects of
-//! different decisions may have the same number.
+//! Each decision has one [`Draw`](crate::key::Draw), from which `draw.again(stream)` derives an
+//! independent number for each aspect, such as when a crash happens and how long it lasts. Two
+//! aspects of the same decision need different streams, but different decisions can reuse a number.
 //!
-//! Architecture invariant: these numbers are frozen, because stored seeds depend on them. A new aspect gets a new number.
+//! Architecture invariant: these numbers are frozen, because stored seeds depend on them. Give a
+//! new aspect a new number.
 
-/// Of the draw of one message.
+/// Streams of a message's draw.
 pub(super) mod message {
     /// Its ordinary delay.
     pub const DELAY: u64 = 1;
-    /// The further delay of a late message.
+    /// The extra delay of a late message.
     pub const LATENESS: u64 = 2;
-    /// The further delay of its duplicate.
+    /// The extra delay of its duplicate.
     pub const DUPLICATE_DELAY: u64 = 3;
 }
 
-/// Of the draw of one fault.
+/// Streams of a fault's draw.
 pub(super) mod fault {
     /// When a planned fault happens, or a client gives up.
     pub const START: u64 = 1;
@@ -36,23 +37,23 @@ pub(super) mod fault {
     pub const PARTITION_BRIDGE: u64 = 5;
     /// The node that changes sides if one side is empty.
     pub const PARTITION_LONE_NODE: u64 = 6;
-    /// Which of the nodes that have a role an aimed fault hits.
+    /// Which node an aimed fault hits, if several have the role.
     pub const AIMED_NODE: u64 = 3;
-    /// As [`INTERRUPTION`], for an aimed or a triggered fault.
+    /// After how many effects an aimed or triggered fault interrupts a handler.
     pub const AIMED_INTERRUPTION: u64 = 4;
-    /// As [`SYNC_TIME`], for an aimed or a triggered fault.
+    /// How long a sync takes that an aimed or triggered fault slows down.
     pub const AIMED_SYNC_TIME: u64 = 5;
-    /// How far a wall clock steps.
+    /// How far a wall clock jumps.
     pub const STEP_SIZE: u64 = 5;
-    /// Whether it steps back.
+    /// Whether it jumps backward.
     pub const STEP_DIRECTION: u64 = 6;
     /// How long a node is paused.
     pub const PAUSE_TIME: u64 = 7;
     /// How long a node is down.
     pub const DOWN_TIME: u64 = 8;
-    /// How long a node is down that restarts at once.
+    /// The downtime of a node that restarts immediately.
     pub const RESTART_TIME: u64 = 9;
-    /// What a power cut, or a crash inside a handler, does to writes that were not synced.
+    /// What a power cut, or a crash inside a handler, does to writes that weren't synced.
     pub const UNSYNCED_WRITES: u64 = 9;
 
     /// The crash of one node in a power cut.
@@ -71,15 +72,15 @@ pub(super) mod fault {
     }
 }
 
-/// Of the draw of one handler.
+/// Streams of a handler's draw.
 pub(super) mod handler {
-    /// The rank of an effect among those after which the handler may crash.
+    /// The random rank of an effect as a crash point. The lowest one is chosen.
     pub const fn crash_point(effect: usize) -> u64 {
         2 + effect as u64
     }
 }
 
-/// Of the state of the search's generator.
+/// Streams of the state of the planner's generator.
 pub(super) mod rng {
     /// Its next state.
     pub const STATE: u64 = 1;
@@ -87,7 +88,7 @@ pub(super) mod rng {
     pub const OUTPUT: u64 = 2;
 }
 
-/// Of the draw of one phase of a search. The generator of its plan begins with [`rng::STATE`].
+/// Streams of a phase's draw. The generator for its plan also uses this draw, with [`rng::STATE`].
 pub(super) mod phase {
     /// The node that gets the first operation.
     pub const FIRST_TARGET: u64 = 3;
@@ -103,28 +104,28 @@ pub(super) mod phase {
     }
 }
 
-/// Of the draw of one crash in a search.
+/// Streams of the draw for a crash in a search.
 pub(super) mod crash {
-    /// Whether it loses all writes that were not synced.
+    /// Whether it loses all writes that weren't synced.
     pub const LOSES_UNSYNCED: u64 = 1;
     /// How long the node is down.
     pub const RESTART_TIME: u64 = 2;
 }
 
-/// Of the draw of one operation in a search.
+/// Streams of the draw for an operation in a search.
 pub(super) mod operation {
     /// What the client gets as [`Turn::draw`](crate::Turn::draw).
     pub const TURN: u64 = 1;
     /// The time until the next operation.
     pub const GAP: u64 = 9;
 
-    /// One attempt to find a client that asks the wanted node.
+    /// One attempt to find a client whose request goes to the target.
     pub const fn attempt(nth: u64) -> u64 {
         10 + nth
     }
 }
 
-/// Of the draw of one redelivery in a search.
+/// Streams of the draw for a redelivery in a search.
 pub(super) mod redelivery {
     /// The choice of one old message.
     pub const fn candidate(nth: u64) -> u64 {

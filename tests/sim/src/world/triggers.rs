@@ -1,4 +1,8 @@
-//! Faults that depend on a node's effects: those that follow an answer or a sync, and syncs that are postponed.
+//! Faults that react to a node's effects.
+//!
+//! A *trigger* schedules a fault right after a response or a sync. *Postponed syncs* stay
+//! unfinished until a message or a response has to wait for them, which widens the window in which
+//! a crash loses data.
 
 use crate::check::Checker;
 use crate::fault::After;
@@ -14,14 +18,16 @@ use node::driver::Effect;
 pub(super) struct Postponement {
     /// Whether this host postpones its syncs.
     pub(super) is_on: bool,
-    /// Whether a postponed sync is under way.
+    /// Whether a postponed sync is in progress.
     pub(super) is_waiting: bool,
-    /// While a handler's effects are carried out: the number of the last sync that a message or an answer waits for.
+    /// The number of the last sync that a message or a response has to wait for. It's only set
+    /// while a handler's effects are being carried out.
     last_needed: Option<u64>,
 }
 
 impl Postponement {
-    /// Decides on the host's sync with this number.
+    /// Decides whether to postpone the sync with this number, and remembers that it's in progress
+    /// if so.
     pub(super) fn postpones(&mut self, sync: u64) -> bool {
         self.is_waiting = self.last_needed.is_some_and(|last| sync > last);
         self.is_waiting
@@ -29,7 +35,7 @@ impl Postponement {
 }
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// Carries out the effects of the handler that has just run.
+    /// Carries out the current handler's effects, and fires the triggers for its last sync.
     pub(super) fn execute(
         &mut self,
         i: usize,
@@ -56,7 +62,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         progress
     }
 
-    /// Ends the postponed syncs if one of these effects leaves the node, and notes which of the new syncs can wait.
+    /// Finishes the postponed syncs if `effects` include a message or a response, and works out
+    /// which of the new syncs can wait.
     fn postpone(&mut self, i: usize, effects: &[Effect<N::Msg, N::Ret>]) -> Progress {
         let is_output =
             |effect: &Effect<_, _>| matches!(effect, Effect::Send { .. } | Effect::Ret { .. });
@@ -77,7 +84,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         progress
     }
 
-    /// Node `i` has given the last answer to the call with this number.
+    /// Handles node `i`'s final response to call `number`: retires any nodes that it makes
+    /// unnecessary, and fires the triggers if it's a success.
     pub(super) fn after_answer(&mut self, i: usize, number: usize) {
         let scenario = &self.core.scenario;
         let net = &mut self.core.net;
@@ -99,7 +107,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Schedules the faults that follow this effect of node `i`. `key` names the effect.
+    /// Schedules the faults that this effect of node `i` triggers. Each gets `key`, with the
+    /// trigger's index as `b`.
     fn trigger(&mut self, i: usize, effect: After, key: FaultKey) {
         for index in 0..self.core.scenario.faults.triggered.len() {
             let faults = &self.core.scenario.faults;

@@ -1,25 +1,28 @@
-//! Tells the kinds of a design's messages apart, without knowing what they mean.
+//! Distinguishes the kinds of a design's messages without knowing their type.
+//!
+//! A derived `Hash` passes an enum's discriminant to `write_isize`, so a hasher that ignores
+//! everything else sees only the variants. For example, `Raft(Vote { term: 1 })` and
+//! `Raft(Vote { term: 2 })` get the same number.
 
 use crate::key::mix;
 use std::hash::{Hash, Hasher};
 
-/// A number for the first two enum variants of a message: that of a wrapper, and that of the message inside it.
+/// Returns a hash of the first two enum variants in `message`, which are typically a wrapper and
+/// the message inside it.
 pub(super) fn variant_of(message: &impl Hash) -> u64 {
     let mut hasher = VariantHasher::default();
     message.hash(&mut hasher);
     hasher.finish()
 }
 
-/// A derived `Hash` writes a variant as an `isize`.
 #[derive(Default)]
 struct VariantHasher {
-    /// Of the variants so far.
     hash: u64,
-    /// How many variants it covers.
+    /// How many variants have been hashed so far.
     depth: u8,
 }
 
-/// Deeper variants are values in a message, and not its kind.
+/// Any later variants are part of a message's data rather than its kind.
 const MAX_DEPTH: u8 = 2;
 
 impl Hasher for VariantHasher {

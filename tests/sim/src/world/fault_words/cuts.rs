@@ -1,4 +1,4 @@
-//! [`Cut`]: the links that one fault has cut, until when, and the messages that were lost on them.
+//! Works out which links a fault cut, for how long, and which messages were lost as a result.
 
 use super::InjectedFault;
 use crate::key::{FaultKey, FaultKind};
@@ -6,16 +6,17 @@ use crate::small::Map;
 use crate::trace::{Event, Kind};
 use crate::world::lines::Lines;
 
-/// The ids of a sender and a receiver.
+/// The IDs of a sender and a receiver.
 pub(super) type Link = (u32, u32);
 
-/// Cuts can overlap, and the events show only when a link's first cut begins and its last one ends.
+/// The links that one fault cut. We track these separately because cuts can overlap, and the trace
+/// only shows when a link's first cut starts and its last one ends.
 #[derive(Clone)]
 pub(super) struct Cut {
     pub(super) links: Vec<Link>,
     /// Its index among the run's partitions, if it is one.
     partition: Option<usize>,
-    /// When that partition has healed.
+    /// When that partition healed.
     healed: Option<End>,
 }
 
@@ -32,7 +33,8 @@ fn link_of(event: &Event) -> Link {
 }
 
 impl Cut {
-    /// What the fault with this key has cut, as far as the key and the `caused` events tell.
+    /// Infers a fault's cut from its key and the events that it `caused`. Returns `None` if it
+    /// didn't cut anything.
     pub(super) fn infer<'t>(key: FaultKey, caused: impl Iterator<Item = &'t Event>) -> Option<Cut> {
         let links = match key.kind {
             FaultKind::LinkGone => vec![(key.a, key.b), (key.b, key.a)],
@@ -50,7 +52,8 @@ impl Cut {
 }
 
 impl InjectedFault {
-    /// Whether it cuts the same links as an `earlier` fault, which ends in the same step.
+    /// Returns true if this fault cuts the same links as `earlier`, starting exactly when that one
+    /// heals.
     pub(super) fn prolongs(&self, earlier: &InjectedFault) -> bool {
         let (Some(cut), Some(earlier)) = (&self.cut, &earlier.cut) else {
             return false;
@@ -61,7 +64,7 @@ impl InjectedFault {
 }
 
 impl Lines {
-    /// The last fault has made the partition with this index.
+    /// Records that the latest fault created this partition.
     pub(in crate::world) fn record_partition(
         &mut self,
         partition: usize,
@@ -89,7 +92,7 @@ impl Lines {
         }
     }
 
-    /// `None` if the run ends first.
+    /// Returns when the fault's links healed, or `None` if the run ended first.
     pub(super) fn end_of_cut(&self, fault: &InjectedFault) -> Option<End> {
         let cut = fault.cut.as_ref()?;
         if cut.partition.is_some() {
@@ -110,7 +113,7 @@ impl Lines {
         })
     }
 
-    /// The ids of the messages that the fault's cut has lost.
+    /// Returns the IDs of the messages that were lost on the fault's links while they were cut.
     pub(super) fn lost_in_cut(&self, fault: &InjectedFault) -> Vec<u64> {
         let Some(cut) = &fault.cut else {
             return Vec::new();
@@ -126,7 +129,7 @@ impl Lines {
             .collect()
     }
 
-    /// The link of each message and each copy, by its id.
+    /// Maps the ID of each message and duplicate to its link.
     pub(super) fn routes(&self) -> Map<u64, Link> {
         let mut routes = Map::new();
         for event in self.events(0) {
@@ -142,7 +145,7 @@ impl Lines {
         routes
     }
 
-    /// Whether the link of a `sent` message is cut just before the event with this index.
+    /// Returns whether the link of the message `sent` is cut just before the event at `index`.
     pub(super) fn is_cut_at(&self, sent: &Event, index: usize) -> bool {
         let is_change = |event: &&Event| {
             matches!(event.k, Kind::Part | Kind::Heal) && link_of(event) == link_of(sent)

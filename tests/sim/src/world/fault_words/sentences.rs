@@ -1,4 +1,5 @@
-//! The sentence of each listed fault. It says what happens, and for how long.
+//! Describes each listed fault in a sentence that says what happened and for how long, such as
+//! "server crashes, and is down for 240 ms".
 
 use super::cuts::Link;
 use super::{FollowUp, InjectedFault};
@@ -11,10 +12,10 @@ use crate::trace::{Event, FaultImpact, Kind, Lane, clock_text};
 use crate::world::crashes::TIMER_LAG;
 use crate::world::lines::Lines;
 
-/// The most bytes of a message in the text of a fault.
+/// A longer message is truncated, and a longer list of links is avoided if possible.
 const MAX_LABEL_BYTES: usize = 70;
 
-/// The words for a fault that `duration` this number of microseconds, or has not ended.
+/// Describes how long a fault lasted. `duration` is in microseconds, and `None` if it never ended.
 fn span_text(fault: &InjectedFault, duration: Option<u64>) -> String {
     match (fault.key.kind, duration) {
         (FaultKind::NodeGone | FaultKind::LinkGone, _) => "forever".into(),
@@ -24,7 +25,7 @@ fn span_text(fault: &InjectedFault, duration: Option<u64>) -> String {
     }
 }
 
-/// The words for all faults of a series but the first.
+/// Summarizes the faults of a series after the first one.
 fn rest_of_series(series: &[&InjectedFault]) -> String {
     let [_, .., last] = series else {
         return String::new();
@@ -36,7 +37,8 @@ fn rest_of_series(series: &[&InjectedFault]) -> String {
     )
 }
 
-/// A chain of links is shorter to say node by node, each with its links to the later nodes.
+/// Lists the links either in groups or node by node, whichever is shorter. Node by node is shorter
+/// for a chain.
 fn shortest_list(links: &[Link], nodes: &[Lane]) -> String {
     let mut parts = Vec::new();
     for node in nodes {
@@ -76,7 +78,8 @@ impl Lines {
         }
     }
 
-    /// `None` if an event that the words need is not among the lines.
+    /// Returns the main part of the sentence, or `None` if an event that it needs isn't in the
+    /// trace.
     fn describe(&self, group: &[&InjectedFault], impact: &FaultImpact) -> Option<String> {
         let fault = group[0];
         let node = self.name(fault.key.a);
@@ -172,7 +175,8 @@ impl Lines {
         ))
     }
 
-    /// The sync begins just before the event with the index `from`, or in its handler.
+    /// Describes a sync that starts just before the event at index `from`, or in that event's
+    /// handler.
     fn describe_slow_sync(&self, fault: &InjectedFault, node: u32, from: usize) -> String {
         let start = match fault.follow_up {
             Some(_) => self.event_at(from).t,
@@ -183,7 +187,8 @@ impl Lines {
         format!("a sync of {} is slow, and lasts {span}", self.name(node))
     }
 
-    /// Names only the links that have `lost` a message, unless that takes many words, and more than naming all.
+    /// Describes a cut. It only names the links that lost a message, unless that list is both long
+    /// and longer than the full one.
     fn describe_cut(&self, group: &[&InjectedFault], lost: &[u64]) -> Option<String> {
         let fault = group[0];
         let all = &fault.cut.as_ref()?.links;
@@ -213,7 +218,7 @@ impl Lines {
         Some(format!("{subject} cut {span}{others}"))
     }
 
-    /// For a fault that has crashed or paused at least one node.
+    /// Describes a fault that crashed or paused at least one node.
     fn describe_stops(&self, fault: &InjectedFault) -> String {
         let stops = self.stops(fault);
         let names: Vec<&str> = stops
@@ -249,7 +254,8 @@ impl Lines {
         }
     }
 
-    /// How many microseconds the crash or the pause with this index lasts.
+    /// Returns how many microseconds the crash or pause at `index` lasted, or `None` if it never
+    /// ended.
     fn duration_of(&self, index: usize) -> Option<u64> {
         let stop = self.event_at(index);
         let ends: &[Kind] = match stop.k {
@@ -259,7 +265,7 @@ impl Lines {
         Some(self.event_at(self.find_node_event(stop.n, ends, index)?).t - stop.t)
     }
 
-    /// What the last handler was called with.
+    /// Describes the input of the latest handler.
     pub(in crate::world) fn describe_input(&self) -> String {
         let event = self.event_at(self.group_start);
         match (event.k, event.id) {
@@ -294,7 +300,7 @@ impl Lines {
         format!("{text} from {sender} to {receiver}")
     }
 
-    /// Replaces each address outside of strings, such as `n3`, with the name of its node.
+    /// Replaces each address, such as `n3`, with its node's name, except inside quoted strings.
     fn with_names(&self, text: &str) -> String {
         let is_separator = |ch: char| !ch.is_alphanumeric() && ch != '_';
         let mut named = String::new();

@@ -1,4 +1,4 @@
-//! Folds the timers of a plain trace that have led to nothing.
+//! Shortens a trace by merging repeated firings of a timer that had no visible effect.
 
 use super::Line;
 use crate::small;
@@ -24,16 +24,16 @@ impl Streak {
     }
 }
 
-/// Every timer is shown, because it may cause what comes next. Consecutive firings on one node that led to nothing are
-/// folded into the last one, which is the nearest to what comes next.
+/// Replaces each streak with its last firing. We never hide a timer completely, because it may have
+/// caused what comes next.
 pub(super) fn fold(lines: Vec<Line>) -> Vec<Event> {
     let mut group_sizes: small::Map<u64, usize> = small::Map::new();
     for line in &lines {
         *group_sizes.entry(line.group).or_default() += 1;
     }
 
-    // Iterates backwards. For each node and timer: the index of its last firing, the number of firings, and the time of the
-    // first.
+    // We go backward, so the first firing that we meet is the one to keep. Streaks are keyed by the
+    // node and the timer's label.
     let mut streaks: small::Map<(u32, String), Streak> = small::Map::new();
     let mut events: Vec<Event> = Vec::with_capacity(lines.len());
     for line in lines.into_iter().rev() {

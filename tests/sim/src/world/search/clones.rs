@@ -1,4 +1,5 @@
-//! The search assumes that a clone of a node behaves as its original, and shares no state with it.
+//! Checks an assumption that probes rely on: a clone of a node behaves like its original, and
+//! doesn't share any state with it.
 
 use crate::erased::Erased;
 use crate::printed::Printed;
@@ -8,12 +9,14 @@ use crate::world::World;
 use node::Node;
 use std::sync::Arc;
 
-/// The number of moments at which a run is copied.
+/// How many evenly spaced times we try forking the run at.
 const FORK_POINTS: u64 = 3;
 
-/// Whether a copy of a random run ends otherwise than its original, which runs to its end first.
+/// Forks a random run, finishes the original and then the copy, and returns true if they end
+/// differently.
 ///
-/// This compares what the nodes do. So it needs no `Hash` that looks inside a handle, and accepts a shared counter that no handler reads.
+/// Because this compares behavior, it doesn't need a `Hash` that looks inside handles, and it
+/// accepts a shared counter that no handler reads.
 pub(crate) fn clones_differ<N: Node>(
     scenario: &Arc<Scenario<N>>,
     checker: Erased<N>,
@@ -43,7 +46,7 @@ pub(crate) fn clones_differ<N: Node>(
         !original.failed() && final_result(original) != final_result(copy)
     });
 
-    // The runs of code that is not deterministic differ without a clone too.
+    // Don't blame cloning for nondeterministic code, whose runs differ anyway.
     let is_due_to_clones =
         differ && (0..FORK_POINTS).all(|_| final_result(booted()) == final_result(booted()));
     printed.discard();

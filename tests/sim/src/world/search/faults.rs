@@ -1,4 +1,4 @@
-//! The faults of a phase: cut links, biased timeouts, pauses, crashes and restarts.
+//! Applies the faults in a phase's plan: cut links, biased timeouts, pauses, crashes and restarts.
 
 use super::SearchRun;
 use super::node_set::NodeSet;
@@ -14,7 +14,8 @@ use crate::world::random::TimeoutBias;
 use crate::world::stream;
 use node::Node;
 
-/// The share of the crashes that keep nothing that was not synced. The others keep a part, which can be torn.
+/// The fraction of crashes that lose every unsynced write. The others keep a random prefix, which
+/// may be torn.
 const LOSES_UNSYNCED_SHARE: f64 = 0.7;
 
 impl<N: Node> SearchRun<N> {
@@ -35,7 +36,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Ends the faults of the last phase, and allows no further ones.
+    /// Ends the last phase's faults, and disables any new ones.
     pub(super) fn end_faults(&mut self) {
         self.world.core.net.injector.disabled = true;
         self.world.core.net.outbox = None;
@@ -75,12 +76,15 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Cuts those of the `planned` links, which are sorted, that the run keeps. Both directions of a link have one key.
+    /// Cuts the `planned` links, except those that shrinking has left out. `planned` has to be
+    /// sorted.
     fn cut(&mut self, phase: Phase, mut planned: Vec<(u16, u16)>) {
         planned.retain(|link| self.world.may_cut(*link));
         let mut links = Vec::new();
         let mut keys = Vec::new();
         for &(from, to) in &planned {
+            // Both directions of a link share one key, so the second follows the decision for the
+            // first.
             if from > to && planned.binary_search(&(to, from)).is_ok() {
                 if links.binary_search(&(to, from)).is_ok() {
                     links.push((from, to));
@@ -106,7 +110,8 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Cuts these links, and then heals the others that the previous phase has cut.
+    /// Cuts `links` before healing the previous partition, so that a link in both stays cut
+    /// throughout.
     fn replace_partition(&mut self, links: Vec<(u16, u16)>) {
         let new = self.world.partition(links);
         if let Some(old) = self.partition.replace(new) {
@@ -114,7 +119,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Resumes or boots the nodes that the previous phase has stopped.
+    /// Resumes or boots the nodes that the previous phase stopped.
     fn start_stopped_nodes(&mut self) {
         for node in std::mem::take(&mut self.stopped) {
             let host = self.world.host(node);
@@ -166,7 +171,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Whether [`Faults::only`](crate::Faults::only) allows this fault on the node.
+    /// Returns whether [`Faults::only`](crate::Faults::only) allows this fault on the node.
     pub(super) fn may_strike(&self, node: usize, kind: FaultKind) -> bool {
         self.world
             .scenario()
@@ -174,13 +179,13 @@ impl<N: Node> SearchRun<N> {
             .may_strike(kind, self.world.addr(node))
     }
 
-    /// Whether `max_down` allows it too.
+    /// Returns whether both `only` and `max_down` allow this fault to stop the node.
     pub(super) fn may_stop(&self, node: usize, kind: FaultKind) -> bool {
         let is_already_stopped = !self.world.host(node).is_ready();
         self.may_strike(node, kind) && (is_already_stopped || self.world.may_take_down())
     }
 
-    /// Returns false if the node is down already.
+    /// Crashes the node, or returns false if it's already down.
     fn crash(&mut self, node: usize, draw: Draw) -> bool {
         if !self.world.host(node).machine.is_up() {
             return false;

@@ -1,6 +1,6 @@
-//! [`NodeSet`]: a set of nodes that is cheap to copy.
+//! A small set of nodes that's `Copy`, so that plans can be plain data.
 
-/// One bit for each node, by its index in the scenario.
+/// A bit set of node indices.
 #[derive(Clone, Copy, Default)]
 pub(super) struct NodeSet(u64);
 
@@ -8,7 +8,7 @@ impl NodeSet {
     pub(super) const CAPACITY: usize = u64::BITS as usize;
     pub(super) const EMPTY: NodeSet = NodeSet(0);
 
-    /// The nodes `0..count`. `count` is between 1 and [`NodeSet::CAPACITY`].
+    /// Returns the nodes `0..count`. `count` has to be between 1 and [`NodeSet::CAPACITY`].
     pub(super) fn all(count: usize) -> NodeSet {
         NodeSet(u64::MAX >> (NodeSet::CAPACITY - count))
     }
@@ -17,7 +17,8 @@ impl NodeSet {
         NodeSet(1 << node)
     }
 
-    /// A set of at most one node as a number for a key: 0 if it is empty.
+    /// Encodes a set of at most one node for use in a key: 0 if it's empty, and otherwise the
+    /// node's index plus 1.
     pub(super) fn code(self) -> u32 {
         u64::BITS - self.0.leading_zeros()
     }
@@ -39,7 +40,7 @@ impl NodeSet {
         self.0 == 0
     }
 
-    /// In ascending order.
+    /// Iterates over the nodes in ascending order.
     pub(super) fn iter(self) -> impl Iterator<Item = usize> {
         let end = NodeSet::CAPACITY - self.0.leading_zeros() as usize;
         (0..end).filter(move |node| self.contains(*node))

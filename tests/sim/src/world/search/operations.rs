@@ -1,4 +1,7 @@
-//! Chooses the next operation of a phase: its node, its client, and what the client asks.
+//! Chooses a phase's next operation: the node, the client and the request.
+//!
+//! In a main phase, clients pick their own nodes, so we sample several turns in the hope that one
+//! goes to the node we want. In a probe, we send the search's question straight to that node.
 
 use super::SearchRun;
 use super::node_set::NodeSet;
@@ -9,24 +12,24 @@ use crate::world::stream;
 use node::{Addr, Node};
 use std::time::Duration;
 
-/// How many turns of clients a main phase draws, at most, to find one that asks the target.
+/// How many turns a main phase samples for one operation.
 const MAX_ATTEMPTS: u32 = 8;
 
-/// The choices from which one operation of a phase follows.
+/// Everything that's needed to reproduce one of a phase's operations.
 #[derive(Clone, Copy)]
 pub(super) struct Operation {
     /// Its number in the phase.
     pub(super) nth: u32,
-    /// The client that asks.
     pub(super) client: u32,
     /// Its number among the operations of this client.
     pub(super) turn: u32,
-    /// Which of the [`MAX_ATTEMPTS`] has found it.
+    /// The attempt that produced it, which selects its draw.
     pub(super) attempt: u32,
 }
 
 impl<N: Node> SearchRun<N> {
-    /// The node that should get the `nth` operation of a phase. The targets take turns, so that they compete.
+    /// Returns the node that should get the phase's `nth` operation. The targets take turns, so
+    /// that they compete.
     pub(super) fn target(&self, phase: Phase, targets: NodeSet, nth: u32) -> Option<Addr> {
         if targets.is_empty() {
             return None;
@@ -37,9 +40,11 @@ impl<N: Node> SearchRun<N> {
         Some(self.world.addr(node))
     }
 
-    /// An operation of one of the `idle` clients, if possible for `target`; `None` if none was found. `idle` is not empty.
+    /// Picks an operation for one of the `idle` clients, preferably one that goes to `target`.
+    /// Returns `None` if no attempt produces a request. `idle` mustn't be empty.
     ///
-    /// A main phase draws clients. A probe tries them in a circle from a random one, until one has a question.
+    /// A main phase picks a random client for each attempt. A probe goes through all of them,
+    /// starting at a random one.
     pub(super) fn choose_operation(
         &self,
         phase: Phase,
@@ -77,7 +82,8 @@ impl<N: Node> SearchRun<N> {
         fallback
     }
 
-    /// What the client asks: in a main phase what it chooses itself, and in a probe the search's question to `target`.
+    /// Returns the request for `operation`: the client's own choice in a main phase, or the
+    /// search's question in a probe.
     pub(super) fn request(
         &self,
         phase: Phase,
@@ -99,7 +105,7 @@ impl<N: Node> SearchRun<N> {
         })
     }
 
-    /// All attempts of a probe share one draw.
+    /// Returns the draw for an attempt. In a probe, all attempts share one draw.
     fn attempt_draw(&self, phase: Phase, nth: u32, attempt: u32) -> Draw {
         let draw = self.draw(phase.key()).again(stream::phase::operation(nth));
         if phase.is_main() {

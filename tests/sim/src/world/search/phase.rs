@@ -1,10 +1,11 @@
-//! [`Phase`]: the identity of one phase of a search.
+//! Identifies the phases of a search, and converts them to and from the keys that a failure stores.
 
 use crate::key::{FaultKey, FaultKind};
 
-/// The number of each main phase is below this.
+/// Main phases are numbered below this.
 pub(super) const PHASE_LIMIT: u64 = 16;
-/// The number of the probe that ends each run. Any other probe has the number of the main phase that it follows.
+/// The number of the probe that ends each run. Any other probe has the number of the main phase
+/// that it follows.
 pub(super) const FINAL_PROBE: u64 = PHASE_LIMIT;
 /// The distance between the [first counters](Phase::first_counter) of two phases.
 const COUNTERS_PER_PHASE: u64 = 10_000;
@@ -13,27 +14,30 @@ const CODES_PER_GROUP: u32 = 100;
 /// The code of the first step of the first probe.
 const FIRST_PROBE_CODE: u32 = 2_000;
 
-/// The rules by which the main phases of a run are planned. Stored keys keep their meaning, so new rules are a new series.
+/// The set of rules by which a run's main phases are planned. Stored keys have to keep their
+/// meaning, so any change to the rules needs a new series.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Series {
-    /// The seed chooses a strategy. The hub of a star is drawn as if the shared node were the last one.
+    /// The seed chooses a strategy. The hub of a star is picked as if the shared node came last in
+    /// the scenario.
     Original = 0,
-    /// As the original, and the hub is a peer wherever the shared node stands.
+    /// Like `Original`, but the hub is always a peer, whatever the shared node's position.
     PeerHubs = 1,
-    /// A node loses its lead, regains it, and receives old answers.
+    /// A node loses its leadership, regains it, and receives old responses.
     Comeback = 2,
 }
 
-/// A stretch of a run that has one [`Plan`](super::plan::Plan). It is a fault with a key, so shrinking can remove it.
+/// A part of a run that follows one [`Plan`](super::plan::Plan). It has a key like a fault, so
+/// shrinking can remove it.
 #[derive(Clone, Copy)]
 pub(super) struct Phase(FaultKey);
 
 /// The purpose of a phase.
 #[derive(Clone, Copy)]
 pub(super) enum PhaseKind {
-    /// It provokes a mistake. Its key is `scene:series#number`.
+    /// Tries to trigger a bug. Its key is `scene:SERIES#NUMBER`.
     Main { series: Series, number: u64 },
-    /// It exposes a mistake to a client. Its key is `probe:probe#step`.
+    /// Tries to expose the damage to a client. Its key is `probe:PROBE#STEP`.
     ProbeStep { probe: u64, step: u64 },
 }
 
@@ -46,12 +50,13 @@ impl Phase {
         Phase(FaultKey::node(FaultKind::Probe, probe as u32, step))
     }
 
-    /// Damage in a follower shows only when this node answers, so the final probe gives several nodes their turn.
+    /// Returns the steps of the final probe. Damage in a follower only shows when that node
+    /// responds, so the probe gives several nodes a turn.
     pub(super) fn final_probe() -> [Phase; 3] {
         [0, 1, 2].map(|step| Phase::probe_step(FINAL_PROBE, step))
     }
 
-    /// The phases among these faults, in the order in which they are played.
+    /// Returns the phases in `faults`, in the order they're played.
     pub(super) fn all_among(faults: &[FaultKey]) -> Vec<Phase> {
         let is_whole_phase = |key: &FaultKey| key.is_phase() && key.name.is_none();
         let mut keys: Vec<FaultKey> = faults.iter().copied().filter(is_whole_phase).collect();
@@ -64,7 +69,8 @@ impl Phase {
         self.0
     }
 
-    /// The phase as one number, for the keys of a schedule. A later phase has a higher code.
+    /// Encodes the phase as one number, for a schedule's keys. Later phases have higher codes. For
+    /// example, `scene:0#4` is 4 and `probe:4#1` is 2401.
     pub(super) fn code(self) -> u32 {
         let first = if self.is_main() { 0 } else { FIRST_PROBE_CODE };
         let group = self.0.a % (FIRST_PROBE_CODE / CODES_PER_GROUP);
@@ -104,8 +110,9 @@ impl Phase {
         matches!(self.kind(), PhaseKind::Main { .. })
     }
 
-    /// The number from which this phase counts its messages, timers and decisions. Each phase has a range of its own, so the keys of
-    /// its faults stay the same when shrinking removes an earlier phase.
+    /// Returns the number at which this phase starts counting messages, timers and decisions. Each
+    /// phase has its own range, so the keys of its faults don't change when shrinking removes an
+    /// earlier phase.
     pub(super) fn first_counter(self) -> u64 {
         let position = match self.kind() {
             PhaseKind::Main { number, .. } => number % PHASE_LIMIT,

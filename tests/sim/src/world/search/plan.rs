@@ -1,4 +1,5 @@
-//! [`Plan`]: what one phase does.
+//! The description of one phase, as plain data. The planner generates it, and `play.rs` carries it
+//! out.
 
 use super::node_set::NodeSet;
 use crate::key::Draw;
@@ -7,23 +8,25 @@ use std::time::Duration;
 /// The chance that one direction of a link works under [`Topology::Random`].
 const RANDOM_LINK_WORKS: f64 = 0.65;
 
-/// The faults of a phase, its operations, and its end. The default has no faults and no operations, and ends at once.
+/// A phase's faults, its operations, and when it ends. The default does nothing and ends
+/// immediately.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Plan {
     // The network.
     /// Which nodes reach each other. `None` leaves the links as they are.
     pub(super) topology: Option<Topology>,
-    /// The nodes whose links all work, whatever the topology says.
+    /// The nodes whose links all work, regardless of the topology.
     pub(super) always_connected: NodeSet,
-    /// Whether the messages that are on a link are lost when it is cut.
+    /// Whether cutting a link also loses the messages in flight on it.
     pub(super) loses_in_flight: bool,
     /// The chance that a message is lost.
     pub(super) loss_rate: f64,
-    /// If set, chooses for each link the kinds of messages of which none arrives.
+    /// If set, selects the kinds of messages that each link always loses.
     pub(super) lost_kinds: Option<Draw>,
-    /// The chance that a redelivery is tried after a handler. It is below 1, because each redelivery can lead to another.
+    /// The chance of trying a redelivery after a handler. It has to be below 1, because each
+    /// redelivery can lead to another.
     pub(super) redelivery_rate: f64,
-    /// If set, only the messages from the first of these sets to the second are redelivered.
+    /// If set, restricts redeliveries to these senders and receivers.
     pub(super) redelivered: Option<(NodeSet, NodeSet)>,
     /// How many redeliveries are tried on each target before the first operation.
     pub(super) initial_redeliveries: u32,
@@ -33,39 +36,42 @@ pub(super) struct Plan {
     pub(super) paused: NodeSet,
     /// The nodes that crash at the start, and stay down until the next phase.
     pub(super) down: NodeSet,
-    /// The nodes that crash at the start, and restart at once.
+    /// The nodes that crash at the start and restart immediately.
     pub(super) restarted: NodeSet,
     /// The nodes that may crash and restart after each of their handlers.
     pub(super) crash_prone: NodeSet,
     /// The chance of such a crash.
     pub(super) crash_rate: f64,
-    /// The chance that any node crashes inside a handler that writes after it has synced or sent. Such handlers are rare, and the
-    /// order of their effects is often wrong.
+    /// The chance that any node crashes inside a handler that writes after it has synced or sent.
+    /// Such handlers are rare, and the order of their effects is often wrong.
     pub(super) mid_update_crash_rate: f64,
-    /// If set, the random timeouts of these nodes are as short as they may be, and those of the others as long.
+    /// If set, these nodes get nearly the shortest possible random timeouts, and all others nearly
+    /// the longest.
     pub(super) short_timeouts: Option<NodeSet>,
 
     // The clients.
-    /// The nodes that clients ask, if they can.
+    /// The nodes that clients should send their requests to.
     pub(super) targets: NodeSet,
-    /// The number of operations to begin.
+    /// The number of operations to start.
     pub(super) operations: u32,
-    /// An operation begins when the one before it is answered, or after a random time below this.
+    /// The next operation starts when the previous one is answered, or after a random time below
+    /// this, whichever comes first.
     pub(super) max_gap: Duration,
 
     // The phase ends at the first of these four limits.
-    /// The handler that ends the phase in the middle of the work.
+    /// The handler after which to stop, leaving work unfinished.
     pub(super) stop_after: Option<StopAfter>,
-    /// The limit on the number of handlers.
+    /// The maximum number of handler calls.
     pub(super) max_handlers: u64,
-    /// The limit on the time since the start.
+    /// The maximum duration.
     pub(super) max_time: Duration,
-    /// The limit on the time since all operations were answered.
+    /// How long to continue once all operations have been answered.
     pub(super) linger: Duration,
 }
 
 impl Plan {
-    /// The links that are cut among `count` nodes, each as sender and receiver; `None` if the links stay as they are.
+    /// Returns the sorted (sender, receiver) links to cut among `count` nodes, or `None` to leave
+    /// the links as they are.
     pub(super) fn cut_links(&self, count: usize) -> Option<Vec<(u16, u16)>> {
         let topology = self.topology?;
         let affected = NodeSet::all(count).difference(self.always_connected);
@@ -80,7 +86,7 @@ impl Plan {
         Some(cut)
     }
 
-    /// The nodes whose old messages may arrive at `receiver` again.
+    /// Returns the nodes whose old messages may be redelivered to `receiver`.
     pub(super) fn redelivered_to(&self, receiver: usize) -> NodeSet {
         match self.redelivered {
             None => NodeSet::all(NodeSet::CAPACITY),
@@ -89,7 +95,8 @@ impl Plan {
         }
     }
 
-    /// The nodes whose actions count as the work of this phase. A node that is cut off can write too, for a client that retries there.
+    /// Returns the nodes whose actions count as this phase's work. We can't count every node,
+    /// because one that's cut off may write too, for a client that retries there.
     pub(super) fn participants(&self) -> NodeSet {
         self.targets
             .union(self.crash_prone)
@@ -114,7 +121,7 @@ pub(super) enum Topology {
         senders: NodeSet,
         receivers: NodeSet,
     },
-    /// Each direction of each link works by chance.
+    /// Each direction of each link is cut or not at random.
     Random(Draw),
 }
 
@@ -151,16 +158,15 @@ pub(super) enum Action {
     WriteForClient,
     /// It handles a timer, and writes.
     WriteForTimer,
-    /// It gives a client an answer that is a success.
+    /// It sends a client a successful response.
     Answer,
 }
 
-/// Ends a phase directly after a certain handler of its [participants](Plan::participants).
+/// Ends a phase right after its [participants](Plan::participants) have done `action` in `count`
+/// handlers.
 #[derive(Clone, Copy)]
 pub(super) struct StopAfter {
-    /// What the handler does.
     pub(super) action: Action,
-    /// Which of the handlers that do so it is, counted from 1.
     pub(super) count: u32,
 }
 

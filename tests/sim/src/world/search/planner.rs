@@ -1,9 +1,10 @@
-//! [`Planner`]: draws the plan of each phase from the seed and the phase's key. No code here is generic.
+//! Generates each phase's plan from the seed and the phase's key. No code here is generic.
 //!
-//! This file has the choices for a whole run, and each module below draws one kind of plan.
+//! This file makes the choices that apply to an entire run, and each submodule generates one kind
+//! of plan.
 //!
-//! Architecture invariant: the constants of the planner, and the order of its calls to an [`Rng`], are frozen. Stored seeds depend
-//! on them.
+//! Architecture invariant: the planner's constants and the order of its calls to an [`Rng`] are
+//! frozen, because stored seeds depend on them.
 
 mod comeback;
 mod contention;
@@ -21,7 +22,8 @@ use crate::key::Draw;
 use crate::world::random::SEARCH;
 use node::Addr;
 
-// A run picks one entry of each list. Most lists have zeros, because a few kinds of faults at a time find more than all at once.
+// A run picks one entry from each list. Most lists include zeros, because a few kinds of faults at
+// a time find more bugs than all of them together.
 const PHASE_COUNTS: &[u64] = &[5, 8, PHASE_LIMIT - 1, PHASE_LIMIT - 1];
 const LOSS_RATES: &[f64] = &[0.0, 0.0, 0.0, 0.2, 0.45];
 const RESTART_RATES: &[f64] = &[0.0, 0.2, 0.5];
@@ -35,23 +37,24 @@ const STRATEGIES: &[(Strategy, usize)] = &[
     (Strategy::SelectiveLoss, 1),
 ];
 
-/// The share of the runs that begin with a warm-up.
+/// The fraction of runs that start with a warm-up.
 const WARM_UP_SHARE: f64 = 0.06;
-/// The share of the phases that follow [`Strategy::Failover`] in such a run. The others are mixed.
+/// The fraction of a [`Strategy::Failover`] run's phases that follow that strategy. The others are
+/// mixed.
 const FAILOVER_SHARE: f64 = 0.9;
-/// The same for [`Strategy::Contention`].
+/// The fraction of a [`Strategy::Contention`] run's phases that follow that strategy.
 const CONTENTION_SHARE: f64 = 0.8;
-/// The share of the phases that lose the messages on the links that they cut.
+/// The fraction of phases that lose the messages in flight on the links they cut.
 const IN_FLIGHT_LOSS_SHARE: f64 = 0.8;
-/// The share of the phases in which every node reaches the shared node.
+/// The fraction of phases in which every node can reach the shared node.
 const SHARED_CONNECTED_SHARE: f64 = 0.8;
 
-/// What most phases of a run are like. A deep mistake needs the same kind of phase several times in a row.
+/// The kind of phase that dominates a run. A deep bug needs the same kind several times in a row.
 #[derive(Clone, Copy)]
 enum Strategy {
     /// Any combination of faults.
     Mixed,
-    /// A node begins some work, and the others go on without it.
+    /// A node starts some work, and the others continue without it.
     Failover,
     /// Two nodes compete for a third, with timeouts that expire at nearly the same moment.
     Contention,
@@ -59,7 +62,7 @@ enum Strategy {
     SelectiveLoss,
 }
 
-/// The state of the nodes outside the group that works.
+/// What happens to the nodes outside the active group.
 #[derive(Clone, Copy)]
 enum Outsiders {
     Paused,
@@ -73,7 +76,8 @@ const OUTSIDERS: &[(Outsiders, usize)] = &[
     (Outsiders::Running, 6),
 ];
 
-/// The random streams of the choices that several phases share. They depend on the seed, and not on the phases that a replay keeps.
+/// The random streams for choices that several phases share. They only depend on the seed, not on
+/// which phases a replay keeps.
 #[derive(Clone, Copy)]
 enum RunStream {
     /// The strategy and the rates of faults.
@@ -94,7 +98,7 @@ enum RunStream {
     MidUpdateCrashes,
     /// Whether a probe follows the main phase with this number.
     HasProbe(u64),
-    /// The steps of a comeback, and the part of each peer.
+    /// The steps of a comeback, and each peer's role in it.
     Roles,
     /// The write after which most steps of a comeback stop.
     LastWrite,
@@ -119,27 +123,26 @@ impl RunStream {
     }
 }
 
-/// What the nodes have done lately. An active node is often the leader, or knows something that no other node knows yet.
+/// What the nodes have done lately. An active node is often the leader, or knows something that no
+/// other node knows yet.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Activity {
-    /// How often a participant of a main phase has written or answered.
+    /// How many times a participant in a main phase has written or responded.
     pub(super) progress: u64,
-    /// The node that has done so last, if any.
+    /// The last node to do so, if any.
     pub(super) last_active: NodeSet,
-    /// The last node that has answered with a success, if any. Probes count too.
+    /// The last node to send a successful response, if any, including in a probe.
     pub(super) last_to_answer: NodeSet,
 }
 
-/// Draws the plans of one run.
+/// Generates the plans for one run.
 #[derive(Clone, Copy)]
 pub(super) struct Planner {
-    /// What the test allows.
     settings: SearchSettings,
-    /// The run's seed.
     seed: u64,
-    /// The nodes that count for a majority: all but the shared one.
+    /// The nodes that count toward a majority, which is all but the shared one.
     peers: NodeSet,
-    /// The node that all others need, if there is one.
+    /// The node that all the others depend on, if there is one.
     shared: NodeSet,
     /// The [`Plan::loss_rate`] of the phases that lose messages.
     loss_rate: f64,
@@ -147,17 +150,18 @@ pub(super) struct Planner {
     restart_rate: f64,
     /// The [`Plan::redelivery_rate`], before a phase scales it.
     redelivery_rate: f64,
-    /// What most phases are like.
     strategy: Strategy,
     /// Whether the first phase is a warm-up.
     warms_up: bool,
-    /// The rules of the main phases.
     series: Series,
 }
 
 impl Planner {
+    /// Makes the choices that apply to the entire run of `seed`.
+    ///
     /// # Panics
-    /// Without nodes, or with more than [`NodeSet::CAPACITY`].
+    ///
+    /// Panics if there are no nodes, or more than [`NodeSet::CAPACITY`].
     pub(super) fn new(settings: SearchSettings, addrs: &[Addr], seed: u64) -> Planner {
         assert!(
             (1..=NodeSet::CAPACITY).contains(&addrs.len()),
@@ -202,7 +206,7 @@ impl Planner {
         self.series
     }
 
-    /// How many main phases the run has, if its time allows.
+    /// Returns how many main phases the run has, time permitting.
     pub(super) fn phase_count(&self) -> u64 {
         match self.series {
             Series::Comeback => self.comeback_phase_count(),
@@ -210,7 +214,7 @@ impl Planner {
         }
     }
 
-    /// For how much of their `asking_time` after the faults the clients stay idle.
+    /// Returns how much of their `asking_time` after the faults the clients spend idle.
     pub(super) fn idle_time(&self, asking_time: u64) -> u64 {
         asking_time / 10 * self.rng(RunStream::IdleTime).pick(IDLE_TENTHS)
     }
@@ -218,7 +222,7 @@ impl Planner {
     pub(super) fn plan(&self, phase: Phase, activity: Activity) -> Plan {
         let rng = &mut Rng::new(phase.key().draw(self.seed));
         let mut plan = match phase.kind() {
-            // A stored key can belong to another series than a new run.
+            // A stored key may be from a different series than a new run would use.
             PhaseKind::Main { series, number } => {
                 Planner { series, ..*self }.main_phase(number, activity.last_active, rng)
             }
@@ -261,7 +265,8 @@ impl Planner {
         self.peers.len() / 2 + 1
     }
 
-    /// `size` peers, but at least one. None of them is `avoided`, if there are enough others.
+    /// Picks `size` peers, but at least one. It only includes `avoided` nodes if there aren't
+    /// enough others.
     fn draw_peers(&self, size: usize, avoided: NodeSet, rng: &mut Rng) -> NodeSet {
         let size = size.max(1);
         let preferred = self.peers.difference(avoided);
@@ -272,7 +277,7 @@ impl Planner {
         }
     }
 
-    /// The start of a plan in which the clients ask all peers.
+    /// Returns a base plan in which clients send requests to all peers.
     fn plan_with(&self, topology: Topology) -> Plan {
         Plan {
             topology: Some(topology),
@@ -281,7 +286,8 @@ impl Planner {
         }
     }
 
-    /// The start of a plan in which the clients ask `group`, which is cut off from the other peers.
+    /// Returns a base plan in which clients send requests to `group`, which is cut off from the
+    /// other peers.
     fn plan_for_group(&self, group: NodeSet, rng: &mut Rng) -> Plan {
         let outsiders = self.peers.difference(group);
         let other_side = rng.pick(&[outsiders, NodeSet::EMPTY]);

@@ -1,4 +1,5 @@
-//! Plays one phase: begins its operations, watches each handler, and injects the faults that follow a handler.
+//! Plays one phase: starts its operations, watches each handler, and injects the faults that follow
+//! a handler.
 
 use super::SearchRun;
 use super::node_set::NodeSet;
@@ -14,26 +15,26 @@ use crate::world::stream;
 use node::Node;
 use std::ops::ControlFlow;
 
-/// What the start of a phase costs, counted in handlers. So a search uses up its budget even if the nodes do nothing.
+/// How many handler calls we charge for starting a phase, so that a search uses up its budget even
+/// if the nodes do nothing.
 const SETUP_COST: u64 = 10;
-/// The [weight](Handler::fault_weight) of a handler that only sends, such as that of a heartbeat.
+/// The [weight](Handler::fault_weight) of a handler that only sends messages, as for a heartbeat.
 const SENDING_WEIGHT: f64 = 0.3;
-/// The weight of a handler that does not even send.
+/// The weight of a handler that doesn't even send.
 const SILENT_WEIGHT: f64 = 0.1;
 
-/// A phase that is being played. Times are true times in microseconds.
+/// The state of a phase in progress. Times are true times in microseconds.
 pub(super) struct Playing {
-    /// Which phase it is.
     phase: Phase,
-    /// What it does.
     pub(super) plan: Plan,
     /// When it ends at the latest.
     deadline: u64,
-    /// The number of operations that it has begun.
+    /// The number of operations started so far.
     operations: u32,
-    /// The clients of these operations, in order. After the last has begun, only the clients that still wait.
+    /// The clients of those operations, in order. Once all have started, this only keeps the
+    /// clients that are still waiting.
     clients: Vec<u32>,
-    /// When the next operation begins, unless the one before it is answered earlier.
+    /// When the next operation starts, unless the previous one is answered earlier.
     next_operation_at: u64,
     /// The number of handlers that have run.
     handlers: u64,
@@ -49,27 +50,23 @@ impl Playing {
     }
 }
 
-/// What all nodes together have done so far. The search learns what a handler did from the totals before and after it.
+/// Running totals for all nodes. We find out what a handler did by comparing them before and after
+/// it.
 #[derive(Clone, Copy)]
 pub(super) struct Totals {
-    /// The handlers that have run.
     handlers: u64,
-    /// What they have sent and written.
     counts: Counts,
-    /// Their answers that were a success.
     successes: u64,
 }
 
 /// A handler that has just run, as seen from outside.
 #[derive(Clone, Copy)]
 struct Handler {
-    /// Where it ran.
     node: usize,
-    /// What it was called for.
     cause: CauseKind,
     /// Whether it wrote to a file.
     wrote: bool,
-    /// Whether it answered with a success.
+    /// Whether it sent a successful response.
     answered: bool,
     /// Whether it sent a message.
     sent: bool,
@@ -89,7 +86,8 @@ impl Handler {
         self.wrote || self.answered
     }
 
-    /// The factor for the chance of a fault after this handler. Without it, most faults would follow heartbeats.
+    /// Returns the factor that scales the chance of a fault after this handler. Without it, most
+    /// faults would follow heartbeats.
     fn fault_weight(self) -> f64 {
         if self.made_progress() || self.cause == CauseKind::Boot {
             1.0
@@ -102,7 +100,8 @@ impl Handler {
 }
 
 impl<N: Node> SearchRun<N> {
-    /// False if the run has failed, or if the time for faults is too short for a restart.
+    /// Returns false if the run has failed, or if there isn't enough time left for a restart before
+    /// the faults end.
     pub(super) fn can_begin_phase(&self) -> bool {
         !self.world.failed() && self.world.now() + RESTART_MICROS < self.world.horizon()
     }
@@ -128,7 +127,7 @@ impl<N: Node> SearchRun<N> {
         self.record_entry(Entry::Start(phase, self.activity));
     }
 
-    /// Does all that comes before the first operation.
+    /// Plans the phase, and injects the faults that come before its first operation.
     pub(super) fn begin_phase(&mut self, phase: Phase) -> Playing {
         let start = self.world.now();
         let plan = self.planner.plan(phase, self.activity);
@@ -158,7 +157,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Raises all counters that the keys of faults are made of. See [`Phase::first_counter`].
+    /// Advances every counter that's used in fault keys. See [`Phase::first_counter`].
     fn count_from(&mut self, first: u64) {
         self.world.core.net.count_from(first);
         for host in &mut self.world.core.hosts {
@@ -169,7 +168,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Begins the next operation, or carries out the next event. Breaks at the deadline.
+    /// Starts the next operation or carries out the next event. Returns `Break` at the deadline.
     fn step(&mut self, playing: &mut Playing) -> ControlFlow<()> {
         if playing.operations == playing.plan.operations {
             self.linger_if_answered(playing);
@@ -193,7 +192,8 @@ impl<N: Node> SearchRun<N> {
         ControlFlow::Continue(())
     }
 
-    /// Carries out the next event, or lets the time pass if there is none `until` then. Breaks at the deadline.
+    /// Carries out the next event, or skips to `until` if there's none by then. Returns `Break` at
+    /// the deadline.
     fn advance(&mut self, until: u64, playing: &Playing) -> ControlFlow<()> {
         let until = until.min(playing.deadline);
         if !self.world.advance(until) {
@@ -205,7 +205,7 @@ impl<N: Node> SearchRun<N> {
         ControlFlow::Continue(())
     }
 
-    /// Brings the deadline forward once no client waits any more.
+    /// Moves the deadline up once no client is waiting.
     fn linger_if_answered(&self, playing: &mut Playing) {
         playing
             .clients
@@ -216,7 +216,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// The operation counts as begun even if no `idle` client has one.
+    /// Starts the next operation. It counts as started even if no `idle` client has a request.
     fn begin_operation(&mut self, playing: &mut Playing, idle: &[u32]) {
         let phase = playing.phase;
         let nth = playing.operations;
@@ -235,8 +235,8 @@ impl<N: Node> SearchRun<N> {
         playing.next_operation_at = self.world.now() + gap;
     }
 
-    /// If a handler has run since `before`, its node may restart or receive an old message. The same then holds for the handler
-    /// of that message.
+    /// If a handler has run since `before`, may restart its node or redeliver a message to it. A
+    /// redelivery runs another handler, so this repeats.
     pub(super) fn after_step(&mut self, playing: &mut Playing, mut before: Totals) {
         while !self.world.failed()
             && let Some(handler) = self.handler_since(before)
@@ -262,7 +262,8 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// If one event has run several handlers, the last one stands for them all.
+    /// Describes the handler that has run since `before`, if any. If several have, all their
+    /// actions are attributed to the last one.
     fn handler_since(&self, before: Totals) -> Option<Handler> {
         let after = self.totals();
         if after.handlers == before.handlers {
@@ -298,7 +299,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Decides whether the handler's node crashes and restarts now, and returns that decision.
+    /// Randomly crashes and restarts the handler's node, and returns whether it did.
     fn try_restart(&mut self, plan: &Plan, handler: Handler) -> bool {
         let key = self.next_key(FaultKind::Reboot, handler.node);
         let may_crash = plan.crash_prone.contains(handler.node) && handler.cause != CauseKind::Boot;

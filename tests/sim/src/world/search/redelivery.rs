@@ -1,4 +1,7 @@
-//! Redelivery: an old message arrives again, if it would change its receiver. The key of this fault is `echo`.
+//! Delivers old messages again, to find code that doesn't check whether a message is stale.
+//!
+//! Most old messages have no effect, so we first try a few on a copy of the node, and only deliver
+//! one that changes it. The keys of these faults start with `echo`.
 
 use super::SearchRun;
 use super::node_set::NodeSet;
@@ -15,17 +18,18 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// How many old messages are tried on copies of the node, at most.
+/// How many old messages we try for one redelivery.
 const MAX_CANDIDATES: u64 = 3;
 
-/// What the search knows of an old message, apart from its content.
+/// The metadata of an old message.
 #[derive(Clone, Copy)]
 struct Envelope {
     /// True time in microseconds.
     sent_at: u64,
     /// Equal for messages of one kind. See [`variant_of`].
     variant: u64,
-    /// Its sender and its number on the link.
+    /// The sender's index in the high 32 bits, and the message's number on its link in the low
+    /// ones.
     id: u64,
 }
 
@@ -38,7 +42,8 @@ impl Envelope {
 /// The messages that nodes have sent to other nodes, whether they have arrived or not.
 #[derive(Clone)]
 pub(super) struct MessageLog<N: Node> {
-    /// For each receiver, in the order of sending. They are apart from the packets, so that [`candidates`] is not generic.
+    /// Each receiver's messages, in the order they were sent. They're separate from the packets so
+    /// that [`candidates`] isn't generic.
     envelopes: Vec<Vec<Envelope>>,
     /// The packet of each envelope, at the same indices.
     packets: Vec<Vec<Rc<Packet<N::Msg>>>>,
@@ -69,8 +74,10 @@ impl<N: Node> MessageLog<N> {
     }
 }
 
-/// The indices of the messages to try among those that `senders` have `sent` in this time. Each variant is equally likely, so that heartbeats do
-/// not crowd out a vote. A message is drawn by its id and not by its index, so shrinking can remove the others.
+/// Returns the indices of a few random messages that `senders` sent during the period `sent`.
+///
+/// Each variant is equally likely, so that heartbeats don't crowd out a vote. Messages are ranked
+/// by ID rather than by index, so the choice stays the same when shrinking removes others.
 fn candidates(
     envelopes: &[Envelope],
     senders: NodeSet,
@@ -97,7 +104,7 @@ fn candidates(
     chosen
 }
 
-/// The randomness of a handler that is only tried on a copy.
+/// The random source for a trial run on a copy of a node.
 struct AlwaysLowest;
 
 impl RandomSource for AlwaysLowest {
@@ -111,14 +118,15 @@ impl RandomSource for AlwaysLowest {
 }
 
 impl<N: Node> SearchRun<N> {
-    /// With this chance, looks for an old message that would change the node. Returns whether one was delivered.
+    /// With probability `chance`, looks for an old message that would change the node, and delivers
+    /// it. Returns whether it did.
     pub(super) fn try_redelivery(&mut self, plan: &Plan, node: usize, chance: f64) -> bool {
         let key = self.next_key(FaultKind::Echo, node);
         let can_receive = !self.world.failed() && self.world.host(node).is_ready();
         if !can_receive || !self.world.core.net.injector.should_inject(key, chance) {
             return false;
         }
-        // On a link that keeps its order, an old message cannot follow a newer one.
+        // On a FIFO link, an old message can't follow a newer one.
         if self.world.scenario().fifo || !self.may_strike(node, key.kind) {
             return false;
         }
@@ -161,7 +169,7 @@ impl<N: Node> SearchRun<N> {
         None
     }
 
-    /// Runs the handler on a copy of the node. A panic counts as a change.
+    /// Returns whether `packet` changes a copy of the node. A panic counts as a change.
     fn would_change(&self, node: usize, packet: &Packet<N::Msg>) -> bool {
         let host = self.world.host(node);
         let moment = host.moment(self.world.now());

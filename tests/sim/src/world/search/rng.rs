@@ -1,11 +1,11 @@
-//! [`Rng`]: a sequence of random choices that all follow from one draw.
+//! A sequential random generator for the planner, seeded from a single [`Draw`].
 
 use super::node_set::NodeSet;
 use crate::key::Draw;
 use crate::world::stream;
 
-/// Each call advances the sequence. So a call that is added, removed or moved changes all later choices, and with them the meaning
-/// of stored seeds. That holds even for a call whose result is not used.
+/// A generator that advances on every call, even if the result isn't used. Adding, removing or
+/// moving a call changes all later results, and with them the meaning of stored seeds.
 pub(super) struct Rng(Draw);
 
 impl Rng {
@@ -18,12 +18,12 @@ impl Rng {
         self.0.again(stream::rng::OUTPUT)
     }
 
-    /// A number below `bound`; 0 if `bound` is 0.
+    /// Returns a number below `bound`, or 0 if `bound` is 0.
     pub(super) fn below(&mut self, bound: usize) -> usize {
         self.draw().below(bound as u64) as usize
     }
 
-    /// A number from 1 to `max`; 1 if `max` is 0.
+    /// Returns a number in `1..=max`, or 1 if `max` is 0.
     pub(super) fn one_to(&mut self, max: usize) -> u32 {
         1 + self.below(max) as u32
     }
@@ -32,12 +32,12 @@ impl Rng {
         self.draw().chance(probability)
     }
 
-    /// Each entry is equally likely, so a value that is listed twice is twice as likely.
+    /// Picks an entry uniformly, so a value that's listed twice is twice as likely.
     pub(super) fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.below(choices.len())]
     }
 
-    /// Each entry is a value and its weight.
+    /// Picks a value from a list of (value, weight) pairs.
     pub(super) fn weighted<T: Copy>(&mut self, choices: &[(T, usize)]) -> T {
         let total = choices.iter().map(|(_, weight)| weight).sum();
         let mut remaining = self.below(total);
@@ -50,7 +50,7 @@ impl Rng {
         unreachable!("the number is below the sum of the weights")
     }
 
-    /// `size` of these nodes, or all if they are fewer.
+    /// Picks `size` of `nodes`, or all of them if there aren't that many.
     pub(super) fn subset(&mut self, mut nodes: NodeSet, size: usize) -> NodeSet {
         while nodes.len() > size {
             let position = self.below(nodes.len());

@@ -1,7 +1,9 @@
-//! [`Schedule`]: a run of the search with a fixed moment for each phase and each operation.
+//! Pins each phase and operation of a search's run to a fixed time, so that it can be shrunk
+//! further.
 //!
-//! A phase reacts to the nodes: it waits for an answer, or ends after a write. So without one cut, all that follows would move, and
-//! the cut would seem to matter. In a schedule, a fault can go while all operations and all other faults stay where they are.
+//! An ordinary phase reacts to the nodes: it waits for a response, or ends after a write. Removing
+//! one cut would shift everything after it, and the cut would seem to matter. In a schedule, we can
+//! remove a fault while all the operations and other faults stay where they are.
 
 use super::SearchRun;
 use super::node_set::NodeSet;
@@ -12,7 +14,7 @@ use super::play::Playing;
 use crate::key::{FaultKey, Tag};
 use node::{Addr, Node};
 
-/// The steps in which the last phase is prolonged while an operation waits for its client.
+/// How much we extend the last phase at a time while an operation is waiting for its client.
 const WAIT_MICROS: u64 = 50_000;
 
 /// A point between two events.
@@ -24,12 +26,12 @@ pub(super) struct Timestamp {
     order: u32,
 }
 
-/// One line of a schedule.
+/// One entry of a schedule. Each is stored as a tagged key.
 #[derive(Clone, Copy)]
 pub(super) enum Entry {
-    /// A phase begins, with the plan that follows from this activity.
+    /// A phase starts, and is planned with this activity.
     Start(Phase, Activity),
-    /// A client of this phase begins an operation.
+    /// A client starts one of this phase's operations.
     Operation(Phase, Operation),
     /// The last phase ends.
     End,
@@ -85,7 +87,7 @@ impl Entry {
         Some((Timestamp { time: key.n, order }, entry))
     }
 
-    /// Entries are played in this order.
+    /// Returns the sort key that puts entries in playing order.
     fn rank(self) -> (u32, Option<u32>) {
         match self {
             Entry::Start(phase, _) => (phase.code(), None),
@@ -99,7 +101,7 @@ impl Entry {
 pub(super) struct Schedule(Vec<(Timestamp, Entry)>);
 
 impl Schedule {
-    /// The entries among these keys, without the operations of phases that do not begin.
+    /// Parses the entries in `keys`, dropping the operations of any phase whose start was left out.
     pub(super) fn from_keys(keys: &[FaultKey]) -> Schedule {
         let mut entries: Vec<_> = keys.iter().filter_map(Entry::from_key).collect();
         crate::sort::insertion(&mut entries, |a, b| a.1.rank() < b.1.rank());
@@ -122,18 +124,18 @@ impl Schedule {
     }
 }
 
-/// What a run has to do with a schedule.
+/// How a run uses a schedule.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mode {
-    /// Nothing: it searches, and most such runs pass.
+    /// The run is searching, and doesn't record a schedule, since most such runs pass.
     Searching,
-    /// It replays whole phases, and writes down their schedule.
+    /// The run replays entire phases, and records their schedule.
     Writing,
-    /// It follows a schedule.
+    /// The run follows a schedule.
     Following,
 }
 
-/// An operation whose moment has come. It waits if its client is still busy.
+/// An operation whose time has come. It waits if its client is still busy.
 struct DueOperation {
     phase: Phase,
     target: Addr,
@@ -141,7 +143,7 @@ struct DueOperation {
 }
 
 impl<N: Node> SearchRun<N> {
-    /// Notes that this entry happens now.
+    /// Adds `entry` at the current time, if the run is recording a schedule.
     pub(super) fn record_entry(&mut self, entry: Entry) {
         if self.mode == Mode::Writing {
             let key = entry.key(self.timestamp());
@@ -149,7 +151,8 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    /// Whether a crash, a pause or a cut in the plan of a phase happens. Only a schedule can leave it out.
+    /// Returns whether a planned crash, pause or cut should happen, and records its key if the mode
+    /// needs it. Only a schedule can leave one out.
     pub(super) fn keep_fault(&mut self, key: &dyn Fn() -> FaultKey) -> bool {
         let injector = &mut self.world.core.net.injector;
         match self.mode {
@@ -171,7 +174,8 @@ impl<N: Node> SearchRun<N> {
 
         for &(timestamp, entry) in &schedule.0 {
             self.play_until(timestamp, &mut playing, &mut due);
-            // Also after a failure, because the entry has ended the phase before it, or has let it go on.
+            // Record the entry even after a failure, because it determined how long the previous
+            // phase lasted.
             self.world.core.net.injector.record(entry.key(timestamp));
             match (entry, &playing) {
                 (Entry::Start(phase, activity), _) if self.can_begin_phase() => {
@@ -196,7 +200,7 @@ impl<N: Node> SearchRun<N> {
             }
         }
 
-        // No operation is left out because its client was busy at the end.
+        // Don't drop an operation just because its client was still busy at the end.
         while !due.is_empty() && self.can_begin_phase() {
             let soon = Timestamp {
                 time: self.world.now() + WAIT_MICROS,
@@ -206,6 +210,7 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
+    /// Runs until `end`, starting each operation in `due` as soon as its client is idle.
     fn play_until(
         &mut self,
         end: Timestamp,

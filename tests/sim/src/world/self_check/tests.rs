@@ -1,4 +1,4 @@
-//! Each rule is broken on purpose, to show that its check fires.
+//! Breaks each of the simulator's rules on purpose, to show that its check fires.
 
 use super::Stage;
 use crate::check::Event;
@@ -17,7 +17,8 @@ use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
 
-/// Never answers. An operation sends a message and sets the timer, except that 0 cancels the timer. The view counts the firings.
+/// A node that never responds. Each operation sends a message and sets the timer to that many
+/// milliseconds, or cancels it for 0. The view counts the timer's firings.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Alarm(u32);
 
@@ -52,7 +53,7 @@ impl Node for Alarm {
 }
 
 type TestWorld = World<Alarm, Erased<Alarm>>;
-/// Words of a rule, and what breaks it.
+/// A phrase from a rule's message, and a function that breaks that rule.
 type Breach = (&'static str, fn(&mut TestWorld));
 
 fn scenario() -> Scenario<Alarm> {
@@ -61,7 +62,8 @@ fn scenario() -> Scenario<Alarm> {
         .node(Addr(2), "two", "node", ())
 }
 
-/// At 0.5 ms. The first node has an open call, a message that arrives at 1 ms, and a timer that's due at 5 ms.
+/// Returns a world at 0.5 ms, in which the first node has an open call, a message that arrives at 1
+/// ms, and a timer that's due at 5 ms.
 fn busy_world() -> TestWorld {
     let mut world = World::scripted(&scenario(), Erased::new(()));
     world.boot_all();

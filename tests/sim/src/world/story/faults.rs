@@ -1,4 +1,7 @@
-//! A story's orders for links and machines. Each fault has the key `aim:1000@n`, where `n` counts the orders.
+//! The methods with which a plot cuts links and stops nodes.
+//!
+//! The `n`th fault that it requests has the key `aim:1000@n`, so shrinking can leave out each one
+//! separately.
 
 use super::Story;
 use crate::check::Event;
@@ -8,7 +11,8 @@ use crate::world::stream;
 use node::{Addr, Node};
 
 impl<N: Node> Story<N> {
-    /// Injects a fault, unless shrinking has left it out.
+    /// Calls `fault`, unless it's impossible, too late, or left out by shrinking. It uses up a key
+    /// either way, so that later keys don't shift.
     fn inject(&mut self, is_possible: bool, fault: &dyn Fn(&mut Self)) {
         let key = self.next_fault_key();
         if is_possible && self.allows_faults() && self.world.core.net.injector.allows(key) {
@@ -19,7 +23,8 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// The links from each of `senders` to each other node of `receivers`.
+    /// Returns the links from each of `senders` to each of `receivers`, except from a node to
+    /// itself.
     pub(super) fn links(&self, senders: &[Addr], receivers: &[Addr]) -> Vec<(u16, u16)> {
         let mut links = Vec::new();
         for from in senders {
@@ -41,18 +46,19 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// Loses the messages that `senders` send to `receivers` from now until [`Story::heal`]. Messages that are already in flight
-    /// still arrive, and held ones stay held.
+    /// Loses the messages that `senders` send to `receivers` from now until [`Story::heal`].
+    /// Messages that are already in flight still arrive, and held ones stay held.
     pub fn cut(&mut self, senders: &[Addr], receivers: &[Addr]) {
         self.cut_links(&self.links(senders, receivers));
     }
 
-    /// As [`Story::cut`], in both directions.
+    /// Like [`Story::cut`], but in both directions.
     pub fn separate(&mut self, some: &[Addr], others: &[Addr]) {
         self.cut_links(&[self.links(some, others), self.links(others, some)].concat());
     }
 
-    /// Cuts a link in both directions, beyond the time for faults. Messages that are already in flight still arrive.
+    /// Cuts a link in both directions, and keeps it cut even after the faults end. Messages that
+    /// are already in flight still arrive.
     pub fn separate_forever(&mut self, a: Addr, b: Addr) {
         let a = self.index_of(a) as u16;
         self.inject(true, &|story| _ = story.world.sever(a, b));
@@ -67,9 +73,10 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// The nodes are down until [`Story::start`]. They lose all or a part of what they have not synced.
+    /// Crashes the nodes until [`Story::start`]. Each loses some or all of its unsynced writes.
     ///
-    /// Messages that they have already sent still arrive. A message on its way to them is lost only if it arrives while they're down.
+    /// Messages that they've already sent still arrive. A message to one of them is only lost if it
+    /// arrives while that node is down.
     pub fn crash(&mut self, nodes: &[Addr]) {
         let draw = self.draw();
         let indices: Vec<usize> = nodes
@@ -92,7 +99,7 @@ impl<N: Node> Story<N> {
         });
     }
 
-    /// The node crashes, and never restarts. Messages that it has already sent still arrive.
+    /// Crashes the node for good. Messages that it has already sent still arrive.
     pub fn stop_forever(&mut self, node: Addr) {
         let index = self.index_of(node);
         self.inject(!self.world.host(index).gone, &|story| {
@@ -100,19 +107,21 @@ impl<N: Node> Story<N> {
         });
     }
 
-    /// The node handles nothing until [`Story::start`]. Messages to it wait, and those that it has already sent still arrive.
+    /// Pauses the node until [`Story::start`]. Messages to it wait, and those that it has already
+    /// sent still arrive.
     pub fn pause(&mut self, node: Addr) {
         let index = self.index_of(node);
         let is_ready = self.world.host(index).is_ready();
         self.inject(is_ready, &|story| story.world.pause(index));
     }
 
-    /// From here on, timers can be [late](crate::judge::Search::with_late_timers) after a pause.
+    /// Allows timers to be [late](crate::judge::Search::with_late_timers) after a pause from now
+    /// on.
     pub fn allow_late_timers(&mut self) {
         self.world.core.chaos.has_late_timers = true;
     }
 
-    /// Those of the nodes that are paused resume, and those that are down restart.
+    /// Resumes any of `nodes` that are paused, and restarts any that have crashed.
     pub fn start(&mut self, nodes: &[Addr]) {
         for node in nodes {
             let index = self.index_of(*node);
@@ -128,7 +137,7 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// The node's wall clock steps by `micros` microseconds. Pending timers don't move.
+    /// Moves the node's wall clock by `micros` microseconds. Pending timers aren't affected.
     pub fn step_wall(&mut self, node: Addr, micros: i64) {
         let index = self.index_of(node);
         self.inject(true, &|story| story.world.step_wall(index, micros));

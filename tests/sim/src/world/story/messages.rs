@@ -1,4 +1,7 @@
-//! A story's orders for single messages. A held message has the key `late`, and a repeated one the key `echo`.
+//! The methods with which a plot holds and repeats messages.
+//!
+//! Each affected message gets its own key, so that shrinking can leave it out: `late` if it's held,
+//! and `echo` if it's repeated.
 
 use super::Story;
 use crate::key::{FaultKey, FaultKind};
@@ -7,10 +10,10 @@ use crate::world::network::{Network, Packet};
 use node::{Addr, Node};
 use std::time::Duration;
 
-/// The most messages that one order repeats. Each order has a range of this many keys.
+/// The limit for one call to [`Story::repeat`], each of which reserves this many keys.
 const MAX_REPEATED: usize = 100;
 
-/// The place in the network at which a story sees the messages between nodes, except those on a cut link.
+/// Intercepts the messages between nodes for a story. It doesn't see those sent on a cut link.
 #[derive(Clone)]
 pub(in crate::world) struct Tap<M> {
     /// The links whose new messages are held.
@@ -20,7 +23,8 @@ pub(in crate::world) struct Tap<M> {
 }
 
 impl<N: Node> Network<N> {
-    /// Shows a message to the story, if there is one, and returns whether that holds it.
+    /// Logs a message in the story's tap, if there is one. Returns true if the caller has to hold
+    /// the message.
     pub(in crate::world) fn is_held_by_story(&mut self, packet: &Packet<N::Msg>) -> bool {
         let Some(tap) = self.tap.as_mut().filter(|_| packet.from != packet.to) else {
             return false;
@@ -47,12 +51,13 @@ impl<N: Node> Story<N> {
         })
     }
 
-    /// Keeps a copy of each message from here on, for [`Story::repeat`] and [`Story::last_sent`].
+    /// Starts keeping a copy of each message, for [`Story::repeat`] and [`Story::last_sent`].
     pub fn keep_messages(&mut self) {
         self.tap();
     }
 
-    /// The newest kept message of a node. It is for given nodes, whose messages are the same in every design.
+    /// Returns the latest kept message from `node`. This is meant for provided nodes, whose
+    /// messages are the same in every design.
     pub fn last_sent(&self, node: Addr) -> Option<&N::Msg> {
         let from = self.index_of(node) as u16;
         let sent = &self.world.core.net.tap.as_ref()?.sent;
@@ -60,20 +65,22 @@ impl<N: Node> Story<N> {
         Some(&packet.msg)
     }
 
-    /// New messages from `senders` to `receivers` wait until [`Story::release`]. Messages that are already in flight still arrive.
+    /// Holds new messages from `senders` to `receivers` until [`Story::release`]. Messages that are
+    /// already in flight still arrive.
     pub fn hold(&mut self, senders: &[Addr], receivers: &[Addr]) {
         let links = self.links(senders, receivers);
         self.tap().holding.extend(links);
     }
 
-    /// New messages travel as usual, and so overtake those that are held.
+    /// Stops holding new messages, which then overtake the ones that are still held.
     pub fn stop_holding(&mut self) {
         if let Some(tap) = &mut self.world.core.net.tap {
             tap.holding.clear();
         }
     }
 
-    /// Stops holding. The held messages arrive after the scenario's shortest delay, even if their link is cut.
+    /// Stops holding. The held messages arrive after the scenario's shortest delay, even if their
+    /// link is cut.
     pub fn release(&mut self) {
         self.stop_holding();
         let nodes = self.nodes();
@@ -84,7 +91,8 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// The first `count` kept messages that were sent to a node `since` this time arrive again now. None crosses a cut link.
+    /// Immediately redelivers the first `count` kept messages that were sent to `node` at or after
+    /// `since`. Messages whose link is now cut are skipped.
     pub fn repeat(&mut self, node: Addr, since: Duration, count: usize) {
         let first_key = self.next_fault_key().n * MAX_REPEATED as u64;
         let index = self.index_of(node);

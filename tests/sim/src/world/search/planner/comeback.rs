@@ -1,7 +1,11 @@
-//! Comeback: a leader leaves work unfinished, loses to a rival, and leads again. Then it is cut off, and old answers arrive.
+//! Plans a *comeback*: a leader leaves work unfinished, loses to a rival, and leads again. Then
+//! it's cut off, and old responses arrive.
 //!
-//! If it counts an answer to its first attempt for its second, it decides without a majority. The others then decide otherwise.
-//! No step knows who leads. But where only the links of one node work, that node is the likeliest to gather a majority.
+//! If it counts a response to its first attempt toward its second, it decides without a majority,
+//! and the others can decide differently.
+//!
+//! We can't tell which node really leads. But if only one node's links work, that node is the most
+//! likely to gather a majority.
 
 use super::{Planner, RunStream};
 use crate::time::ms;
@@ -13,29 +17,32 @@ use std::time::Duration;
 /// One phase of a comeback.
 #[derive(Clone, Copy)]
 enum Step {
-    /// The leader gets an operation, and answers it. At the end of a run, this shows what it has decided alone.
+    /// The leader gets an operation and answers it. At the end of a run, this reveals what it
+    /// decided on its own.
     Lead,
-    /// It answers some more, while the rival's timeout becomes short.
+    /// The leader answers more operations, while the rival's timeout becomes short.
     Work,
-    /// It begins operations that only the witnesses acknowledge.
+    /// The leader starts operations that only the witnesses acknowledge.
     Unfinished,
-    /// The rival takes over without the witnesses. The leader receives its messages, and cannot reply.
+    /// The rival takes over without the witnesses. The leader receives its messages, and can't
+    /// reply.
     Takeover,
-    /// The leader gets an operation, and the next step follows at once.
+    /// The leader gets an operation, and the next step follows almost immediately.
     Propose,
-    /// The rival gets an operation too, and reaches just a majority with the leader.
+    /// The rival gets an operation too, and can reach a bare majority that includes the leader.
     Challenge,
-    /// The leader begins again, without the rival.
+    /// The leader starts over, without the rival.
     Return,
-    /// It reaches only the helpers, which are one short of a majority, and receives old messages.
+    /// The leader receives old messages. It can only reach the helpers, which leaves it one short
+    /// of a majority.
     OldAnswers,
-    /// The rest goes on without the leader and the helpers.
+    /// The other nodes continue without the leader and the helpers.
     Others,
-    /// The leader is still cut off, receives old messages, and is asked.
+    /// The leader is still cut off, and gets old messages and new requests.
     Deposed,
 }
 
-/// For a leader that is elected once for many operations.
+/// The steps for a leader that's elected once for many operations.
 const REELECTION: &[Step] = &[
     Step::Lead,
     Step::Work,
@@ -47,7 +54,7 @@ const REELECTION: &[Step] = &[
     Step::Deposed,
     Step::Lead,
 ];
-/// For a proposer that begins a ballot when it is asked.
+/// The steps for a proposer that starts a ballot for each request.
 const DUEL: &[Step] = &[
     Step::Propose,
     Step::Challenge,
@@ -55,7 +62,8 @@ const DUEL: &[Step] = &[
     Step::OldAnswers,
     Step::Others,
 ];
-/// The leader's third ballot finds votes of its first and of its second, which together look like a majority.
+/// A duel in which the leader's third ballot finds votes from its first two, which together look
+/// like a majority.
 const LONG_DUEL: &[Step] = &[
     Step::Propose,
     Step::Challenge,
@@ -64,27 +72,30 @@ const LONG_DUEL: &[Step] = &[
     Step::Return,
     Step::Others,
 ];
-/// The share of the duels among up to three peers. There, an elected leader and one witness are already a majority.
+/// The fraction of runs that are duels if there are at most three peers. With so few, an elected
+/// leader and one witness are already a majority.
 const SMALL_CLUSTER_DUEL_SHARE: f64 = 0.8;
 const LARGE_CLUSTER_DUEL_SHARE: f64 = 0.1;
 
 const WORK_OPERATIONS: &[u32] = &[1, 1, 3, 16];
 const UNFINISHED_OPERATIONS: &[u32] = &[0, 0, 1, 3, 6, 8];
 const HEAD_STARTS: &[Duration] = &[ms(0), ms(1), ms(3)];
-/// The write of a node after which a step ends. The first often begins a term or a ballot, and the second or third has won it.
+/// The choices for which of a node's writes ends a step. The first write often starts a term or a
+/// ballot, and by the second or third, the node has won it.
 const LAST_WRITES: &[u32] = &[1, 2, 2, 2, 3, 3, 3, 4, 5];
-/// The chance that the leader restarts before it returns, and may use a number again. The others restart as often before they go on.
+/// The chance that the leader restarts before it returns, which may make it reuse a number. The
+/// others have the same chance of restarting in [`Step::Others`].
 const RESTART_SHARE: f64 = 0.3;
 const REDELIVERY_RATE: f64 = 0.8;
 const RETURN_REDELIVERY_RATES: &[f64] = &[0.0, 0.0, REDELIVERY_RATE];
 const INITIAL_REDELIVERIES: &[u32] = &[0, 8, 20];
 const HANDLERS_PER_PEER: u64 = 100;
-/// The limit on a step that may need an election.
+/// The time limit for a step that may need an election.
 const LONG_TIME: Duration = ms(900);
 /// The length of a step in which the leader has no majority: a few round trips.
 const SHORT_TIMES: &[Duration] = &[ms(20), ms(60)];
 
-/// The parts of the peers in one run. No peer has two, if there are at least three.
+/// The peers' roles in one run. With at least three peers, none has two roles.
 struct Roles {
     steps: &'static [Step],
     leader: NodeSet,
@@ -187,7 +198,8 @@ impl Planner {
         }
     }
 
-    /// The start of a plan in which `hub` gets one operation, times out first, and alone reaches the `members`.
+    /// Returns a base plan in which `hub` gets one operation, times out first, and is the only node
+    /// that can reach `members`.
     fn led_by(&self, hub: NodeSet, members: NodeSet) -> Plan {
         Plan {
             short_timeouts: Some(hub),
@@ -203,7 +215,8 @@ impl Planner {
         }
     }
 
-    /// Ends when the rival has answered, has just begun an operation, or has made the leader write.
+    /// Plans a takeover, which ends when the rival has responded, has just started an operation, or
+    /// has made the leader write.
     fn takeover(&self, leader: NodeSet, rival: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
         let endings = [
             (rival, 1, StopAfter::first(Action::Answer)),
@@ -226,7 +239,7 @@ impl Planner {
         }
     }
 
-    /// Ends when the leader has answered, or in the middle of its work.
+    /// Plans the leader's return, which ends either when it responds or partway through its work.
     fn returning(&self, leader: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
         let endings = [
             (self.last_write(rng), 2),
@@ -249,7 +262,8 @@ impl Planner {
         }
     }
 
-    /// A design needs the same number of writes each time, so most steps of a run agree.
+    /// Picks the write that ends a step. A design needs the same number of writes each time, so
+    /// most of a run's steps use the same count.
     fn last_write(&self, rng: &mut Rng) -> StopAfter {
         let usual = self.rng(RunStream::LastWrite).pick(LAST_WRITES);
         let any = rng.pick(LAST_WRITES);

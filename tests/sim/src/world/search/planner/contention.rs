@@ -1,6 +1,8 @@
-//! Contention: two nodes get operations and timeouts at nearly the same moment, and compete for a third node, the hub.
+//! Plans *contention*: two nodes get requests and time out at nearly the same time, and compete for
+//! a third node, the hub.
 //!
-//! The hub may crash between their requests. If it forgets a vote or a promise, both contenders win.
+//! The hub may crash between their messages. If it forgets a vote or a promise, both contenders
+//! win.
 
 use super::Planner;
 use crate::time::ms;
@@ -16,9 +18,9 @@ const MAX_GAPS: &[Duration] = &[ms(4), ms(12)];
 const HANDLERS_PER_PEER: u64 = 40;
 const MAX_TIME: Duration = ms(500);
 const HUB_CRASH_RATES: &[f64] = &[0.0, 0.3, 0.6];
-/// The share of the phases that restart both contenders, so that their timers start together.
+/// The fraction of phases that restart both contenders, so that their timers start together.
 const RESTART_SHARE: f64 = 0.3;
-/// A phase that stops after a write allows at most this many for each member of a majority.
+/// A phase that stops after a write allows up to this many per member of a majority.
 const MAX_WRITES_PER_MEMBER: usize = 6;
 
 const SELECTIVE_LOSS_REDELIVERY_RATE: f64 = 0.7;
@@ -40,6 +42,7 @@ impl Planner {
             ..self.plan_with(topology)
         };
 
+        // Stored seeds depend on the order of these draws.
         if self.settings.crashes && rng.chance(RESTART_SHARE) {
             plan.restarted = contenders;
         }
@@ -57,7 +60,8 @@ impl Planner {
         plan
     }
 
-    /// Contention in which each link loses some kinds of messages. So a node takes part in one round of a protocol, and misses another.
+    /// Plans contention in which each link loses certain kinds of messages, so that a node takes
+    /// part in one round of a protocol but misses another.
     pub(super) fn selective_loss(&self, rng: &mut Rng) -> Plan {
         let lost_kinds = rng.draw();
         Plan {
@@ -71,7 +75,7 @@ impl Planner {
         }
     }
 
-    /// The centre of a star.
+    /// Picks the center of a star. See [`Series`] for the two rules.
     pub(super) fn draw_hub(&self, rng: &mut Rng) -> usize {
         let position = rng.below(self.peers.len());
         match self.series {

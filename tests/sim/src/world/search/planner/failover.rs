@@ -1,6 +1,7 @@
-//! Failover: a majority goes on without the node that was active last, and is itself interrupted in the middle of its work.
+//! Plans a *failover*: a majority continues without the most recently active node, and is then
+//! interrupted partway through its own work.
 //!
-//! Several such phases in a row leave different unfinished writes on different nodes.
+//! Several of these phases in a row leave different unfinished writes on different nodes.
 
 use super::{Planner, RunStream};
 use crate::time::ms;
@@ -13,9 +14,9 @@ const OPERATIONS: &[u32] = &[1, 1, 1, 2];
 const MAX_GAP: Duration = ms(10);
 const HANDLERS_PER_PEER: u64 = 60;
 const MAX_TIME: Duration = ms(1_600);
-/// A phase that stops after a write allows at most this many for each member of a majority.
+/// A phase that stops after a write allows up to this many per member of a majority.
 const MAX_WRITES_PER_MEMBER: usize = 3;
-/// Factors for the run's rate of redeliveries.
+/// Each phase multiplies the run's redelivery rate by one of these.
 const REDELIVERY_SCALES: &[f64] = &[0.0, 0.5];
 
 impl Planner {
@@ -37,7 +38,7 @@ impl Planner {
         }
     }
 
-    /// Most phases of a run stop after the same kind of handler.
+    /// Picks the handler that ends the phase. Most of a run's phases stop after the same kind.
     fn failover_stop(&self, writes: u32, rng: &mut Rng) -> StopAfter {
         let client_write = StopAfter::first(Action::WriteForClient);
         let any_write = StopAfter::nth(writes, Action::Write);

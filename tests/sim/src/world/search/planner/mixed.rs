@@ -1,4 +1,5 @@
-//! Mixed: the network, the crashes, the operations and the end of a phase are drawn one after the other.
+//! Plans a *mixed* phase, which isn't aimed at any particular bug. It picks a network, crashes,
+//! operations and an ending, one after the other.
 
 use super::{Planner, RunStream};
 use crate::time::ms;
@@ -15,15 +16,15 @@ enum Network {
     Connected,
     /// No link works.
     Isolated,
-    /// The clients ask the largest minority.
+    /// Clients send their requests to the largest possible minority.
     Minority,
     /// One peer is cut off.
     AllButOne,
-    /// Each link works by chance.
+    /// Links are cut at random.
     Random,
     /// Only the links of one node work.
     Star,
-    /// The clients ask the smallest majority.
+    /// Clients send their requests to a bare majority.
     Majority,
 }
 
@@ -36,18 +37,20 @@ const NETWORKS: &[(Network, usize)] = &[
     (Network::Star, 1),
     (Network::Majority, 5),
 ];
-/// The share of the runs whose network is mostly stable.
+/// The fraction of runs whose network is mostly stable.
 const STABLE_RUN_SHARE: f64 = 0.25;
-/// The share of the phases of such a run that are connected, whatever was drawn from [`NETWORKS`].
+/// The fraction of such a run's phases that are fully connected, overriding the pick from
+/// [`NETWORKS`].
 const STABLE_PHASE_SHARE: f64 = 0.7;
-/// The share of the phases in which the clients ask on both sides of a partition.
+/// The fraction of phases in which clients send requests to both sides of a partition.
 const ASK_ALL_SHARE: f64 = 0.2;
-/// Factors for the run's rates of losses and of redeliveries.
+/// A phase multiplies the run's loss and redelivery rates by one of these each.
 const RATE_SCALES: &[f64] = &[0.0, 1.0, 1.0];
 
 /// The [`Plan::crash_rate`] if one node is prone to crash.
 const CRASH_RATE_OF_ONE: f64 = 0.4;
-/// The rate if all are. Frequent restarts of all nodes would leave little of the work.
+/// The crash rate if all nodes are prone to crash. It's lower, because otherwise they'd get little
+/// work done.
 const CRASH_RATE_OF_ALL: f64 = 0.1;
 
 const OPERATIONS: &[u32] = &[0, 1, 1, 1, 2, 2, 2, 2, 3, 4];
@@ -63,25 +66,26 @@ const STOP_ACTIONS: &[(Option<Action>, usize)] = &[
     (Some(Action::Write), 3),
     (None, 3),
 ];
-/// A phase that stops after a write allows at most this many for each member of a majority and each batch of operations.
+/// A phase that stops after a write allows up to this many per member of a majority and batch of
+/// operations.
 const MAX_WRITES_PER_MEMBER: usize = 3;
 const OPERATIONS_PER_BATCH: usize = 4;
 /// A phase that stops after a timer's write allows at most this many.
 const MAX_TIMER_WRITES: usize = 2;
 
-/// The share of the phases that end after at most [`FEW_HANDLERS`].
+/// The fraction of phases that end after at most [`FEW_HANDLERS`].
 const FEW_HANDLERS_SHARE: f64 = 0.05;
 const FEW_HANDLERS: usize = 12;
-/// The limit on the handlers of any other phase, before its operations are added.
+/// The base limit on handler calls for all other phases.
 const HANDLERS_PER_PEER: u64 = 60;
 /// What each pair of operations adds to that limit.
 const HANDLERS_PER_PEER_AND_PAIR: u64 = 30;
 
-/// The limits on the time of a phase whose targets may reach a majority.
+/// The time limits for a phase whose targets may be able to reach a majority.
 const LONG_TIMES: &[Duration] = &[ms(30), ms(400), ms(500), ms(800), ms(1_600)];
-/// The limits for most other phases, in which a right design often only waits.
+/// The time limits for most other phases, in which a correct design often just waits.
 const SHORT_TIMES: &[Duration] = &[ms(5), ms(30), ms(150), ms(400)];
-/// The share of those other phases that get a long time too.
+/// The fraction of those other phases that get a long limit anyway.
 const LONG_WAIT_SHARE: f64 = 0.2;
 const LINGER_TIMES: &[(Duration, usize)] = &[(ms(0), 4), (ms(10), 2), (ms(100), 1)];
 const LINGER_WITHOUT_OPERATIONS: Duration = ms(500);

@@ -1,4 +1,5 @@
-//! Probes: a few short phases that ask the nodes at once, before the protocol can repair the damage of a main phase.
+//! Plans *probes*: a few short phases that query the nodes right after a main phase, before the
+//! protocol can fix the damage.
 
 use super::{Activity, Planner, RunStream};
 use crate::time::ms;
@@ -10,49 +11,53 @@ use std::time::Duration;
 
 /// The chance that a probe follows a main phase.
 const PROBE_CHANCE: f64 = 0.6;
-/// The chance for the first [`EARLY_PHASES`]. It is lower, because a mistake that needs few phases shows often enough.
+/// The chance of a probe after each of the first [`EARLY_PHASES`]. It's lower because a bug that
+/// needs few phases shows up often enough.
 const EARLY_PROBE_CHANCE: f64 = 0.3;
 const EARLY_PHASES: u64 = 2;
 
-/// The numbers of steps of a probe that ends after its last answer.
+/// The possible lengths of a probe that stops after its last response.
 const STEP_COUNTS: &[u64] = &[2, 3, 3];
-/// Those of a probe that runs to the end. Some have none, because an operation can hide that the nodes have stopped repairing.
+/// The possible lengths of a probe that runs to the end. Some have no steps, because a new
+/// operation can hide that the nodes have stopped recovering by themselves.
 const STEP_COUNTS_BEFORE_END: &[u64] = &[0, 1, 2];
-/// The number of the step that asks nothing, and holds the links as they are until the faults end.
+/// The number of a special step that sends no requests, and leaves the links as they are until the
+/// faults end.
 const HOLD_STEP: u64 = 4;
-/// The share of the probes with that step, among those that run to the end.
+/// The chance that a probe that runs to the end has that step.
 const HOLD_SHARE: f64 = 0.4;
 
-/// The share of the probes that begin with a restart.
+/// The fraction of probes that start with a restart.
 const RESTART_SHARE: f64 = 0.5;
 const INITIAL_REDELIVERIES: &[u32] = &[0, 0, 2, 6];
-/// Factors for the run's rate of redeliveries.
+/// Each step multiplies the run's redelivery rate by one of these.
 const REDELIVERY_SCALES: &[f64] = &[0.0, 1.0];
 const MAX_GAPS: &[Duration] = &[ms(0), ms(0), ms(15)];
 const HANDLERS_PER_PEER: u64 = 60;
-/// The limit on the time of a step that [expects an answer](Step::expects_answer).
+/// The time limit for a step that [expects a response](Step::expects_answer).
 const LONG_TIME: Duration = ms(1_600);
 /// The limit for any other step.
 const SHORT_TIME: Duration = ms(40);
-/// How long [`Step::Healed`] goes on after its answers, so that the minority can catch up.
+/// How long [`Step::Healed`] continues after its responses, so that the minority can catch up.
 const CATCH_UP_TIME: Duration = ms(60);
 
-/// Which nodes a step of a probe asks, and over which links. All steps of a probe split the peers into the same majority and minority.
+/// Which nodes a step queries, and over which links. All steps of a probe split the peers into the
+/// same majority and minority.
 #[derive(Clone, Copy)]
 enum Step {
-    /// All peers, over the links that the main phase has left.
+    /// All peers, with the links as the main phase left them.
     Unchanged,
-    /// All peers, each of them alone.
+    /// All peers, each cut off from the others.
     Isolated,
     /// The majority, without the minority.
     Majority,
     /// The minority, without the majority.
     Minority,
-    /// The minority, which one member of the majority has joined.
+    /// The minority, joined by one member of the majority.
     MinorityPlusOne,
     /// All peers, over a healed network. The timeouts of the minority expire first.
     Healed,
-    /// A new majority, without the node that has answered last.
+    /// A new majority, without the node that responded last.
     Failover,
 }
 
@@ -67,7 +72,8 @@ const PROBE_KINDS: &[([Step; 2], usize)] = &[
 const FINAL_PROBE_KIND: [Step; 2] = [Step::Healed, Step::Failover];
 
 impl Step {
-    /// False if a right design may have no answer. Such a step asks all its targets, and does not wait long.
+    /// Returns false if a correct design may be unable to respond. Such a step queries all its
+    /// targets, and doesn't wait long.
     fn expects_answer(self) -> bool {
         !matches!(self, Step::Unchanged | Step::Isolated | Step::Minority)
     }
@@ -75,14 +81,14 @@ impl Step {
 
 /// What happens to the copy of a run after a main phase.
 pub(in crate::world::search) struct Probe {
-    /// In the order in which they are played.
     pub steps: Vec<Phase>,
     /// Whether the copy then continues to the scenario's end.
     pub runs_to_end: bool,
 }
 
 impl Planner {
-    /// Whether a probe follows the main phase with this number. A comeback asks its own questions.
+    /// Returns whether a probe follows this main phase. A comeback has none, because its own steps
+    /// query the nodes.
     pub(in crate::world::search) fn has_probe(&self, phase: u64) -> bool {
         let chance = if phase < EARLY_PHASES {
             EARLY_PROBE_CHANCE
@@ -92,7 +98,7 @@ impl Planner {
         self.series != Series::Comeback && self.rng(RunStream::HasProbe(phase)).chance(chance)
     }
 
-    /// The probe after the main phase with this number.
+    /// Chooses the steps of the probe after this main phase.
     pub(in crate::world::search) fn probe(&self, phase: u64) -> Probe {
         let mut rng = self.rng(RunStream::ProbeSteps(phase));
         let runs_to_end = rng.chance(self.settings.share_to_end);
@@ -154,7 +160,7 @@ impl Planner {
         plan
     }
 
-    /// What all steps of one probe agree on.
+    /// Returns the choices that all steps of a probe share: its first two steps, and its majority.
     fn kind_and_majority(&self, probe: u64, last_active: NodeSet) -> ([Step; 2], NodeSet) {
         let mut rng = self.rng(RunStream::ProbeKind(probe));
         let kind = rng.weighted(PROBE_KINDS);
@@ -207,7 +213,8 @@ impl Planner {
         }
     }
 
-    /// A restart exposes what was not synced, and a redelivery exposes a missing check.
+    /// May add a restart, which exposes unsynced state, and redeliveries, which expose a missing
+    /// check.
     fn add_initial_faults(&self, plan: &mut Plan, rng: &mut Rng) {
         if self.settings.crashes && rng.chance(RESTART_SHARE) {
             let one_target = rng.subset(plan.targets, 1);

@@ -1,4 +1,5 @@
-//! Warm-up: many operations on a healthy network, so that the later phases meet a large state.
+//! Plans a *warm-up*: many operations on a healthy network, so that the nodes have built up a large
+//! state by the time the faults start. Only a run's first phase can be one.
 
 use super::Planner;
 use crate::time::ms;
