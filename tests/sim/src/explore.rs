@@ -1,23 +1,31 @@
-//! The explorer: an exhaustive search over every order of events in a small scope.
+//! The explorer: a model checker that tries every order of events in a small [`Scope`].
 //!
-//! **Idea.** Bugs in these protocols need few nodes and few faults, but one order of events in thousands. Therefore a small
-//! scope is searched completely, breadth first. Each step delivers a message, fires a timer, lets a client ask, or injects a
-//! fault, and each kind of fault has a budget. The first violation that is found has the shortest schedule that exists.
+//! A protocol bug usually needs only a few nodes and faults, but shows up in just one of thousands
+//! of orders. The explorer therefore searches a small scope exhaustively. Each step delivers a
+//! message, fires a timer, sends a client's request, or injects a fault from a limited [`Budget`].
+//! The search is breadth first, so the first violation it finds has the shortest possible schedule.
+//! Start it with [`Test::explore`](crate::Test::explore).
 //!
-//! **How it works.** A state contains everything that can matter later: nodes, both images of their disks, messages in
-//! flight, pending timers, budgets, the checkers' memory. States are compared by a fingerprint of 64 bits, and share what a
-//! step did not change. For each state only its predecessor and the number of the step are kept, in 8 bytes. The words of a
-//! step are made when a schedule is printed.
+//! # How it works
 //!
-//! **Trade-offs.** The scope is small, and the search in it is complete. A search that has
-//! given up does not count as passed. Equal messages on one link are one
-//! message (see [`Scope::bag`]). At their first boot, before the search, nodes draw the least values.
+//! A state has everything that can matter later: the nodes, their visible and durable files, the
+//! messages in flight, the pending timers, the remaining budget and the checkers' own state. States
+//! are compared by a 64-bit fingerprint, and share whatever a step didn't change. To find its way
+//! back from a state, the explorer stores just 8 bytes: the predecessor and the number of the step.
+//! It only turns steps into text when it prints a schedule.
+//!
+//! # Limits
+//!
+//! - A search that gives up before it has covered the scope doesn't pass.
+//! - Equal messages on a link count as one, unless you use [`Scope::bag`].
+//! - The first boot happens before the search, and each of its random draws returns the minimum.
 
-// A test writes a `Scope`. A `Choice` is one step in words. `expand.rs` lists what can happen next,
-// `run.rs` and `settle.rs` do one step of one node, and `search.rs` searches. `audit.rs` looks for states that a node's own
-// `Hash` confuses. `replay.rs` plays a schedule in the simulator, and `walk.rs` compares the two.
+// `search.rs` has the main loop. It asks `expand.rs` what can happen next, and `run.rs` and
+// `settle.rs` execute each of those steps. `audit.rs` looks for states that a node's own `Hash`
+// confuses. `replay.rs` plays a schedule in the simulator, and `walk.rs` lets tests compare the
+// two.
 //
-// `cargo lab explore`, where a person chooses the steps, is `crate::interactive`.
+// For `cargo lab explore`, where a person chooses the steps, see `crate::interactive`.
 
 mod answers;
 mod audit;
@@ -63,13 +71,13 @@ pub use walk::{Sight, wander};
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[doc(hidden)]
 pub struct Explored {
-    /// Different states that were seen.
+    /// The number of distinct states.
     pub states: usize,
-    /// Steps that were taken from them.
+    /// The number of steps taken from those states.
     pub steps: u64,
-    /// How many operations the scope's clients could ask, and how many answers were a success.
+    /// How many operations the scope's clients have, and how many responses were successes.
     pub tally: Tally,
-    /// The longest shortest path to a state.
+    /// How many steps it takes to reach the most distant state.
     pub depth: usize,
     /// The result of the search.
     pub verdict: Verdict,
@@ -79,11 +87,11 @@ pub struct Explored {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[doc(hidden)]
 pub enum Verdict {
-    /// Every path of the scope was tried, and none breaks an invariant.
+    /// Every path in the scope was tried, and none breaks an invariant.
     Exhausted,
     /// A path breaks an invariant.
     Violated(Counterexample),
-    /// The search gave up, for this reason. This does not count as passed.
+    /// The search gave up for this reason, which isn't a pass.
     Unknown(String),
 }
 
@@ -93,21 +101,21 @@ pub enum Verdict {
 pub struct Counterexample {
     /// The broken invariant.
     pub violation: Violation,
-    /// Where it was seen.
+    /// The node where the violation was detected.
     pub node: Addr,
-    /// The handler's panic, if that is what it was.
+    /// The panic, if the violation is that a handler panicked.
     pub panic: Option<Panic>,
-    /// The steps from the start, the scope's prefix included.
+    /// The steps from the start, including the scope's prefix.
     pub schedule: Vec<Choice>,
 }
 
 impl Explored {
-    /// True only if the whole scope was tried and nothing was broken.
+    /// Returns true if the entire scope was searched without a violation.
     pub fn passed(&self) -> bool {
         self.verdict == Verdict::Exhausted
     }
 
-    /// The counterexample, if there is one.
+    /// Returns the counterexample, if there is one.
     pub fn counterexample(&self) -> Option<&Counterexample> {
         match &self.verdict {
             Verdict::Violated(found) => Some(found),
@@ -151,13 +159,13 @@ impl fmt::Display for Counterexample {
     }
 }
 
-/// A scope's prefix that cannot be followed.
+/// The error for a [prefix](Scope::after) that can't be followed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[doc(hidden)]
 pub struct BadPrefix {
-    /// The first step that cannot be taken.
+    /// The first step that can't be taken.
     pub step: String,
-    /// Why the step cannot be taken.
+    /// Why the step can't be taken.
     pub why: String,
 }
 
@@ -169,8 +177,8 @@ impl fmt::Display for BadPrefix {
 
 impl std::error::Error for BadPrefix {}
 
-/// Explores `scenario` from the moment when all its nodes have booted. Its clients, faults and times are not used: the
-/// scope has its own.
+/// Explores `scenario`, starting right after all its nodes have booted. The scope replaces the
+/// scenario's clients, faults and times.
 #[doc(hidden)]
 pub fn explore<N: Node, C: Checker<N>>(
     scenario: &Scenario<N>,
@@ -184,7 +192,8 @@ pub fn explore<N: Node, C: Checker<N>>(
     }
 }
 
-/// Explores from a script's current state. Use it to make a scope smaller that is too large.
+/// Explores from a script's current state. Scripting the first steps helps when a scope is too
+/// large.
 #[doc(hidden)]
 pub fn explore_from<N: Node, C: Checker<N>>(
     snapshot: Snapshot<N, C>,
@@ -193,7 +202,7 @@ pub fn explore_from<N: Node, C: Checker<N>>(
     search::Search::from_snapshot(scope, snapshot).run()
 }
 
-/// The result if a node breaks an invariant or panics in its first boot.
+/// Returns the result for a node that breaks an invariant or panics during its first boot.
 fn failed_at_boot(broken: expand::Broken) -> Explored {
     Explored {
         states: 0,

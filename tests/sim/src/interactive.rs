@@ -1,27 +1,26 @@
-//! Interactive runs, for `cargo lab explore`: the simulator offers what can happen next, and a person chooses.
+//! The back end of `cargo lab explore`, where a person chooses what happens next. For the
+//! exhaustive search, see [`crate::explore`].
 //!
-//! The exhaustive search, which tries every order of events by itself, is [`crate::explore`].
+//! An [`InteractiveRun`] is just a [`Scene`], which a lab's author writes, and a *path*: the
+//! [`Choice`]s made so far. [`InteractiveRun::look`] computes everything else by playing the path
+//! from the start. That makes undo a shorter path, lets a link or a regression test store a run as
+//! text, and shows what the learner's new code does as soon as they save.
 //!
-//! **Idea.** An [`InteractiveRun`] is a [`Scene`] and its path: the steps that were chosen so far, in the words of the
-//! explorer ([`Choice`]). Everything else is computed. [`InteractiveRun::look`] plays the path from the start and describes
-//! the state that it leads to. So a step back is a shorter path, a link contains the path as text, a saved path is a
-//! regression test, and after the learner saves a file, the same path shows what the new code does.
+//! # What happens on a click
 //!
-//! **One click through the files.**
+//! 1. The page (`tests/tools/book/src/serve/explore.js`) appends the button's steps to the path and
+//!    posts it.
+//! 2. The book's server (`serve/explore.rs`) runs `cargo lab explore LAB --format json`.
+//! 3. That command (`tests/tools/learn/src/explore.rs`) rebuilds the lab's `explore` target if
+//!    necessary, and runs it in a separate process, with the same limits as a test.
+//! 4. There, `tests/graded/<lab>/explore.rs` calls [`serve()`] with the lab's scenes.
+//! 5. [`InteractiveRun::look`] plays the path with [`crate::Script::follow`], which runs the
+//!    checkers after each step. The resulting [`Frame`] goes back the same way.
 //!
-//! 1. The page (`tests/tools/book/src/serve/explore.js`) appends the steps of a button to the path, and posts the path.
-//! 2. The book's server (`serve/explore.rs`) calls the runner: `cargo lab explore LAB --format json`.
-//! 3. The runner (`tests/tools/learn/src/explore.rs`) builds the lab's target `explore` if a source has changed, and runs it
-//!    in a process of its own, within the limits of a test.
-//! 4. There, `tests/graded/<lab>/explore.rs` calls `serve` with the lab's scenes.
-//! 5. [`InteractiveRun::look`] plays the path with [`crate::Script::follow`]. The checkers run after each step. `offer.rs`
-//!    lists what can happen next, and `frame.rs` is the answer, which goes back the same way.
+//! Starting a process and replaying the path takes a few milliseconds per click. In return, there's
+//! no state between clicks, and a node that hangs or aborts only takes down its own process.
 //!
-//! **Trade-offs.** A click costs a process and a replay, which takes some milliseconds. In return no state is kept between
-//! clicks, and a node that hangs or aborts ends only its own process.
-//!
-//! **Where to look.** The author of a lab writes a [`Scene`]. `retrace.rs` makes a path of a recorded run. `saved` is the
-//! test that plays saved paths again.
+//! [`retrace()`] converts a recorded run to a path, and [`saved()`] replays saved paths as a test.
 
 mod any_scene;
 mod frame;
@@ -51,62 +50,63 @@ pub use serve::serve;
 use crate::erased::Erased;
 use frame::EndState;
 
-/// The label of a step that cannot be taken. No invariant has this name.
+/// The pseudo-invariant that a script breaks if a step can't be taken.
 const PATH_ERROR: &str = "the path can be followed";
 
-/// A path through a scene: see the module's documentation.
+/// A scene, and the steps that have been chosen in it so far.
 pub struct InteractiveRun<'s, N: Node> {
     scene: &'s Scene<N>,
     path: Vec<Choice>,
 }
 
-/// What came of playing a path.
+/// The result of playing a path.
 struct Playback {
     played: Played<()>,
-    /// The facts beside its trace.
     facts: Facts,
-    /// How many steps were taken.
+    /// How many steps were completed.
     taken: usize,
-    /// A sentence for each step that was begun.
+    /// A description of each step that was started.
     sentences: Vec<String>,
-    /// The state at its end; `None` if the nodes did not boot, or if a node's view panics.
+    /// `None` if the nodes didn't boot, or if a node's `view` panicked.
     end_state: Option<EndState>,
-    /// What the nodes showed before the newest steps.
+    /// The nodes' views before the newest steps.
     before: Vec<Option<serde_json::Value>>,
-    /// A panic outside of a handler: in a `view`, in a checker.
+    /// A panic outside a handler, such as in `view` or in a checker.
     panic: Option<Panic>,
-    /// Why the next step has no meaning in the scene.
+    /// Why the next step isn't valid in this scene.
     rejection: Option<String>,
 }
 
 impl<'s, N: Node> InteractiveRun<'s, N> {
-    /// Starts when all nodes of the scene have booted.
+    /// Creates a run in which the scene's nodes have just booted.
     pub fn new(scene: &'s Scene<N>) -> Self {
         InteractiveRun::on(scene, Vec::new())
     }
 
-    /// Starts at the end of a path. [`InteractiveRun::look`] says whether the path can be followed.
+    /// Creates a run that has already taken `path`. [`InteractiveRun::look`] reports whether that's
+    /// possible.
     pub fn on(scene: &'s Scene<N>, path: Vec<Choice>) -> Self {
         InteractiveRun { scene, path }
     }
 
-    /// The choices so far.
+    /// Returns the choices so far.
     pub fn path(&self) -> &[Choice] {
         &self.path
     }
 
-    /// Chooses the next step.
+    /// Parses `step` and appends it to the path.
     pub fn take(&mut self, step: &str) -> Result<(), NotAChoice> {
         self.path.push(step.parse()?);
         Ok(())
     }
 
-    /// Takes the last choice back; false if there is none.
+    /// Undoes the last choice. Returns false if there is none.
     pub fn back(&mut self) -> bool {
         self.path.pop().is_some()
     }
 
-    /// Plays the path and describes the state at its end. Changes are shown against the state `newest` steps before.
+    /// Plays the path and describes the resulting state, including what the last `newest` steps
+    /// changed.
     pub fn look(&self, newest: usize) -> Frame {
         frame::frame(self.scene, &self.path, self.playback(newest))
     }
@@ -148,7 +148,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
                 resume_unwind(Box::new(message));
             }
 
-            // The run is not over, so the checkers do not see its end.
+            // The run isn't over, so leave the script before it calls the checkers' `at_end`.
             script.give_up("it goes on".to_owned())
         });
 

@@ -1,10 +1,13 @@
-//! What one run looked like: a record that the simulator writes, the book's player draws, and the debugger explains.
+//! The record of a run. The simulator writes it, the book's player draws it, and the debugger
+//! explains it.
 //!
-//! The simulator fills a [`Trace`]; [`Trace::to_json`] is its file. The list under a figure of the book and the player's caption
-//! both come from [`Narrator`], so that they cannot disagree. `figure` turns a trace into the list that a page includes.
+//! A [`Trace`] is stored with [`Trace::to_json`], and [`figure()`] turns it into HTML for the book.
+//! The list under a diagram and the player's captions both come from [`Narrator`], so they can't
+//! disagree.
 //!
-//! A [detailed](crate::Scenario::detailed) trace is for `cargo lab replay`. It has every event, each with a [`Detail`], and
-//! `tests/tools/debugger` chooses what a learner reads of it. What a program must know beyond the events is in the [`Facts`].
+//! `cargo lab replay` uses a [detailed](crate::Scenario::detailed) trace, which has every event
+//! along with its [`Detail`]. `tests/tools/debugger` decides which of those a learner sees.
+//! Anything else that tools need to know about the run is in its [`Facts`].
 
 pub(crate) mod duration;
 mod facts;
@@ -31,10 +34,11 @@ pub use narrate::{Narrator, ViewChange, clock_text, in_words, value_text};
 #[expect(deprecated)]
 pub use text::text;
 
-/// What a fault's text calls a message without a label. A lab that labels its messages after the run replaces these words.
+/// The placeholder for a message without a label in a fault's description. A lab that labels its
+/// messages after the run replaces it.
 pub const UNLABELLED_MESSAGE: &str = "a message";
 
-/// A place in the code as [`Detail::at`] has it.
+/// Formats a source location the way [`Detail::at`] stores it.
 pub fn line_of(location: &std::panic::Location<'_>) -> String {
     crate::panics::normalize_location(format!("{}:{}", location.file(), location.line()))
 }

@@ -1,13 +1,14 @@
-//! The two settings of a scenario that concern answers: `must_answer` and `retiring`.
+//! How the explorer handles the two settings of a scenario that depend on responses. It checks
+//! `must_answer` in final states, and rejects `retiring`.
 
 use super::state::{Counters, Setup, State};
 use crate::call::EVERY_OPERATION_ANSWERED;
 use crate::check::Violation;
 use node::{Addr, Node, OpId};
 
-/// An operation for which a client of the scope waits.
+/// An operation that one of the scope's clients is waiting for.
 struct OpenCall<'g, N: Node> {
-    /// Counts the operations of the exploration, from 0.
+    /// Its position among the exploration's operations, starting at 0.
     number: u8,
     id: OpId,
     node: Addr,
@@ -29,9 +30,9 @@ impl<N: Node> Setup<N> {
         })
     }
 
-    /// Finds an operation that can never get an answer. `end` is a state without a next step. A pending timer that the scope
-    /// does not let fire could still bring the answer, so a state with a timer proves nothing.
+    /// Reports an operation that can never get a response. `end` has to be a final state.
     pub(super) fn find_unanswered<C>(&self, end: &State<N, C>) -> Option<Violation> {
+        // A timer that the scope doesn't allow to fire could still produce the response.
         if !self.must_answer || end.hosts.iter().any(|host| !host.timers.is_empty()) {
             return None;
         }
@@ -44,10 +45,12 @@ impl<N: Node> Setup<N> {
         Some(violation.at([node]).about([id]))
     }
 
-    /// The explorer cannot switch a node off forever.
+    /// Checks that the final response `answer` doesn't retire a node, because the explorer can't
+    /// shut a node down for good. `counters` are from before that response.
     ///
     /// # Panics
-    /// If this last answer retires a node. `counters` is from before the answer.
+    ///
+    /// Panics if it does.
     pub(super) fn assert_no_retirement(&self, counters: &Counters, id: OpId, answer: &N::Ret) {
         let Some(retired) = self.retired else { return };
 

@@ -1,9 +1,12 @@
-//! The author of a node also writes its `Hash`. A `Hash` that omits a relevant field makes different states look equal, and
-//! a search that trusts it skips all successors of one of these states.
+//! Checks that the explorer was right to trust a node's `Hash` and `Clone`.
 //!
-//! So when the search has found nothing, it audits a sample of the skipped states: their successors must have been seen
-//! too. If one was not, the search restarts and identifies a node's state by the node's history of inputs. That is always
-//! correct, but makes more states.
+//! If a hand-written `Hash` leaves out a field that matters, two different states look equal, and
+//! the search skips everything that follows one of them. When a search finds no violation, we
+//! therefore audit a sample of the skipped states: the search should have seen their successors
+//! too.
+//!
+//! If it missed one, it starts over, and identifies each node's state by the inputs that the node
+//! has received. That's always correct, but produces more states.
 
 use super::Counterexample;
 use super::draft::Draft;
@@ -20,10 +23,10 @@ use std::rc::Rc;
 /// The maximum number of skipped states that are audited.
 const MAX_SAMPLE_LEN: usize = 32;
 
-/// The number of states that are expanded for each audited state.
+/// The maximum number of states to expand for each audited state.
 const MAX_EXPANSIONS: usize = 24;
 
-/// A sample of the offered values, spread evenly over all of them.
+/// An evenly spaced sample of a sequence whose length isn't known in advance.
 pub(super) struct Sample<T> {
     kept: Vec<T>,
     offered: usize,
@@ -49,6 +52,7 @@ impl<T> Sample<T> {
             return;
         }
 
+        // When the sample is full, drop every other value and sample half as often.
         if self.kept.len() == MAX_SAMPLE_LEN {
             let mut keep = false;
             self.kept.retain(|_| {
@@ -61,15 +65,15 @@ impl<T> Sample<T> {
     }
 }
 
-/// A state that the search did not expand.
+/// A state that the search didn't expand.
 pub(super) struct Skipped<N: Node, C> {
     state: State<N, C>,
-    /// The state that it was considered equal to. Absent where the search has stored only that state's fingerprint.
+    /// The state that the search took it for, or `None` if we only have that state's fingerprint.
     assumed_equal: Option<State<N, C>>,
 }
 
 impl<N: Node, C: Clone + Hash> Skipped<N, C> {
-    /// A state that was considered equal to one that had been seen.
+    /// Wraps a state that was skipped because its fingerprint had been seen before.
     pub(super) fn seen(draft: Draft<'_, N, C>) -> Self {
         Skipped {
             state: draft.into_state(),
@@ -77,7 +81,8 @@ impl<N: Node, C: Clone + Hash> Skipped<N, C> {
         }
     }
 
-    /// A state whose step was considered to change nothing, except that a message or a timer is gone.
+    /// Wraps a state that was skipped because its step seemed to do nothing but consume a message
+    /// or a timer.
     pub(super) fn idle(draft: Draft<'_, N, C>, now: u64) -> Self {
         Skipped {
             assumed_equal: Some(draft.without_node_changes(now)),
@@ -86,7 +91,7 @@ impl<N: Node, C: Clone + Hash> Skipped<N, C> {
     }
 }
 
-/// What a step led to.
+/// The result of one step.
 struct Successor<N: Node, C> {
     idle: bool,
     fingerprint: u64,
@@ -96,7 +101,8 @@ struct Successor<N: Node, C> {
 }
 
 impl<N: Node, C: Checker<N>> Search<N, C> {
-    /// Handlers run only on clones. So if a node of the root has changed, its clones share state with it.
+    /// Reports a node that shares state with its clones. Handlers only run on clones, so that's the
+    /// only way for a node in the root state to change.
     pub(super) fn find_shared_state(&self) -> Option<Counterexample> {
         let now = self.explorer.setup.now(&self.root.counters);
         let changed = self.root.hosts.iter().find(|host| {
@@ -117,14 +123,14 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         })
     }
 
-    /// Whether a skipped state has a successor that no expanded state has.
+    /// Returns true if one of the sampled states shouldn't have been skipped.
     pub(super) fn has_confused_states(&mut self) -> bool {
         let kept = std::mem::take(&mut self.skipped).kept;
         kept.into_iter().any(|skipped| self.diverges(skipped))
     }
 
-    /// Whether a few steps from this state reach a state that was never seen, or have other results than the same steps
-    /// from the state that it was considered equal to.
+    /// Takes a few steps from a skipped state. Returns true if they break an invariant, reach an
+    /// unseen state, or turn out differently than from the state that was assumed to be equal.
     fn diverges(&mut self, skipped: Skipped<N, C>) -> bool {
         let mut queue = VecDeque::from([skipped]);
         for _ in 0..MAX_EXPANSIONS {
@@ -170,7 +176,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         false
     }
 
-    /// All successors of `state`; `None` if one of them breaks an invariant.
+    /// Returns all successors of `state`, or `None` if one of them breaks an invariant.
     fn successors(&mut self, state: &State<N, C>) -> Option<Vec<Successor<N, C>>> {
         let clients = self.clients;
         let mut successors = Vec::new();
@@ -194,7 +200,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         flow.is_continue().then_some(successors)
     }
 
-    /// Restarts the search, which now identifies a node's state by the node's history of inputs.
+    /// Resets the search, so that it identifies each node's state by its history of inputs.
     pub(super) fn switch_to_input_hashes(&mut self) {
         let now = self.explorer.setup.now(&self.root.counters);
         for host in &mut self.root.hosts {

@@ -1,4 +1,13 @@
-//! [`Choice`]: one step of a schedule, as text that people read and programs replay.
+//! One step of a schedule, in a text format that people can read and programs can replay.
+//!
+//! A step is an [`Act`], followed by optional modifiers that describe its [`Execution`]:
+//!
+//! ```text
+//! deliver 1>2 Vote { term: 1 } | cut 2 | keep log=1+3
+//! ```
+//!
+//! Here node 2 handles a vote from node 1, and crashes after two effects. Its file `log` keeps one
+//! unsynced write and three bytes of the next.
 
 use super::Outside;
 use super::execution::{BadSync, Drawn, Execution};
@@ -11,18 +20,19 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What happens next. Messages, timers and operations are named by their `Debug` text, or its beginning.
+/// What happens in a step. Messages, timers and operations are identified by their `Debug` text, or
+/// by a prefix of it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Act {
-    /// A message arrives. If it `stays`, it arrives once more later: a duplicate.
+    /// A message arrives.
     Deliver {
         /// Its sender.
         from: Addr,
         /// Its receiver.
         to: Addr,
-        /// What it says.
+        /// The message's `Debug` text.
         msg: String,
-        /// Whether the network keeps a copy.
+        /// Whether the network keeps a duplicate, which can arrive later.
         stays: bool,
     },
     /// The network loses a message.
@@ -31,7 +41,7 @@ pub enum Act {
         from: Addr,
         /// Its receiver.
         to: Addr,
-        /// What it says.
+        /// The message's `Debug` text.
         msg: String,
     },
     /// A timer fires.
@@ -43,25 +53,25 @@ pub enum Act {
     },
     /// A tick passes.
     Tick,
-    /// A client of the scope asks its next operation.
+    /// A client sends its next request.
     Ask {
         /// The client's index in the scope.
         client: usize,
-        /// The node that it asks.
+        /// The node that gets the request.
         node: Addr,
-        /// What it asks.
+        /// The operation's `Debug` text.
         op: String,
     },
-    /// A client goes away.
+    /// A client stops waiting for its response.
     Cancel {
         /// The client's index in the scope.
         client: usize,
     },
     /// A node crashes between two handlers.
     Crash(Addr),
-    /// A node starts again.
+    /// A node restarts.
     Restart(Addr),
-    /// A node starts again with an empty disk.
+    /// A node restarts with an empty disk.
     Amnesia(Addr),
     /// A node is paused between two handlers.
     Pause(Addr),
@@ -69,11 +79,11 @@ pub enum Act {
     Resume(Addr),
     /// A slow sync ends.
     FinishSync(Addr),
-    /// An event of the network or of time.
+    /// A link changes, or time passes.
     Outside(Outside),
 }
 
-/// One step of a schedule: `deliver 1>2 Vote { term: 1 } | cut 2 | keep log=1+3`.
+/// One step of a schedule.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Choice {
     /// What happens.
@@ -147,7 +157,8 @@ impl fmt::Display for Choice {
 }
 
 impl Choice {
-    /// True if this choice matches `whole`. Its text may be a prefix of the text of `whole`.
+    /// Returns true if this is the same choice as `full`, except that the text of its message,
+    /// timer or operation may be cut short.
     pub(super) fn abbreviates(&self, full: &Choice) -> bool {
         let is_prefix = |a: &String, b: &String| b.starts_with(a.as_str());
         self.execution == full.execution
@@ -197,7 +208,7 @@ impl Choice {
     }
 }
 
-/// A text that is not a choice.
+/// The error for text that doesn't parse as a [`Choice`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NotAChoice(pub String);
 
@@ -284,7 +295,8 @@ fn parse(text: &str) -> Option<Choice> {
     Some(Choice { act, execution })
 }
 
-/// Separates the act from the parts of its execution. A message's own text may contain a `|`, so only known words end it.
+/// Splits a step into its act and its modifiers, last modifier first. A message's own text may
+/// contain a `|`, so only a known keyword starts a modifier.
 fn split_modifiers(text: &str) -> (&str, Vec<&str>) {
     let mut act = text.trim();
     let mut modifiers = Vec::new();
@@ -314,6 +326,7 @@ fn apply_modifier(mut execution: Execution, modifier: &str) -> Option<Execution>
         "stall" => execution.interruption = Interruption::PauseAfter(rest.parse().ok()?),
         "slow" => execution.sync = Some((rest.parse().ok()?, BadSync::Slow)),
         "badsync" => execution.sync = Some((rest.parse().ok()?, BadSync::Failed)),
+        // `keep` is the only other keyword that `split_modifiers` accepts.
         _ => {
             for text in rest.split(' ') {
                 let (file, kept) = text.rsplit_once('=')?;

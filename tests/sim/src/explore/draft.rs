@@ -1,4 +1,7 @@
-//! [`Draft`]: what a step makes of a state, before it is known whether that state is new. Three of four are not.
+//! The result of a step, stored as its difference from the previous state.
+//!
+//! About three out of four steps lead to a state that we've already seen. A [`Draft`] is enough to
+//! compute the fingerprint, so we can find that out without building a [`State`].
 
 use super::execution::Execution;
 use super::fasthash::{FastHasher, fingerprint};
@@ -11,13 +14,13 @@ use std::rc::Rc;
 
 pub(super) struct Draft<'a, N: Node, C> {
     before: &'a State<N, C>,
-    /// The node that stepped.
+    /// The index and the new state of the node that took the step.
     stepped: Option<(usize, HostState<N>)>,
-    /// All nodes, if time has passed.
+    /// The new states of all nodes, if time has passed.
     ticked_hosts: Option<Vec<Rc<HostState<N>>>>,
     /// The index of the message that is no longer in flight.
     consumed: Option<usize>,
-    /// The messages that this step has put in flight.
+    /// The messages that this step sent.
     sent: Vec<Packet<N::Msg>>,
     /// The checker after this step, if it was called.
     checker: Option<C>,
@@ -37,7 +40,6 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         }
     }
 
-    /// Stores the checker that has seen this step.
     pub(super) fn set_checker(&mut self, checker: C) {
         self.checker = Some(checker);
     }
@@ -46,12 +48,11 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         self.checker.as_ref().unwrap_or(&self.before.checker)
     }
 
-    /// A node has stepped.
     pub(super) fn set_host(&mut self, index: usize, host: HostState<N>) {
         self.stepped = Some((index, host));
     }
 
-    /// Time has passed: what a node shows may depend on it.
+    /// Recomputes every node's view, which may depend on the time.
     pub(super) fn pass_time(&mut self, now: u64) {
         let with_new_view = |host: &Rc<HostState<N>>| {
             let timers = host.timers.clone();
@@ -67,13 +68,14 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         self.ticked_hosts = Some(self.before.hosts.iter().map(with_new_view).collect());
     }
 
-    /// The node that stepped, before and after.
+    /// Returns the old and the new state of the node that took the step.
     pub(super) fn host_change(&self) -> Option<(&HostState<N>, &HostState<N>)> {
         let (index, host) = self.stepped.as_ref()?;
         Some((&self.before.hosts[*index], host))
     }
 
-    /// A node sends messages; those on a link that is cut are lost.
+    /// Drains `sends` into the network. A message is dropped if its link is cut, or if it merges
+    /// with an equal one that's already in flight.
     pub(super) fn send(&mut self, setup: &Setup<N>, from: Addr, sends: &mut Vec<(Addr, N::Msg)>) {
         for (addr, msg) in sends.drain(..) {
             let Some(to) = setup.index_of(addr) else {
@@ -110,7 +112,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         }
     }
 
-    /// The fingerprint that represents the state in the set of seen states.
+    /// Returns the fingerprint of the new state. `clients` is the number of clients in the scope.
     pub(super) fn fingerprint(&self, clients: usize) -> u64 {
         let mut hosts = self.before.hosts_sum;
         if let Some((old, new)) = self.host_change() {
@@ -133,7 +135,8 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         hasher.finish()
     }
 
-    /// The state as if the node had not changed by its step: only its timers are those after it.
+    /// Returns the state that this step would lead to if it only consumed its input and changed the
+    /// node's timers.
     pub(super) fn without_node_changes(&self, now: u64) -> State<N, C> {
         let base = Base {
             consumed: self.consumed,
@@ -152,7 +155,6 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         draft.into_state()
     }
 
-    /// The state itself.
     pub(super) fn into_state(self) -> State<N, C> {
         let before = self.before;
         let mut net = Vec::with_capacity(before.net.len() + self.sent.len());
@@ -193,7 +195,7 @@ impl<N: Node> Setup<N> {
     }
 }
 
-/// Whether a step has no interruption, and no slow or failed sync.
+/// Returns true if the handler isn't interrupted, and none of its syncs is slow or fails.
 pub(super) fn is_fault_free(execution: &Execution) -> bool {
     execution.interruption == crate::machine::Interruption::Never && execution.sync.is_none()
 }

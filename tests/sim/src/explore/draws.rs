@@ -1,4 +1,7 @@
-//! [`Branches`]: enumerates a handler's randomness. The handler runs once for each combination of results of its draws.
+//! Enumerates the outcomes of a handler's random draws.
+//!
+//! The explorer reruns the handler once for each combination, counting like an odometer. For
+//! example, a handler that calls `choose(2)` twice gets (0, 0), (0, 1), (1, 0) and (1, 1).
 
 use super::execution::Drawn;
 use crate::key::mix;
@@ -8,15 +11,16 @@ use std::time::Duration;
 
 struct Draw {
     value: Drawn,
+    /// The index of the outcome in the current combination.
     chosen: u32,
     outcomes: u32,
 }
 
-/// The random source that yields one combination of results after another.
+/// A random source that yields one combination of outcomes after another.
 pub(super) struct Branches {
     /// The length of a tick, in tick mode.
     tick: Option<Duration>,
-    /// If set, `choose` has only one result, which follows from this number.
+    /// If set, `choose` has a single outcome, which is derived from this seed.
     seed: Option<u64>,
     draws: Vec<Draw>,
     next_draw: usize,
@@ -32,12 +36,12 @@ impl Branches {
         }
     }
 
-    /// Call this before each run of the handler.
+    /// Goes back to the first draw. Call this before each run of the handler.
     pub(super) fn rewind(&mut self) {
         self.next_draw = 0;
     }
 
-    /// Advances to the next combination; false if there is none.
+    /// Moves on to the next combination. Returns false if there are no more.
     pub(super) fn advance(&mut self) -> bool {
         while let Some(last) = self.draws.last_mut() {
             last.chosen += 1;
@@ -49,7 +53,8 @@ impl Branches {
         false
     }
 
-    /// The results of the draws, without the minimum values at the end.
+    /// Returns the current combination. Trailing minimum values are left out, since a replay
+    /// defaults to those.
     pub(super) fn drawn(&self) -> Vec<Drawn> {
         let len = self
             .draws
@@ -59,6 +64,7 @@ impl Branches {
         self.draws[..len].iter().map(|draw| draw.value).collect()
     }
 
+    /// Makes the next draw. `value` maps the index of an outcome to its value.
     fn draw(&mut self, outcomes: u32, value: impl FnOnce(u32) -> Drawn) -> Drawn {
         if self.next_draw == self.draws.len() {
             let value = Drawn::Number(0);
@@ -92,7 +98,7 @@ impl RandomSource for Branches {
     }
 
     fn within(&mut self, within: Range<Duration>) -> Duration {
-        // Untimed, any timer may fire at any moment whatever was drawn.
+        // In untimed mode, a timer can fire at any point, so its duration doesn't matter.
         let Some(tick) = self.tick else {
             return within.start;
         };

@@ -1,11 +1,12 @@
-//! [`Execution`]: how the handler of one step is executed.
+//! The choices that the explorer makes *inside* a step: the handler's random draws, and the faults
+//! that hit its effects.
 
 use crate::disk::Kept;
 use crate::machine::Interruption;
 use node::driver::FileName;
 use std::time::Duration;
 
-/// What a handler draws.
+/// The result of one random draw.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Drawn {
     /// From `choose`.
@@ -14,24 +15,25 @@ pub enum Drawn {
     Time(Duration),
 }
 
-/// What becomes of one of a handler's syncs, if it is not durable at once.
+/// A way in which a sync can go wrong.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum BadSync {
     /// The sync lasts until a `finish` step.
     Slow,
-    /// It fails.
+    /// The sync fails.
     Failed,
 }
 
-/// How the handler of a step is executed: its random draws, and the faults in it.
+/// The draws and faults of one handler. The default has no faults, and draws minimum values.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Execution {
-    /// The results of its random draws; the least value where the list ends.
+    /// The results of the draws, in order. Any further draw returns its minimum.
     pub draws: Vec<Drawn>,
-    /// Where its effects are interrupted.
+    /// Where a crash or a pause interrupts the effects.
     pub interruption: Interruption,
-    /// The sync that is slow or fails, counted from 0.
+    /// The index of the handler's sync that goes wrong, and how it does.
     pub sync: Option<(usize, BadSync)>,
-    /// What the disk keeps of unsynced writes, if the node crashes. Of a file that is not listed it keeps none.
+    /// Which unsynced writes survive if the node crashes. A file that isn't listed loses all of
+    /// them.
     pub kept: Vec<(FileName, Kept)>,
 }

@@ -1,4 +1,7 @@
-//! All that can happen next in a state.
+//! Lists the successors of a state.
+//!
+//! [`Explorer::expand`] goes through everything that the scope and the remaining budget allow, and
+//! passes each result to a callback. Steps that involve a node are executed in `run.rs`.
 
 use super::draft::Draft;
 use super::execution::Execution;
@@ -13,7 +16,7 @@ use std::collections::HashSet;
 use std::hash::BuildHasherDefault;
 use std::ops::ControlFlow;
 
-/// What happens next, as indices into a state. [`Explorer::choice`] makes the text.
+/// A step, expressed as indices into a state. [`Setup::choice`] turns it into text.
 #[derive(Clone, Copy)]
 pub(super) enum Pick {
     Deliver { packet: usize, stays: bool },
@@ -30,7 +33,7 @@ pub(super) enum Pick {
 }
 
 impl Pick {
-    /// True for steps that also happen in a run without faults.
+    /// Returns true for steps that also happen in a run without faults.
     pub(super) fn is_benign(self) -> bool {
         match self {
             Pick::Deliver { stays, .. } => !stays,
@@ -47,7 +50,7 @@ impl Pick {
     }
 }
 
-/// A broken invariant, and where it was seen.
+/// A violation, and the node where it was detected.
 #[derive(Clone)]
 pub(super) struct Broken {
     pub(super) violation: Violation,
@@ -55,34 +58,37 @@ pub(super) struct Broken {
     pub(super) panic: Option<Panic>,
 }
 
-/// One thing that can happen, and what comes of it.
+/// A possible step and its result.
 pub(super) struct Next<'a, N: Node, C> {
     pub(super) pick: Pick,
     pub(super) execution: &'a Execution,
     pub(super) draft: Draft<'a, N, C>,
     pub(super) broken: Option<Box<Broken>>,
-    /// The step changes nothing that matters: see [`Explorer::is_idle`].
+    /// Whether the search can skip this step. See [`Explorer::is_idle`].
     pub(super) idle: bool,
 }
 
-/// A callback that receives each possible step until it returns `Break`. It is not a type parameter, because the explorer
-/// is compiled with every learner's crate, and one copy is enough.
+/// A callback that receives each possible step until it returns `Break`. It's a trait object
+/// because every learner's crate compiles the explorer, and one instantiation is enough.
 pub(super) type Visit<'v, N, C> = dyn FnMut(&Setup<N>, Next<'_, N, C>) -> ControlFlow<()> + 'v;
 
+/// Executes steps, reusing its buffers from one to the next.
 pub(super) struct Explorer<N: Node> {
     pub(super) setup: Setup<N>,
     pub(super) out: Output<N>,
     /// A reusable buffer for the next handler's effects.
     pub(super) spare_effects: Vec<Effect<N::Msg, N::Ret>>,
+    /// The messages that the current step sent.
     pub(super) sends: Vec<(Addr, N::Msg)>,
+    /// The current step's responses, each with whether it's final.
     pub(super) rets: Vec<(OpId, N::Ret, bool)>,
-    /// The fingerprints of the messages that have survived the wire.
+    /// The fingerprints of the messages that have passed the encoding check.
     pub(super) encoded: HashSet<u64, BuildHasherDefault<Already>>,
-    /// Handlers run and faults done so far.
+    /// The number of steps executed so far.
     pub(super) steps: u64,
-    /// Answers that were a success.
+    /// The number of successful responses so far.
     pub(super) succeeded: u64,
-    /// Marks steps that change nothing: see [`Explorer::is_idle`].
+    /// Whether to set [`Next::idle`].
     pub(super) skips_idle_steps: bool,
 }
 
@@ -101,7 +107,8 @@ impl<N: Node> Explorer<N> {
         }
     }
 
-    /// Visits all that can happen next, always in the same order.
+    /// Visits every possible step from `state`. The order is always the same, so a step can be
+    /// identified by its position.
     pub(super) fn expand<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
@@ -123,6 +130,7 @@ impl<N: Node> Explorer<N> {
         ControlFlow::Continue(())
     }
 
+    /// Visits the delivery, the duplication and the loss of a message.
     fn expand_packet<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
@@ -161,6 +169,7 @@ impl<N: Node> Explorer<N> {
         ControlFlow::Continue(())
     }
 
+    /// Visits a client's next request, or its cancellation if it's still waiting for a response.
     fn expand_client<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
@@ -240,7 +249,8 @@ impl<N: Node> Explorer<N> {
         }
     }
 
-    /// Time passes: not while a timer of a running node is due, and not over a message that has to arrive first.
+    /// Visits the next tick, unless a running node has a timer that's due, or a message has to
+    /// arrive first.
     fn expand_tick<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
@@ -279,6 +289,8 @@ impl<N: Node> Explorer<N> {
         self.visit_without_node(state, Pick::Tick, base, visit)
     }
 
+    /// Visits the steps that stop a node or let it continue: crashes, restarts, pauses, resumptions
+    /// and the end of a slow sync.
     fn expand_lifecycle<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
@@ -347,7 +359,7 @@ impl<N: Node> Explorer<N> {
         ControlFlow::Continue(())
     }
 
-    /// A step that involves no node: a message is lost, or time passes.
+    /// Visits a step that doesn't involve a node, which is either a lost message or a tick.
     fn visit_without_node<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,

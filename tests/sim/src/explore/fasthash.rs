@@ -1,13 +1,15 @@
-//! A hash for state spaces: fast, the same in every process, and good enough that a fingerprint of 64 bits stands for
-//! a state.
+//! A fast, deterministic hash that's good enough for a 64-bit fingerprint to stand in for a state.
 //!
-//! The standard hasher is seeded against attackers and takes several times longer; there is no attacker here. Each
-//! word is multiplied into the sum and both halves of the product are kept, the way wyhash and foldhash do it. Two of
-//! `n` different states share a fingerprint with a chance of about `n² / 2⁶⁵`: 3 in 100 million for a million states.
+//! The standard hasher is randomly seeded to resist attacks, which we don't need, and it's several
+//! times slower. Like wyhash and foldhash, this one multiplies each word into its state and keeps
+//! both halves of the product.
+//!
+//! The chance of a collision among `n` states is about `n² / 2⁶⁵`, or 3 in 100 million for a
+//! million states.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
-/// See the module.
+/// The hasher behind [`fingerprint`].
 #[derive(Clone, Copy)]
 pub struct FastHasher(u64);
 
@@ -34,9 +36,10 @@ impl Hasher for FastHasher {
         if !rest.is_empty() {
             let mut last = [0; 8];
             last[..rest.len()].copy_from_slice(rest);
-            // A `str` does not hash its length, so trailing zero bytes need a marker; UTF-8 has no byte above 0xf7. (Zeros
-            // that fill the word still hash like no bytes. Distinguishing them would change the hash of every other text,
-            // and so the order of the recorded searches.)
+            // A `str` doesn't hash its length, so trailing zero bytes need a marker, and UTF-8
+            // never has a byte above 0xf7. Zeros that fill up the word still hash like missing
+            // bytes. Fixing that would change the hash of every other string, and with it the order
+            // of the recorded searches.
             if rest.ends_with(&[0]) {
                 last[7] = 0xf8 | rest.len() as u8;
             }
@@ -57,7 +60,8 @@ impl Hasher for FastHasher {
     }
 
     fn write_u64(&mut self, n: u64) {
-        // The sum is changed before the word meets it, or a zero product would forget everything so far.
+        // We offset the state before combining it with the word. Otherwise a zero product would
+        // erase everything hashed so far.
         self.0 = folded_multiply(
             self.0.wrapping_add(KEY) ^ n,
             KEY ^ self.0.rotate_left(32) | 1,
@@ -78,17 +82,17 @@ impl Hasher for FastHasher {
     }
 }
 
-/// For maps and sets.
+/// Makes a `HashMap` or a `HashSet` use [`FastHasher`].
 pub type Fast = BuildHasherDefault<FastHasher>;
 
-/// The fingerprint of one value.
+/// Hashes `value` to 64 bits.
 pub fn fingerprint(value: &(impl Hash + ?Sized)) -> u64 {
     let mut hasher = FastHasher::default();
     value.hash(&mut hasher);
     hasher.finish()
 }
 
-/// A hasher for keys that are fingerprints already.
+/// An identity hasher, for keys that are already fingerprints.
 #[derive(Clone, Copy, Default)]
 pub struct Already(u64);
 
@@ -120,7 +124,8 @@ mod tests {
             }
         }
 
-        // The sets and maps look at the highest and at the lowest bits: both must spread.
+        // Hash tables use both the highest and the lowest bits, so both have to be well
+        // distributed.
         let low: HashSet<u64> = seen.iter().map(|hash| hash & 0xffff).collect();
         let high: HashSet<u64> = seen.iter().map(|hash| hash >> 48).collect();
         assert!(

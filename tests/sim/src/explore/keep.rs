@@ -1,9 +1,11 @@
-//! What a crash can leave of unsynced writes.
+//! Enumerates what a crash can leave of a disk's unsynced writes, so that the explorer can try each
+//! case.
 
 use crate::disk::{Disk, Kept};
 use node::driver::{DiskOp, FileName};
 
-/// Each way in which a crash can leave a disk.
+/// Returns every combination of the files' outcomes. A combination doesn't list the files that lose
+/// all their unsynced writes.
 pub(super) fn crash_outcomes(disk: &Disk, allows_torn: bool) -> Vec<Vec<(FileName, Kept)>> {
     let mut outcomes = vec![Vec::new()];
     for (file, pending) in disk.pending() {
@@ -22,6 +24,8 @@ pub(super) fn crash_outcomes(disk: &Disk, allows_torn: bool) -> Vec<Vec<(FileNam
     outcomes
 }
 
+/// Returns every prefix of `pending`. With `allows_torn`, the append after the prefix can also keep
+/// its first byte, its first half, or all but its last byte.
 fn file_outcomes(pending: &[DiskOp], allows_torn: bool) -> Vec<Kept> {
     let mut outcomes = Vec::new();
     for whole in 0..=pending.len() {

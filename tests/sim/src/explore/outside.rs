@@ -1,23 +1,25 @@
-//! [`Outside`]: events of the network and of time, for interactive runs. The exhaustive search has its own ticks, and the
-//! links of its scope.
+//! The steps of an interactive run that change links or let time pass.
+//!
+//! The exhaustive search never takes these steps. It measures time in ticks, and its links don't
+//! change.
 
 use crate::script::Script;
 use node::{Addr, Node};
 use std::fmt;
 use std::time::Duration;
 
-/// An event that concerns neither one handler nor one message.
+/// A change in the nodes' environment.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Outside {
-    /// True time passes without an event. Timers that are due then fire when they are chosen.
+    /// True time passes. Timers that become due don't fire until a later step chooses them.
     Wait(Duration),
-    /// What is sent from here on in this direction is lost.
+    /// The link from the first node to the second starts losing new messages.
     Part(Addr, Addr),
-    /// The direction carries messages again.
+    /// The link from the first node to the second works again.
     Heal(Addr, Addr),
-    /// All links of a node are cut, both ways.
+    /// All of a node's links are cut, in both directions.
     Isolate(Addr),
-    /// All links of a node carry messages again.
+    /// All of a node's links work again.
     Rejoin(Addr),
 }
 
@@ -37,7 +39,7 @@ impl fmt::Display for Outside {
 }
 
 impl Outside {
-    /// Parses a step's first word and its argument.
+    /// Parses a step such as `part 1>2` or `wait 5ms`, given its two words.
     pub(super) fn parse(keyword: &str, argument: &str) -> Option<Self> {
         let addr = |text: &str| text.parse().ok().map(Addr);
         let link = || {
@@ -58,7 +60,7 @@ impl Outside {
         })
     }
 
-    /// The nodes that it names.
+    /// Returns the nodes that the event mentions.
     pub(crate) fn nodes(self) -> Vec<Addr> {
         match self {
             Outside::Wait(_) => Vec::new(),
@@ -69,7 +71,8 @@ impl Outside {
 }
 
 impl<N: Node> Script<N> {
-    /// Applies the event. For a wait, the caller advances the time.
+    /// Applies a change to the links. This ignores [`Outside::Wait`], because the caller advances
+    /// the time.
     #[track_caller]
     pub(super) fn apply_outside(&mut self, event: Outside) {
         match event {

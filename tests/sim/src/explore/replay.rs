@@ -1,4 +1,8 @@
-//! A schedule of the explorer, played in the simulator: the same machines, another driver, and a trace.
+//! Connects the explorer to scripts.
+//!
+//! A script can start an exploration from its current state. The explorer doesn't record traces, so
+//! when it finds a counterexample, the script plays that schedule in the simulator. This confirms
+//! the failure and produces the trace.
 
 use super::choice::{Act, Choice};
 use super::execution::{BadSync, Drawn};
@@ -15,11 +19,11 @@ use crate::time::micros;
 use crate::world::{HandlerScript, Snapshot, World};
 use node::{Addr, Node};
 
-/// In an untimed schedule, all steps happen at one moment. A trace shows them this many microseconds apart.
+/// How far apart a trace shows the steps of an untimed schedule, which really all happen at the
+/// same time.
 const STEP_MICROS: u64 = 1000;
 
-/// Plays a schedule from the moment when all nodes of `scenario` have booted. A broken invariant is the result's
-/// `failure`, and what happened its `trace`.
+/// Plays a schedule, starting right after all nodes of `scenario` have booted.
 pub fn replay<N: Node, C: Checker<N>>(
     scenario: &Scenario<N>,
     checker: C,
@@ -36,7 +40,7 @@ pub fn replay<N: Node, C: Checker<N>>(
     )
 }
 
-/// The time that passes in a step; `None` if it is a step of another kind.
+/// Returns how much time a tick or a wait takes, or `None` for any other step.
 fn duration_micros<N: Node>(scope: &Scope<N>, act: &Act) -> Option<u64> {
     match act {
         Act::Tick => Some(scope.tick.map_or(0, |tick| micros(tick.len))),
@@ -45,8 +49,9 @@ fn duration_micros<N: Node>(scope: &Scope<N>, act: &Act) -> Option<u64> {
     }
 }
 
-/// The offset, in microseconds, at which a trace shows the `nth` step of one moment. The steps of a moment are spread out,
-/// and all come before the next moment.
+/// Returns how many microseconds late a trace shows the `nth` step since time last passed. This
+/// spreads out simultaneous steps, while keeping them before the next tick or wait. `remaining`
+/// starts with that step.
 fn trace_offset<N: Node>(scope: &Scope<N>, remaining: &[Choice], nth: u64) -> u64 {
     let steps_left = remaining
         .iter()
@@ -61,15 +66,19 @@ fn trace_offset<N: Node>(scope: &Scope<N>, remaining: &[Choice], nth: u64) -> u6
 }
 
 impl<N: Node> Script<N> {
-    /// Tries every order of events in `scope` from here on; the script stays where it is. A counterexample is printed and
-    /// ends the script as a failure; so does a search that gave up, which does not count as passed.
+    /// Tries every order of events in `scope`, starting from the script's current state. If none
+    /// fails, the script continues from that same state.
+    ///
+    /// A counterexample is printed and fails the script. A search that gives up ends the script
+    /// too, and doesn't count as a pass.
     #[track_caller]
     pub fn explore(&mut self, scope: &Scope<N>) -> Explored {
         self.explore_exhaustively(self.snapshot(), scope)
     }
 
-    /// The state after the first boot, with nodes of its own. So whatever their clones share, this script's nodes stay as they
-    /// are, and can confirm a counterexample.
+    /// Returns the state after the first boot, with freshly booted nodes instead of clones. Even if
+    /// clones share state, the search then can't change this script's nodes, so they can still
+    /// confirm a counterexample.
     pub(crate) fn boot_again(&self) -> Snapshot<N, Erased<N>> {
         let printed = Printed::from_here();
         let mut twin = World::scripted(self.world.scenario(), Erased::new(()));
@@ -81,7 +90,8 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// `start` equals the script's present state.
+    /// Like [`Script::explore`], but searches from `start`, which has to equal the script's current
+    /// state.
     #[track_caller]
     pub(crate) fn explore_exhaustively(
         &mut self,
@@ -96,7 +106,7 @@ impl<N: Node> Script<N> {
         explored
     }
 
-    /// Only a counterexample ends the script.
+    /// Like [`Script::explore_exhaustively`], but the script continues if the search gives up.
     #[track_caller]
     pub(crate) fn explore_up_to_the_limit(
         &mut self,
@@ -131,6 +141,8 @@ impl<N: Node> Script<N> {
                     .collect();
                 crate::printed::remark(&format!("{found}\nwhere {}", nodes.join(", ")));
 
+                // Replaying the schedule should break the same invariant, which unwinds out of
+                // here.
                 self.follow(scope, &found.schedule, |_| ());
                 if found.violation.invariant == EVERY_OPERATION_ANSWERED {
                     self.world.check_answers(script_calls);
@@ -148,6 +160,7 @@ impl<N: Node> Script<N> {
         }
     }
 
+    /// Reads the file that `LAB_SCHEDULE` names, if it's set. It has one step per line.
     fn schedule_from_env(&mut self) -> Option<Vec<Choice>> {
         let path = std::env::var_os("LAB_SCHEDULE")?;
         let text = match std::fs::read_to_string(&path) {
@@ -161,7 +174,8 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Plays a schedule. `scope` must be the one that it was found in; `after` is called after every step.
+    /// Plays a schedule, and calls `after` after every step. `scope` has to be the one in which the
+    /// schedule was found.
     #[track_caller]
     #[doc(hidden)]
     pub fn follow(&mut self, scope: &Scope<N>, schedule: &[Choice], mut after: impl FnMut(&Self)) {
@@ -173,7 +187,7 @@ impl<N: Node> Script<N> {
             nth += 1;
             self.world.shift_trace(trace_offset(scope, remaining, nth));
             match duration_micros(scope, &choice.act) {
-                // No event happens in this time: timers that are due fire in steps of their own.
+                // Nothing happens while time passes. Timers that become due have their own steps.
                 Some(len) => {
                     self.world.note_lasting_faults();
                     self.world.skip_to(self.world.now() + len);
@@ -187,6 +201,8 @@ impl<N: Node> Script<N> {
         }
     }
 
+    /// Takes one step. For each client, `clients` has the number of its requests so far and the ID
+    /// of the latest one.
     #[track_caller]
     fn step(
         &mut self,
@@ -256,7 +272,7 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// The node whose handler runs in this step, or whose held effects leave.
+    /// Returns the node that runs a handler or releases held effects in this step.
     fn acting_node(
         &self,
         choice: &Choice,
@@ -277,7 +293,7 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Sets up how the next handler of `node` goes.
+    /// Arranges for the next handler of `node` to have the draws and faults of `choice`.
     fn script_next_handler(&mut self, node: Addr, choice: &Choice) {
         let execution = &choice.execution;
         let mut script = HandlerScript {
@@ -303,7 +319,7 @@ impl<N: Node> Script<N> {
         self.world.host_mut(i).script_next(script);
     }
 
-    /// The network makes a copy of a message that waits.
+    /// Duplicates the held message whose `Debug` text is `msg`.
     fn duplicate_held(&mut self, from: Addr, to: Addr, msg: &str) {
         let from = self.index_of(from) as u16;
         let to = self.index_of(to) as u16;

@@ -1,4 +1,8 @@
-//! One step of one node: every result of its handler's draws, and every way in which its effects can be executed.
+//! Executes one step of one node in every possible way.
+//!
+//! A step branches three times: on the handler's random draws, on the fault that hits its effects,
+//! and on what the disk keeps if the node crashes. `settle.rs` turns each branch into a successor
+//! state.
 
 use super::draft::Draft;
 use super::draws::Branches;
@@ -17,7 +21,7 @@ use node::driver::{Effect, FileName, Input, TimerChange};
 use node::{Addr, Node, OpId};
 use std::ops::ControlFlow;
 
-/// What one node is to do.
+/// What a node does in a step.
 pub(super) enum Job<N: Node> {
     Boot { erased: bool },
     Input(Input<N::Msg, N::Timer, N::Op>),
@@ -27,7 +31,7 @@ pub(super) enum Job<N: Node> {
     Crash,
 }
 
-/// What a step changes outside its node: the remaining budget, and perhaps a message that arrives.
+/// The changes that a step makes outside its node, which are known before the handler runs.
 #[derive(Clone, Copy)]
 pub(super) struct Base {
     /// The index of the message that is no longer in flight.
@@ -36,6 +40,7 @@ pub(super) struct Base {
 }
 
 impl Base {
+    /// Returns a base that doesn't change anything yet.
     pub(super) fn from_state<N: Node, C>(state: &State<N, C>) -> Self {
         Base {
             consumed: None,
@@ -44,7 +49,7 @@ impl Base {
     }
 }
 
-/// One step under way.
+/// A step that's being executed.
 pub(super) struct Move<'a, N: Node, C> {
     pub(super) state: &'a State<N, C>,
     pub(super) pick: Pick,
@@ -55,13 +60,14 @@ pub(super) struct Move<'a, N: Node, C> {
     pub(super) clock: Clock,
 }
 
-/// A machine after its handler, and how its effects are to go.
+/// A machine whose handler has returned, but whose effects haven't been carried out yet.
 struct Handled<'a, N: Node> {
     machine: Machine<N>,
     effects: Vec<Effect<N::Msg, N::Ret>>,
     timers: &'a [TimerChange<N::Timer>],
 }
 
+/// Collects a step's messages and responses, and makes the chosen sync go wrong.
 struct Sink<'a, N: Node> {
     sends: &'a mut Vec<(Addr, N::Msg)>,
     rets: &'a mut Vec<(OpId, N::Ret, bool)>,
@@ -90,6 +96,7 @@ impl<N: Node> EffectSink<N> for Sink<'_, N> {
 }
 
 impl<N: Node> Explorer<N> {
+    /// Visits every outcome of running `job` on `host`.
     pub(super) fn run<C: Checker<N>>(
         &mut self,
         state: &State<N, C>,
@@ -126,7 +133,8 @@ impl<N: Node> Explorer<N> {
         }
     }
 
-    /// One way of drawing, and all ways of carrying out what the handler asks for.
+    /// Runs the handler with the current combination of draws, and visits every outcome of its
+    /// effects.
     fn run_handler<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
@@ -160,7 +168,7 @@ impl<N: Node> Explorer<N> {
             Err(panic) if is_deliberate_stop(&self.setup.stops, &panic) => {
                 panics::forgive(&panic);
                 out.effects.clear();
-                // These still hold the messages and answers of the previous step.
+                // These still hold the previous step's messages and responses.
                 self.sends.clear();
                 self.rets.clear();
                 self.crash(step, &machine, &[], &mut execution, visit)
@@ -205,7 +213,6 @@ impl<N: Node> Explorer<N> {
         self.visit_successor(step, execution, draft, Some(broken), false, visit)
     }
 
-    /// One successor of the state goes to the search.
     pub(super) fn visit_successor<C: Checker<N>>(
         &self,
         step: &Move<'_, N, C>,
@@ -225,8 +232,8 @@ impl<N: Node> Explorer<N> {
         visit(&self.setup, next)
     }
 
-    /// Executes the effects in each way that the budget allows: completely, with a crash, with a pause, or with a slow or
-    /// failed sync.
+    /// Executes the effects without a fault, and then once for each crash, pause, slow sync and
+    /// failed sync that the budget allows.
     fn execute_with_each_fault<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
@@ -245,7 +252,8 @@ impl<N: Node> Explorer<N> {
             return self.execute(step, handled, execution, visit);
         }
 
-        // While a sync is running, effects wait behind it, so all crash points of the list have the same result.
+        // Effects queue up behind a sync in progress, so in that case all crash points are
+        // equivalent.
         let is_syncing = handled.machine.is_syncing();
         let held_syncs = handled.machine.held().filter(is_sync).count();
         let new_syncs = handled.effects.iter().filter(is_sync).count();
@@ -331,7 +339,7 @@ impl<N: Node> Explorer<N> {
         self.crash(step, &machine, handled.timers, execution, visit)
     }
 
-    /// Crashes the machine, in each way in which its disk can keep what is not durable.
+    /// Crashes the machine, once for each combination of unsynced writes that can survive.
     fn crash<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
@@ -340,7 +348,7 @@ impl<N: Node> Explorer<N> {
         execution: &mut Execution,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
-        // Messages that have left are under way whatever the disk keeps.
+        // Messages that were sent before the crash are in flight, no matter what the disk keeps.
         let sends = std::mem::take(&mut self.sends);
         for kept in crash_outcomes(&machine.disk, self.setup.scope.torn) {
             self.sends.clone_from(&sends);

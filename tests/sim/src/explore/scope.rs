@@ -1,4 +1,4 @@
-//! [`Scope`]: what an exploration may do, and how often.
+//! The bounds of an exploration: its clients, its model of time, and how many faults it may inject.
 
 use crate::key::FaultKind;
 use crate::scenario::Scenario;
@@ -6,32 +6,33 @@ use node::{Addr, Node};
 use std::fmt;
 use std::time::Duration;
 
-/// How often each kind of fault may happen in one path. All are 0 by default.
+/// How many times each kind of fault may happen on one path. Everything is 0 by default.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Budget {
-    /// Messages that are lost. Any message may stay in flight forever at no cost, so this matters only with
+    /// Lost messages. A message can stay in flight forever for free, so this only matters with
     /// [`Scope::prompt`].
     pub drops: u8,
-    /// Messages that are delivered and stay in flight.
+    /// Messages that are delivered while a copy stays in flight.
     pub duplicates: u8,
     /// Timers that fire, in untimed mode.
     pub fires: u8,
     /// Crashes between two handlers.
     pub crashes: u8,
-    /// Crashes in a handler: between two of its effects, or before the first.
+    /// Crashes inside a handler, before any one of its effects.
     pub crashes_in_handler: u8,
     /// Restarts that find an empty disk.
     pub amnesias: u8,
-    /// Pauses: before any effect of a handler, and in tick mode between handlers.
+    /// Pauses before any one of a handler's effects. In tick mode, a node can also be paused
+    /// between handlers.
     pub pauses: u8,
-    /// Syncs that end in an event of their own.
+    /// Syncs that don't finish until a later step.
     pub slow_syncs: u8,
     /// Syncs that fail.
     pub failed_syncs: u8,
-    /// Clients that go away before their answer.
+    /// Clients that stop waiting for their response.
     pub cancels: u8,
-    /// Messages that are still in flight when a tick passes, counted once per message and tick. Applies only with
-    /// [`Scope::prompt`].
+    /// Messages that are still in flight when a tick passes, counted once per message and tick.
+    /// Applies only with [`Scope::prompt`].
     pub late: u8,
 }
 
@@ -52,37 +53,47 @@ impl Budget {
     };
 }
 
-/// What an exploration may do. Every path within it is tried, or the verdict says that it was not.
+/// The bounds of an exploration. The explorer either tries every path within them, or reports that
+/// it gave up.
 ///
-/// Two ways to see time. *Untimed*: any pending timer may fire at any moment, clocks stand still; right for protocols
-/// whose safety does not depend on time (elections, commits). *Ticks* ([`Scope::ticks`]): time moves in whole ticks and
-/// a timer fires in the tick in which it is due; right for leases.
+/// There are two models of time:
+///
+/// - In *untimed mode*, the default, clocks stand still and any pending timer can fire at any
+///   point. Use it for protocols whose safety doesn't depend on time, such as elections and
+///   commits.
+/// - In *tick mode* ([`Scope::ticks`]), time advances in whole ticks, and a timer fires in the tick
+///   in which it's due. Use it for leases.
 pub struct Scope<N: Node> {
+    /// Each client's requests, in order.
     pub(crate) clients: Vec<Vec<(Addr, N::Op)>>,
     pub(crate) budget: Budget,
+    /// `None` in untimed mode.
     pub(crate) tick: Option<Tick>,
     pub(crate) prompt: bool,
     pub(crate) bag: bool,
     pub(crate) torn: bool,
-    /// `cx.choose` has one pseudo-random result in each state. An unknown design may choose among billions of numbers.
+    /// Whether `cx.choose` has just one pseudorandom result in each state. A design that we don't
+    /// know may choose among billions of numbers.
     pub(crate) one_draw: bool,
     pub(crate) may_fire: fn(Addr, &N::Timer) -> bool,
     pub(crate) limit: usize,
+    /// Set by [`Scope::check_ends`].
     pub(crate) at_end: bool,
+    /// Set by [`Scope::after`].
     pub(crate) prefix: Vec<String>,
 }
 
-/// Time in steps.
+/// The length of a tick, and the maximum number of ticks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Tick {
     pub(crate) len: Duration,
     pub(crate) bound: u32,
 }
 
-/// The default number of states after which an exploration gives up: about 3 s in the dev profile.
+/// The default number of states after which an exploration gives up. That many take about 3 s in
+/// the dev profile.
 pub const STATES: usize = 400_000;
 
-/// The maximum number of clients of a scope.
 pub(crate) const MAX_CLIENTS: usize = 8;
 
 impl<N: Node> Clone for Scope<N> {
@@ -113,7 +124,8 @@ impl<N: Node> fmt::Debug for Scope<N> {
 }
 
 impl<N: Node> Scope<N> {
-    /// Untimed, no clients, no faults: only messages are delivered, in every order.
+    /// Creates an untimed scope without clients or faults, which only delivers messages in every
+    /// order.
     pub fn new() -> Self {
         Scope {
             clients: Vec::new(),
@@ -130,11 +142,13 @@ impl<N: Node> Scope<N> {
         }
     }
 
-    /// A client that asks these nodes for these operations, one after another: the next when the last is answered, or
-    /// when its node has crashed and the answer is lost.
+    /// Adds a client that sends these requests one at a time. It moves on when it gets the
+    /// response, or when the node crashes and the response is lost.
     ///
     /// # Panics
-    /// With more than 8 clients or 64 operations in all: no scope that large can be exhausted.
+    ///
+    /// Panics if the scope would have more than 8 clients, or more than 64 operations in total. A
+    /// scope that large can't be searched exhaustively.
     pub fn client(mut self, asks: impl IntoIterator<Item = (Addr, N::Op)>) -> Self {
         self.clients.push(asks.into_iter().collect());
         assert!(
@@ -146,62 +160,66 @@ impl<N: Node> Scope<N> {
         self
     }
 
-    /// How often each kind of fault may happen.
+    /// Sets how many times each kind of fault may happen.
     pub fn budget(mut self, budget: Budget) -> Self {
         self.budget = budget;
         self
     }
 
-    /// Time moves in ticks of `len`, `bound` of them at most. No tick passes while a timer of a running node is due.
+    /// Switches to tick mode, with at most `bound` ticks of length `len`. Time doesn't advance
+    /// while a running node has a timer that's due.
     pub fn ticks(mut self, len: Duration, bound: u32) -> Self {
         self.tick = Some(Tick { len, bound });
         self
     }
 
-    /// In tick mode: a message arrives, or is lost, before the next tick, unless its receiver is down or paused;
-    /// [`Budget::late`] allows exceptions. Without this, a message can take any time.
+    /// Makes every message arrive or get lost before the next tick, unless its receiver is down or
+    /// paused. [`Budget::late`] allows exceptions. By default, a message can take any number of
+    /// ticks.
     pub fn prompt(mut self) -> Self {
         self.prompt = true;
         self
     }
 
-    /// Keeps equal messages on one link separate. By default they count as one message while the first is in flight, so
-    /// heartbeats and retries make far fewer states.
+    /// Keeps equal messages on a link separate. By default, a message merges with an equal one
+    /// that's still in flight, so that heartbeats and retries produce far fewer states.
     pub fn bag(mut self) -> Self {
         self.bag = true;
         self
     }
 
-    /// A crash may also leave a piece of the first append that it does not keep: its first byte, its first half, all
-    /// but its last byte.
+    /// Allows torn writes. A crash may then also keep part of the first append that it loses: the
+    /// first byte, the first half, or all but the last byte.
     pub fn torn(mut self) -> Self {
         self.torn = true;
         self
     }
 
-    /// In untimed mode only these timers fire.
+    /// Restricts which timers can fire in untimed mode.
     pub fn only_timers(mut self, may_fire: fn(Addr, &N::Timer) -> bool) -> Self {
         self.may_fire = may_fire;
         self
     }
 
-    /// Sets the number of states after which the search gives up, which does not count as passed. The default is
-    /// [`STATES`].
+    /// Sets the number of states after which the search gives up, which doesn't count as passed.
+    /// The default is [`STATES`].
     pub fn limit(mut self, states: usize) -> Self {
         self.limit = states;
         self
     }
 
-    /// Calls [`crate::Checker::at_end`] in states in which nothing is left to do: no message, timer, operation, tick,
-    /// restart or pause. It also checks [`Scenario::must_answer`] there, for the scope's clients, unless a timer is pending that the
-    /// scope does not let fire.
+    /// Calls [`crate::Checker::at_end`] in every final state, which is one with no message, timer,
+    /// operation, tick, restart or pause left.
+    ///
+    /// This also checks [`Scenario::must_answer`] for the scope's clients in those states, unless
+    /// there's a pending timer that the scope doesn't allow to fire.
     pub fn check_ends(mut self) -> Self {
         self.at_end = true;
         self
     }
 
-    /// Begins with these choices, written as in a counterexample. A message's or operation's text may be cut
-    /// short as long as it says which one is meant: `deliver 1>2 Vote`.
+    /// Starts the search after these steps, which are written as in a counterexample. You can
+    /// abbreviate a message or an operation as long as it's unambiguous, as in `deliver 1>2 Vote`.
     pub fn after<'s>(mut self, choices: impl IntoIterator<Item = &'s str>) -> Self {
         self.prefix.extend(choices.into_iter().map(str::to_owned));
         self
@@ -209,10 +227,12 @@ impl<N: Node> Scope<N> {
 }
 
 impl Budget {
-    /// The explorer strikes any node, as often as the budget allows.
+    /// Checks the budget against the scenario's limits on faults. The explorer doesn't enforce
+    /// those: it hits any node, as often as the budget allows.
     ///
     /// # Panics
-    /// If it could then break a limit that the scenario has set for its faults.
+    ///
+    /// Panics if the budget could exceed one of the limits.
     pub(crate) fn assert_within_limits<N: Node>(&self, scenario: &Scenario<N>) {
         let faults = &scenario.faults;
         let reject = |setting: String| {

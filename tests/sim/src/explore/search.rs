@@ -1,4 +1,7 @@
-//! Breadth-first search, and the way back from a violation to its schedule.
+//! The explorer's breadth-first search.
+//!
+//! Once a state has been expanded, we only keep its fingerprint and a link to its parent. To get
+//! the schedule of a violation, we follow those links to the root and execute the steps again.
 
 use super::audit::{Sample, Skipped};
 use super::choice::Choice;
@@ -22,14 +25,15 @@ use std::hash::BuildHasherDefault;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 
-/// One search.
 pub(super) struct Search<N: Node, C> {
     pub(super) explorer: Explorer<N>,
     pub(super) root: State<N, C>,
-    /// What led to the root, from the scope's prefix.
+    /// The steps of the scope's prefix, which led to the root.
     prefix: Vec<Choice>,
-    /// For each state that was reached: the state before it, and which of its successors it is.
+    /// Indexed by state ID: the ID of the parent, and the position of the step among the parent's
+    /// steps. Idle steps aren't counted.
     pub(super) parents: Vec<(u32, u32)>,
+    /// The fingerprints of all states reached so far.
     pub(super) seen: HashSet<u64, BuildHasherDefault<Already>>,
     pub(super) clients: usize,
     /// A sample of the states that were skipped as already seen.
@@ -39,27 +43,29 @@ pub(super) struct Search<N: Node, C> {
 /// Where the search found a broken invariant.
 struct Found {
     state_id: u32,
-    /// `None` if [`Checker::at_end`] found the violation.
+    /// The position of the state's failing step, or `None` if the check of a final state failed.
     nth: Option<u32>,
     broken: Box<Broken>,
 }
 
-/// A step of a prefix, what comes of it, and what it breaks.
+/// A step of the prefix, the state that it leads to, and its violation, if any.
 type PrefixStep<N, C> = (Choice, State<N, C>, Option<Box<Broken>>);
 
 const ROOT: u32 = 0;
 
-/// What the nodes print is removed after this number of states, because each removal is a system call.
+/// How often we discard what the nodes have printed. Doing it for every state would cost a system
+/// call each time.
 const STATES_PER_DISCARD: u32 = 32;
 
 impl<N: Node, C: Checker<N>> Search<N, C> {
-    /// Begins at a script's current state.
+    /// Creates a search that starts from a script's current state.
     pub(super) fn from_snapshot(scope: &Scope<N>, snapshot: Snapshot<N, C>) -> Self {
         let mut setup = Setup {
             scope: scope.clone(),
             addrs: snapshot.machines.iter().map(Machine::addr).collect(),
             start: snapshot.now.as_micros(),
-            // What left before a link was cut still arrives: the links are cut below.
+            // Messages sent before a link was cut still arrive, so we add them first and cut the
+            // links below.
             cut: Vec::new(),
             calls: snapshot.calls,
             watches_messages: snapshot.checker.watches_messages(),
@@ -105,7 +111,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         Search::new(setup, root)
     }
 
-    /// Begins where all nodes of `scenario` have just booted, in order, with least draws.
+    /// Creates a search that starts after all nodes have booted, in order and with minimum draws.
+    /// Fails if a boot breaks an invariant.
     pub(super) fn from_boot(
         scope: &Scope<N>,
         scenario: &Scenario<N>,
@@ -155,6 +162,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         }
     }
 
+    /// Boots a node of the root state, taking only the first outcome.
     fn boot(&mut self, host: usize) -> Result<(), Box<Broken>> {
         let pick = Pick::Restart {
             host,
@@ -175,7 +183,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         broken.map_or(Ok(()), Err)
     }
 
-    /// Follows the scope's prefix; a violation on the way is a counterexample already.
+    /// Moves the root along the scope's prefix. Returns a counterexample if the prefix itself
+    /// breaks an invariant.
     fn follow_prefix(&mut self) -> Result<Option<Counterexample>, BadPrefix> {
         for text in self.explorer.setup.scope.prefix.clone() {
             let wanted: Choice = text.parse().map_err(|err| BadPrefix {
@@ -195,7 +204,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         Ok(None)
     }
 
-    /// The one possible next step that matches `wanted`.
+    /// Finds the step from the root that `wanted` names or abbreviates. Fails if there's no match,
+    /// or if it's ambiguous.
     fn find_step(&mut self, wanted: &Choice) -> Result<PrefixStep<N, C>, String> {
         let mut exact = None;
         let mut partial_matches = Vec::new();
@@ -234,7 +244,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         }
     }
 
-    /// The search itself.
+    /// Follows the prefix and searches from there. If the audit shows that a node's `Hash` can't be
+    /// trusted, searches a second time without it.
     pub(super) fn run(mut self) -> Result<Explored, BadPrefix> {
         if let Some(found) = self.follow_prefix()? {
             return Ok(self.explored(0, Verdict::Violated(found)));
@@ -294,7 +305,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         self.explored(depth, Verdict::Exhausted)
     }
 
-    /// Visits what follows one state; new states go to `next_level`.
+    /// Adds the unseen successors of `state` to `next_level`, and stops at the first violation.
     fn expand_state(
         &mut self,
         id: u32,
@@ -370,7 +381,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         }))
     }
 
-    /// The choices from the root to what was found.
+    /// Reconstructs the steps from the root to the violation.
     fn path(&mut self, found: &Found) -> Vec<Choice> {
         let mut steps: Vec<u32> = found.nth.into_iter().collect();
         let mut at = found.state_id;

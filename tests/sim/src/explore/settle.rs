@@ -1,4 +1,5 @@
-//! After a node's step: builds the state with the node's new machine, and runs the checkers.
+//! The second half of a step in the explorer. After `run.rs` has executed the handler and its
+//! effects, this module builds the successor state and runs the checkers on it.
 
 use super::draft::{Draft, is_fault_free};
 use super::execution::{BadSync, Execution};
@@ -14,7 +15,8 @@ use node::{Addr, LocalTime, Node};
 use std::ops::ControlFlow;
 
 impl<N: Node> Explorer<N> {
-    /// Puts the machine back into the world, with what it sent and answered, and asks the checkers.
+    /// Builds the successor in which the node has become `machine`, checks it, and visits it. The
+    /// step's output has to be in `self.sends` and `self.rets`.
     pub(super) fn settle<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
@@ -79,7 +81,8 @@ impl<N: Node> Explorer<N> {
         self.visit_successor(step, execution, draft, broken, idle, visit)
     }
 
-    /// Checks each different message once, if the scenario runs over the wire.
+    /// Checks that the step's messages survive encoding, if the scenario asks for that. Each
+    /// distinct message is only checked once.
     fn encode_sends(&mut self, sender: Addr) -> Result<(), Violation> {
         if !self.setup.wire {
             return Ok(());
@@ -94,9 +97,11 @@ impl<N: Node> Explorer<N> {
         Ok(())
     }
 
-    /// True for a step that only removes a message, or a timer that no other step has to wait for. Everything that can
-    /// happen after this step can also happen without it. So skipping it misses no violation, and makes no shortest
-    /// schedule longer.
+    /// Returns true if the step does nothing but consume a message or a timer that no other step
+    /// has to wait for.
+    ///
+    /// Anything that can happen after such a step can also happen without it, so skipping it can't
+    /// hide a violation or make the shortest schedule longer.
     fn is_idle<C: Checker<N>>(
         &self,
         step: &Move<'_, N, C>,
@@ -124,7 +129,7 @@ impl<N: Node> Explorer<N> {
             && *after.checker() == step.state.checker
     }
 
-    /// Shows the checkers what happened, in the simulator's order.
+    /// Shows the step's events to the checkers, in the same order as the simulator would.
     fn run_checkers<C: Checker<N>>(
         &self,
         step: &Move<'_, N, C>,
@@ -189,7 +194,7 @@ impl<N: Node> Explorer<N> {
 }
 
 impl<N: Node, C> Move<'_, N, C> {
-    /// A hash of the node's history of inputs after this step. The node's state is a function of this history.
+    /// Adds this step to the hash of the node's inputs. Those inputs determine the node's state.
     fn next_input_hash(&self, input_hash: u64, execution: &Execution) -> u64 {
         let disk = fingerprint(&self.state.hosts[self.host].machine.disk);
         let job = match &self.job {
@@ -201,7 +206,7 @@ impl<N: Node, C> Move<'_, N, C> {
     }
 }
 
-/// Takes the faults of a handler from the budget.
+/// Subtracts the faults inside a handler from the budget.
 fn charge_budget(counters: &mut Counters, execution: &Execution) {
     match execution.interruption {
         Interruption::Never => {}
@@ -215,7 +220,7 @@ fn charge_budget(counters: &mut Counters, execution: &Execution) {
     }
 }
 
-/// The pending timers after a handler's changes.
+/// Applies a handler's changes to its node's timers. `now` is `None` in untimed mode.
 fn changed_timers<T: Ord + Clone>(
     mut timers: Vec<PendingTimer<T>>,
     changes: &[TimerChange<T>],

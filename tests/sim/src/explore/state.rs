@@ -1,6 +1,7 @@
-//! [`State`]: one world of the explorer, cheap to copy and to hash.
+//! The explorer's representation of a state, which has to be cheap to copy and to hash.
 //!
-//! A state shares the parts that a step does not change with its predecessor. Each part stores its own hash.
+//! A [`State`] shares its unchanged nodes and messages with its predecessor, and each of those
+//! caches its own hash. Whatever is the same in all states is in [`Setup`].
 
 use super::fasthash::FastHasher;
 use super::scope::{Budget, MAX_CLIENTS, Scope};
@@ -16,37 +17,40 @@ use node::{Addr, LocalTime, Node, OpId};
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-/// A message under way.
+/// A message in flight.
 pub(super) struct Packet<M> {
     pub(super) hash: u64,
     pub(super) from: Addr,
+    /// The receiver's index.
     pub(super) to: usize,
     pub(super) msg: M,
 }
 
-/// A timer and when it is due; in untimed mode always at 0.
+/// A timer and when it's due. In untimed mode, `due` is always 0.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct PendingTimer<T> {
     pub(super) timer: T,
     pub(super) due: LocalTime,
 }
 
-/// One node with all that belongs to it.
+/// One node's part of a state.
 pub(super) struct HostState<N: Node> {
     pub(super) machine: Machine<N>,
     pub(super) clock: Clock,
     /// Sorted.
     pub(super) timers: Vec<PendingTimer<N::Timer>>,
     pub(super) view: Option<N::View>,
-    /// A hash of the node's inputs since its start. It is set if the node's own `Hash` cannot be trusted.
+    /// A hash of the node's inputs since it booted. It's only set if we can't trust the node's own
+    /// `Hash`, which it then replaces.
     pub(super) input_hash: Option<u64>,
-    /// The hash without the timers and the view.
+    /// The hash of the machine and the clock.
     pub(super) core_hash: u64,
+    /// The hash of the machine, the clock and the timers.
     pub(super) hash: u64,
 }
 
 impl<N: Node> HostState<N> {
-    /// `now` is true time.
+    /// Computes the hashes, and the node's view at the true time `now`.
     pub(super) fn new(
         machine: Machine<N>,
         clock: Clock,
@@ -90,31 +94,34 @@ impl<N: Node> HostState<N> {
 /// The state of one client of the scope.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(super) struct ClientState {
-    /// Operations asked.
+    /// How many requests the client has sent.
     pub(super) asked: u8,
-    /// The number of the unanswered operation, counted from 1; 0 if there is none.
+    /// One more than the number of the operation that it's waiting for, or 0 if it isn't waiting.
     open: u8,
 }
 
 impl ClientState {
-    /// The number of its operation without an answer.
+    /// Returns the number of the operation that the client is waiting for.
     pub(super) fn open(self) -> Option<u8> {
         self.open.checked_sub(1)
     }
 }
 
-/// The small fields of a state, which are copied and not shared.
+/// The small fields of a state, which are copied rather than shared.
 #[derive(Clone, Copy)]
 pub(super) struct Counters {
+    /// What's left of the scope's budget.
     pub(super) budget: Budget,
     pub(super) tick: u32,
-    /// Operations asked since the start, by all clients.
+    /// How many requests all clients have sent. Operations are numbered in that order.
     pub(super) asked: u8,
-    /// Those of them that had their last answer, as bits.
+    /// One bit for each operation that has had its final response.
     pub(super) done: u64,
-    /// Those that had an answer before their last one, as bits. Only [`Ground::must_answer`] needs them.
+    /// One bit for each operation that has had a non-final response. It's only maintained for
+    /// [`Setup::must_answer`].
     pub(super) partly_answered: u64,
-    /// The calls of the script that had their last answer since the start, as bits: see [`Ground::answered_in_script`].
+    /// One bit for each of the script's open calls that has had its final response. See
+    /// [`Setup::record_script_response`].
     script_done: u64,
     pub(super) clients: [ClientState; MAX_CLIENTS],
 }
@@ -132,7 +139,7 @@ impl Counters {
         }
     }
 
-    /// A client asks its next operation.
+    /// Records that `client` has sent its next request.
     pub(super) fn ask(&mut self, client: usize) {
         self.asked += 1;
         let state = &mut self.clients[client];
@@ -151,7 +158,6 @@ impl Counters {
         }
     }
 
-    /// A client does not wait any more.
     pub(super) fn stop_waiting(&mut self, client: usize) {
         self.clients[client].open = 0;
     }
@@ -163,7 +169,8 @@ pub(super) struct State<N: Node, C> {
     pub(super) net: Vec<Rc<Packet<N::Msg>>>,
     pub(super) checker: C,
     pub(super) counters: Counters,
-    /// The sums of the hosts' and messages' hashes: a step changes a sum by what it changed.
+    /// The sums of the hosts' and the messages' hashes. A sum can be updated without looking at the
+    /// parts that didn't change.
     pub(super) hosts_sum: u64,
     pub(super) net_sum: u64,
 }
@@ -198,27 +205,26 @@ impl<N: Node, C: Clone> State<N, C> {
     }
 }
 
-/// What does not change from state to state.
+/// The settings and starting conditions that all states of a search have in common.
 pub(super) struct Setup<N: Node> {
     pub(super) scope: Scope<N>,
     pub(super) addrs: Vec<Addr>,
     /// True time at the start, in microseconds.
     pub(super) start: u64,
-    /// Links that carry nothing.
+    /// The cut links, as (sender, receiver).
     pub(super) cut: Vec<(Addr, Addr)>,
-    /// The calls of the script that came before.
+    /// The calls that the script made before the exploration.
     pub(super) calls: Vec<Call<N::Op, N::Ret>>,
-    /// Whether the checker watches messages.
     pub(super) watches_messages: bool,
     /// The panic messages of nodes that stop themselves on purpose.
     pub(super) stops: Vec<&'static str>,
-    /// The scenario's settings of these names.
+    /// This field and the next two are copied from the scenario.
     pub(super) wire: bool,
     pub(super) max_effects: usize,
     pub(super) retired: Option<Retired<N>>,
-    /// The scenario's setting of this name, if the scope checks its ends.
+    /// Whether the scenario requires responses and the scope checks final states.
     pub(super) must_answer: bool,
-    /// Which answers are a success.
+    /// Decides which responses count as successes.
     pub(super) success: Option<IsGood<N>>,
 }
 
@@ -228,13 +234,14 @@ impl<N: Node> Setup<N> {
         self.start + u64::from(counters.tick) * tick
     }
 
-    /// How many operations clients may ask, if it is known which answers are a success.
+    /// Returns the total number of the clients' operations, or 0 if the scenario doesn't define
+    /// success.
     pub(super) fn operation_count(&self) -> u64 {
         let all = self.scope.clients.iter().map(Vec::len).sum::<usize>();
         self.success.map_or(0, |_| all as u64)
     }
 
-    /// The id of the exploration's operation with this number. The ids before it belong to the script.
+    /// Converts the number of an operation to its ID. The lowest IDs belong to the script's calls.
     pub(super) fn op_id(&self, number: u8) -> OpId {
         OpId::external(self.calls.len() as u64 + u64::from(number))
     }
@@ -291,7 +298,7 @@ impl<N: Node> Look<N> for StateView<'_, N> {
     }
 }
 
-/// An empty history would let the checker pass whatever the nodes do.
+/// Panics, because with an empty history the checker would pass no matter what the nodes do.
 fn reject_checker(checker: &str) -> ! {
     panic!(
         "the explorer doesn't keep a history, so it can't run {checker}. Write \
@@ -301,7 +308,8 @@ fn reject_checker(checker: &str) -> ! {
 }
 
 impl<N: Node> Setup<N> {
-    /// Records an answer to an operation. Returns whether a client still waits for it.
+    /// Records a response, and returns whether a client was waiting for it. Fails if nobody sent
+    /// the request, or if it already had its final response.
     pub(super) fn record_response(
         &self,
         counters: &mut Counters,
@@ -345,7 +353,7 @@ impl<N: Node> Setup<N> {
         Ok(true)
     }
 
-    /// As [`Ground::answered`], for a call of the script that came before.
+    /// Like [`Setup::record_response`], for a call that the script made before the exploration.
     fn record_script_response(
         &self,
         counters: &mut Counters,
@@ -358,8 +366,8 @@ impl<N: Node> Setup<N> {
             return Ok(false);
         }
 
-        // Only calls that were open at the start have a bit: a script may have made hundreds. Open calls after the 64th
-        // have no bit.
+        // A script may have made hundreds of calls, so only the first 64 that were still open get a
+        // bit.
         let open = self.calls[..number]
             .iter()
             .filter(|call| !call.done && !call.gone);
@@ -373,7 +381,7 @@ impl<N: Node> Setup<N> {
         Ok(true)
     }
 
-    /// A node has crashed, so its clients no longer wait for its answers.
+    /// Makes clients stop waiting for `node`, which has crashed.
     pub(super) fn stop_waiting(&self, counters: &mut Counters, node: Addr) {
         for (client, asks) in counters.clients.iter_mut().zip(&self.scope.clients) {
             let asked = usize::from(client.asked).checked_sub(1);

@@ -1,4 +1,7 @@
-//! Compares the explorer with the simulator: the explorer takes a random path, and the simulator follows it step by step.
+//! Support for testing that the explorer and the simulator agree.
+//!
+//! [`wander`] takes a random path through the explorer. A test can then follow that path in a
+//! script, and compare [`Script::sight`] with the explorer's [`Sight`] after every step.
 
 use super::choice::Choice;
 use super::fasthash::fingerprint;
@@ -15,12 +18,13 @@ use node::{LocalTime, Node};
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-/// What can be seen of a world after a step.
+/// A summary of a state that the explorer and the simulator can both produce.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Sight {
-    /// For each node what it shows, its pending timers, and a fingerprint of it, its disk and its held effects.
+    /// For each node: its view, its pending timers, and a fingerprint of the node with its disk and
+    /// held effects.
     pub nodes: Vec<(String, Vec<String>, u64)>,
-    /// The kinds of messages under way: sender, receiver, content.
+    /// The distinct messages in flight, each with its sender and receiver.
     pub messages: BTreeSet<String>,
 }
 
@@ -37,8 +41,8 @@ impl Sight {
     }
 }
 
-/// A random path of at most `len` steps, and what is to be seen after each. A path ends where nothing more can happen,
-/// or where an invariant is broken.
+/// Takes up to `len` random steps, and returns each with the state after it. Stops early if nothing
+/// more can happen, or just before a step that breaks an invariant.
 pub fn wander<N: Node, C: Checker<N>>(
     scenario: &Scenario<N>,
     checker: C,
@@ -103,7 +107,7 @@ fn sight_of<N: Node, C>(state: &State<N, C>, now: u64) -> Sight {
 }
 
 impl<N: Node> Script<N> {
-    /// What can be seen now; messages that wait count as under way.
+    /// Summarizes the current state. Held messages count as being in flight.
     pub fn sight(&self) -> Sight {
         let now = self.now().as_micros();
         let hosts = (0..self.world.addrs().len()).map(|i| self.world.host(i));

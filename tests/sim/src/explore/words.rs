@@ -1,4 +1,5 @@
-//! The words for what happens in a state.
+//! Converts the explorer's internal steps, which are indices into a state, to the self-contained
+//! [`Choice`]s of a schedule.
 
 use super::choice::{Act, Choice};
 use super::execution::Execution;
@@ -7,7 +8,7 @@ use super::state::{Setup, State};
 use node::Node;
 
 impl<N: Node> Setup<N> {
-    /// The words for what happened in `state`.
+    /// Describes the step `pick`. `state` has to be the state from before that step.
     pub(super) fn choice<C>(
         &self,
         state: &State<N, C>,

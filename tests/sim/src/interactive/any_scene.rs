@@ -1,4 +1,4 @@
-//! [`AnyScene`]: a scene without its node type, so that one lab can offer scenes of several types.
+//! Type erasure for scenes, so that one lab can offer scenes with different node types.
 
 use super::{Frame, InteractiveRun, Scene, retrace, saved};
 use crate::explore::Choice;
@@ -6,25 +6,29 @@ use crate::grade::Test;
 use crate::trace::Trace;
 use node::Node;
 
-/// What [`super::serve()`] and [`super::saved()`] need of a [`Scene`]. A lab with several node types gives them a list of
-/// `Box<dyn AnyScene>`.
+/// The interface that [`super::serve()`] and [`super::saved()`] need from a [`Scene`]. A lab with
+/// several node types passes them a list of `Box<dyn AnyScene>`.
 pub trait AnyScene {
-    /// Its short name.
+    /// Returns the short name that identifies the scene.
     fn name(&self) -> &'static str;
 
-    /// What a reader sees above it.
+    /// Returns the heading that the page shows.
     fn title(&self) -> &str;
 
     /// See [`InteractiveRun::look`].
     fn look(&self, path: Vec<Choice>, newest: usize) -> Frame;
 
-    /// How well a recorded run fits, the less the better; `None` if the scene lacks one of its nodes.
+    /// Ranks how well the scene matches a recorded run, or returns `None` if it's missing one of
+    /// the run's nodes.
+    ///
+    /// The rank is whether the titles differ, followed by the number of nodes. Lower is better.
     fn misfit(&self, trace: &Trace) -> Option<(bool, usize)>;
 
-    /// A recorded run as a path, and what was left out of it. See [`super::retrace()`].
+    /// Converts a recorded run to a path, and describes the events it had to leave out. See
+    /// [`super::retrace()`].
     fn retrace(&self, trace: &Trace) -> (Vec<Choice>, Vec<String>);
 
-    /// Plays a path as a check of the test. `name` is that of a saved path.
+    /// Plays a path as part of `test`. If it's a saved path, `name` is its name.
     #[track_caller]
     fn play(&self, test: &mut Test, lab: &str, path: Vec<Choice>, name: Option<&str>);
 }

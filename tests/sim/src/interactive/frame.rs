@@ -1,4 +1,4 @@
-//! [`Frame`]: where a path leads, for a page.
+//! The description of an interactive run that we send to the page, as JSON.
 
 use super::offer::{self, Offer};
 use super::{PATH_ERROR, Playback, Scene};
@@ -13,77 +13,78 @@ use node::{Addr, Node};
 use serde::Serialize;
 use serde_json::Value;
 
-/// Where a path leads.
+/// The state at the end of a path, and everything else that the page needs to draw it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Frame {
     /// The scene's name.
     pub scene: String,
-    /// What a reader sees above it.
+    /// The scene's heading.
     pub title: String,
-    /// The steps that were taken; the last of them may be the one that broke something.
+    /// The steps that were taken, including one that broke an invariant.
     pub path: Vec<String>,
-    /// A sentence for each of them.
+    /// A sentence that describes each of those steps.
     pub said: Vec<String>,
     /// True time in microseconds.
     pub now: u64,
-    /// A hash of the state: two paths with the same hash lead to the same nodes, disks, timers and messages.
+    /// A hash of the state: two paths with the same hash lead to the same nodes, disks, timers and
+    /// messages.
     pub hash: String,
-    /// In the scene's order.
+    /// The nodes, in the scene's order.
     pub nodes: Vec<NodeSeen>,
-    /// What can happen next; nothing if an invariant is broken.
+    /// What can happen next. This is empty once an invariant is broken.
     pub offers: Vec<Offer>,
-    /// The invariant that the last step broke, the node's panic, or the task that is still to do.
+    /// The violation, panic or unfinished task that the last step ran into.
     pub broken: Option<Broken>,
-    /// The step of the wanted path that cannot be taken, if it does not end as it was wanted.
+    /// The first step of the requested path that can't be taken, if there is one.
     pub parted: Option<Parted>,
-    /// The invariants that are watched.
+    /// The names of the invariants that are being checked.
     pub watched: Vec<String>,
     /// What happened so far.
     pub trace: Trace,
-    /// The same as the list that a page's player reads.
+    /// The trace as the HTML list that the page's player reads.
     pub figure: String,
 }
 
-/// What can be seen of a node.
+/// The visible state of a node.
 #[derive(Clone, Debug, Serialize)]
 pub struct NodeSeen {
     /// Its address.
     pub id: u32,
-    /// What a reader calls it.
+    /// Its display name.
     pub name: String,
-    /// `up`, `down`, `paused`, `in the middle of a step`.
+    /// One of `up`, `down`, `paused`, `in the middle of a step` and `not started`.
     pub state: String,
-    /// Its view, if it shows one.
+    /// Its current view, if it has one.
     pub view: Option<Value>,
-    /// What it showed before the newest steps.
+    /// Its view before the newest steps.
     pub before: Option<Value>,
 }
 
-/// What is wrong, and where.
+/// A failure, as the page shows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Broken {
     /// The invariant's label and name.
     pub invariant: String,
-    /// One sentence of what was seen.
+    /// One sentence that says what went wrong.
     pub message: String,
-    /// The task, if it is only still to do.
+    /// The name of the task, if the failure is just an unfinished task.
     pub todo: Option<String>,
     /// `file:line` of a panic.
     pub place: Option<String>,
 }
 
-/// Where a wanted path cannot be followed.
+/// The point at which the requested path can no longer be followed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Parted {
     /// How many steps could be taken.
     pub after: usize,
-    /// The next one.
+    /// The step that comes next.
     pub step: String,
-    /// Why that step cannot be taken.
+    /// Why that step can't be taken.
     pub why: String,
 }
 
-/// What was observed at a path's end, before the world was dropped.
+/// The state at the end of a path, captured before the script's world is dropped.
 pub(super) struct EndState {
     pub(super) now: u64,
     pub(super) hash: u64,
@@ -92,7 +93,7 @@ pub(super) struct EndState {
     pub(super) offers: Vec<Offer>,
 }
 
-/// What every node shows.
+/// Returns each node's view as JSON.
 pub(super) fn views<N: Node>(script: &Script<N>) -> Vec<Option<Value>> {
     let view = |addr: &Addr| serde_json::to_value(script.view(*addr)?).ok();
     script.world.addrs().iter().map(view).collect()
@@ -123,6 +124,7 @@ fn state<N: Node>(machine: &Machine<N>) -> &'static str {
     }
 }
 
+/// Builds the frame for `path` from the result of playing it.
 pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playback) -> Frame {
     let Playback {
         played,
@@ -137,6 +139,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
     let mut trace = played.trace;
     let failure = played.failure;
 
+    // An impossible step fails the script, but it isn't a bug in the nodes.
     let is_stuck = failure
         .as_ref()
         .is_some_and(|failure| failure.violation.invariant == PATH_ERROR)
@@ -163,7 +166,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
         trace.violation = None;
     }
 
-    // The step that broke something was begun and not ended.
+    // A step that broke an invariant never completed, so `taken` doesn't include it.
     let shown = path.len().min(taken + usize::from(broken.is_some()));
     sentences.truncate(shown);
 
@@ -196,7 +199,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
     }
 }
 
-/// A failure as a page shows it. `panic` is a panic outside of a handler.
+/// Describes a failure for the page. `panic` is a panic outside a handler, which takes precedence.
 fn broken(failure: &Failure, panic: Option<&Panic>) -> Broken {
     let panic = panic.or(failure.panic.as_ref());
     let todo = panic.and_then(Panic::todo);

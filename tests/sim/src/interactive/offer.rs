@@ -1,4 +1,7 @@
-//! What can happen next.
+//! Lists what can happen next in an interactive run.
+//!
+//! The page draws each [`Offer`] as a card, and each of its [`Deed`]s as a button that appends
+//! steps to the path.
 
 use super::{Scene, words};
 use crate::erased::Erased;
@@ -15,51 +18,52 @@ use std::time::Duration;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Topic {
-    /// A message that is under way.
+    /// A message in flight.
     Message,
-    /// A timer that is pending.
+    /// A pending timer.
     Timer,
-    /// What a client may ask.
+    /// A request that a client can send.
     Ask,
-    /// A client that waits for its answer.
+    /// A client that's waiting for a response.
     Call,
     /// A node and its links.
     Node,
-    /// Time.
+    /// The passing of time.
     Time,
 }
 
-/// A card on the page: a message, timer, call or node on which the reader can act.
+/// A card on the page, for something that the reader can act on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Offer {
     /// What it is about.
     pub topic: Topic,
-    /// The node where something would happen; 0 for time.
+    /// The address of the affected node, or 0 for time.
     pub node: u32,
     /// A message's sender.
     pub from: Option<u32>,
-    /// What a reader sees.
+    /// The card's label.
     pub text: String,
     /// A message's class.
     pub class: Option<Class>,
     /// The number of equal messages on one link. They share one card.
     pub count: usize,
-    /// A timer: in how many microseconds it is due; negative if it is late. Absent where time does not count.
+    /// The number of microseconds until a timer is due, which is negative if it's overdue. `None`
+    /// in an untimed scene.
     pub due: Option<i64>,
     /// Why this card has fewer actions than others of its kind.
     pub remark: Option<String>,
-    /// What can be done.
+    /// The card's buttons.
     pub deeds: Vec<Deed>,
 }
 
-/// A button on a card: one action.
+/// A button on a card.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Deed {
-    /// The button's word.
+    /// The button's label.
     pub word: String,
-    /// The steps that it appends to the path, in the words of [`Choice`].
+    /// The steps that it appends to the path, in the syntax of [`Choice`].
     pub steps: Vec<String>,
-    /// Whether a handler runs in its last step, to which a fault may be added: ` | cut 1`.
+    /// Whether the last step runs a handler, so that the page can add a fault such as ` | cut 1`.
     pub handler: bool,
 }
 
@@ -92,7 +96,8 @@ fn empty_card(topic: Topic, node: Addr, text: String) -> Offer {
     }
 }
 
-/// All that can happen next: messages in the order of their sending, timers in that of their firing, then the rest.
+/// Returns all cards: messages in the order they were sent, timers in the order they're due, and
+/// then the rest.
 pub(super) fn offers<N: Node>(
     scene: &Scene<N>,
     script: &Script<N>,
@@ -228,7 +233,8 @@ fn asks<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Off
         .collect()
 }
 
-/// The last call of each node's client, if it waits.
+/// Returns a card for each running node whose latest call is still open. Each node has one client,
+/// with the same index.
 fn calls<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
     let mut cards = Vec::new();
     for (client, place) in scene.places().iter().enumerate() {

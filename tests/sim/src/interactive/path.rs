@@ -1,4 +1,7 @@
-//! A path before it is played: what its words mean in the scene.
+//! Validates a path against a scene before it's played.
+//!
+//! A step only has the text of an operation, while a script takes the real values from a [`Scope`].
+//! We therefore look up each operation in the scene, and build a scope from those.
 
 use super::Scene;
 use crate::explore::{Act, Choice, Scope};
@@ -7,13 +10,14 @@ use node::{Addr, Node};
 /// The longest prefix of a path that is valid in the scene.
 pub(super) struct Plan<'p, N: Node> {
     pub(super) steps: &'p [Choice],
-    /// A scope whose clients ask the path's operations, in the path's order.
+    /// A scope whose clients have the path's operations, in order.
     pub(super) scope: Scope<N>,
-    /// Why the next step is not valid.
+    /// Why the step after the prefix is invalid, if there is one.
     pub(super) rejection: Option<String>,
 }
 
-/// The limit on a client's index. No scene has this many nodes, so a larger index is a mistake in the path.
+/// The limit on a client's index. No scene has this many nodes, so a larger index is a mistake in
+/// the path.
 const MAX_CLIENTS: usize = 64;
 
 pub(super) fn plan<'p, N: Node>(scene: &Scene<N>, path: &'p [Choice]) -> Plan<'p, N> {
@@ -40,6 +44,8 @@ pub(super) fn plan<'p, N: Node>(scene: &Scene<N>, path: &'p [Choice]) -> Plan<'p
     }
 }
 
+/// Checks that the scene has everything `act` mentions. If it's a request, also adds its operation
+/// to `scope`.
 fn add_step<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Result<(), String> {
     if let Some(unknown) = mentioned_nodes(act)
         .into_iter()
@@ -54,6 +60,7 @@ fn add_step<N: Node>(scene: &Scene<N>, scope: &mut Scope<N>, act: &Act) -> Resul
         return Err(format!("the scene has no client {client}"));
     }
 
+    // An exact match wins over an operation that `op` abbreviates.
     let offered = || {
         scene
             .asks

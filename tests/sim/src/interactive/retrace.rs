@@ -1,4 +1,7 @@
-//! A recorded run as a path: its events, as far as they can be chosen.
+//! Converts a recorded run to a path, so that a reader can continue it interactively.
+//!
+//! For each event of the trace, we play the path so far and press the button that matches the
+//! event. An event without a matching button is left out.
 
 use super::offer::{Offer, Topic};
 use super::{AnyScene, InteractiveRun, Scene};
@@ -8,16 +11,15 @@ use node::{Addr, Node};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A shorter wait between two events of the recorded run is left out: each would be a step of its own.
+/// Shorter gaps between events are ignored, because each would need its own step.
 const MIN_WAIT_MICROS: u64 = 5_000;
-/// The longest path that is made.
 const MAX_STEPS: usize = 300;
 
-/// Follows `trace` in the scene that fits it best. Returns the scene's index among `scenes`, the path, and what was left
-/// out of it; `None` if no scene has the run's nodes.
+/// Follows `trace` in the scene that matches it best. Returns that scene's index, the path, and a
+/// description of each event that was left out. Returns `None` if no scene has the run's nodes.
 ///
-/// The path is not the run: delays of a few milliseconds, clocks, and faults inside handlers are left out. It ends where
-/// the code that is here breaks an invariant.
+/// The path only approximates the run. It has no short delays, no clock faults and no faults inside
+/// handlers, and it ends as soon as the current code breaks an invariant.
 pub fn retrace(
     scenes: &[impl AsRef<dyn AnyScene>],
     trace: &Trace,
@@ -31,6 +33,7 @@ pub fn retrace(
     Some((index, path, left_out))
 }
 
+/// Follows `trace` in `scene`. Returns the path, and descriptions of the events that were left out.
 pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, Vec<String>) {
     let mut follower = Follower {
         run: InteractiveRun::new(scene),
@@ -61,14 +64,16 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
 
 struct Follower<'s, 't, N: Node> {
     run: InteractiveRun<'s, N>,
-    /// One sentence for each event that is left out. [`retrace`] fills in the last one.
+    /// One sentence for each event that was left out. `step` pushes an empty one, which [`follow`]
+    /// fills in.
     left_out: Vec<String>,
-    /// The sent messages by id. The id of a copy maps to its original.
+    /// Maps the ID of a message, or of a copy, to the original's ID and `Send` event.
     sent: BTreeMap<u64, (u64, &'t Event)>,
 }
 
 impl<'t, N: Node> Follower<'_, 't, N> {
-    /// False once an invariant is broken: nothing comes after that.
+    /// Extends the path for `event`, which the events in `rest` follow. Returns false if the path
+    /// has to end here.
     fn follow_event(&mut self, event: &'t Event, rest: &[Event]) -> bool {
         match (event.k, event.id) {
             (Kind::Send, Some(id)) => drop(self.sent.insert(id, (id, event))),
@@ -132,7 +137,7 @@ impl<'t, N: Node> Follower<'_, 't, N> {
         change(Addr(event.n), Addr(event.to.unwrap_or_default())).to_string()
     }
 
-    /// The steps of the offer that matches the event.
+    /// Returns the steps of the button that matches `event`, or none if there's no such button.
     fn matching_steps(&self, offers: &[Offer], event: &Event, rest: &[Event]) -> Vec<String> {
         let (topic, labels): (_, &[&str]) = match event.k {
             Kind::Recv => (Topic::Message, &["Deliver"]),
@@ -161,11 +166,13 @@ impl<'t, N: Node> Follower<'_, 't, N> {
             |offer: &&Offer| (offer.topic, offer.from, Some(offer.node)) == (topic, from, node);
         let candidates = || offers.iter().filter(is_candidate);
         let exact = candidates().find(|offer| topic == Topic::Node || offer.text == *text);
-        // `write first` for `write x`.
+        // If no card has the exact label, settle for the same first word, such as `write first` for
+        // `write x`.
         let first_word = |text: &str| text.split(' ').next().map(str::to_owned);
         let found = exact
             .or_else(|| candidates().find(|offer| first_word(&offer.text) == first_word(text)));
 
+        // If a duplicate arrives later, this delivery has to leave a copy in flight.
         let original_id = |id: &Option<u64>| {
             id.and_then(|id| self.sent.get(&id))
                 .map(|(original, _)| *original)
@@ -187,7 +194,8 @@ impl<'t, N: Node> Follower<'_, 't, N> {
     }
 }
 
-/// What happens by itself, or has happened already: the first start, a message lost on a cut link.
+/// Returns true for events that can happen without a step, such as the first boot or a loss on a
+/// cut link.
 fn needs_no_step(event: &Event) -> bool {
     matches!(event.k, Kind::Up | Kind::Drop)
 }

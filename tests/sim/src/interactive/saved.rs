@@ -1,4 +1,4 @@
-//! Saved paths, played again by a graded test. A path passes, breaks an invariant, or can no longer be followed.
+//! Replays the paths that a learner saved in `cargo lab explore`, as part of a graded test.
 
 use super::{AnyScene, InteractiveRun};
 use crate::explore::Choice;
@@ -6,10 +6,11 @@ use crate::grade::Test;
 use crate::regress::{Regression, Regressions};
 use node::Node;
 
-/// Plays every saved path of the lab on the learner's code, or only the one that `LAB_PATH` names. A path that can no longer
-/// be followed passes with a note, because other code sends other messages.
+/// Plays each of the lab's saved paths on the learner's code, or only the one that `LAB_PATH`
+/// names. A path that can no longer be followed passes with a note, because changed code may send
+/// different messages.
 ///
-/// Every scene is started as well, so that a scene whose nodes do not boot is noticed.
+/// Without `LAB_PATH`, this also starts every scene, to catch one whose nodes don't boot.
 #[track_caller]
 pub fn saved(test: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
     let all_scenes = || scenes.iter().map(AsRef::as_ref);
@@ -49,6 +50,8 @@ pub fn saved(test: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
     }
 }
 
+/// Plays `run`, and fails `test` if it breaks an invariant. If it's a saved path, `name` is its
+/// name.
 #[track_caller]
 pub(super) fn play<N: Node>(
     test: &mut Test,
@@ -68,6 +71,7 @@ pub(super) fn play<N: Node>(
         );
     }
 
+    // An impossible step fails the script too, but that shouldn't fail the test.
     let failure = playback.played.failure.filter(|_| frame.broken.is_some());
     let replay = name.map(|name| format!("cargo lab replay {lab} {name}"));
     test.add_external_run(

@@ -1,4 +1,4 @@
-//! [`Scene`]: what a lab offers to explore.
+//! The setups that a lab offers in `cargo lab explore`.
 
 use crate::check::Checker;
 use crate::erased::Erased;
@@ -6,19 +6,24 @@ use crate::scenario::{Place, Scenario};
 use node::{Addr, Node};
 use std::time::Duration;
 
-/// A scenario for interactive runs: its nodes, what clients may ask, and the invariants that are checked.
+/// A scenario for interactive runs, along with the requests that clients can send and the
+/// invariants to check.
 pub struct Scene<N: Node> {
     pub(super) name: &'static str,
     pub(super) scenario: Scenario<N>,
     pub(super) checker: Erased<N>,
     pub(super) watched: Vec<&'static str>,
     pub(super) asks: Vec<(Addr, N::Op)>,
+    /// How far time advances in one step, or `None` in an untimed scene.
     pub(super) wait: Option<Duration>,
 }
 
 impl<N: Node> Scene<N> {
-    /// A scene under a short name, `fenced`. Its title is the scenario's: a recorded run of the same title and nodes can
-    /// be taken up in it. The scenario's clients, faults and delays are not used: all that is chosen.
+    /// Creates a scene with a short name, such as `fenced`.
+    ///
+    /// The scene takes its title from the scenario, and a recorded run with the same title and
+    /// nodes can be continued in it. The scenario's clients, faults and delays are ignored, because
+    /// the reader chooses all of those.
     pub fn new(name: &'static str, scenario: Scenario<N>, checker: impl Checker<N>) -> Self {
         Scene {
             name,
@@ -30,20 +35,21 @@ impl<N: Node> Scene<N> {
         }
     }
 
-    /// The names of the invariants that the checker watches, for the reader.
+    /// Lists the names of the checker's invariants, for the page to show.
     pub fn watching(mut self, names: impl IntoIterator<Item = &'static str>) -> Self {
         self.watched.extend(names);
         self
     }
 
-    /// What clients may ask of which node, any of it at any moment and as often as one likes.
+    /// Adds requests that the reader can send, at any time and as often as they like.
     pub fn asking(mut self, asks: impl IntoIterator<Item = (Addr, N::Op)>) -> Self {
         self.asks.extend(asks);
         self
     }
 
-    /// Time counts: it passes in steps of `wait`, and a timer fires when it is due or later. Without this, clocks stand
-    /// still and any pending timer may fire at any moment, as in an untimed [`crate::explore::Scope`].
+    /// Makes time pass in steps of `wait`, so that a timer can't fire before it's due. By default,
+    /// clocks stand still and any pending timer can fire at any point, as in an untimed
+    /// [`crate::explore::Scope`].
     pub fn timed(mut self, wait: Duration) -> Self {
         self.wait = Some(wait);
         self
@@ -60,7 +66,7 @@ impl<N: Node> Scene<N> {
         &self.scenario.places
     }
 
-    /// What a reader calls a node.
+    /// Returns a node's display name.
     pub(super) fn name_of(&self, node: Addr) -> String {
         self.scenario.name_of(node)
     }

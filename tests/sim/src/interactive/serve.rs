@@ -1,4 +1,7 @@
-//! One question of the page and its answer, in a process of its own.
+//! The entry point of the process that `cargo lab explore` starts for each click.
+//!
+//! It reads a [`Question`] from a JSON file, and writes the [`Answer`] to a file with the same name
+//! and the extension `answer`.
 
 use super::{AnyScene, Frame, retrace};
 use crate::explore::Choice;
@@ -9,37 +12,36 @@ use serde::{Deserialize, Serialize};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The environment's name for the file of the question; the answer is written beside it.
 const QUESTION_FILE_VAR: &str = "LAB_INTERACTIVE";
 
-/// What the runner asks.
+/// The request from `cargo lab`.
 #[derive(Deserialize)]
 struct Question {
-    /// Comes back in the answer, which proves that the answer belongs to this question.
+    /// Echoed in the answer, to prove that it belongs to this question.
     nonce: String,
-    /// A scene's name; the first if it is empty.
+    /// The name of a scene. An empty name selects the first one.
     #[serde(default)]
     scene: String,
     /// The steps so far.
     #[serde(default)]
     path: Vec<String>,
-    /// How many of them are new.
+    /// How many steps at the end of the path are new.
     #[serde(default)]
     newest: usize,
-    /// A recorded run to start from, in place of a path.
+    /// A recorded run to start from instead of a path.
     #[serde(default)]
     trace: Option<PathBuf>,
 }
 
-/// What it is told.
+/// The response, which has either a frame or an error.
 #[derive(Serialize)]
 struct Answer {
     nonce: String,
-    /// For what is saved.
+    /// The simulator's version, which is stored with a saved path.
     kit: u32,
     scenes: Vec<SceneInfo>,
     frame: Option<Frame>,
-    /// What a path does not have of the recorded run that it was made of.
+    /// The events of the recorded run that the path doesn't reproduce.
     left_out: Vec<String>,
     error: Option<String>,
 }
@@ -50,10 +52,11 @@ struct SceneInfo {
     title: String,
 }
 
-/// Answers the question that the runner has laid out.
+/// Answers the question in the file that `LAB_INTERACTIVE` names.
 ///
 /// # Panics
-/// Without one: this is no test.
+///
+/// Panics if that variable isn't set, or if a file can't be read or written.
 pub fn serve(scenes: &[impl AsRef<dyn AnyScene>]) {
     let Some(file) = std::env::var_os(QUESTION_FILE_VAR).map(PathBuf::from) else {
         panic!("this is the back end of `cargo lab explore`: run that command instead");
@@ -100,6 +103,7 @@ fn read_question(file: &Path) -> Result<Question, String> {
     serde_json::from_str(&text).map_err(|err| err.to_string())
 }
 
+/// Plays the requested path or recorded run. Returns the frame, and the events that were left out.
 fn build_frame(
     scenes: &[impl AsRef<dyn AnyScene>],
     question: &Question,

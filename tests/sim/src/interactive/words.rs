@@ -1,4 +1,6 @@
-//! A step as a sentence, in the words that traces use.
+//! Describes the steps of an interactive run in English, using the same labels as traces.
+//!
+//! For example, `crash 1` becomes "server crashes".
 
 use super::Scene;
 use crate::explore::{Act, BadSync, Choice, Outside};
@@ -7,7 +9,8 @@ use crate::script::Script;
 use node::{Addr, Node};
 use std::time::Duration;
 
-/// The sentence of a step that is about to be taken.
+/// Describes a step. Call this before taking the step, while its message or timer can still be
+/// looked up in `script`.
 pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &Choice) -> String {
     let name = |node: &Addr| scene.name_of(*node);
     let show = &scene.scenario.show;
@@ -70,7 +73,7 @@ pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &C
     text + &describe_execution(choice)
 }
 
-/// The sentence of a step that can be described without the world's state.
+/// Describes a step that doesn't need a label from the script's state.
 fn simple_sentence<N: Node>(scene: &Scene<N>, act: &Act) -> String {
     let name = |node: &Addr| scene.name_of(*node);
     match act {
@@ -113,6 +116,7 @@ fn count_effects(count: usize) -> String {
     }
 }
 
+/// Describes the draws and faults inside a step, as clauses to append to its sentence.
 fn describe_execution(choice: &Choice) -> String {
     let mut text = match choice.execution.interruption {
         Interruption::Never => String::new(),

@@ -1,8 +1,9 @@
-//! A duration in words, so that a fault and a step round it alike.
+//! Formats durations, so that the descriptions of faults and of steps round them the same way.
 //!
 //! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
-/// `240 ms`, `3.5 ms`, `0.042 ms`
+/// Formats a duration in milliseconds, with more decimals the shorter it is: `240 ms`, `3.5 ms`,
+/// `0.042 ms`.
 pub(crate) fn duration_text(micros: u64) -> String {
     let precision = match micros {
         0..1_000 => 1,

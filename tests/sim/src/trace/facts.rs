@@ -1,37 +1,42 @@
-//! [`Facts`]: what a program needs to know about a run, where the trace has only words for people.
+//! Structured data about a run, for things that the trace itself only describes in prose.
 //!
 //! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
 use super::format::{Event, Kind};
 use serde::{Deserialize, Serialize};
 
-/// Typed facts about one run. They travel beside its [`Trace`](super::format::Trace), and share its file.
+/// Typed facts about one run, which are stored in the same file as its
+/// [`Trace`](super::format::Trace).
 ///
-/// A new field or variant in the types of a trace would break code that builds or matches them. These types can grow: they are not
-/// exhaustive, a missing field has its default, and an unknown field is ignored.
+/// Adding a field or a variant to the trace's own types would break code that builds or matches
+/// them. These types can grow: they're non-exhaustive, missing fields get their defaults, and
+/// unknown fields are ignored.
 ///
-/// A fact never holds the index of an event, because a lab that draws its own traces removes events afterwards.
+/// A fact never refers to an event by its index, because a lab that draws its own traces removes
+/// events afterward.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Facts {
-    /// One for each of the trace's faults.
+    /// The impact of each of the trace's faults.
     pub faults: Vec<FaultImpact>,
-    /// The files of which a crash has lost writes, in order. Only a detailed trace has them.
+    /// The writes that crashes lost, in order. Only a detailed trace has these.
     pub damages: Vec<Damage>,
-    /// The calls that have reached a paused node, in order. Only a detailed trace has them.
+    /// The calls that reached a paused node, in order. Only a detailed trace has these.
     pub held_calls: Vec<HeldCall>,
-    /// Whether the violation is a budget of time.
+    /// Whether the violation is an exceeded latency budget.
     pub is_about_latency: bool,
-    /// What the run does without one of its faults. Only files of releases up to 0.4 have it.
+    /// What the run does without one of its faults. Only releases up to 0.4 wrote this.
     pub contrast: Option<Contrast>,
     /// The writes that make a file shorter, in order.
     pub truncations: Vec<Truncation>,
-    /// The crashes that are no fault: the node is switched off, as the system has planned.
+    /// The crashes that are planned shutdowns rather than faults.
     pub retirements: Vec<EventId>,
-    /// If the run has replayed whole phases of a search, the keys that it was given. The trace has those of its schedule.
+    /// The keys that the run was given, if it replayed entire phases of a search. The trace itself
+    /// has the keys of the equivalent schedule.
     pub phase_keys: Option<Vec<String>>,
-    /// The files with the tasks of the test's stage, such as `src/election.rs`. `cargo lab` adds them.
+    /// The files with the tasks of the test's stage, such as `src/election.rs`. `cargo lab` adds
+    /// them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub task_files: Vec<String>,
     /// The lab's files that have only provided code. `cargo lab` adds them too.
@@ -39,24 +44,26 @@ pub struct Facts {
     pub provided_files: Vec<String>,
 }
 
-/// What one fault has done to nodes and links at its moment.
+/// What one fault did to nodes and links.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct FaultImpact {
     /// The fault's key in the trace.
     pub key: String,
-    /// The fault's true time in microseconds. The retries of an operation can have faults with the same key.
+    /// The fault's true time in microseconds. The retries of an operation can have faults with the
+    /// same key.
     pub time: u64,
-    /// The ids of the nodes that it has crashed.
+    /// The IDs of the nodes that it crashed.
     pub crashed: Vec<u32>,
-    /// The ids of the nodes that it has paused.
+    /// The IDs of the nodes that it paused.
     pub paused: Vec<u32>,
-    /// Whether it has cut links.
+    /// Whether it cut any links.
     pub cuts_links: bool,
-    /// The ids of the messages that were lost on these links.
+    /// The IDs of the messages that were lost on these links.
     pub lost: Vec<u64>,
-    /// The event in which the fault shows first, if it does. A lab that draws its own traces may have removed it.
+    /// The first event in which the fault is visible, if any. A lab that draws its own traces may
+    /// have removed that event.
     pub event: Option<(Kind, EventId)>,
 }
 
@@ -73,68 +80,70 @@ pub struct Truncation {
     pub length: u64,
 }
 
-/// What a crash has done to the unsynced writes of one file.
+/// What a crash did to the unsynced writes of one file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Damage {
     /// The crash's true time in microseconds.
     pub time: u64,
-    /// The id of the node.
+    /// The ID of the node.
     pub node: u32,
     /// The name of the file.
     pub file: String,
-    /// The number of the last writes that are not whole in the file.
+    /// How many of the file's latest writes were lost or torn.
     pub lost_writes: usize,
-    /// Whether a part of the first of them stays.
+    /// Whether part of the first of those writes survived.
     pub is_torn: bool,
 }
 
-/// A call that waits for its node to resume. It has an event only when the node handles it.
+/// A call that's waiting for its node to resume. The trace has no event for it until the node
+/// handles it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct HeldCall {
     /// The true time of its arrival, in microseconds.
     pub time: u64,
-    /// The id of the node.
+    /// The ID of the node.
     pub node: u32,
-    /// The id of the call.
+    /// The ID of the call.
     pub id: u64,
-    /// The id of its operation's first call.
+    /// The ID of its operation's first call.
     pub first_try: u64,
     /// The label of the operation.
     pub label: String,
 }
 
-/// A step whose node reacts to the same input in another way if one fault is left out.
+/// A step in which a node reacts differently to the same input if one fault is left out.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Contrast {
-    /// The number of the fault, from 1.
+    /// The number of the fault, starting at 1.
     pub fault: usize,
-    /// The number of the step, from 1.
+    /// The number of the step, starting at 1.
     pub step: usize,
     /// The label of what the node sends or answers instead.
     pub instead: String,
 }
 
-/// Identifies an event among those of its kind. It stays valid when the events of other nodes, moments or kinds are removed.
+/// Identifies an event among those of its kind. It stays valid if events with a different node,
+/// time or kind are removed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct EventId {
     /// True time in microseconds.
     pub time: u64,
-    /// The id of its node.
+    /// The ID of its node.
     pub node: u32,
     /// The number of earlier events of its kind, on this node and at this time.
     pub nth: usize,
 }
 
 impl EventId {
-    /// The id of `event`. `earlier` are the events before it, in the order of the trace.
+    /// Returns the ID of `event`, given the events before it in the order of the trace.
     pub fn of<'t>(event: &Event, earlier: impl DoubleEndedIterator<Item = &'t Event>) -> EventId {
         let nth = earlier
             .rev()

@@ -1,28 +1,34 @@
-//! [`Fields`]: follows a value through a run by its `Debug` text, and says what has changed.
+//! Tracks how a value changes during a run, using only its `Debug` text.
+//!
+//! Each update is described twice. *Splices* are exact text edits, from which the debugger can
+//! rebuild the value. *Changes* are for people. For example, going from `S { term: 1 }` to
+//! `S { term: 2 }` is a change of `term` from `1` to `2`.
 
 use super::format::{Change, Detail, Splice};
 use super::parts::{Parts, entry, parts};
 use crate::internal::text::{ceil_char_boundary, floor_char_boundary};
 use std::collections::BTreeMap;
 
-/// A value of at most this number of bytes is shown whole, and not by its parts.
+/// A nested value up to this long is shown as a whole, rather than compared part by part.
 const MAX_UNSPLIT_BYTES: usize = 44;
-/// The most bytes of a value in a change.
+/// A longer value has its middle cut out.
 const MAX_VALUE_BYTES: usize = 2_000;
-/// The most changes of one event. One message of gossip can change several fields for each of 50 servers.
+/// The limit for one event. A single gossip message can change several fields for each of 50
+/// servers.
 const MAX_CHANGES: usize = 400;
 
-/// The last text of a value, in the notation of `Debug` or in JSON.
+/// The latest text of a value, in `Debug` or JSON syntax.
 #[derive(Clone, Default)]
 pub struct Fields(String);
 
 impl Fields {
-    /// Whether it has not taken a text yet.
+    /// Returns true if no text has been recorded yet.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Takes the next text, and puts into `detail` how it differs. The first text has no [`Detail::changes`].
+    /// Records the value's new text, and stores the differences in `detail`. The first text has
+    /// splices, but no [`Detail::changes`].
     pub fn update(&mut self, text: String, detail: &mut Detail) {
         if text != self.0 {
             splice(0, &self.0, &text, &mut detail.splices);
@@ -45,7 +51,11 @@ pub(crate) fn changes(old: &str, new: &str) -> Vec<Change> {
     found
 }
 
-/// One splice for each changed field, the last one first, because a large field between two small ones has seldom changed.
+/// Appends the edits that turn `old` into `new`, last one first. `old` starts at `offset` in the
+/// full text.
+///
+/// Where possible, each changed field gets its own splice, because a large field between two small
+/// ones usually hasn't changed.
 fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
     if let (Some(old_parts), Some(new_parts)) = (parts(old), parts(new))
         && !old_parts.name.is_empty()
@@ -87,6 +97,7 @@ fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
         splices.truncate(splices_before);
     }
 
+    // Otherwise, replace everything between the common prefix and the common suffix.
     let starts = old.bytes().zip(new.bytes());
     let head = floor_char_boundary(old, starts.take_while(|(a, b)| a == b).count());
     let ends = old[head..].bytes().rev().zip(new[head..].bytes().rev());
@@ -111,6 +122,7 @@ pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change
     }
 }
 
+/// Appends the changes between two versions of the value at `path`.
 fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
     if old == new {
         return;
@@ -138,7 +150,8 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
     let pairs = || old_parts.items.iter().zip(&new_parts.items);
     let removed = missing(&old_parts.items, &new_parts.items);
     let added = missing(&new_parts.items, &old_parts.items);
-    // In a queue, all items move. In a table, they stay in their places.
+    // A list can be a table, whose items stay in their positions, or a queue, whose items all
+    // shift. Only tables and tuples are compared by position.
     let items_stay_put = pairs()
         .filter(|(old_item, new_item)| old_item != new_item)
         .count()
@@ -157,6 +170,7 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
         return;
     }
 
+    // For a list that only grew, shrank or was reordered, show what follows the common prefix.
     let common_len = pairs().take_while(|(x, y)| x == y).count();
     let was = old_parts.items[common_len..].join(", ");
     let now = new_parts.items[common_len..].join(", ");
@@ -183,6 +197,8 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
 
 type Entries<'t> = Vec<(&'t str, &'t str)>;
 
+/// Splits a struct or a map into keys and values. Returns `None` if an item has no key, as in a
+/// set.
 fn entries<'t>(parts: &Parts<'t>) -> Option<Entries<'t>> {
     parts
         .items
@@ -222,7 +238,7 @@ fn compare_entries(
     }
 }
 
-/// The items of `all` that `others` lacks. An item that `all` has twice and `others` once is among them once.
+/// Returns the items of `all` that aren't in `others`, treating both as multisets.
 fn missing<'t>(all: &[&'t str], others: &[&'t str]) -> Vec<&'t str> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for item in others {

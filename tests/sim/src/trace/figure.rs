@@ -1,15 +1,16 @@
-//! A trace as the list that a page of the book includes.
+//! Renders a trace as an HTML list for the book.
 
 use std::fmt::Write as _;
 
 use super::narrate::field_name;
 use super::{Narrator, Trace, clock_text, value_text};
 
-/// The whole run as HTML without a blank line, for `{{#include}}` in a page: the title, one item an event, the violation.
-/// `name` is the trace's path below `book/src/assets/traces`, without its extension: `lock/d1-bug`.
+/// Renders the trace's title, events and violation, for a page to `{{#include}}`. The HTML has no
+/// blank lines, which would end the block in Markdown. `name` is the trace's path under
+/// `book/src/assets/traces` without its extension, such as `lock/d1-bug`.
 ///
-/// With JavaScript the player takes its sentences from this list; without it, in the stock build and in print, the list
-/// is the figure.
+/// With JavaScript, the player takes its captions from this list. Without it, as in a plain mdBook
+/// build or in print, readers see the list itself.
 pub fn figure(trace: &Trace, name: &str) -> String {
     let mut out = String::new();
     let mut narrator = Narrator::new(trace);
@@ -66,7 +67,8 @@ pub fn figure(trace: &Trace, name: &str) -> String {
     out
 }
 
-/// Escapes `text` for HTML. Braces are escaped too, because mdBook looks for `{{#include}}` in included text as well.
+/// Escapes `text` for HTML. Braces are escaped too, because mdBook looks for `{{#include}}` in
+/// included text as well.
 pub fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for ch in text.chars() {

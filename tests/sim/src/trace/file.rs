@@ -1,4 +1,4 @@
-//! Writes and reads the file of a trace.
+//! Reads and writes trace files. A file is one JSON object, with each event on its own line.
 //!
 //! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
@@ -7,7 +7,7 @@ use super::format::{Trace, VERSION};
 use serde::Deserialize;
 
 impl Trace {
-    /// A copy without the events.
+    /// Returns a copy of everything but the events.
     pub fn head(&self) -> Trace {
         Trace {
             lab: self.lab.clone(),
@@ -25,7 +25,8 @@ impl Trace {
         }
     }
 
-    /// The file's text: one line an event, so that a change of a committed trace can be read as a diff.
+    /// Serializes the trace with one event per line, so that changes to a committed trace make a
+    /// readable diff.
     pub fn to_json(&self) -> String {
         let expect_json =
             |result: Result<String, serde_json::Error>| result.expect("a trace is plain data");
@@ -43,7 +44,8 @@ impl Trace {
         out
     }
 
-    /// As [`Trace::to_json`], with the further member `facts`. [`Trace::from_json`] skips that member, in every release.
+    /// Like [`Trace::to_json`], but adds a `facts` member. Every release of [`Trace::from_json`]
+    /// ignores that member.
     pub fn to_json_with(&self, facts: &Facts) -> String {
         let facts = serde_json::to_string(facts).expect("facts are plain data");
         let trace = self.to_json();
@@ -51,8 +53,9 @@ impl Trace {
         format!("{{\"facts\":{facts},{members}")
     }
 
-    /// Reads what [`Trace::to_json`] wrote.
-    // Inline, so that only a program that reads traces compiles their parser. The first result waits for this crate.
+    /// Parses a trace, and checks that it has the current format version.
+    // This is inline so that only programs that read traces compile the parser. A learner's first
+    // test result has to wait for this crate to build.
     #[inline]
     pub fn from_json(text: &str) -> Result<Self, TraceError> {
         let trace: Self =
@@ -65,7 +68,7 @@ impl Trace {
 }
 
 impl Facts {
-    /// Reads the facts from the file of a trace; `None` if it has none.
+    /// Parses the facts in a trace file, or returns `None` if it has none.
     // Inline for the same reason as `Trace::from_json`.
     #[inline]
     pub fn from_json(text: &str) -> Result<Option<Self>, TraceError> {
@@ -79,12 +82,12 @@ impl Facts {
     }
 }
 
-/// Why a text is not a trace.
+/// The error for a trace file that can't be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TraceError {
-    /// It is not JSON of that shape.
+    /// The text isn't JSON, or doesn't have the structure of a trace.
     Json(String),
-    /// It has another version of the format.
+    /// The trace has this unsupported format version.
     Version(u32),
 }
 

@@ -1,57 +1,57 @@
-//! The content of a trace.
+//! The types that make up a trace.
 //!
-//! The simulator and the debugger (`tests/tools/debugger`) both compile this file, so it uses serde and nothing else. The names
-//! of the fields are those of stored files.
+//! Both the simulator and the debugger (`tests/tools/debugger`) compile this file, so it can only
+//! depend on serde. Field names are part of the stored format, so don't rename them.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The version of the format; a reader refuses another.
+/// The version of the format. A trace with any other version is rejected.
 pub const VERSION: u32 = 1;
 
-/// One run.
+/// The record of one run.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Trace {
-    /// [`VERSION`].
+    /// The format's [`VERSION`].
     pub v: u32,
-    /// The lab's folder name, `lock`.
+    /// The name of the lab's directory, such as `lock`.
     pub lab: String,
-    /// What a reader sees above the figure.
+    /// The heading above the diagram.
     pub title: String,
-    /// The seed, `null` for a scripted or explored run.
+    /// The seed, or `None` for a scripted or explored run.
     pub seed: Option<u64>,
-    /// The faults that were left after shrinking, in the words that `--keep` takes.
+    /// The faults that remain after shrinking, in the format of `--keep`.
     pub kept: Vec<String>,
     /// The lanes, from top to bottom.
     pub nodes: Vec<Lane>,
-    /// The first broken invariant, if one was.
+    /// The first broken invariant, if any.
     pub violation: Option<Violation>,
-    /// Messages that are not among the events: heartbeats that changed nothing.
+    /// How many messages were omitted because they changed nothing, such as heartbeats.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub left_out: usize,
-    /// Events that the lab has left out because they are far from the violation.
+    /// How many events the lab omitted because they're far from the violation.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub folded: usize,
     /// The graded test's name. The book's traces have none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub test: String,
-    /// Which of the test's scripts and swarms has made it, from 1.
+    /// Which of the test's scripts and swarms made this run, starting at 1.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub part: usize,
-    /// The faults among `kept` that a reader can notice, in the order in which they struck.
+    /// The faults in `kept` that had a visible effect, in the order they happened.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<Fault>,
-    /// If a reader has taken over: what the reader has chosen.
+    /// The choices of a reader who took over the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub chosen: Vec<Offer>,
-    /// If a reader has taken over: what can happen next.
+    /// What that reader can choose next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub offers: Vec<Offer>,
-    /// What the runner knows about a replay.
+    /// Information that `cargo lab` adds in a replay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replay: Option<Replay>,
-    /// In the order in which they happened; `t` never decreases.
+    /// The events in the order they happened, so `t` never decreases.
     pub events: Vec<Event>,
 }
 
@@ -63,25 +63,25 @@ fn is_false(flag: &bool) -> bool {
     !*flag
 }
 
-/// Something that a reader can let happen.
+/// An action that's available to a reader who has taken over a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offer {
-    /// `Give(4) from office 1 to office 2`
+    /// What it applies to, such as `Give(4) from office 1 to office 2`.
     pub subject: String,
-    /// `lose`
+    /// The verb, such as `lose`.
     pub deed: String,
 }
 
-/// What the runner adds to the trace of a replay.
+/// What `cargo lab` adds to the trace of a replay.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Replay {
-    /// The stage of the test; `None` for a learner's own test.
+    /// The test's stage, or `None` for a learner's own test.
     pub stage: Option<u32>,
-    /// What to ask yourself when this promise breaks.
+    /// Questions that help the learner debug the broken invariant.
     pub questions: Vec<String>,
-    /// The number of the fault that is switched off.
+    /// The number of the fault that this replay leaves out.
     pub without: Option<usize>,
-    /// The step after which the reader has taken over.
+    /// The step after which the reader took over.
     pub from: Option<usize>,
     /// The numbers of the offers that the reader has chosen since.
     pub choices: Vec<usize>,
@@ -94,13 +94,13 @@ pub struct Replay {
 /// One fault of a random run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fault {
-    /// Its name for `--keep`. A series of lost messages has several, with commas between them.
+    /// Its key for `--keep`. A series of lost messages has several, separated by commas.
     pub key: String,
     /// True time in microseconds.
     pub t: u64,
-    /// What happened: `office 2 crashes`.
+    /// A description, such as `office 2 crashes`.
     pub text: String,
-    /// The ids of the messages that it loses or delays, or of the copy that it makes.
+    /// The IDs of the messages that it loses or delays, or of the copy that it makes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub messages: Vec<u64>,
 }
@@ -108,11 +108,11 @@ pub struct Fault {
 /// One node of the run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lane {
-    /// What events call it.
+    /// The node's address, by which events refer to it.
     pub id: u32,
-    /// What a reader calls it: `client A`.
+    /// Its display name, such as `client A`.
     pub name: String,
-    /// What it is: `server`, `session`, `storage`.
+    /// Its kind, such as `server`, `session` or `storage`.
     pub role: String,
 }
 
@@ -121,24 +121,25 @@ pub struct Lane {
 pub struct Violation {
     /// True time in microseconds.
     pub t: u64,
-    /// Its label and name: `D-I2 Fencing`.
+    /// The invariant's label and name, such as `D-I2 Fencing`.
     pub invariant: String,
-    /// One sentence of what was seen.
+    /// One sentence that says what went wrong.
     pub message: String,
-    /// The nodes that it names.
+    /// The nodes that the message is about.
     pub nodes: Vec<u32>,
-    /// The ids of the calls that contradict each other, if the trace is detailed.
+    /// The IDs of the calls that contradict each other, if the trace is detailed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<u64>,
-    /// It is about a budget or an overload, so a chart says more than single events.
+    /// Whether it's about a budget or an overload, where a chart says more than individual events.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_about_load: bool,
-    /// It is about what the first of `nodes` knows of the second, so the last news of that node says the most.
+    /// Whether it's about what `nodes[0]` believes about `nodes[1]`. If so, the last thing it
+    /// learned about that node matters most.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_about_news: bool,
 }
 
-/// What happened.
+/// The kind of an [`Event`]. The names in each description are that event's fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
@@ -146,21 +147,21 @@ pub enum Kind {
     Send,
     /// `n` receives message `id`.
     Recv,
-    /// The network loses message `id` of the sender `n`.
+    /// The network loses message `id`, which `n` sent.
     Drop,
-    /// The network copies message `of` of the sender `n`; the copy is message `id`.
+    /// The network duplicates message `of`, which `n` sent. The copy is message `id`.
     Dup,
     /// Timer `m` of `n` fires.
     Timer,
-    /// `n` writes `m`, which is not durable yet.
+    /// `n` writes `m`, which isn't durable yet.
     Write,
     /// What `n` wrote to `m` is durable.
     Sync,
-    /// `n` loses all that was not durable.
+    /// `n` crashes, and loses whatever wasn't durable.
     Crash,
-    /// `n` starts, the first time or again.
+    /// `n` starts or restarts.
     Up,
-    /// `n` handles nothing from here on.
+    /// `n` is paused.
     Pause,
     /// `n` resumes.
     Resume,
@@ -168,27 +169,28 @@ pub enum Kind {
     Part,
     /// The link from `n` to `to` carries messages again.
     Heal,
-    /// The clock of `n` does what `m` says.
+    /// The clock of `n` changes as described in `m`.
     Clock,
-    /// The node's own remark `m`.
+    /// `n` adds the note `m` to the trace.
     Note,
-    /// A caller asks `n` for `m`; the call is `id`. In a detailed trace, a retry has its first try in `of`.
+    /// A client sends `n` the request `m`, as call `id`. In a detailed trace, `of` is the first try
+    /// if this is a retry.
     Op,
     /// `n` answers operation `id` with `m`.
     Ret,
     /// The code of `n` prints the line `m`.
     Print,
-    /// `n` starts its timer `m`. This kind and the following ones are in detailed traces only.
+    /// `n` sets its timer `m`. This kind and the following ones only appear in detailed traces.
     Set,
-    /// `n` stops its timer `m`.
+    /// `n` cancels its timer `m`.
     Unset,
-    /// The crash of `n` destroys what `m` says.
+    /// The crash of `n` has the consequence described in `m`.
     Loss,
     /// `n` restarts, and one of its files holds the saved value `m`.
     Found,
 }
 
-/// The meaning of a message for its receiver.
+/// The role of a message in its protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Class {
@@ -196,13 +198,13 @@ pub enum Class {
     Request,
     /// A reply to a request.
     Reply,
-    /// A reply that refuses a request.
+    /// A reply that rejects a request.
     Refusal,
-    /// Information that the receiver did not request.
+    /// Information that the receiver didn't request.
     Gossip,
 }
 
-/// One event. Fields that a kind does not have are left out of the JSON.
+/// One event. Its [`Kind`] says which fields it uses, and the others are omitted from the JSON.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Event {
     /// What happened.
@@ -211,25 +213,26 @@ pub struct Event {
     pub t: u64,
     /// The node where it happened.
     pub n: u32,
-    /// The message or the operation.
+    /// The ID of the message or the operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<u64>,
-    /// The message that this one is a copy of.
+    /// The ID of the original message or call that this event refers to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub of: Option<u64>,
-    /// The other node.
+    /// The receiver of a message, or the other end of a link.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<u32>,
-    /// A text for people.
+    /// A label or description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub m: String,
     /// The class of a message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub c: Option<Class>,
-    /// The fields of the node's `View` that changed; `null` is a field that has no value now.
+    /// The fields of the node's `View` that changed. `null` means that a field no longer has a
+    /// value.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub s: BTreeMap<String, Value>,
-    /// The bands that are open on the node's lane from here on, when that changed.
+    /// The bands that are now open on the node's lane, if they changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub b: Option<Vec<Band>>,
     /// What a detailed trace adds.
@@ -237,74 +240,76 @@ pub struct Event {
     pub d: Option<Box<Detail>>,
 }
 
-/// What a detailed trace knows about an event. A text that an event does not have is empty.
+/// The extra information about an event in a detailed trace. Strings that don't apply are empty.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Detail {
-    /// `file:line` of the code that has asked for this, from the workbook's folder.
+    /// The `file:line` of the code that requested this effect, relative to the workbook's root.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub at: String,
-    /// The whole message, operation, answer or timer, if `m` is only a label.
+    /// The full `Debug` text of the message, operation, response or timer, if `m` is only a label.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub whole: String,
-    /// The name of the client of an `op`, or of the file of a `write`, a `loss` or a `found`.
+    /// The client's name for an `op`, or the file's name for a `write`, a `loss` or a `found`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// What is unusual about it: `the client has left`, `late`.
+    /// Anything unusual about the event, such as `late`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub remark: String,
-    /// Of the first event of a handler: what the node's own clock shows, in microseconds. Of a `set`: the timer's duration.
+    /// For a handler's first event, the time on the node's own clock. For a `set`, the timer's
+    /// duration. Both are in microseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time: Option<u64>,
-    /// Of an effect that has waited for a sync or a pause: when an earlier handler has asked for it.
+    /// For an effect that waited for a sync or a pause, the time of the handler that requested it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub asked: Option<u64>,
-    /// Of a `write`: `node::save` has made it.
+    /// Whether a `write` came from `node::save`.
     #[serde(skip_serializing_if = "is_false")]
     pub is_save: bool,
-    /// Of a `write`: its handler has asked for no sync of the file after it.
+    /// Whether a `write`'s handler returned without syncing the file afterward.
     #[serde(skip_serializing_if = "is_false")]
     pub is_unsynced: bool,
-    /// How the text of the node's fields has changed.
+    /// The edits to the `Debug` text of the node's fields.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub splices: Vec<Splice>,
-    /// The changes of the node's fields. Of a `write`: those of the saved value.
+    /// The changes to the node's fields or, for a `write`, to the saved value.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<Change>,
-    /// Of a `note`: it is the simulator's own, and begins a step as a message or a timer does.
+    /// Whether a `note` is from the simulator, and starts a step the way a message or a timer does.
     #[serde(skip_serializing_if = "is_false")]
     pub begins: bool,
-    /// The lab has chosen this event for the story of the failure. If it chooses none, the debugger chooses.
+    /// Whether the lab picked this event to explain the failure. If it picks none, the debugger
+    /// does.
     #[serde(skip_serializing_if = "is_false")]
     pub chosen: bool,
 }
 
-/// From this byte of a text on, this number of bytes is replaced by this text.
+/// A text edit: the byte offset, the number of bytes to remove, and the text to insert.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Splice(pub usize, pub usize, pub String);
 
-/// One place in which two values differ. The values are in the notation of `Debug`.
+/// One difference between two versions of a value, in `Debug` syntax.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// The place: `trips[2082].phase`. It is empty for the whole value.
+    /// The part that changed, such as `trips[2082].phase`. It's empty for the entire value.
     pub path: String,
-    /// `None` if something was added.
+    /// The old value, or `None` if this part was added.
     pub was: Option<String>,
-    /// `None` if something was removed.
+    /// The new value, or `None` if this part was removed.
     pub now: Option<String>,
 }
 
-/// A stretch of time on a lane that means something to the lab, such as a lease.
+/// A period that's highlighted on a lane, such as a lease.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Band {
-    /// Its text: `lease → A · token 33`.
+    /// The label, such as `lease → A · token 33`.
     pub l: String,
     /// When it expires, in microseconds of true time.
     pub u: Option<u64>,
 }
 
 impl Event {
-    /// An event with nothing but its kind, time and node.
+    /// Creates an event with only a kind, a time and a node.
     pub fn new(k: Kind, t: u64, n: u32) -> Self {
         Self {
             k,
@@ -321,7 +326,7 @@ impl Event {
         }
     }
 
-    /// Its details, which are empty at first.
+    /// Returns the event's details, after creating empty ones if necessary.
     pub fn detail(&mut self) -> &mut Detail {
         self.d.get_or_insert_default()
     }

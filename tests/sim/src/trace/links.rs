@@ -1,10 +1,11 @@
-//! The cut links of a network in one sentence.
+//! Describes a set of cut links in one short sentence, by grouping nodes that have the same links.
 //!
 //! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
 use super::format::Lane;
 
-/// `the links between hotel and the others are cut`. A link is a sender and a receiver.
+/// Describes the network, as in `the links between hotel and the others are cut`. If it's shorter
+/// to list the working links, it does that instead. Each link is (sender, receiver).
 pub fn links_text(cut: &[(u32, u32)], nodes: &[Lane]) -> String {
     let mut working = Vec::new();
     for from in nodes {
@@ -31,15 +32,14 @@ pub fn links_text(cut: &[(u32, u32)], nodes: &[Lane]) -> String {
     }
 }
 
-/// The links from each of some nodes to each of some others.
+/// The links from every one of `senders` to every one of `receivers`. Both are in the order of the
+/// lanes.
 struct Block<'n> {
-    /// In the order of the lanes.
     senders: Vec<&'n Lane>,
-    /// In the same order.
     receivers: Vec<&'n Lane>,
 }
 
-/// Joins the senders that have links to the same receivers.
+/// Groups together the senders that have links to the same receivers.
 fn blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'n>> {
     let mut blocks: Vec<Block<'n>> = Vec::new();
     for from in nodes {
@@ -57,7 +57,7 @@ fn blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'n>> {
     blocks
 }
 
-/// `between hotel and the others`
+/// Describes `links` with phrases such as `between hotel and the others` or `from A to B, C`.
 pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
     let blocks = blocks(links, nodes);
     let mut phrases = Vec::new();
@@ -66,6 +66,7 @@ pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
             .iter()
             .position(|other| other.senders == *receivers && other.receivers == *senders);
         match reverse {
+            // The earlier block's phrase already covers both directions.
             Some(reverse) if reverse < index => {}
             Some(_) => phrases.push(between(senders, receivers, nodes.len())),
             None => phrases.push(format!("from {} to {}", names(senders), names(receivers))),
@@ -74,7 +75,8 @@ pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
     phrases.join(", and ")
 }
 
-/// The links in both directions between two sides, of `total` nodes. The smaller side comes first.
+/// Describes two-way links between the groups `a` and `b`, smaller group first. `total` is the
+/// number of nodes in the network.
 fn between(a: &[&Lane], b: &[&Lane], total: usize) -> String {
     if a.len() > b.len() {
         between(b, a, total)

@@ -1,4 +1,4 @@
-//! One sentence an event.
+//! Describes each event of a trace in an English sentence, and formats values for display.
 
 use std::fmt::Debug;
 
@@ -11,25 +11,28 @@ use crate::time::SimTime;
 /// A field of a node's view that an event changed.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ViewChange {
-    /// The field.
+    /// The field's name.
     pub field: String,
-    /// What it was, if it was known.
+    /// Its previous value, if that's known.
     pub before: Option<Value>,
-    /// What it is now.
+    /// Its new value.
     pub now: Value,
 }
 
-/// Tells a run, event by event and in order: a delivery's sentence needs what was sent, a change needs what was before.
+/// Turns events into sentences. It has to see them in order, because a delivery refers to an
+/// earlier send, and a change to an earlier value.
 pub struct Narrator<'t> {
     trace: &'t Trace,
+    /// The `Send` event of each message and duplicate, by ID.
     messages: Map<u64, &'t Event>,
+    /// The label of each request, by ID.
     operations: Map<u64, &'t str>,
     views: Map<u32, Map<&'t str, &'t Value>>,
     booted: Vec<u32>,
 }
 
 impl<'t> Narrator<'t> {
-    /// A narrator at the start of `trace`.
+    /// Creates a narrator at the start of `trace`.
     pub fn new(trace: &'t Trace) -> Self {
         Self {
             trace,
@@ -40,7 +43,7 @@ impl<'t> Narrator<'t> {
         }
     }
 
-    /// The sentences of the whole trace, without the changes.
+    /// Returns the sentence for each event of `trace`.
     pub fn sentences(trace: &Trace) -> Vec<String> {
         let mut narrator = Narrator::new(trace);
         trace
@@ -50,7 +53,7 @@ impl<'t> Narrator<'t> {
             .collect()
     }
 
-    /// The next event's sentence, and what it changed in the node's view.
+    /// Returns the sentence for the next event, and the changes to its node's view.
     pub fn tell(&mut self, event: &'t Event) -> (String, Vec<ViewChange>) {
         match (event.k, event.id) {
             (Kind::Send, Some(id)) => drop(self.messages.insert(id, event)),
@@ -67,7 +70,7 @@ impl<'t> Narrator<'t> {
         (sentence, self.changes(event))
     }
 
-    /// What a reader calls node `id`.
+    /// Returns a node's display name.
     pub fn name(&self, id: u32) -> String {
         self.trace
             .nodes
@@ -182,7 +185,7 @@ impl<'t> Narrator<'t> {
     }
 }
 
-/// What the nodes' code has noted or printed, a line each.
+/// Returns everything that the nodes noted or printed, with one line per event.
 pub(crate) fn notes(trace: &Trace) -> String {
     let mut narrator = Narrator::new(trace);
     let mut text = String::new();
@@ -210,7 +213,8 @@ fn capitalize(name: &str) -> String {
     })
 }
 
-/// A value of Rust as a reader says it: `AddVoter(n4)` is `add voter n4`.
+/// Converts a value's `Debug` text to plain words. For example, `AddVoter(n4)` becomes
+/// `add voter n4`.
 pub fn in_words(value: &impl Debug) -> String {
     let mut text = String::new();
     for ch in format!("{value:?}").chars() {
@@ -229,14 +233,16 @@ pub fn in_words(value: &impl Debug) -> String {
     text
 }
 
-/// A time for people, always in milliseconds with three decimals: `0.000 ms`, `402.500 ms`, `12004.000 ms`.
+/// Formats a time in milliseconds with three decimals, such as `402.500 ms` or `12004.000 ms`.
 pub fn clock_text(micros: u64) -> String {
     SimTime(micros).to_string()
 }
 
-/// A field's value for people: no quotes, a dash for nothing. Inside a structure a text stands for itself and everything
-/// else has its field's name before it: `job · A0 · token 33`. An integer in a field called `until`, or `…_until`, is a
-/// moment in microseconds of the node's own clock, by convention of the labs' views.
+/// Formats a value from a node's view, without quotes and with a dash for `null`.
+///
+/// Inside a struct, every value but a string is prefixed with its field's name, as in
+/// `job · A0 · token 33`. By convention, an integer in a field whose name ends with `until` is a
+/// time on the node's own clock, in microseconds.
 pub fn value_text(value: &Value) -> String {
     match value {
         Value::Null => "–".to_owned(),
@@ -257,7 +263,7 @@ pub fn value_text(value: &Value) -> String {
     }
 }
 
-/// One of a list; a pair is an entry of a map.
+/// Formats an item of a list. A pair is assumed to be an entry of a map.
 fn item_text(value: &Value) -> String {
     match value.as_array().map(Vec::as_slice) {
         Some([key, value]) => format!("{}: {}", value_text(key), value_text(value)),
@@ -265,7 +271,6 @@ fn item_text(value: &Value) -> String {
     }
 }
 
-/// A field's name for people.
 pub(super) fn field_name(name: &str) -> String {
     name.replace('_', " ")
 }

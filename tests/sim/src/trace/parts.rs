@@ -1,18 +1,19 @@
-//! Takes a value apart that is written in the notation of `Debug`, or in JSON.
+//! Splits the `Debug` or JSON text of a value into its parts, one level at a time.
 //!
 //! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
-/// A value with brackets: `Vote { term: 3 }`, `Some(n2)`, `[1, 2]`.
+/// A value with brackets, such as `Vote { term: 3 }`, `Some(n2)` or `[1, 2]`.
 pub struct Parts<'t> {
-    /// What stands before the bracket.
+    /// The name before the opening bracket, which may be empty.
     pub name: &'t str,
     /// The opening bracket.
     pub open: u8,
-    /// What stands between its commas.
+    /// The comma-separated items between the brackets.
     pub items: Vec<&'t str>,
 }
 
-/// `None` for a number, a string, a word, and for what a hand-written `Debug` has made of a value.
+/// Splits a value with brackets. Returns `None` for anything else, such as a number, a string, or
+/// free-form text from a hand-written `Debug`.
 pub fn parts(text: &str) -> Option<Parts<'_>> {
     let start = text.find(|ch: char| !ch.is_alphanumeric() && ch != '_')?;
     let name = &text[..start];
@@ -37,14 +38,15 @@ pub fn parts(text: &str) -> Option<Parts<'_>> {
     }
 }
 
-/// The name and the value of a field, or the key and the value of an entry.
+/// Splits a struct's field or a map's entry at its colon. The `::` of a path doesn't count.
 pub fn entry(item: &str) -> Option<(&str, &str)> {
     let colon = find_top_level(item, b':')?;
     let value = item[colon..].strip_prefix(':')?;
     (!value.starts_with(':')).then(|| (item[..colon].trim(), value.trim()))
 }
 
-/// The place of the first `delimiter` or closing bracket that is outside of all brackets, strings and characters.
+/// Returns the offset of the first `delimiter` or closing bracket that isn't nested in brackets, a
+/// string or a character literal.
 fn find_top_level(text: &str, delimiter: u8) -> Option<usize> {
     let bytes = text.as_bytes();
     let mut depth = 0_usize;
@@ -52,6 +54,7 @@ fn find_top_level(text: &str, delimiter: u8) -> Option<usize> {
     while offset < bytes.len() {
         match bytes[offset] {
             b'"' => offset = end_of_string(bytes, offset),
+            // Skip character literals such as `'\n'` and `'}'`.
             b'\''
                 if bytes.get(offset + 1) == Some(&b'\\')
                     && bytes.get(offset + 3) == Some(&b'\'') =>
@@ -70,7 +73,8 @@ fn find_top_level(text: &str, delimiter: u8) -> Option<usize> {
     None
 }
 
-/// The place of the quote that ends the string which begins at `start`, or the end of the text.
+/// Returns the offset of the quote that closes the string at `start`, or the length of `bytes` if
+/// it's never closed.
 pub fn end_of_string(bytes: &[u8], start: usize) -> usize {
     let mut offset = start + 1;
     while offset < bytes.len() && bytes[offset] != b'"' {

@@ -1,3 +1,5 @@
+//! Tests how a trace is stored, narrated and rendered.
+
 use serde_json::json;
 
 use super::*;
@@ -12,6 +14,8 @@ fn lanes() -> Vec<Lane> {
         .to_vec()
 }
 
+/// Returns a trace in which a request is duplicated, the copy is lost, and the server crashes and
+/// restarts. The request's label has characters that need escaping in the book.
 fn sample() -> Trace {
     let mut up = Event::new(Kind::Up, 0, 0);
     up.s.insert("holder".to_owned(), json!(null));

@@ -1,4 +1,4 @@
-//! A trace as the lines that a terminal shows.
+//! Renders a trace as plain text. This is deprecated in favor of the debugger.
 
 mod keys;
 
@@ -8,8 +8,8 @@ use super::narrate::field_name;
 use super::{Narrator, Trace, clock_text, value_text};
 use keys::fault_text;
 
-/// The whole run: its title, who takes part, the faults that were kept, a line an event with what it changed, the
-/// violation. Times are true times.
+/// Renders the trace's title, nodes and faults, then each event with its changes, and finally the
+/// violation. All times are true times.
 #[deprecated(note = "use `Narrator::sentences`, or replay the run in the debugger")]
 pub fn text(trace: &Trace) -> String {
     let mut out = format!("  {}\n", trace.title);
@@ -18,7 +18,7 @@ pub fn text(trace: &Trace) -> String {
     let nodes: Vec<_> = trace.nodes.iter().map(|lane| label(lane.id)).collect();
     out += &format!("  nodes: {}\n", nodes.join(", "));
 
-    // A focused trace has skipped many operations, and they explain nothing.
+    // A focused trace skips many operations, and listing those wouldn't explain anything.
     let is_listed = |kept: &&String| trace.folded == 0 || !kept.starts_with("skip:");
     for kept in trace.kept.iter().filter(is_listed) {
         let description = kept

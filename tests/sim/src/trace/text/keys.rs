@@ -1,8 +1,9 @@
-//! The key of a fault in words, for [`text`](super::text).
+//! Describes a fault from its key alone, for [`text`](super::text()).
 
 use crate::key::{FaultKey, FaultKind as Kind, Tag};
 
-/// `message 3 from client A to server is lost`; `name` says what a reader calls a node.
+/// Returns a description such as `message 3 from client A to server is lost`. `name` maps an
+/// address to the node's display name.
 pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String {
     let n = key.n & !FaultKey::COPY;
     let node = name(key.a);
