@@ -1,11 +1,16 @@
-//! What the simulator says when the code breaks one of its assumptions. A failure of such code tells nothing about the protocol.
+//! The violations that we report when the code under test breaks one of the simulator's
+//! assumptions.
+//!
+//! The simulator assumes that runs are deterministic, that a clone is independent of its original,
+//! and that a handler has a bounded number of effects. If one of those is false, a failed run says
+//! nothing about the protocol, so we report the broken assumption instead.
 
 use crate::check::Violation;
 use node::Addr;
 
 pub(crate) const INDEPENDENT_CLONES: &str = "the kit: independent clones";
 
-/// What to check if a clone does not behave as its original.
+/// What to look for if a clone doesn't behave like its original.
 pub(crate) const CLONE_ADVICE: &str =
     "Look for an `Arc<Mutex<_>>` or another handle, and for a `Clone` that leaves something out";
 
@@ -17,7 +22,8 @@ pub(crate) fn dependent_clones() -> Violation {
     Violation::new(INDEPENDENT_CLONES, message)
 }
 
-/// `evidence` consists of whole sentences.
+/// Returns the violation for a run that can't be reproduced. `evidence` has to consist of complete
+/// sentences.
 pub(crate) fn not_deterministic(evidence: &str, advice: &str) -> Violation {
     let message = format!("your code is not deterministic: {evidence} {advice}");
     Violation::new("the kit: determinism", message)

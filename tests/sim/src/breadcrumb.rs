@@ -1,7 +1,8 @@
-//! Keeps the running handler where others can see it, because an endless handler can report nothing itself.
+//! Records which handler is running, so that we can name one that never returns.
 //!
-//! The runner repeats a test that has hit a limit, and reads the handler from the file `LAB_BREADCRUMB`. Under plain `cargo test`,
-//! a [`Watchdog`] reads it. No other run pays for it.
+//! When a test hits a limit, `cargo lab` reruns it with `LAB_BREADCRUMB` set to a file, and reads
+//! the handler from there. Under plain `cargo test`, a [`Watchdog`] thread reads it from memory. In
+//! any other run, nothing is recorded.
 
 mod watchdog;
 
@@ -16,28 +17,32 @@ use std::sync::{Arc, LazyLock, Mutex};
 
 pub(crate) use watchdog::Watchdog;
 
-/// The most bytes of an event's text.
+/// Longer descriptions of an event are truncated.
 const MAX_EVENT_BYTES: usize = 160;
 
 struct Handler {
     node: Addr,
     name: &'static str,
+    /// The handler's message, timer or operation.
     event: Option<Box<dyn Debug + Send>>,
 }
 
+/// The running handler, and what we need in order to describe it.
 #[derive(Default)]
 struct Trail {
     file: Option<File>,
     names: BTreeMap<Addr, String>,
-    /// A script has none.
+    /// The run's seed, or `None` in a script.
     seed: Option<u64>,
     running: Option<Handler>,
-    /// It tells a handler that hangs from a series of equal ones.
+    /// Goes up whenever a handler starts or returns. That distinguishes one handler that hangs from
+    /// a series of identical ones.
     count: u64,
 }
 
 type SharedTrail = Arc<Mutex<Trail>>;
 
+/// The trail that all threads share if `LAB_BREADCRUMB` is set.
 static FILE_TRAIL: LazyLock<Option<SharedTrail>> = LazyLock::new(|| {
     let file = File::create(std::env::var_os("LAB_BREADCRUMB")?).expect(EXPECT_RECORDED);
     Some(Arc::new(Mutex::new(Trail {
@@ -52,7 +57,7 @@ thread_local! {
 
 const EXPECT_RECORDED: &str = "the running handler can be recorded";
 
-/// Returns whether this thread has a trail.
+/// Applies `change` to this thread's trail. Returns false if the thread doesn't have one.
 fn update(change: &dyn Fn(&mut Trail)) -> bool {
     TRAIL.with_borrow(|trail| {
         if let Some(trail) = trail {
@@ -70,10 +75,11 @@ pub(crate) fn set_seed(seed: Option<u64>) {
     update(&|trail| trail.seed = seed);
 }
 
-/// A handler runs until this is dropped.
+/// A guard that marks the handler as finished when it's dropped.
 pub(crate) struct Running;
 
-/// Without an input, the handler is `boot`.
+/// Records that the handler for `input` is starting, or `boot` if there's no input. Returns `None`
+/// if this thread has no trail.
 pub(crate) fn begin<M: Plain, T: Plain, O: Plain>(
     at: &Moment,
     input: Option<&Input<M, T, O>>,
@@ -102,7 +108,8 @@ impl Drop for Running {
 }
 
 impl Trail {
-    /// The first line of the file is the handler, or empty. The second line is the count.
+    /// Sets the running handler and overwrites the file, if there is one. The file's first line
+    /// describes the handler (it's empty between handlers), and its second line is the count.
     fn record(&mut self, running: Option<Handler>) {
         self.running = running;
         self.count += 1;
@@ -115,7 +122,7 @@ impl Trail {
         }
     }
 
-    /// The running handler, with its node, its event and the seed.
+    /// Describes the running handler, including its node, its event and the seed.
     fn describe(&self) -> Option<String> {
         let Handler { node, name, event } = self.running.as_ref()?;
         let node = self.names.get(node).cloned().unwrap_or(node.to_string());

@@ -1,4 +1,5 @@
-//! [`Call`]: one operation of one client, from its start to its answer.
+//! The record of a client's request and its responses. Checkers read these through
+//! [`Step::calls`](crate::Step::calls).
 
 use crate::time::SimTime;
 use node::{Addr, OpId};
@@ -6,52 +7,54 @@ use node::{Addr, OpId};
 /// The invariant that [`crate::Scenario::must_answer`] checks.
 pub(crate) const EVERY_OPERATION_ANSWERED: &str = "the kit: every operation is answered";
 
-/// The bit of [`Call::process`] that marks a call of [`crate::Script::independent_op`].
+/// The bit of [`Call::process`] that marks a call made with [`crate::Script::independent_op`].
 pub(crate) const INDEPENDENT: u64 = 1 << 33;
 
-/// One operation of one client. An operation that has no answer, because its node crashed or its client gave up, stays open
-/// forever: it may have taken effect, or may still take effect.
+/// One request from a client to a node, along with the responses so far.
+///
+/// If the node crashes or the client gives up, the call stays open forever. Its operation may have
+/// taken effect, or may still take effect later.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Call<O, R> {
-    /// The operation's id.
+    /// The operation's ID.
     pub id: OpId,
-    /// The sequential process that asked. A client goes on under a new number after a call that
-    /// was never answered.
+    /// The sequential process that made the call. After a call that was never answered, a client
+    /// continues under a new process number.
     pub process: u64,
-    /// The scenario's client, by its index; `None` for an operation of a script.
+    /// The client's index in the scenario, or `None` if a script made the call.
     pub client: Option<u32>,
     /// If this call is a retry, the first try of its operation.
     pub retry_of: Option<OpId>,
-    /// The node that was asked.
+    /// The node that the request went to.
     pub node: Addr,
-    /// What was asked.
+    /// The requested operation.
     pub op: O,
-    /// When the call began.
+    /// When the call started.
     pub asked: SimTime,
-    /// The position of the call's start among all starts and answers of the run. Times may be equal, but positions never
-    /// are.
+    /// The request's position among all the requests and responses of the run. Unlike times,
+    /// positions are never equal.
     pub asked_order: u64,
-    /// The answers with their times and positions in the order. A watch has many.
+    /// The responses so far. A streaming operation, such as a watch, has several.
     pub rets: Vec<Ret<R>>,
-    /// True if the last answer has come.
+    /// Whether the final response has arrived.
     pub done: bool,
-    /// True if the client no longer waits: it gave up, or the node crashed.
+    /// Whether the client has stopped waiting, because it gave up or the node crashed.
     pub gone: bool,
 }
 
-/// One answer of a [`Call`].
+/// One response to a [`Call`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Ret<R> {
-    /// The answer's value.
+    /// What the node returned.
     pub value: R,
-    /// When the answer came.
+    /// When the response arrived.
     pub at: SimTime,
-    /// The position of the answer among all starts and answers of the run.
+    /// The response's position among all the requests and responses of the run.
     pub order: u64,
 }
 
 impl<O, R> Call<O, R> {
-    /// The last answer, if it has come.
+    /// Returns the final response, if it has arrived.
     pub fn answer(&self) -> Option<&R> {
         if self.done {
             self.rets.last().map(|ret| &ret.value)
@@ -60,7 +63,7 @@ impl<O, R> Call<O, R> {
         }
     }
 
-    /// When the last answer came; `None` is infinity.
+    /// Returns when the final response arrived, or `None` if the call is still open.
     pub fn answered(&self) -> Option<SimTime> {
         if self.done {
             self.rets.last().map(|ret| ret.at)

@@ -1,4 +1,5 @@
-//! [`Checker`]: an invariant, checked after every event of a run.
+//! The interface for invariants. After every event of a run, a [`Checker`] looks at a [`Step`] and
+//! may report a [`Violation`].
 
 use crate::call::Call;
 use crate::judge::Counts;
@@ -10,18 +11,22 @@ use std::hash::Hash;
 /// A broken invariant.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Violation {
-    /// The invariant's label and name: `D-I2 Fencing`. Shrinking keeps the invariant the same.
+    /// The invariant's label and name, such as `D-I2 Fencing`. Shrinking only accepts runs that
+    /// break the same invariant.
     pub invariant: String,
-    /// One sentence of what was seen. A step that it names as `{node} at {time}` is among the report's steps to look at.
+    /// One sentence that says what went wrong. If it mentions a step as `{node} at {time}`, the
+    /// report lists that step among the ones to look at.
     pub message: String,
-    /// The nodes that the sentence speaks of.
+    /// The nodes that the message is about.
     pub nodes: Vec<Addr>,
-    /// True if it is not known whether the invariant holds: a budget ran out. The test ends as unknown, which does not
-    /// count as passed.
+    /// Whether the checker ran out of budget before it could decide. The test then ends as unknown,
+    /// which isn't a pass.
     pub unknown: bool,
-    /// The operations that contradict each other, by any of their tries. The report of [`crate::Test::judge`] draws them.
+    /// The operations that contradict each other, each identified by any of its tries.
+    /// [`crate::Test::judge`] draws them in its report.
     pub calls: Vec<OpId>,
-    /// When the invariant was broken, if that was before the checker noticed it. The replay ends there.
+    /// When the invariant was broken, if that was before the checker noticed it. The replay ends
+    /// there.
     pub broken_at: Option<SimTime>,
     /// See [`Violation::about_news`].
     #[doc(hidden)]
@@ -29,7 +34,7 @@ pub struct Violation {
 }
 
 impl Violation {
-    /// Says that `invariant` is broken, and how it was seen.
+    /// Creates a violation of `invariant`. `message` says what the checker observed.
     pub fn new(invariant: impl Into<String>, message: impl Into<String>) -> Self {
         Violation {
             invariant: invariant.into(),
@@ -42,7 +47,7 @@ impl Violation {
         }
     }
 
-    /// Says that the checker gave up: `invariant` may hold or be broken.
+    /// Creates the result of a checker that gave up without knowing whether `invariant` holds.
     pub fn unknown(invariant: impl Into<String>, message: impl Into<String>) -> Self {
         Violation {
             unknown: true,
@@ -50,19 +55,21 @@ impl Violation {
         }
     }
 
-    /// Names the nodes that the sentence speaks of; a trace marks their lanes.
+    /// Adds the nodes that the message is about. A trace highlights their lanes.
     pub fn at(mut self, nodes: impl IntoIterator<Item = Addr>) -> Self {
         self.nodes.extend(nodes);
         self
     }
 
-    /// Names the operations that contradict each other: as few as possible, the wrong one among them.
+    /// Adds the operations that contradict each other. List as few as you can, including the one
+    /// that got the wrong response.
     pub fn about(mut self, calls: impl IntoIterator<Item = OpId>) -> Self {
         self.calls.extend(calls);
         self
     }
 
-    /// Says that `speaker` is wrong about `other`. The replay then shows the last news that it had of that node.
+    /// Records that `speaker` believes something wrong about `other`. The replay then shows the
+    /// last thing it learned about that node.
     #[doc(hidden)]
     pub fn about_news(mut self, speaker: Addr, other: Addr) -> Self {
         self.nodes = vec![speaker, other];
@@ -70,15 +77,19 @@ impl Violation {
         self
     }
 
-    /// Says when the invariant was broken. For checkers that look only at the end of the run.
+    /// Sets when the invariant was broken. Use this in a checker that only looks at the end of the
+    /// run.
     pub fn since(mut self, time: SimTime) -> Self {
         self.broken_at = Some(time);
         self
     }
 }
 
-/// An invariant with its memory ("one leader per term, ever"). The explorer hashes the memory as a
-/// part of the state, so keep it small and free of times where possible.
+/// An invariant that's checked after every event. A tuple of checkers is a checker too, and `()`
+/// checks nothing.
+///
+/// A checker can keep state, such as the leader of each term so far. The explorer hashes that as
+/// part of every state it visits, so keep it small and avoid storing times.
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
@@ -87,7 +98,9 @@ impl Violation {
 /// impl Checker<Server> for Small {
 ///     fn after(&mut self, step: &Step<'_, Server>) -> Result<(), Violation> {
 ///         match step.views().find(|(_, number)| **number > 50) {
-///             Some((server, number)) => Err(Violation::new("Small", format!("{server} holds {number}"))),
+///             Some((server, number)) => {
+///                 Err(Violation::new("Small", format!("{server} holds {number}")))
+///             }
 ///             None => Ok(()),
 ///         }
 ///     }
@@ -96,82 +109,85 @@ impl Violation {
 /// # assert_eq!(failure.unwrap().violation.invariant, "Small");
 /// ```
 pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
-    /// Looks at the world after one event.
+    /// Checks the invariant after an event.
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
 
-    /// Looks once more when the run is over. `step.event` is [`Event::End`]. The explorer calls this for its runs only under
-    /// [`Scope::check_ends`](crate::explore::Scope::check_ends).
+    /// Checks the invariant once more when the run is over. `step.event` is [`Event::End`]. The
+    /// explorer only calls this with [`Scope::check_ends`](crate::explore::Scope::check_ends).
     fn at_end(&mut self, _step: &Step<'_, N>) -> Result<(), Violation> {
         Ok(())
     }
 
-    /// Looks at a run that a [search](crate::judge::Search) has cut short, while faults still happen. A checker that looks only at the
-    /// end checks here what no later event could repair.
+    /// Checks a run that a [search](crate::judge::Search) cut short while faults were still
+    /// happening. If your checker works in `at_end`, use this to report whatever no later event
+    /// could fix.
     fn so_far(&mut self, _step: &Step<'_, N>) -> Result<(), Violation> {
         Ok(())
     }
 
-    /// True if `after` is to be called with [`Event::Sent`] as well, and if [`Event::Message`] is to
-    /// hold the message. It costs a copy of every message.
+    /// Returns whether the checker needs to see messages. If so, `after` also gets [`Event::Sent`],
+    /// and [`Event::Message`] includes the message. That costs a clone of every message.
     fn watches_messages(&self) -> bool {
         false
     }
 
-    /// Why no random run of this scenario can break the invariant, if that's certain. `has_calls` says whether a client asked for
-    /// anything in those runs.
+    /// Explains why no random run of this scenario can break the invariant, if that's certain.
+    /// `has_calls` says whether any client sent a request in those runs.
     #[doc(hidden)]
     fn blind_spot(&self, _scenario: &Scenario<N>, _has_calls: bool) -> Option<&'static str> {
         None
     }
 }
 
-/// What happened. A handler's event comes when its effects have been carried out (or held); the
-/// answers among them follow, one [`Event::Ret`] each.
+/// Something that happened at a node.
+///
+/// A checker sees a handler's event after its effects have been carried out or held back. One
+/// [`Event::Ret`] follows for each response among those effects.
 #[derive(Debug)]
 pub enum Event<'a, N: Node> {
-    /// The node started: first start or recovery.
+    /// The node started, for the first time or after a crash.
     Boot,
-    /// The node lost all that was not durable, and is down.
+    /// The node went down and lost everything that wasn't durable.
     Crash,
     /// The node handled a message.
     Message {
-        /// Its sender.
+        /// The sender.
         from: Addr,
-        /// What it says, if the checker watches messages.
+        /// The message, if the checker [watches messages](Checker::watches_messages).
         msg: Option<&'a N::Msg>,
     },
     /// One of the node's timers fired.
     Timer(&'a N::Timer),
-    /// A client asked the node.
+    /// The node handled a client's request.
     Op {
-        /// The operation's id.
+        /// The operation's ID.
         id: OpId,
-        /// What was asked.
+        /// The requested operation.
         op: &'a N::Op,
     },
-    /// The client of an operation went away.
+    /// A client stopped waiting for this operation.
     Cancel(OpId),
-    /// The node answered a client.
+    /// The node responded to a client.
     Ret {
-        /// The operation's id.
+        /// The operation's ID.
         id: OpId,
-        /// The answer.
+        /// The response.
         ret: &'a N::Ret,
-        /// False if more answers may follow.
+        /// False if more responses may follow.
         last: bool,
     },
     /// The node sent a message (only if the checker watches messages).
     Sent {
-        /// Where it goes.
+        /// The receiver.
         to: Addr,
-        /// What it says.
+        /// The message.
         msg: &'a N::Msg,
     },
-    /// The node stopped handling: a pause.
+    /// The node was paused.
     Pause,
-    /// The node resumes after a pause, or its slow sync has ended.
+    /// The node resumed after a pause, or its slow sync finished.
     Resume,
-    /// The node's clock was stepped, or its rate changed.
+    /// The node's clock jumped, or its rate changed.
     Clock,
     /// The network changed (a link was cut or healed).
     Network,
@@ -187,62 +203,65 @@ impl<N: Node> Clone for Event<'_, N> {
 
 impl<N: Node> Copy for Event<'_, N> {}
 
-/// What a checker may look at. The simulator and the explorer both implement it.
+/// The read-only access to a run that backs a [`Step`]. The simulator and the explorer both
+/// implement it.
 pub trait Look<N: Node> {
-    /// All nodes, in the scenario's order.
+    /// Returns all nodes, in the scenario's order.
     fn addrs(&self) -> &[Addr];
 
-    /// The view of a node now; `None` if it is down or in the middle of a step.
+    /// Returns a node's current view, or `None` if it's down or in the middle of a step.
     fn view(&self, addr: Addr) -> Option<&N::View>;
 
-    /// When, in true time, the clock of a running node shows (or showed, or will show) `local`.
+    /// Converts a past or future reading of a running node's clock to true time.
     fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime;
 
-    /// The node's clock now.
+    /// Reads a node's clock.
     fn local_time(&self, addr: Addr) -> LocalTime;
 
-    /// The clients' calls so far, in the order in which they began. The explorer keeps no calls, and refuses a checker
-    /// that asks for them.
+    /// Returns the clients' calls so far, oldest first. Panics in the explorer, which doesn't keep
+    /// them.
     fn calls(&self) -> &[Call<N::Op, N::Ret>];
 
-    /// What a node has sent and written so far. The explorer counts nothing, and refuses a checker that asks.
+    /// Returns how much a node has sent and written. Panics in the explorer, which doesn't count
+    /// that.
     fn counts(&self, _addr: Addr) -> Counts {
         Counts::default()
     }
 
-    /// Whether a node will never restart.
+    /// Returns whether a node is down for good.
     fn is_gone(&self, _addr: Addr) -> bool {
         false
     }
 
-    /// Whether a random run has had a fault with a key of its own. After shrinking, each fault has one.
+    /// Returns whether a random run has had a fault with its own key. After shrinking, every fault
+    /// has one.
     #[doc(hidden)]
     fn has_had_faults(&self) -> bool {
         false
     }
 
-    /// In a script: how many calls had begun when a fault was last in force.
+    /// Returns how many of a script's calls had started when a fault was last in effect.
     #[doc(hidden)]
     fn disturbed_calls(&self) -> usize {
         0
     }
 
-    /// The scenario of a random run.
+    /// Returns the scenario of a random run.
     fn scenario(&self) -> Option<&Scenario<N>> {
         None
     }
 
-    /// Whether a person will read about this run.
+    /// Returns whether the run is being recorded for someone to read.
     fn is_traced(&self) -> bool {
         false
     }
 }
 
-/// The world after one event.
+/// An event, along with the state of the run right after it.
 pub struct Step<'a, N: Node> {
-    /// True time.
+    /// The true time of the event.
     pub now: SimTime,
-    /// Where it happened.
+    /// The node where the event happened.
     pub node: Addr,
     /// What happened.
     pub event: Event<'a, N>,
@@ -261,17 +280,17 @@ impl<'a, N: Node> Step<'a, N> {
         }
     }
 
-    /// The view of the node where it happened.
+    /// Returns the view of the node where the event happened.
     pub fn stepped(&self) -> Option<&'a N::View> {
         self.look.view(self.node)
     }
 
-    /// The view of one node; `None` if it is down or in the middle of a step.
+    /// Returns a node's view, or `None` if it's down or in the middle of a step.
     pub fn view(&self, addr: Addr) -> Option<&'a N::View> {
         self.look.view(addr)
     }
 
-    /// The views of all nodes that show one.
+    /// Returns the views of all the nodes that currently have one.
     pub fn views(&self) -> impl Iterator<Item = (Addr, &'a N::View)> + use<'a, N> {
         let look = self.look;
         look.addrs()
@@ -279,43 +298,47 @@ impl<'a, N: Node> Step<'a, N> {
             .filter_map(move |addr| look.view(*addr).map(|view| (*addr, view)))
     }
 
-    /// All nodes.
+    /// Returns the addresses of all nodes.
     pub fn addrs(&self) -> &'a [Addr] {
         self.look.addrs()
     }
 
-    /// When, in true time, the clock of `addr` shows `local`.
+    /// Returns the true time at which the clock of `addr` reads `local`.
     pub fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
         self.look.true_time(addr, local)
     }
 
-    /// The clock of `addr` now.
+    /// Reads the clock of `addr`.
     pub fn local_time(&self, addr: Addr) -> LocalTime {
         self.look.local_time(addr)
     }
 
-    /// Makes the explorer refuse this checker. Call it in [`Checker::after`] if only [`Checker::at_end`] reads [`Step::calls`].
+    /// Makes the explorer reject this checker. Call it in [`Checker::after`] if you only read
+    /// [`Step::calls`] in [`Checker::at_end`].
     pub fn require_history(&self) {
         self.calls();
     }
 
-    /// What clients asked so far.
+    /// Returns the clients' calls so far, oldest first.
     ///
     /// # Panics
-    /// In the explorer, which keeps no history. There, a checker stores what it needs from each [`Event`].
+    ///
+    /// Panics in the explorer, which doesn't keep a history. There, a checker has to store what it
+    /// needs from each [`Event`].
     pub fn calls(&self) -> &'a [Call<N::Op, N::Ret>] {
         self.look.calls()
     }
 
-    /// What a node has sent and written so far.
+    /// Returns how much a node has sent and written so far.
     ///
     /// # Panics
-    /// In the explorer, which counts nothing.
+    ///
+    /// Panics in the explorer, which doesn't keep counts.
     pub fn counts(&self, addr: Addr) -> Counts {
         self.look.counts(addr)
     }
 
-    /// Whether a node will never restart.
+    /// Returns whether a node will never restart.
     pub fn is_gone(&self, addr: Addr) -> bool {
         self.look.is_gone(addr)
     }
@@ -328,17 +351,19 @@ impl<'a, N: Node> Step<'a, N> {
         self.look.has_had_faults()
     }
 
-    /// The scenario of a random run; `None` in a script and in the explorer.
+    /// Returns the scenario of a random run, or `None` in a script or the explorer.
     pub fn scenario(&self) -> Option<&'a Scenario<N>> {
         self.look.scenario()
     }
 
-    /// Whether a person will read about this run. Only then is it worth the time to find a short explanation.
+    /// Returns whether the run is being recorded for someone to read. If it isn't, don't spend time
+    /// looking for a short explanation.
     pub fn is_traced(&self) -> bool {
         self.look.is_traced()
     }
 }
 
+/// Implements [`Checker`] for a tuple. Its members run in order, and the first violation wins.
 macro_rules! impl_checker_for_tuple {
     ($($name:ident)*) => {
         impl<N: Node, $($name: Checker<N>),*> Checker<N> for ($($name,)*) {
@@ -368,6 +393,7 @@ macro_rules! impl_checker_for_tuple {
             #[allow(non_snake_case, unused_variables)]
             fn blind_spot(&self, scenario: &Scenario<N>, has_calls: bool) -> Option<&'static str> {
                 let ($($name,)*) = self;
+                // The tuple only has a blind spot if every member has one.
                 let reasons: &[&'static str] = &[$($name.blind_spot(scenario, has_calls)?),*];
                 reasons.first().copied()
             }

@@ -1,18 +1,24 @@
-//! One node's clocks against true time.
+//! A node's monotonic clock and wall clock, as functions of true time.
+//!
+//! All plain integers that stand for times are in microseconds, and `now` is always true time.
 
 use crate::time::SimTime;
 use node::{LocalTime, WallTime};
 
-/// 2026-01-01, in microseconds since 1970: where every run's wall clocks begin.
+/// Where the wall clocks of every run start: 2026-01-01, as a Unix time.
 const EPOCH: i64 = 1_767_225_600_000_000;
 const MILLION: i64 = 1_000_000;
 
-/// A monotonic clock that runs `ppm` fast since the true time `from`, and a wall clock.
+/// A monotonic clock that can drift, and a wall clock that can jump.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Clock {
+    /// The true time of the last boot or change of rate.
     base_true: u64,
+    /// What the monotonic clock read at that time.
     base_local: u64,
+    /// How fast the monotonic clock runs, in parts per million. A slow clock has a negative value.
     ppm: i32,
+    /// The sum of the wall clock's jumps.
     wall_offset: i64,
 }
 
@@ -25,12 +31,13 @@ impl Clock {
         }
     }
 
-    /// A boot: the monotonic clock restarts at zero.
+    /// Restarts the monotonic clock from zero, as a boot does.
     pub(crate) fn reset(&mut self, now: u64) {
         self.base_true = now;
         self.base_local = 0;
     }
 
+    /// Changes the rate of the monotonic clock without changing its current reading.
     pub(crate) fn set_ppm(&mut self, now: u64, ppm: i32) {
         self.base_local = self.local(now).as_micros();
         self.base_true = now;
@@ -62,11 +69,12 @@ impl Clock {
         )
     }
 
-    /// The first true time at which the clock shows `local`, or when it showed it.
+    /// Returns the earliest true time at which the monotonic clock reads at least `local`. It may
+    /// be in the past.
     #[inline]
     pub(crate) fn true_time(&self, local: LocalTime) -> SimTime {
-        // Computed in 128 bits: a timer that is set to "never" is due at `u64::MAX`, which would be in the past as an
-        // `i64`.
+        // We need 128 bits because a timer that's set to "never" is due at `u64::MAX`, which would
+        // be in the past as an `i64`.
         let mut elapsed = i128::from(local.as_micros()) - i128::from(self.base_local);
         if self.ppm != 0 {
             let scaled = elapsed * i128::from(MILLION);

@@ -1,9 +1,10 @@
-//! A hash of everything that happened in a run. It is the same in every process and build.
+//! A hash that's the same in every process and build. We use it to check that two runs are
+//! identical, and to derive keys from names and timers.
 
 use crate::key::mix;
 use std::hash::Hasher;
 
-/// The hasher. It is too slow for hash tables, because each number costs one [`mix`].
+/// A portable hasher. It's too slow for hash tables, because every number costs a call to [`mix`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Digest(u64);
 
@@ -18,7 +19,7 @@ impl Digest {
     }
 }
 
-/// Every integer is widened by hand, because the default methods use the machine's byte order.
+/// The methods for integers are overridden because the default ones use the machine's byte order.
 impl Hasher for Digest {
     fn finish(&self) -> u64 {
         self.0

@@ -1,8 +1,14 @@
-//! [`Disk`]: one node's files, each with two images: what reads see, and what survives a crash.
+//! A node's simulated disk. Each file has two images: what reads see, and what survives a crash.
 //!
-//! A handler's writes change the first image at once. When the *effect* is carried out, the write becomes pending; when a
-//! sync is carried out, what is pending becomes durable. A crash keeps the durable image, a prefix of what is pending (per
-//! file: one order over all files would hide bugs) and perhaps a torn piece of the append after it.
+//! A write goes through three stages:
+//!
+//! 1. [`Disk::write`] makes it *visible* to reads, while the handler is still running.
+//! 2. [`Disk::execute`] makes it *pending*, when the handler's effect is carried out.
+//! 3. [`Disk::sync`] makes it *durable*.
+//!
+//! A crash keeps the durable image, a prefix of the pending writes, and possibly a torn piece of
+//! the next append. Each file gets its own prefix, because a single order across all files would
+//! hide bugs.
 
 use node::driver::{DiskOp, FileName};
 use std::collections::BTreeMap;
@@ -11,26 +17,28 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 type Change<'c> = Box<dyn FnOnce(&mut Vec<u8>) + 'c>;
+/// A file's bytes, or `None` if it doesn't exist.
 type Content = Option<Arc<Vec<u8>>>;
 
-/// The durable image. It is nearly always a prefix of what reads see; copying the file at each
-/// sync made the simulator ten times slower.
+/// A file's durable image. It's nearly always a prefix of what reads see, so we store a length.
+/// Copying the file on every sync makes the simulator ten times slower.
 #[derive(Clone, Debug, Default)]
 enum Durable {
     #[default]
     Absent,
-    /// A prefix of what reads see, with this length in bytes.
+    /// This many bytes from the start of [`File::view`].
     OfView(usize),
-    /// A prefix of a content that reads no longer see, with this length in bytes.
+    /// This many bytes from the start of a separate buffer, which reads no longer see.
     Own(Arc<Vec<u8>>, usize),
 }
 
 #[derive(Clone, Debug, Default)]
 struct File {
+    /// What reads see.
     view: Content,
     durable: Durable,
     pending: Vec<DiskOp>,
-    /// Writes that reads see and whose effects were not carried out yet.
+    /// The number of writes that are visible, but not yet pending.
     ahead: u32,
 }
 
@@ -46,7 +54,8 @@ impl File {
     fn write(&mut self, op: &DiskOp) {
         self.ahead += 1;
         if let Durable::OfView(len) = self.durable {
-            // A truncation after the durable bytes removes pending bytes, which a running sync may still make durable.
+            // Even a truncation beyond the durable bytes needs a separate image. It removes pending
+            // bytes, which a sync in progress may still make durable.
             let is_append = matches!(op, DiskOp::Append(_));
             if !is_append && let Some(old) = &self.view {
                 self.durable = Durable::Own(old.clone(), len);
@@ -65,6 +74,7 @@ impl File {
             return;
         }
 
+        // The view has writes that this sync doesn't cover, so only the pending ones count.
         let only_appends = self
             .pending
             .iter()
@@ -92,6 +102,7 @@ impl File {
         };
     }
 
+    /// Returns true if nothing is left of the file, so that its entry can be removed.
     fn is_gone(&self) -> bool {
         self.view.is_none()
             && matches!(self.durable, Durable::Absent)
@@ -123,16 +134,16 @@ impl Hash for File {
 /// What a crash keeps of one file's pending writes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Kept {
-    /// The number of pending writes that are kept whole.
+    /// How many pending writes survive intact.
     pub whole: usize,
-    /// The number of bytes that are kept of the next write, if it is an append.
+    /// How many bytes of the next write survive, if it's an append.
     pub torn: usize,
 }
 
 impl Kept {
-    /// Only what was synced.
+    /// Keeps only what was synced.
     pub const SYNCED: Kept = Kept { whole: 0, torn: 0 };
-    /// All that was written.
+    /// Keeps everything that was written.
     pub const ALL: Kept = Kept {
         whole: usize::MAX,
         torn: 0,
@@ -154,7 +165,7 @@ impl Default for Disk {
 }
 
 impl Disk {
-    /// An empty disk with this capacity in bytes.
+    /// Creates an empty disk that holds `capacity` bytes.
     pub fn with_capacity(capacity: u64) -> Self {
         Disk {
             files: BTreeMap::new(),
@@ -163,33 +174,33 @@ impl Disk {
         }
     }
 
-    /// Changes the capacity. Data that is already written stays.
+    /// Changes the capacity. Existing data is kept even if it no longer fits.
     pub fn set_capacity(&mut self, capacity: u64) {
         self.capacity = capacity;
     }
 
-    /// Bytes that can still be written.
+    /// Returns how many more bytes can be written.
     pub fn free_bytes(&self) -> u64 {
         self.capacity.saturating_sub(self.used)
     }
 
-    /// Bytes that reads see, over all files.
+    /// Returns the total size of all files, as reads see them.
     pub fn used_bytes(&self) -> u64 {
         self.used
     }
 
-    /// What reads see; `None` if there is no such file.
+    /// Returns a file's contents, including unsynced writes, or `None` if it doesn't exist.
     pub fn read(&self, file: &str) -> Option<&[u8]> {
         let content = self.files.get(file)?.view.as_ref()?;
         Some(content.as_slice())
     }
 
-    /// What a crash would keep for certain.
+    /// Returns the contents that are certain to survive a crash.
     pub fn durable(&self, file: &str) -> Option<&[u8]> {
         self.files.get(file)?.durable()
     }
 
-    /// The files that reads see whose names begin with `prefix`, in order.
+    /// Returns the sorted names of the visible files that start with `prefix`.
     pub fn list(&self, prefix: &str) -> Vec<String> {
         self.files
             .range::<str, _>((Bound::Included(prefix), Bound::Unbounded))
@@ -199,7 +210,7 @@ impl Disk {
             .collect()
     }
 
-    /// The files with writes that are not durable, in order, with those writes.
+    /// Returns the pending writes of each file that has any, sorted by name.
     pub fn pending(&self) -> impl Iterator<Item = (&FileName, &[DiskOp])> {
         self.files
             .iter()
@@ -207,7 +218,7 @@ impl Disk {
             .map(|(name, file)| (name, file.pending.as_slice()))
     }
 
-    /// Makes a write visible to reads: while the handler runs.
+    /// Makes a write visible to reads.
     pub fn write(&mut self, name: &FileName, op: &DiskOp) {
         let file = match self.files.get_mut(name) {
             Some(file) => file,
@@ -219,7 +230,7 @@ impl Disk {
         self.used = self.used + after - before;
     }
 
-    /// The write's effect is carried out: from here on a crash may keep it.
+    /// Makes a visible write pending. From now on, a crash may keep it.
     pub fn execute(&mut self, name: &FileName, op: DiskOp) {
         if let Some(file) = self.files.get_mut(name) {
             file.ahead = file.ahead.saturating_sub(1);
@@ -227,7 +238,7 @@ impl Disk {
         }
     }
 
-    /// Makes durable what is pending on `name`.
+    /// Makes a file's pending writes durable.
     pub fn sync(&mut self, name: &FileName) {
         if let Some(file) = self.files.get_mut(name) {
             file.sync();
@@ -237,8 +248,8 @@ impl Disk {
         }
     }
 
-    /// A sync has failed, and the node retries it. The pending writes will never be durable, although reads still see them
-    /// and a later sync succeeds.
+    /// Simulates a failed sync that the node retries. The pending writes never become durable, even
+    /// though reads still see them and a later sync succeeds.
     pub fn lose_pending(&mut self, name: &FileName) {
         if let Some(file) = self.files.get_mut(name) {
             let durable = file.durable().map(|bytes| Arc::new(bytes.to_vec()));
@@ -249,7 +260,8 @@ impl Disk {
         }
     }
 
-    /// Crashes: `keep` says for each file with pending writes what is kept of them.
+    /// Simulates a crash. For each file with pending writes, `keep` decides how much of them
+    /// survives.
     pub fn crash(&mut self, mut keep: impl FnMut(&FileName, &[DiskOp]) -> Kept) {
         self.crash_with(&mut keep);
     }
@@ -287,7 +299,8 @@ impl Disk {
         self.files.retain(|_, file| !file.is_gone());
     }
 
-    /// Corrupts the durable content of a file; false if there is no such file. Call it only while the node is down.
+    /// Corrupts a file's durable contents, or returns false if it has none. Only call this while
+    /// the node is down.
     pub fn damage(&mut self, name: &str, change: impl FnOnce(&mut Vec<u8>)) -> bool {
         self.damage_with(name, Box::new(change))
     }
@@ -308,14 +321,14 @@ impl Disk {
         true
     }
 
-    /// Loses everything: the machine was replaced.
+    /// Deletes all files, as if the machine had been replaced.
     pub fn erase(&mut self) {
         self.files.clear();
         self.used = 0;
     }
 }
 
-/// Bytes that a write carries.
+/// Returns the number of bytes that `op` writes.
 pub(crate) fn size(op: &DiskOp) -> usize {
     match op {
         DiskOp::Append(bytes) | DiskOp::Replace(bytes) => bytes.len(),

@@ -1,20 +1,21 @@
-//! How much true time a duration on a node's clock can take, if no clock drifts by more than [`DRIFT_PPM`].
+//! Converts a duration on a node's clock to bounds in true time, assuming that no clock drifts by
+//! more than [`DRIFT_PPM`].
 
 use std::time::Duration;
 
-/// The bound on every clock's rate against true time, in parts per million, unless a scenario sets another one.
+/// The default limit on how fast or slow a clock may run, in parts per million.
 pub const DRIFT_PPM: u32 = 10_000;
 
 const MILLION: u32 = 1_000_000;
-/// Clocks show whole microseconds: the time between two moments is off by less than this.
+/// Clocks count whole microseconds, so the difference of two readings is off by less than this.
 const ROUNDING: Duration = Duration::from_micros(2);
 
-/// `time` on a clock that runs as slow as a clock may: the most true time that it can take.
+/// Returns the most true time that can pass while a node's clock advances by `time`.
 pub fn longest(time: Duration) -> Duration {
     time * MILLION / (MILLION - DRIFT_PPM) + ROUNDING
 }
 
-/// `time` on a clock that runs as fast as a clock may: the least true time that it can take.
+/// Returns the least true time that can pass while a node's clock advances by `time`.
 pub fn shortest(time: Duration) -> Duration {
     (time * MILLION / (MILLION + DRIFT_PPM)).saturating_sub(ROUNDING)
 }

@@ -1,5 +1,8 @@
-//! [`Erased`]: any checker behind one type, so that the simulator is compiled once for a lab's node and not once for each
-//! set of invariants. That compilation takes most of the time from saving a file to the test result.
+//! Type erasure for checkers.
+//!
+//! With every checker behind [`Erased`], the simulator is compiled once for a lab's node, rather
+//! than once for each combination of invariants. That compilation is most of the wait between
+//! saving a file and seeing the test result.
 
 use crate::check::{Checker, Step, Violation};
 use crate::scenario::Scenario;
@@ -7,7 +10,7 @@ use node::Node;
 use std::any::Any;
 use std::hash::{Hash, Hasher};
 
-/// A checker whose type is erased.
+/// A boxed checker of any type.
 pub struct Erased<N: Node>(Box<dyn DynChecker<N>>);
 
 impl<N: Node> Erased<N> {
@@ -16,7 +19,7 @@ impl<N: Node> Erased<N> {
         Erased(Box::new(checker))
     }
 
-    /// As [`Erased::new`], but a checker that is erased already is not wrapped again.
+    /// Like [`Erased::new`], but doesn't box a checker that's already erased a second time.
     pub(crate) fn new_or_clone(checker: impl Checker<N>) -> Self {
         match (&checker as &dyn Any).downcast_ref::<Erased<N>>() {
             Some(erased) => erased.clone(),
@@ -25,6 +28,7 @@ impl<N: Node> Erased<N> {
     }
 }
 
+/// A dyn-compatible version of [`Checker`] and its supertraits `Clone`, `Eq` and `Hash`.
 trait DynChecker<N: Node>: Any {
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
@@ -77,7 +81,8 @@ impl<N: Node, C: Checker<N>> DynChecker<N> for C {
 
 impl<N: Node> Clone for Erased<N> {
     fn clone(&self) -> Self {
-        // The call names the trait, because a `Box` of a checker could be mistaken for a checker itself.
+        // The call names the trait, because a `Box` of a checker could be mistaken for a checker
+        // itself.
         Erased(DynChecker::clone_box(&*self.0))
     }
 }

@@ -1,4 +1,7 @@
-//! A tiny system for the examples of this documentation: one server that keeps a number, but only in memory.
+//! A tiny system for the examples in this documentation.
+//!
+//! Its one server remembers the highest number it has received. It only keeps that number in
+//! memory, so it breaks its specification as soon as it crashes.
 
 use crate::judge::Service;
 use crate::linear::Model;
@@ -8,7 +11,7 @@ use node::{Addr, Ctx, LocalTime, Node, OpId};
 /// The server's address.
 pub const SERVER: Addr = Addr(1);
 
-/// Answers each number with the highest one so far.
+/// A node that responds to each number with the highest one so far.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Server(u64);
 
@@ -64,7 +67,8 @@ impl Service for Highest {
     }
 }
 
-/// The server, and a client that sends a number below 100 every 100 ms. There are no faults.
+/// Returns a scenario without faults, in which one client sends the server a random number below
+/// 100 every 100 ms.
 #[inline] // so that only the examples compile it
 pub fn scenario() -> Scenario<Server> {
     Scenario::new("example")

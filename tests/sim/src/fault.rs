@@ -1,4 +1,4 @@
-//! [`Faults`]: how often each kind of fault happens in a random run.
+//! The failure model of a random run: which faults can happen, how often, and to which nodes.
 
 use crate::key::{FaultKey, FaultKind};
 use crate::time::ms;
@@ -6,122 +6,137 @@ use node::{Addr, Node};
 use std::ops::Range;
 use std::time::Duration;
 
-/// The rates of all faults. A rate is a probability *per decision*: per message, per handler, per sync, or per node and
-/// time slot. With the rate 0 the fault never happens. Start from [`Faults::none`] and set the faults that the lab must
-/// tolerate. A [test](crate::grade()) doesn't pass with a rate that's below 0 or above 1.
+/// How likely each kind of fault is in a random run.
 ///
-/// A cut link loses the messages that are sent while it's cut, and a crashed node loses those that arrive while it's down. Any other
-/// message that's already in flight still arrives.
+/// A rate is a probability *per opportunity*, such as per message, per sync, or per node and time
+/// slot. Start from [`Faults::none`], where every rate is 0, and set the faults that your system
+/// has to tolerate. A [test](crate::grade()) doesn't pass if a rate is below 0 or above 1.
+///
+/// A cut link loses the messages that are sent while it's cut, and a crashed node loses those that
+/// arrive while it's down. Any other message that's already in flight still arrives.
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
 /// let crashing = scenario().with_faults(Faults { crash: 0.2, ..Faults::network() });
-/// # assert!(run(&crashing, Linearizable(Highest), &RunSpec::default()).failure.is_some(), "the server forgets");
+/// # let failure = run(&crashing, Linearizable(Highest), &RunSpec::default()).failure;
+/// # assert!(failure.is_some(), "the server forgets");
 /// ```
 pub struct Faults<N: Node> {
-    /// Length of a time slot.
+    /// The length of a time slot.
     pub slot: Duration,
-    /// Per message: it is lost.
+    /// The chance that a message is lost.
     pub drop: f64,
-    /// Per message: it arrives twice.
+    /// The chance that a message arrives twice.
     pub duplicate: f64,
-    /// Per message: it arrives later than the scenario's delay allows, behind others.
+    /// The chance that a message takes longer than the scenario's delay, so that others can
+    /// overtake it.
     pub late: f64,
     /// The extra delay of a late message.
     pub late_by: Range<Duration>,
-    /// Per slot: a partition. A third of them cut links in both directions, a third in one direction, and a third leave a
-    /// bridge: one node that reaches both halves.
+    /// The chance per slot that a partition starts. A third of the partitions cut links in both
+    /// directions, a third cut one direction, and a third leave one node that can reach both sides.
     pub partition: f64,
     /// How long a partition lasts.
     pub partition_for: Range<Duration>,
-    /// Per node and slot: it crashes. Of what was not synced the disk keeps a random prefix of each file, and perhaps a
-    /// torn piece of the append after it.
+    /// The chance per node and slot of a crash. Each file keeps a random prefix of its unsynced
+    /// writes, and possibly a torn piece of the next append.
     pub crash: f64,
     /// How long a crashed node stays down.
     pub down_for: Range<Duration>,
-    /// Per handler with effects: the node crashes between two of them.
+    /// The chance that a node crashes partway through a handler's effects, per handler that has
+    /// any.
     pub crash_in_handler: f64,
-    /// Per node and slot: it crashes and its disk is empty when it starts again.
+    /// The chance per node and slot of a crash after which the disk is empty.
     pub amnesia: f64,
-    /// Per node and slot: its wall clock steps.
+    /// The chance per node and slot that the wall clock jumps.
     pub wall_step: f64,
-    /// How far the wall clock steps, in either direction.
+    /// How far the wall clock jumps, in either direction.
     pub wall_by: Range<Duration>,
-    /// Per node: its clocks drift (by up to the scenario's bound, either way).
+    /// The chance that a node's clock runs fast or slow, by up to the scenario's bound.
     pub drift: f64,
-    /// Per node and slot: it is paused between two handlers. Its timers are late and its messages wait.
+    /// The chance per node and slot of a pause between two handlers. Timers and messages wait until
+    /// the node resumes.
     pub pause: f64,
-    /// Per handler with effects: the node is paused between two of them.
+    /// The chance that a node is paused partway through a handler's effects, per handler that has
+    /// any.
     pub pause_in_handler: f64,
     /// How long a pause lasts.
     pub pause_for: Range<Duration>,
-    /// Per sync: it is slow. The node continues to handle events, and its later effects wait.
+    /// The chance that a sync is slow. The node keeps handling events, but its later effects wait
+    /// for the sync.
     pub slow_sync: f64,
     /// How long a slow sync takes.
     pub slow_for: Range<Duration>,
-    /// Per sync: it fails.
+    /// The chance that a sync fails.
     pub bad_sync: f64,
-    /// Per node and slot: its disk is full for a slot.
+    /// The chance per node and slot that the disk is full for the length of a slot.
     pub full_disk: f64,
-    /// Per operation of a client: the client gives up before its answer.
+    /// The chance per operation that the client gives up early.
     pub cancel: f64,
-    /// Faults aimed at the node that has a role.
+    /// Faults that target whichever node has a certain role.
     pub aimed: Vec<Aim<N>>,
-    /// Per slot: all nodes crash at once, whatever [`Faults::max_down`] says. Half of the power cuts keep nothing that was not synced.
+    /// The chance per slot that all nodes crash together, regardless of [`Faults::max_down`]. Half
+    /// of these power cuts lose every unsynced write.
     pub power_cut: f64,
-    /// Per node: each of its syncs ends only when a later message or answer waits for it. A node that sends first and syncs
-    /// afterwards then stays vulnerable until it sends again.
+    /// The chance that a node's syncs don't finish until a later message or response has to wait
+    /// for them. A node that sends first and syncs afterward then stays vulnerable until it sends
+    /// again.
     pub postponed_syncs: f64,
-    /// Per run: one node crashes and never restarts, not even when the faults end.
-    /// [`Faults::max_down`] does not prevent it. Together with `link_gone`, it can leave three nodes without a majority.
+    /// The chance per run that one node crashes and never restarts, even after the faults end.
+    /// [`Faults::max_down`] doesn't prevent this. Combined with `link_gone`, it can leave three
+    /// nodes without a majority.
     pub node_gone: f64,
-    /// Per run: one link is cut in both directions and never heals.
+    /// The chance per run that one link is cut in both directions and never heals.
     pub link_gone: f64,
-    /// Faults that follow an effect of a node.
+    /// Faults that hit a node right after one of its effects.
     pub triggered: Vec<Trigger>,
-    /// The maximum number of nodes that are down, paused or erased at once, counted over the kinds above and the aimed
-    /// ones. `usize::MAX` is no limit. Despite the limit, a node can still stop at a failed sync, at a full disk, or by
-    /// itself.
+    /// The maximum number of nodes that are down, paused or erased at the same time, including by
+    /// aimed faults. `usize::MAX` means no limit. A node can still stop beyond this limit because
+    /// of a failed sync or a full disk, or on purpose.
     pub max_down: usize,
     /// The maximum number of disks that are lost in a run.
     pub max_amnesia: usize,
-    /// Faults of a kind listed here strike these nodes only. A kind that is not listed strikes all.
+    /// The nodes that each kind of fault is restricted to. A kind that isn't listed can hit any
+    /// node.
     pub only: Vec<(FaultKind, Vec<Addr>)>,
 }
 
-/// A fault aimed at the node that has a role, such as the leader or the lock holder.
+/// A fault that targets whichever node has a certain role, such as the leader or the lock holder.
 pub struct Aim<N: Node> {
-    /// What a report calls it: `crash the leader`.
+    /// The name for reports, such as `crash the leader`.
     pub name: &'static str,
-    /// Whether a node has the role, by its view. Of several such nodes one is drawn.
+    /// Decides from a node's view whether it has the role. If several nodes do, one is picked at
+    /// random.
     pub who: fn(&N::View) -> bool,
-    /// The fault.
+    /// What happens to that node.
     pub with: Strike,
     /// The probability per slot.
     pub rate: f64,
 }
 
-/// A fault that strikes a node directly after one of its effects. It finds the leader of a protocol without a look at its state.
+/// A fault that hits a node right after one of its effects. This lets you target a protocol's
+/// leader without knowing anything about its state.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Trigger {
-    /// The effect.
+    /// The effect that triggers the fault.
     pub after: After,
-    /// The fault.
+    /// What happens to the node.
     pub with: Strike,
     /// The probability per effect.
     pub rate: f64,
 }
 
-/// The effect of a [`Trigger`]. The fault strikes when the handler has ended.
+/// The effect that sets off a [`Trigger`]. The fault happens once the handler has finished.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum After {
-    /// The node gives a client its last answer, and this answer is a success ([`crate::Scenario::success`]).
+    /// The node sends a client a final response that counts as a
+    /// [success](crate::Scenario::success()).
     Answer,
     /// The node syncs a file.
     Sync,
 }
 
-/// The fault of an [`Aim`] or of a [`Trigger`].
+/// What an [`Aim`] or a [`Trigger`] does to its node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Strike {
     /// A crash between two handlers.
@@ -134,17 +149,19 @@ pub enum Strike {
     PauseInHandler,
     /// All its links are cut, in both directions. Messages that are already in flight still arrive.
     Isolate,
-    /// What it sends from now on is lost; it still receives.
+    /// The node's outgoing links are cut, but it can still receive.
     Mute,
-    /// What is sent to it from now on is lost; it still sends.
+    /// The node's incoming links are cut, but it can still send.
     Deafen,
     /// Its next sync is slow.
     SlowSync,
-    /// Its wall clock steps.
+    /// Its wall clock jumps.
     Step,
-    /// A crash, and a restart within a millisecond: the messages that are on their way reach the new process.
+    /// The node crashes and restarts within a millisecond, so messages in flight reach the new
+    /// process.
     Restart,
-    /// All nodes crash, whatever [`Faults::max_down`] says. Only [`Faults::only()`] with [`FaultKind::PowerCut`] spares a node.
+    /// All nodes crash, regardless of [`Faults::max_down`]. To spare a node, use [`Faults::only()`]
+    /// with [`FaultKind::PowerCut`].
     PowerCut,
 }
 
@@ -174,7 +191,7 @@ impl<N: Node> Clone for Faults<N> {
 }
 
 impl<N: Node> Faults<N> {
-    /// No fault at all: a quiet network, machines that never fail.
+    /// Returns a failure model in which nothing goes wrong.
     pub fn none() -> Self {
         Faults {
             slot: ms(100),
@@ -211,7 +228,7 @@ impl<N: Node> Faults<N> {
         }
     }
 
-    /// The faults of every network: lost, duplicated and late messages, and partitions.
+    /// Returns an unreliable network, with partitions and with lost, duplicated and late messages.
     pub fn network() -> Self {
         Faults {
             drop: 0.02,
@@ -222,7 +239,8 @@ impl<N: Node> Faults<N> {
         }
     }
 
-    /// A network and machines that fail, with disks that keep what was synced.
+    /// Returns an unreliable network plus unreliable machines. Disks still keep whatever was
+    /// synced.
     pub fn all() -> Self {
         Faults {
             crash: 0.01,
@@ -238,7 +256,7 @@ impl<N: Node> Faults<N> {
         }
     }
 
-    /// Adds a fault aimed at a role.
+    /// Adds a fault that targets a node whose view satisfies `who`. `rate` is per time slot.
     pub fn aim(
         mut self,
         name: &'static str,
@@ -255,24 +273,31 @@ impl<N: Node> Faults<N> {
         self
     }
 
-    /// Adds a fault that follows an effect.
+    /// Adds a fault that hits a node right after an effect. `rate` is per effect.
     pub fn after(mut self, after: After, with: Strike, rate: f64) -> Self {
         self.triggered.push(Trigger { after, with, rate });
         self
     }
 
-    /// Lets faults of `kind` strike these nodes only.
+    /// Restricts faults of `kind` to these nodes.
     ///
-    /// - `Drop`, `Duplicate`, `Late` and `Partition` strike only the links from and to these nodes, and `LinkGone` those among them.
-    /// - A script is not limited, neither by this nor by [`Faults::max_down`]. The explorer refuses a budget that could break them.
-    /// - An address that no node has is ignored, but a [test](crate::grade()) doesn't pass if the list has only such addresses.
-    /// - `Cancel` strikes only the clients that ask them.
-    /// - The kind of an aimed or a triggered fault is `Aimed`, `AfterAnswer` or `AfterSync`, whatever its [`Strike`] is. But once
-    ///   a [`Strike::PowerCut`] happens, it crashes every node that the kind `PowerCut` may strike.
-    /// - In a search, `Crash` limits all crashes of the phases, and `Duplicate` limits the redeliveries too.
+    /// - `Drop`, `Duplicate`, `Late` and `Partition` then only affect links from or to these nodes,
+    ///   and `LinkGone` only a link between two of them.
+    /// - `Cancel` only affects requests to these nodes.
+    /// - An aimed or triggered fault has the kind `Aimed`, `AfterAnswer` or `AfterSync`, regardless
+    ///   of its [`Strike`]. But once a [`Strike::PowerCut`] happens, it crashes every node that the
+    ///   kind `PowerCut` may hit.
+    /// - In a search, `Crash` covers all of the phases' crashes, and `Duplicate` also covers
+    ///   redeliveries.
+    /// - Scripts ignore both this and [`Faults::max_down`]. The explorer rejects a budget that
+    ///   could violate them.
+    /// - An unknown address is ignored, but a [test](crate::grade()) doesn't pass if all the
+    ///   addresses are unknown.
     ///
     /// # Panics
-    /// If `kind` is `Skip`, `Scene` or `Probe`, which strike no node. Also if an earlier call for `kind` has allowed further nodes.
+    ///
+    /// Panics if `kind` is `Skip`, `Scene` or `Probe`, which don't target a node, or if an earlier
+    /// call for `kind` allowed a node that this one doesn't.
     #[track_caller]
     pub fn only(mut self, kind: FaultKind, nodes: &[Addr]) -> Self {
         assert!(
@@ -291,7 +316,7 @@ impl<N: Node> Faults<N> {
         self
     }
 
-    /// True if faults of `kind` may strike `addr`.
+    /// Returns whether faults of `kind` may hit `addr`.
     pub fn may_strike(&self, kind: FaultKind, addr: Addr) -> bool {
         let listed = self.only.iter().find(|(limited, _)| *limited == kind);
         listed.is_none_or(|(_, nodes)| nodes.contains(&addr))

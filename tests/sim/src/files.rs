@@ -1,13 +1,14 @@
-//! Writes the real files that the runner reads.
+//! Atomic writes to the real file system, for files that `cargo lab` reads.
 
 use std::path::Path;
 use std::time::Duration;
 use std::{fs, io, thread};
 
-/// Replaces the file in one step, so that no reader sees half of `text`. It is first written to `temp_path`.
+/// Writes `text` to `temp_path` and renames that to `path`, so that a reader never sees a partial
+/// file.
 ///
-/// Windows refuses a rename while a virus scanner has one of the files open, so there it is retried for two seconds.
-/// The runner has the same rule in `lab::portable`, on which a user's crate must not depend.
+/// On Windows, a rename fails while a virus scanner has either file open, so we retry for two
+/// seconds. `lab::portable` does the same, but a user's crate mustn't depend on it.
 pub fn replace(path: &Path, temp_path: &Path, text: &str) -> io::Result<()> {
     fs::write(temp_path, text)?;
 

@@ -1,4 +1,8 @@
-//! [`grade`]: one graded test, and its report to the runner.
+//! The harness for graded tests.
+//!
+//! [`grade`] hands a [`Test`] to the test's body. The first failed check stores its reason and
+//! unwinds. `grade` catches that, works out the result, and either reports it to `cargo lab` or
+//! fails like an ordinary Rust test.
 
 mod failed;
 mod judged;
@@ -32,50 +36,62 @@ use std::fmt::{Debug, Display};
 use std::io::Write;
 use std::panic::{Location, resume_unwind};
 
-/// What a graded test checks with.
+/// A running test. Its methods run scenarios and check results, and the first failure ends the
+/// test.
 pub struct Test {
     invariant: &'static str,
     settings: Settings,
     checks: u64,
+    /// With `LAB_COUNT`: the number of seeds that failed, and the number that ran.
     counted: Option<(u64, u64)>,
     failed: Option<Failed>,
-    /// Whether there is a run of the simulator to replay.
+    /// Whether there's a simulated run to replay.
     traced: bool,
-    /// How many operations of the test's scripts and explorations were asked, and how many succeeded.
+    /// How many operations the test's scripts and explorations requested, and how many succeeded.
     tally: Tally,
     /// The settings of the test's random runs.
     review: Review,
-    /// The lab of this test's scenarios. For a test without a scenario, only the runner knows the lab.
+    /// The lab that the test's scenarios belong to. Without a scenario, only `cargo lab` knows
+    /// that.
     lab: Option<&'static str>,
-    /// The runs of [`Test::judge`], and the figures of [`Test::cost`].
+    /// The number of runs that [`Test::judge`] has made.
     judged_runs: u64,
+    /// The figures passed to [`Test::cost`].
     costs: Vec<Cost>,
     /// The length of the trace of a failed random run.
     events: Option<usize>,
-    /// A replay runs its seed in each of the test's calls. Of the runs that pass, the one with the most of its faults is shown.
+    /// The number of faults in the trace that a replay has saved so far. The replay tries its seed
+    /// in every part of the test, and of the runs that pass, it shows the one with the most faults.
     replayed_faults: Option<usize>,
-    /// In a replay: the costs and the first run of each [`Test::judge`]. One run is shown if a cost is above its budget.
+    /// In a replay, the costs and the first run of each [`Test::judge`]. We show one of these runs
+    /// if a cost exceeds its budget.
     samples: Vec<(Costs, Trace, Facts)>,
 }
 
-/// What a failed test unwinds with.
+/// The payload with which a failed test unwinds.
 struct Ended;
 
-/// Runs one graded test. It passes only if its body comes to its end with at least one check and
-/// without a panic anywhere, even one that the learner's code has swallowed, and if something that its
-/// clients asked for succeeded (see [`Scenario::success`]). The report goes to
-/// the runner if there is one; under plain `cargo test` a failure panics with the same message.
+/// Runs a test of `invariant`.
+///
+/// The test passes if `body` returns after at least one check, and nothing has panicked. Even a
+/// panic that the code under test catches counts. If the scenario defines
+/// [success](Scenario::success()), at least one of the clients' operations also has to succeed.
+///
+/// Under `cargo lab`, the result is reported to it. Under plain `cargo test`, a failure panics with
+/// the same message.
 ///
 /// A test whose random runs find nothing still fails if its settings kept them from looking:
 ///
 /// - A rate isn't between 0 and 1.
-/// - A list of addresses, as in [`Faults::only`](crate::Faults::only()), doesn't name any node of the test's scenarios.
-/// - It asks for faults, but other settings rule out every one of them, as `max_down: 0` does for crashes.
-/// - Its only checkers are [`Linearizable`](crate::judge::Linearizable) and [`Progress`](crate::judge::Progress), and the clients
-///   don't give them anything to check.
+/// - A list of addresses, as in [`Faults::only`](crate::Faults::only()), doesn't name any node of
+///   the test's scenarios.
+/// - It asks for faults, but other settings rule out every one of them, as `max_down: 0` does for
+///   crashes.
+/// - Its only checkers are [`Linearizable`](crate::judge::Linearizable) and
+///   [`Progress`](crate::judge::Progress), and the clients don't give them anything to check.
 #[track_caller]
 pub fn grade(invariant: &'static str, body: impl FnOnce(&mut Test)) {
-    // A `Box<dyn FnOnce>` would be plainer, but it takes much longer to compile for each test.
+    // A `Box<dyn FnOnce>` would be simpler, but it makes each test take much longer to compile.
     let mut body = Some(body);
     run(invariant, true, &mut |test| {
         if let Some(body) = body.take() {
@@ -84,14 +100,16 @@ pub fn grade(invariant: &'static str, body: impl FnOnce(&mut Test)) {
     });
 }
 
-/// As [`grade`], for a step that earns a star and no points. If a learner's code fails it under plain `cargo test`, the failure is
-/// printed and the test passes, so that a finished lab stays green.
+/// Like [`grade`], for an optional test that earns a star instead of points. If a learner's code
+/// fails it under plain `cargo test`, the failure is printed but the test passes, so that a
+/// finished lab has no failing tests.
 #[track_caller]
 pub fn star(invariant: &'static str, mut body: fn(&mut Test)) {
     run(invariant, !regress::is_learners_code(), &mut body);
 }
 
-/// Not generic, so that it is compiled only once: a lab has more than a hundred test bodies.
+/// Runs `body` and reports the result. This isn't generic, because a lab has more than a hundred
+/// test bodies.
 #[track_caller]
 fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Test)) {
     let location = caller_location();
@@ -120,7 +138,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
     };
     let is_required = kept::apply_pending_run(&mut test.settings) || is_required;
 
-    // The runner has limits of its own.
+    // `cargo lab` enforces its own time limits.
     let limit = test.settings.handler_seconds;
     let _watchdog = (channel.is_none() && limit > 0)
         .then(|| Watchdog::start(test.settings.test.clone(), limit));
@@ -134,7 +152,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
 
     match channel {
         Some(channel) => channel.send(record),
-        // `eprintln!` would be hidden, because the test passes.
+        // The harness would hide an `eprintln!`, because the test passes.
         None if !passed && !is_required => {
             let note = format!("no star for {}: {text}\n", record.test);
             return std::io::stderr()
@@ -142,7 +160,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
                 .expect("standard error is open");
         }
         None if passed => {}
-        // A `panic!` here would print a backtrace without any frame of the code under test.
+        // A `panic!` here would print a backtrace that doesn't include the code under test.
         None => eprintln!("{text}"),
     }
     if let Some(backtrace) = backtrace {
@@ -154,7 +172,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
 }
 
 impl Test {
-    /// Counts as a check; ends the test as failed if it does not hold.
+    /// Fails the test with `message` unless `holds` is true.
     #[track_caller]
     pub fn check(&mut self, holds: bool, message: impl Display) {
         self.checks += 1;
@@ -163,7 +181,7 @@ impl Test {
         }
     }
 
-    /// As [`Test::check`] for two values that must be equal.
+    /// Fails the test unless the two values are equal. The failure shows both of them.
     #[track_caller]
     pub fn check_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;
@@ -172,18 +190,20 @@ impl Test {
         }
     }
 
-    /// Shows a text below the verdict, such as a chart. The runner keeps it apart from what the code under test has printed.
+    /// Shows `text`, such as a chart, below the test result. `cargo lab` keeps it separate from
+    /// what the code under test prints.
     pub fn remark(&self, text: impl Display) {
         crate::printed::remark(&text.to_string());
     }
 
-    /// Says that a budget ran out: the test does not pass, and is not called failed either.
+    /// Ends the test as unknown, which is neither a pass nor a failure. Use this when a check runs
+    /// out of budget.
     #[track_caller]
     pub fn unknown(&mut self, message: impl Display) -> ! {
         self.end(Verdict::Unknown, message.to_string())
     }
 
-    /// Runs code that must panic and returns the panic's message; fails the test if it does not.
+    /// Runs `code` and returns the message of its panic. Fails the test if it doesn't panic.
     #[track_caller]
     pub fn must_panic<T>(&mut self, code: impl FnOnce() -> T) -> String {
         self.checks += 1;
@@ -200,7 +220,8 @@ impl Test {
         }
     }
 
-    /// Runs a schedule written by hand. Returns what `play` returns.
+    /// Boots the scenario's nodes, and lets `play` control them through a [`Script`]. Returns what
+    /// `play` returns.
     #[track_caller]
     pub fn script<N: Node, T>(
         &mut self,
@@ -218,7 +239,7 @@ impl Test {
         value.expect("a schedule that came to its end has returned")
     }
 
-    /// Runs a schedule; ends the test if it fails.
+    /// Runs a script, and ends the test if it fails.
     #[track_caller]
     fn play<N: Node>(
         &mut self,
@@ -226,7 +247,7 @@ impl Test {
         checker: Erased<N>,
         schedule: Schedule<'_, N>,
     ) {
-        // Not in a closure, because the caller's location would then be this file.
+        // Inside a closure, the caller's location would be this file.
         let caller = Location::caller();
         let location = caller_location();
 
@@ -253,7 +274,8 @@ impl Test {
                     .panic
                     .and_then(|panic| panic.location)
                     .or(played.location.map(panics::normalize_location))
-                    // This file starts explorations, but the useful location is the test's own call.
+                    // This file starts explorations, but the useful location is the test's own
+                    // call.
                     .filter(|location| !location.contains("sim/src/grade.rs"))
                     .or(Some(location));
                 self.end_as(failed)
@@ -265,7 +287,8 @@ impl Test {
         }
     }
 
-    /// Counts a run that was made elsewhere, and ends the test if it failed; `run_name` names the run in the message.
+    /// Counts a run that was made elsewhere, and ends the test if it failed. `run_name` is appended
+    /// to the failure's message.
     #[track_caller]
     pub(crate) fn add_external_run(
         &mut self,
@@ -290,9 +313,11 @@ impl Test {
         }
     }
 
-    /// Tries every order of events in a small scope. A counterexample is printed, and played in the simulator for its
-    /// trace; a search that gave up is unknown, which does not count as passed. `LAB_SCHEDULE` names a file with a schedule
-    /// to play instead.
+    /// Tries every order of events in a small scope.
+    ///
+    /// A counterexample is printed, and replayed in the simulator to get a trace. If the search
+    /// gives up, the test ends as unknown. To play one schedule instead of searching, set
+    /// `LAB_SCHEDULE` to a file that contains it.
     #[track_caller]
     pub fn explore<N: Node>(
         &mut self,
@@ -308,7 +333,8 @@ impl Test {
         self.checks += states as u64;
     }
 
-    /// Runs the scenario with many seeds; a failure is shrunk and reported with its replay line.
+    /// Runs the scenario with many seeds. A failure is shrunk, and reported with the command that
+    /// replays it.
     #[track_caller]
     pub fn swarm<N: Node>(&mut self, scenario: &Scenario<N>, checker: impl Checker<N>) {
         let scenarios = std::slice::from_ref(scenario);
@@ -319,6 +345,8 @@ impl Test {
         );
     }
 
+    /// Makes random runs and returns their costs. Ends the test if one fails, or if the runs prove
+    /// nothing.
     #[track_caller]
     fn run_swarm<N: Node>(
         &mut self,
@@ -373,6 +401,7 @@ impl Test {
         costs
     }
 
+    /// Ends the test with a failed random run, and records that run as a regression.
     #[track_caller]
     fn fail_with_shrunk(&mut self, lab: &str, shrunk: Shrunk, trace: Option<&Trace>) -> ! {
         let mut failed = Failed::from_failure(&shrunk.failure, Some(&shrunk));
@@ -392,14 +421,14 @@ impl Test {
             Regressions::remember(lab, entry);
         }
 
-        // A judge's message has the times of its operations.
+        // A judge's multiline message already has the times of its operations.
         if failed.verdict != Verdict::Todo && !failed.message.contains('\n') {
             failed.message += &format!(" (at {})", shrunk.failure.at);
         }
         self.end_as(failed)
     }
 
-    /// Fails the test for a check outside the simulator's runs. No trace shows the reason.
+    /// Fails the test because of a check outside a simulated run, so there's nothing to replay.
     #[track_caller]
     fn fail(&mut self, message: String) -> ! {
         self.traced = false;
@@ -433,7 +462,7 @@ pub(crate) fn describe_mismatch(
     format!("{message}: seen {seen:?}, wanted {wanted:?}")
 }
 
-/// `file:line` of the graded test that called.
+/// Returns the `file:line` of the call in the graded test.
 #[track_caller]
 fn caller_location() -> String {
     let location = Location::caller();

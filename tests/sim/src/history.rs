@@ -1,73 +1,76 @@
-//! The clients' requests and answers: the input of [`crate::linear`] and [`crate::txn`].
+//! A record of clients' requests and responses, for the checkers in [`crate::linear`] and
+//! [`crate::txn`].
 //!
-//! A history must be complete. An operation without an answer may have happened, may yet happen, or may never happen, so it
-//! stays in the history with a return at infinity; a checker that dropped it could not explain a read of the value that it
-//! wrote.
+//! A history has to be complete. An operation without a response may have taken effect, may do so
+//! later, or may never do so. It therefore stays in the history, as if it returned at infinity. If
+//! a checker dropped an unanswered write, it couldn't explain a read of that value.
 //!
-//! Order counts, not only time: two events may fall on one microsecond of the simulator, and still one came first. So each
-//! event carries its position in the order in which it was recorded.
+//! Two events can happen in the same simulated microsecond, so each one also records its position
+//! in the order of all events.
 
 use crate::call::Call;
 use std::collections::BTreeMap;
 
-/// A moment in a history.
+/// When an event happened.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Instant {
     /// The position in the order of all events. The event with the smaller position came first.
     pub place: u64,
-    /// True time in microseconds, for people.
+    /// True time in microseconds, for display.
     pub at: u64,
 }
 
-/// An answer that a client received.
+/// A response that a client received.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Told<R> {
-    /// When the answer came.
+    /// When the response arrived.
     pub when: Instant,
-    /// The answer's value.
+    /// The returned value.
     pub ret: R,
 }
 
-/// One operation of a client.
+/// A client's request and its responses.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Operation<O, R> {
-    /// The number under which it was recorded.
+    /// An ID that's unique within the history.
     pub id: u64,
-    /// Who asked: a node's address, a client's number, a connection.
+    /// Who sent the request, such as a node's address, a client's number or a connection.
     pub client: u32,
-    /// What was asked.
+    /// The request.
     pub op: O,
-    /// When it was asked.
+    /// When the request was sent.
     pub invoked: Instant,
-    /// The answer that ended it; `None` while it is open, and forever if the answer was lost.
+    /// The final response, or `None` if it hasn't arrived or was lost.
     pub returned: Option<Told<R>>,
-    /// The earlier answers: a watch has many.
+    /// The responses before the final one, as in a watch.
     pub more: Vec<Told<R>>,
 }
 
 impl<O, R> Operation<O, R> {
-    /// The position of its end in the order of events: infinity for an operation without an answer.
+    /// Returns the position of the final response, or `u64::MAX` if there is none.
     pub fn end(&self) -> u64 {
         self.returned
             .as_ref()
             .map_or(u64::MAX, |response| response.when.place)
     }
 
-    /// The final answer.
+    /// Returns the value of the final response.
     pub fn ret(&self) -> Option<&R> {
         self.returned.as_ref().map(|response| &response.ret)
     }
 }
 
-/// All operations of a run, in the order in which they were asked.
+/// All operations of a run, in the order of their requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct History<O, R> {
     operations: Vec<Operation<O, R>>,
     index: Index,
+    /// The position that the next event gets.
     next: u64,
 }
 
-/// The place of each operation by its id. It is a type of its own, so that its code is compiled only once.
+/// Maps an operation's ID to its index. This is a separate, non-generic type so that the map's code
+/// is only compiled once.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
 struct Index(BTreeMap<u64, usize>);
 
@@ -91,13 +94,13 @@ impl<O, R> Default for History<O, R> {
     }
 }
 
-/// An answer to an operation that is not open. The simulator reports it as a violation: a node answered twice, or answered
-/// an operation that no client had asked.
+/// The error for a response to an operation that isn't open. The simulator reports such a response
+/// as a violation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum BadAnswer {
-    /// No client asked the operation with this id.
+    /// No client requested the operation with this ID.
     NeverAsked(u64),
-    /// The operation with this id already had its final answer.
+    /// The operation with this ID already had its final response.
     AnsweredTwice(u64),
 }
 
@@ -123,7 +126,7 @@ impl std::fmt::Display for BadAnswer {
 impl std::error::Error for BadAnswer {}
 
 impl<O, R> History<O, R> {
-    /// An empty history.
+    /// Creates an empty history.
     pub fn new() -> Self {
         Self::default()
     }
@@ -134,10 +137,11 @@ impl<O, R> History<O, R> {
         Instant { place, at }
     }
 
-    /// Client `client` asks for `op` at `at` microseconds of true time. `id` is the operation's own number.
+    /// Records that `client` requested `op` at the true time `at`, in microseconds.
     ///
     /// # Panics
-    /// If `id` is in the history already.
+    ///
+    /// Panics if the history already has an operation with this `id`.
     pub fn invoke(&mut self, at: u64, client: u32, id: u64, op: O) {
         let invoked = self.next_instant(at);
         let duplicate = self.index.insert(id, self.operations.len());
@@ -155,7 +159,7 @@ impl<O, R> History<O, R> {
         });
     }
 
-    /// The client of `id` receives `ret`; `last` ends the operation.
+    /// Records a response to the operation `id`. If `last` is true, it ends the operation.
     pub fn told(&mut self, at: u64, id: u64, ret: R, last: bool) -> Result<(), BadAnswer> {
         let when = self.next_instant(at);
         let index = self.index.get(id).ok_or(BadAnswer::NeverAsked(id))?;
@@ -173,15 +177,20 @@ impl<O, R> History<O, R> {
         Ok(())
     }
 
-    /// A history from operations that were recorded separately, for example by the client threads of a real system. Only
-    /// `at` of their instants is used. Operations that meet at equal times count as overlapping.
+    /// Merges operations that were recorded separately, for example by the client threads of a real
+    /// system.
+    ///
+    /// Positions are recomputed from the times. If one operation ends at the same time as another
+    /// starts, they count as overlapping.
     ///
     /// # Panics
-    /// If two operations have the same id.
+    ///
+    /// Panics if two operations have the same ID.
     pub fn from_times(operations: impl IntoIterator<Item = Operation<O, R>>) -> Self {
         let mut operations: Vec<_> = operations.into_iter().collect();
 
-        // (time, answers after questions, operation): an answer and a question of one moment overlap.
+        // Each event is (time, is a response, operation), so requests sort first if times are
+        // equal.
         let mut events: Vec<(u64, bool, usize)> = Vec::new();
         for (i, operation) in operations.iter().enumerate() {
             events.push((operation.invoked.at, false, i));
@@ -216,7 +225,7 @@ impl<O, R> History<O, R> {
         }
     }
 
-    /// The calls of a simulated run.
+    /// Builds the history of a simulated run.
     pub fn of_calls(calls: &[Call<O, R>]) -> Self
     where
         O: Clone,
@@ -257,25 +266,25 @@ impl<O, R> History<O, R> {
         history
     }
 
-    /// All operations, in the order in which they were asked.
+    /// Returns all operations, in the order of their requests.
     pub fn operations(&self) -> &[Operation<O, R>] {
         &self.operations
     }
 
-    /// One operation.
+    /// Looks up an operation by its ID.
     pub fn get(&self, id: u64) -> Option<&Operation<O, R>> {
         self.index.get(id).map(|i| &self.operations[i])
     }
 
-    /// The operations without a final answer.
+    /// Returns the operations that don't have a final response.
     pub fn unanswered(&self) -> impl Iterator<Item = &Operation<O, R>> {
         self.operations
             .iter()
             .filter(|operation| operation.returned.is_none())
     }
 
-    /// Takes back each final answer for which `is_inconclusive` holds, "timed out" for example: the operation may have
-    /// happened or not, so for a checker it is as good as unanswered.
+    /// Removes the final responses that satisfy `is_inconclusive`, such as timeouts. Those
+    /// operations may or may not have taken effect, so a checker has to treat them as unanswered.
     pub fn forget_answers(&mut self, is_inconclusive: impl Fn(&R) -> bool) {
         for operation in &mut self.operations {
             if operation.ret().is_some_and(&is_inconclusive) {

@@ -1,27 +1,33 @@
-//! Judges a node of any design from outside: by the answers that its clients received, by its progress after the faults,
-//! and by counted costs.
+//! Black-box testing for a node of any design.
 //!
-//! Nothing here reads a node's messages, state or files. A judge needs these parts:
+//! A *judge* looks at the responses that clients receive, at whether the system makes progress
+//! after the faults, and at what it costs. It never interprets a node's messages, state or files.
+//! You build one from these parts:
 //!
 //! | part | where |
 //! |---|---|
-//! | clients that retry, leave a dead node, and go on after the faults | [`Scenario::retrying`], [`Scenario::asking_after_faults`] |
+//! | clients that retry, fail over, and continue after the faults | [`Scenario::retrying`], [`Scenario::asking_after_faults`] |
 //! | faults that need no knowledge of the design | [`Faults::after`], [`Faults::power_cut`], [`Faults::postponed_syncs`], [`Faults::node_gone`], [`Faults::link_gone`] |
-//! | a checker of safety | [`Linearizable`], or your own over [`operations`] |
-//! | a checker of progress | [`Progress`] |
+//! | a safety checker | [`Linearizable`], or your own based on [`operations`] |
+//! | a liveness checker | [`Progress`] |
 //! | many runs over several mixes of faults | [`Test::judge`] |
-//! | runs that provoke a mistake, and expose it at once | [`Test::search`], [`Search`] |
-//! | runs that follow an outline, for a chain of events that chance seldom makes | [`Test::stories`], [`Story`] |
+//! | runs that provoke a bug and expose it right away | [`Test::search`], [`Search`] |
+//! | runs that follow an outline, for an unlikely chain of events | [`Test::stories`], [`Story`] |
 //! | budgets | [`Costs`], [`Test::cost`] |
 //!
-//! Higher rates of faults find few more mistakes. Several scenarios that each have one or two kinds of faults find many more.
+//! Raising the fault rates rarely finds more bugs. It's much more effective to use several
+//! scenarios, each with one or two kinds of faults.
 //!
-//! **A failure.** [`Test::judge`] shrinks the faults and the operations. Its report draws the operations that the checker has named
-//! ([`Violation::about`]), and lists the faults that remain. `cargo lab replay` shows these operations, the faults, and the
-//! handlers that concern them.
+//! # When a run fails
 //!
-//! **What a judge cannot see.** It finds a mistake only if some client gets a wrong answer, or none, in one of its runs. So a pass
-//! means "no failure found in N runs", and not "correct".
+//! [`Test::judge`] shrinks both the faults and the operations. Its report draws the operations that
+//! the checker named with [`Violation::about`], and lists the remaining faults. `cargo lab replay`
+//! also shows the handlers that were involved.
+//!
+//! # Limits
+//!
+//! A judge only finds a bug if a client gets a wrong response, or none at all, in one of its runs.
+//! A pass means "no failure found in N runs", not "correct".
 //!
 //! [`Scenario::retrying`]: crate::Scenario::retrying
 //! [`Scenario::asking_after_faults`]: crate::Scenario::asking_after_faults
@@ -53,6 +59,6 @@ pub use progress::Progress;
 pub(crate) use search::SearchSettings;
 pub use search::{Question, Search};
 
-/// Why the checkers of this module can't fail in runs without a call.
+/// Explains why this module's checkers can't fail in runs without any calls.
 const NO_CALLS: &str = "no client asked for anything, and the checkers only look at requests and \
     responses. Add a client with `Scenario::client`, and give it time to ask";

@@ -1,11 +1,12 @@
-//! Keyed decisions: every choice of a run is a pure function of the seed and a stable key.
+//! Keyed randomness: every decision in a run is a pure function of the seed and a stable key.
 //!
-//! A key says *which* decision it is (the third message from n1 to n2, or its handler; the second firing of a timer; node 4
-//! in time slot 12), not when it was drawn. Taking one fault away therefore does not change the other decisions, and
-//! shrinking is a matter of leaving keys out.
+//! A key identifies *what* is being decided, such as the fate of the third message from n1 to n2,
+//! or whether node 4 crashes in time slot 12. Unlike with a sequential generator, it doesn't matter
+//! what was drawn earlier. Removing one fault therefore leaves the other decisions alone, and
+//! shrinking only has to leave out keys.
 //!
-//! Architecture invariant: [`mix`] and the keys are frozen. A change to them requires a new [`KIT_VERSION`], and seeds that
-//! were recorded before it are then refused.
+//! Architecture invariant: [`mix`] and the keys are frozen. Changing them requires a new
+//! [`KIT_VERSION`], which invalidates all recorded seeds.
 
 mod tag;
 
@@ -18,7 +19,7 @@ pub(crate) use tag::Tag;
 /// The version of everything that a recorded seed depends on.
 pub const KIT_VERSION: u32 = 2;
 
-/// Scatters the bits of a number (the finaliser of splitmix64).
+/// Scrambles the bits of a number, using the finalizer of SplitMix64.
 #[inline]
 pub const fn mix(x: u64) -> u64 {
     let x = (x ^ (x >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -26,37 +27,40 @@ pub const fn mix(x: u64) -> u64 {
     x ^ (x >> 31)
 }
 
-/// Draws for one decision.
+/// 64 random bits for one decision.
+///
+/// A draw is a value, not a generator, so calling a method twice gives the same result. Use
+/// [`Draw::again`] to get another one.
 #[derive(Clone, Copy, Debug)]
 pub struct Draw(u64);
 
 impl Draw {
-    /// The decision `key` of the run `seed`.
+    /// Returns the draw for the decision `key` in the run with this seed.
     #[inline]
     pub const fn new(seed: u64, key: u64) -> Self {
         Draw(mix(seed ^ mix(key)))
     }
 
-    /// The key of decision `n` of kind `kind` between `a` and `b`.
+    /// Returns the key for the `n`th decision of this kind about `a` and `b`.
     #[inline]
     pub const fn key(kind: u8, a: u32, b: u32, n: u64) -> u64 {
         let target = ((kind as u64) << 56) ^ ((a as u64) << 28) ^ (b as u64);
         mix(target.wrapping_add(0x9e37_79b9_7f4a_7c15)).wrapping_add(n)
     }
 
-    /// All 64 bits.
+    /// Returns all 64 bits.
     #[inline]
     pub const fn bits(self) -> u64 {
         self.0
     }
 
-    /// A number below `n`; 0 if `n` is 0.
+    /// Returns a number below `n`, or 0 if `n` is 0.
     #[inline]
     pub const fn below(self, n: u64) -> u64 {
         ((self.0 as u128 * n as u128) >> 64) as u64
     }
 
-    /// A further, independent draw for the same decision.
+    /// Derives an independent draw for each value of `which`.
     #[inline]
     pub const fn again(self, which: u64) -> Self {
         Draw(mix(self
@@ -64,13 +68,14 @@ impl Draw {
             .wrapping_add(which.wrapping_mul(0x9e37_79b9_7f4a_7c15))))
     }
 
-    /// True with this probability.
+    /// Returns true with the given probability.
     #[inline]
     pub fn chance(self, probability: f64) -> bool {
         ((self.0 >> 11) as f64) < probability * (1u64 << 53) as f64
     }
 }
 
+/// Defines [`FaultKind`] from each kind's name, its number in draws, and its keyword in text.
 macro_rules! kinds {
     ($($(#[$doc:meta])* $name:ident = $code:literal $word:literal,)*) => {
         /// The kinds of faults.
@@ -79,9 +84,9 @@ macro_rules! kinds {
         pub enum FaultKind { $($(#[$doc])* $name = $code,)* }
 
         impl FaultKind {
-            /// All of them.
+            /// Every kind of fault.
             pub const ALL: &'static [FaultKind] = &[$(FaultKind::$name,)*];
-            /// Its word in a [`FaultKey`]'s text.
+            /// Returns the keyword that starts a [`FaultKey`] of this kind.
             pub const fn word(self) -> &'static str {
                 match self { $(FaultKind::$name => $word,)* }
             }
@@ -94,17 +99,18 @@ kinds! {
     Drop = 1 "drop",
     /// The network delivers a message twice.
     Duplicate = 2 "dup",
-    /// A message arrives late, behind others.
+    /// A message arrives late, so that others can overtake it.
     Late = 3 "late",
-    /// A partition: some links are cut, in both directions, in one, or except for one node (the bridge).
+    /// Some links are cut: in both directions, in one direction, or with one node that still
+    /// reaches both sides.
     Partition = 4 "part",
-    /// A node crashes and starts again.
+    /// A node crashes and later restarts.
     Crash = 5 "crash",
     /// A node crashes between two effects of one handler.
     CrashInHandler = 6 "cut",
     /// A node crashes and its disk is lost.
     Amnesia = 7 "amnesia",
-    /// A wall clock steps.
+    /// A wall clock jumps.
     Step = 8 "step",
     /// A node's clocks run fast or slow.
     Drift = 9 "drift",
@@ -112,67 +118,77 @@ kinds! {
     Pause = 10 "pause",
     /// A node is paused between two effects of one handler.
     PauseInHandler = 11 "stall",
-    /// A sync takes long.
+    /// A sync is slow.
     SlowSync = 12 "slow",
     /// A sync fails.
     BadSync = 13 "badsync",
     /// A disk is full for a while.
     FullDisk = 14 "full",
-    /// A fault aimed at the node that has a role.
+    /// A fault that targets whichever node has a certain role.
     Aimed = 15 "aim",
-    /// A client leaves out its operations from number `b` up to, but not including, `n`. Only shrinking makes these.
+    /// A client skips its operations `b..n`. Only shrinking creates these.
     Skip = 16 "skip",
-    /// A client gives up before its answer.
+    /// A client gives up before it gets a response.
     Cancel = 17 "cancel",
     /// All nodes crash at the same moment.
     PowerCut = 18 "power",
-    /// A node's syncs end as late as they may: when its next message or answer waits for them.
+    /// A node's syncs don't finish until its next message or response has to wait for them.
     PostponedSyncs = 19 "postpone",
     /// A node crashes and never restarts.
     NodeGone = 20 "gone",
     /// A link is cut in both directions and never heals.
     LinkGone = 21 "sever",
-    /// A fault that strikes a node just after it has answered an operation.
+    /// A fault that hits a node right after it answers an operation.
     AfterAnswer = 22 "answered",
-    /// A fault that strikes a node just after a handler in which it has synced a file.
+    /// A fault that hits a node right after a handler that synced a file.
     AfterSync = 23 "synced",
-    /// A phase of a [search](crate::judge::Search): links are cut, nodes stop or restart, and some clients ask.
+    /// A phase of a [search](crate::judge::Search): links are cut, nodes stop or restart, and some
+    /// clients ask.
     Scene = 24 "scene",
     /// Step `n` of the probe that follows phase `a` of a search.
     Probe = 25 "probe",
-    /// In a search, an old message arrives again just after a handler of its receiver.
+    /// In a search, an old message arrives again right after its receiver ran a handler.
     Echo = 26 "echo",
     /// In a search, a node crashes and restarts just after a handler.
     Reboot = 27 "reboot",
 }
 
-/// Names one fault of a run. As text: `drop:1>2#3`, `pause:4@12`, `drift:2`. A fault inside a handler
-/// is named by what the handler runs for: `cut:1>2#3` (message 3 from n1 to n2; `#3+` for
-/// its copy), `stall:2.Election#4` (that timer's firing 4), `cut:2.client0#5` (operation 5 of client
-/// 0), `cut:2.boot#1`.
+/// Identifies one fault of a run.
+///
+/// | text | meaning |
+/// |---|---|
+/// | `drop:1>2#3` | message 3 from n1 to n2 is lost |
+/// | `pause:4@12` | n4 is paused in time slot 12 |
+/// | `drift:2` | n2's clock drifts |
+/// | `cut:1>2#3` | n2 crashes while it handles message 3 from n1 (`#3+` is its duplicate) |
+/// | `stall:2.Election#4` | n2 is paused while it handles firing 4 of its timer `Election` |
+/// | `cut:2.client0#5` | n2 crashes while it handles operation 5 of client 0 |
+/// | `cut:2.boot#1` | n2 crashes during boot 1 |
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct FaultKey {
     /// The kind of the fault.
     pub kind: FaultKind,
-    /// Where: a node's address, a message's sender, a client's or an aim's index.
+    /// The address of a node or of a message's sender, or the index of a client or of an aimed
+    /// fault.
     pub a: u32,
-    /// The receiver, for the faults of a link or of a message's handler; the index of a trigger; the first operation that
-    /// is skipped; else 0.
+    /// The receiver of a message, the index of a trigger, or the first skipped operation. It's 0
+    /// for other faults.
     pub b: u32,
-    /// The handler, if it runs for no message. A search names the parts of its phases here.
+    /// The handler's input, unless that's a message. A search also uses this for the parts of its
+    /// phases.
     pub name: Name,
-    /// The n-th message, firing, operation, boot or sync, or the time slot; counted from 0.
+    /// The number of the message, firing, operation, boot, sync or time slot.
     pub n: u64,
 }
 
 impl FaultKey {
-    /// In `n`: the network's copy of the message.
+    /// The bit of `n` that marks the duplicate of a message.
     pub const COPY: u64 = 1 << 63;
 
-    /// In `n` of a [`FaultKind::Skip`]: the client leaves out all further operations.
+    /// The value of `n` with which a [`FaultKind::Skip`] skips all remaining operations.
     pub const REST: u64 = 9_999;
 
-    /// Marks the run of a [story](crate::judge::Story) in this part of its test.
+    /// Returns the key that marks a run as a [story](crate::judge::Story) in this part of its test.
     pub(crate) const fn story(part: u64) -> Self {
         FaultKey::node(FaultKind::Scene, 1_000, part)
     }
@@ -181,7 +197,7 @@ impl FaultKey {
         *self == FaultKey::story(self.n)
     }
 
-    /// A fault of one message, or of its handler.
+    /// Creates the key of a fault that hits a message or its handler.
     pub const fn link(kind: FaultKind, from: u32, to: u32, n: u64) -> Self {
         FaultKey {
             kind,
@@ -192,12 +208,12 @@ impl FaultKey {
         }
     }
 
-    /// A fault of one node.
+    /// Creates the key of a fault that hits a node.
     pub const fn node(kind: FaultKind, a: u32, n: u64) -> Self {
         FaultKey::link(kind, a, 0, n)
     }
 
-    /// A fault in a handler of node `a` that runs for no message.
+    /// Creates the key of a fault in a handler of node `a` whose input isn't a message.
     pub const fn handler(kind: FaultKind, a: u32, name: Name, n: u64) -> Self {
         FaultKey {
             name,
@@ -205,22 +221,24 @@ impl FaultKey {
         }
     }
 
-    /// False for the keys that only say what the clients ask, and when: `skip`, `scene` and `probe`.
+    /// Returns false for `skip`, `scene` and `probe`, which only say what clients request and when.
     pub fn is_fault(&self) -> bool {
         self.kind != FaultKind::Skip && !self.is_phase()
     }
 
-    /// Whether it is a main phase of a search, a step of a probe, or an entry of their schedule.
+    /// Returns true for a search's main phases, the steps of its probes, and the entries of their
+    /// schedule.
     pub(crate) fn is_phase(&self) -> bool {
         matches!(self.kind, FaultKind::Scene | FaultKind::Probe)
     }
 
-    /// Its draw in the run `seed`.
+    /// Returns this fault's draw in the run with this seed.
     pub fn draw(self, seed: u64) -> Draw {
         let b = self.b ^ self.name.number();
         Draw::new(seed, Draw::key(self.kind as u8, self.a, b, self.n))
     }
 
+    /// Returns the character before `n` in the text: `@` for a time slot, and `#` for a count.
     const fn separator(kind: FaultKind) -> char {
         match kind {
             FaultKind::Partition
@@ -275,7 +293,7 @@ impl fmt::Display for FaultKey {
     }
 }
 
-/// A text that is not a valid [`FaultKey`].
+/// The error for text that doesn't parse as a [`FaultKey`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BadKey(String);
 
@@ -334,7 +352,7 @@ fn parse(text: &str) -> Option<FaultKey> {
     }
 }
 
-/// The list behind `--keep`: keys with commas between them, or `none`.
+/// Parses the argument of `--keep`, which is a comma-separated list of keys, or `none`.
 pub fn parse_keys(text: &str) -> Result<Vec<FaultKey>, BadKey> {
     if text.trim() == "none" || text.trim().is_empty() {
         return Ok(Vec::new());
@@ -342,7 +360,7 @@ pub fn parse_keys(text: &str) -> Result<Vec<FaultKey>, BadKey> {
     text.split(',').map(str::parse).collect()
 }
 
-/// What [`parse_keys`] reads.
+/// Formats keys the way [`parse_keys`] expects them.
 pub fn print_keys(keys: &[FaultKey]) -> String {
     if keys.is_empty() {
         return "none".to_string();
@@ -381,7 +399,7 @@ mod tests {
         assert_eq!(parse_keys(&text).unwrap(), keys);
         assert_eq!(parse_keys("none").unwrap(), []);
 
-        // The last two are what version 1 of the kit wrote.
+        // The last two are in the format of version 1 of the simulator.
         for bad in [
             "drop:1",
             "drop:1>2#3+",

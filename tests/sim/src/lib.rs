@@ -1,7 +1,10 @@
-//! The simulator. It runs a lab's nodes with a network, disks and clocks that fail as real ones do, checks invariants after
-//! every event, and reduces a failure to the few faults that it needs.
+//! A deterministic simulator for distributed systems.
 //!
-//! A run is a pure function of a scenario, a seed and a set of faults. Your system is a [`node::Node`], and one import has the rest:
+//! It runs your nodes on a network, disks and clocks that fail the way real ones do, and checks
+//! invariants after every event. A run is a pure function of a scenario, a seed and a set of
+//! faults, so the simulator can replay a failure and shrink it to the few faults that cause it.
+//!
+//! Implement [`node::Node`] for your system, and import everything else from the [`prelude`]:
 //!
 //! ```
 //! use sim::prelude::*;
@@ -12,39 +15,45 @@
 //! });
 //! ```
 //!
-//! The examples take `scenario()`, `Server` and `Highest` from the module [`example`].
+//! The examples get `scenario()`, `Server` and `Highest` from the [`example`] module. If you're new
+//! here, start with the [tutorial](#tutorial).
 //!
-//! | to say | use |
+//! | to | use |
 //! |---|---|
-//! | that this is a test | [`grade()`], which gives you a [`Test`] |
-//! | which nodes there are, and how a trace shows them | [`Scenario`], [`Show`] |
-//! | what the clients do | a function from a [`Turn`] to an [`Ask`], its random [`Draw`], and [`Retries`] |
-//! | what goes wrong | [`Faults`], [`FaultKind`], a [`Strike`] that comes [`After`] an effect, and what a disk has [`Kept`] |
-//! | which answers are right | a [`Model`] that is a [`Service`], under [`Linearizable`] |
-//! | that answers come, and what they cost | [`Progress`], [`Costs`] |
-//! | what else must hold | a [`Checker`]: it sees each [`Step`] with its [`Event`] and each [`Call`], and returns a [`Violation`] |
-//! | a time | [`ms`], [`SimTime`] |
+//! | write a test | [`grade()`], which gives you a [`Test`] |
+//! | list the nodes, and label them in traces | [`Scenario`], [`Show`] |
+//! | add clients | a function from a [`Turn`] to an [`Ask`], with [`Draw`] and [`Retries`] |
+//! | inject faults | [`Faults`], with [`FaultKind`], [`Strike`], [`After`] and [`Kept`] |
+//! | check responses | [`Linearizable`], given a [`Model`] that implements [`Service`] |
+//! | check liveness and costs | [`Progress`], [`Costs`] |
+//! | check your own invariant | a [`Checker`], which looks at the [`Event`] and the [`Call`]s of each [`Step`], and can return a [`Violation`] |
+//! | express a time | [`ms`], [`SimTime`] |
 //!
 //! # Which way to run
 //!
-//! Begin with `judge`, and add `search` when it passes.
+//! Start with `judge`, and add `search` once that passes.
 //!
-//! | you want to | use | its effort is |
+//! | to | use | limited by |
 //! |---|---|---|
-//! | find mistakes by chance, and measure costs | [`Test::judge`] | a number of runs |
-//! | find mistakes that the protocol repairs before a client sees them | [`Test::search`] with a [`Search`] | a number of handlers |
-//! | provoke a long chain of events, with random details | [`Test::stories`] with a [`Story`] | a number of handlers |
-//! | catch one known mistake every time | [`Test::script`] with a [`Script`] | one run |
-//! | repeat a failure that a random run has found | [`KeptRun`] | one run |
-//! | show that no order of a few events fails | [`Test::explore`] with a [`Scope`] and its [`Budget`] | all states of the scope |
+//! | find bugs by chance, and measure costs | [`Test::judge`] | a number of runs |
+//! | find bugs whose damage is usually fixed before a client sees it | [`Test::search`] with a [`Search`] | a number of handler calls |
+//! | provoke a long chain of events, with random details | [`Test::stories`] with a [`Story`] | a number of handler calls |
+//! | catch one known bug every time | [`Test::script`] with a [`Script`] | one run |
+//! | repeat a failure that a random run found | [`KeptRun`] | one run |
+//! | show that no order of a few events fails | [`Test::explore`] with a [`Scope`] and its [`Budget`] | the size of the scope |
 //!
-//! [`Test::swarm`] is `judge` with one scenario, 200 runs and a shorter report. [`Test::search_orders`] is `explore`, but passes if
-//! there are too many states.
+//! [`Test::swarm`] is `judge` with one scenario, 200 runs and a shorter report.
+//! [`Test::search_orders`] is like `explore`, but passes if there are too many states.
 //!
-//! `judge` and `search` obey [`Scenario::fifo()`], [`Faults::only()`] and [`Faults::max_down`]. The last two do not limit what you
-//! order in a script or a story. Under `fifo`, a message arrives out of order there only if you hold or repeat it. The explorer
-//! refuses a budget that could break `only` or `max_down`, and reorders messages even under `fifo`. It keeps no history, so it
-//! also refuses [`Linearizable`], [`Progress`] and any checker that reads [`Step::calls`].
+//! These methods differ in how they treat [`Scenario::fifo()`], [`Faults::only()`] and
+//! [`Faults::max_down`]:
+//!
+//! - `judge` and `search` respect all three.
+//! - In a script or a story, `only` and `max_down` don't limit the faults that you inject yourself.
+//!   With `fifo`, a message only arrives out of order if you hold or repeat it.
+//! - The explorer rejects a budget that could violate `only` or `max_down`, and reorders messages
+//!   even with `fifo`. It doesn't keep a history, so it also rejects [`Linearizable`], [`Progress`]
+//!   and any checker that reads [`Step::calls`].
 //!
 //! [`Model`]: linear::Model
 //! [`Service`]: judge::Service
@@ -58,30 +67,34 @@
 //!
 #![doc = include_str!("tutorial.md")]
 
-// For contributors: a hidden item stays public and promised, but only the workbook's own tools need it.
+// For contributors: hidden items are meant for the workbook's own tools, but the API promise still
+// covers them. Put new ones in `internal`, which is exempt.
 //
-// | module | what is there |
+// | module | contents |
 // |---|---|
-// | `scenario`, `fault` | what a test describes: nodes, clients, and the faults that may happen |
-// | `world` | the simulated world: hosts, network, event queue, fault injector |
-// | `machine`, `disk` | one node with its effects and its files; the explorer uses them too |
-// | `runs`, `swarm`, `shrink` | one random run; many seeds; the faults that a failure needs |
-// | `key` | the stable name of each random decision: if one fault is left out, all other decisions stay as they were |
-// | `assumption`, `wire`, `panics`, `breadcrumb` | code that shares state, does not repeat, cannot be encoded, panics or hangs |
-// | `script` | a schedule that a test writes |
-// | `explore` | exhaustive search: every order of events in a small scope |
-// | `interactive` | `cargo lab explore`: a person chooses each event |
-// | `steered` | the world of the book's live pictures: time passes, and a reader causes the faults |
-// | `check`, `small` | what an invariant looks like, and collections for what it remembers |
-// | `history`, `linear`, `txn` | checks of what clients were told: linearizability, isolation levels |
-// | `judge` | judges a node of any design from outside: histories, progress, costs, and a search for mistakes |
-// | `trace` | a run as a reader sees it |
-// | `grade()`, `regress`, `protocol` | a graded test, recorded failures, and what the runner is told |
+// | `scenario`, `fault` | a test's nodes, clients and failure model |
+// | `world` | the simulation itself: hosts, network, event queue, fault injector |
+// | `machine`, `disk` | one node with its effects and files, shared with the explorer |
+// | `runs`, `swarm`, `shrink` | running one seed, running many, and minimizing a failure |
+// | `key` | stable keys for random decisions, so that removing a fault leaves the others alone |
+// | `assumption`, `wire` | reports on nondeterminism, shared state and unencodable messages |
+// | `panics`, `breadcrumb` | reports on code that panics or hangs |
+// | `script` | runs that a test controls step by step |
+// | `explore` | the model checker |
+// | `interactive` | `cargo lab explore`, where a person chooses each event |
+// | `steered` | the book's interactive diagrams, where time passes and a reader injects faults |
+// | `check`, `small` | the interface for invariants, and collections for their state |
+// | `history`, `linear`, `txn` | checkers for linearizability and isolation levels |
+// | `judge` | black-box testing: histories, progress, costs and the directed search |
+// | `trace` | the readable record of a run |
+// | `grade`, `regress`, `protocol` | graded tests, recorded failures, and reports to `cargo lab` |
 //
-// Architecture invariant: checkers see a node's `View` and its messages, and nothing else. Only a detailed trace shows its fields.
+// Architecture invariant: checkers only see a node's `View` and its messages. Its fields only
+// appear in a detailed trace.
 //
-// Generic code is compiled again for each lab, and a learner waits for that. So a function that needs the node's type only for a
-// label or a run passes the rest to a function that is not generic, and generic code avoids B-trees and the standard sorts.
+// Generic code is recompiled for each lab while a learner waits. A function that only needs the
+// node's type for a label or a run therefore leaves the rest of its work to a non-generic function,
+// and generic code avoids B-trees and the standard library's sorts.
 
 mod assumption;
 mod breadcrumb;

@@ -1,16 +1,22 @@
-//! Is a history linearizable: does it look as if every operation had happened at one moment between its request and its
-//! answer?
+//! A linearizability checker.
 //!
-//! **How.** The search of Wing and Gong (1993) places operations one after another: next may be each operation that was
-//! asked before the first answer still to be placed. Lowe's cache (2017) remembers which set of operations in which
-//! state has failed before. Keys are independent of each other, so each is searched alone. The searches take turns,
-//! so that one hard key cannot hide the contradiction in another. Operations without an answer
-//! are tried last, and only where they change something: they may have happened at any time since, or never.
+//! A history is linearizable if every operation appears to take effect at a single instant between
+//! its request and its response. Describe the correct behavior as a [`Model`], and pass it to
+//! [`check`].
 //!
-//! **Trade-off.** The question is NP-complete, so there is a budget of steps. When it runs out the verdict is
-//! [`Verdict::Unknown`], which does not count as passed, because a checker that gives up must not report success.
+//! # How it works
 //!
-//! **Where to look.** [`Model`] is what a lab writes, [`check`] judges; `linear/search.rs` searches one key.
+//! The search of Wing and Gong (1993) builds an order one operation at a time. An operation can
+//! come next if it was requested before the earliest response that's still unplaced. Lowe's cache
+//! (2017) skips combinations of placed operations and state that were already tried. Unanswered
+//! operations may take effect late or never, so they're tried last, and only where they change the
+//! state.
+//!
+//! Keys are independent, so each one gets its own search. The searches take turns, which keeps one
+//! hard key from hiding a contradiction in another.
+//!
+//! The problem is NP-complete, so the search has a budget of steps. If that runs out, the result is
+//! [`Verdict::Unknown`], which isn't a pass.
 
 mod search;
 
@@ -22,7 +28,7 @@ use std::collections::VecDeque;
 use std::fmt::{self, Debug};
 use std::hash::Hash;
 
-/// What one copy of the object would do: the specification.
+/// A sequential specification, which says what a single copy of the object would do.
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
@@ -41,23 +47,27 @@ use std::hash::Hash;
 /// assert_eq!(linear::Model::apply(&Counter, &2, &3, Some(&6)), None, "2 + 3 is not 6");
 /// ```
 pub trait Model {
-    /// What clients ask.
+    /// A client's request.
     type Op: Debug;
-    /// The answers that clients receive.
+    /// The response to a request.
     type Ret: Debug;
-    /// Operations on different keys do not affect each other. Use `()` if all operations may affect each other.
+    /// Operations on different keys don't affect each other. Use `()` if all operations may affect
+    /// each other.
     type Key: Ord + Debug;
     /// The object's state, for one key.
     type State: Clone + Eq + Hash + Debug;
 
-    /// The key that an operation touches.
+    /// Returns the key that an operation touches.
     fn key(&self, op: &Self::Op) -> Self::Key;
 
-    /// The state before the first operation.
+    /// Returns the state before the first operation.
     fn start(&self, key: &Self::Key) -> Self::State;
 
-    /// The state after `op` has happened in `state` and was answered with `ret`; `None` if it cannot be answered so.
-    /// Without an answer (`ret` is `None`) anything that the operation can do is right, doing nothing included.
+    /// Returns the state after applying `op` to `state`, or `None` if the operation couldn't have
+    /// returned `ret` there.
+    ///
+    /// If `ret` is `None`, the client never got a response, so any outcome of the operation is
+    /// valid, including no change.
     fn apply(
         &self,
         state: &Self::State,
@@ -65,17 +75,19 @@ pub trait Model {
         ret: Option<&Self::Ret>,
     ) -> Option<Self::State>;
 
-    /// True if `op` with this answer changes no state in which it can happen. The search then places it as early as it can, and
-    /// tries no later place. Without this, 20 reads that overlap can use up the budget.
+    /// Returns true if `op` never changes the state when it returns `ret`. The search then only
+    /// tries it in the earliest possible position. Without this hint, 20 overlapping reads can
+    /// exhaust the budget.
     fn only_reads(&self, _op: &Self::Op, _ret: &Self::Ret) -> bool {
         false
     }
 }
 
-/// The budget for one history, in steps of the search. 10,000 operations that overlap little take about 10,000.
+/// The recommended budget for one history, in search steps. If operations rarely overlap, each
+/// takes about one step.
 pub const STEPS: u64 = 5_000_000;
 
-/// The most steps of one key's search before the next key has its turn.
+/// How long one key is searched before the next key gets a turn.
 const MAX_STEPS_PER_TURN: u64 = 10_000;
 
 /// What [`check`] found.
@@ -88,35 +100,35 @@ pub enum Verdict {
     },
     /// No valid order exists.
     NotLinearizable(Stuck),
-    /// The budget ran out. This does not count as passed.
+    /// The budget ran out. This doesn't count as passed.
     Unknown(Stuck),
 }
 
-/// How far the search came.
+/// The farthest point that an unsuccessful search reached.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stuck {
-    /// The key that it searched.
+    /// The `Debug` text of the key.
     pub key: String,
-    /// The operation that could not be placed when the most others were.
+    /// The ID of the operation that couldn't be placed there.
     pub operation: u64,
-    /// How many answered operations of this key were placed then.
+    /// How many of the key's answered operations had been placed.
     pub placed: usize,
-    /// The number of answered operations of this key.
+    /// How many answered operations the key has.
     pub of: usize,
-    /// The steps of the whole search.
+    /// The number of steps taken for all keys together.
     pub steps: u64,
-    /// That operation, and the state that it met, in words.
+    /// A description of the operation and the state that it found.
     pub text: String,
 }
 
 impl Verdict {
-    /// True only for an order that was found.
+    /// Returns true if a valid order was found.
     pub fn passed(&self) -> bool {
         matches!(self, Verdict::Linearizable { .. })
     }
 
-    /// The verdict as the result of a [`crate::Checker`] of `invariant`. A search that gave up is unknown: it neither
-    /// passes nor blames a node.
+    /// Converts this to the result of a [`crate::Checker`] for `invariant`. A search that gave up
+    /// becomes [`Violation::unknown()`].
     pub fn judge(&self, invariant: &str) -> Result<(), Violation> {
         match self {
             Verdict::Linearizable { .. } => Ok(()),
@@ -146,7 +158,8 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// Judges a history with at most `budget` steps; [`STEPS`] is a good one.
+/// Checks whether `history` is linearizable, in at most `budget` steps. [`STEPS`] is a good
+/// default.
 pub fn check<M: Model>(model: &M, history: &History<M::Op, M::Ret>, budget: u64) -> Verdict {
     type KeyOperations<'h, M> = Vec<&'h Operation<<M as Model>::Op, <M as Model>::Ret>>;
     let mut keys: Map<M::Key, KeyOperations<'_, M>> = Map::new();

@@ -1,5 +1,9 @@
-//! [`Machine`]: one node with its disk and its held effects. The simulator and the explorer drive
-//! the same machine, so that they cannot disagree on what a crash point, a pause or a slow sync means.
+//! A node together with its disk and the effects it's holding back.
+//!
+//! The simulator and the explorer both drive a [`Machine`], so they can't disagree about what a
+//! crash point, a pause or a slow sync means. A step takes two calls: [`Machine::handle`] runs the
+//! handler and collects its effects, and [`Machine::execute`] carries them out. If the resulting
+//! [`Progress`] says that the node went down, the driver then has to call [`Machine::crash`].
 
 mod effects;
 mod env;
@@ -21,16 +25,20 @@ pub use effects::{EffectSink, Interruption, Progress, RandomSource, Stop, SyncOu
 pub struct Machine<N: Node> {
     addr: Addr,
     cfg: Arc<N::Config>,
+    /// `None` while the node is down.
     node: Option<N>,
     /// The files.
     pub disk: Shared<Disk>,
+    /// The effects that are waiting for a pause or a slow sync to end. A slow sync is itself at the
+    /// front.
     held: VecDeque<Effect<N::Msg, N::Ret>>,
     paused: bool,
     syncing: bool,
     boots: u32,
     /// Whether a script has damaged one of its files.
     pub(crate) is_damaged: bool,
-    /// If set, each handler adds the lines of code behind its effects. A copy of the machine collects none.
+    /// If set, each handler adds the source locations of its effects. A clone of the machine
+    /// doesn't collect them.
     pub(crate) origins: Option<Vec<Origin>>,
 }
 
@@ -51,7 +59,7 @@ impl<N: Node> Clone for Machine<N> {
     }
 }
 
-/// Equal machines behave identically from here on: the count of boots is not compared.
+/// Machines are equal if they'll behave the same from now on, so the number of boots is ignored.
 impl<N: Node> PartialEq for Machine<N> {
     fn eq(&self, other: &Self) -> bool {
         self.addr == other.addr
@@ -66,7 +74,7 @@ impl<N: Node> PartialEq for Machine<N> {
 impl<N: Node> Eq for Machine<N> {}
 
 impl<N: Node> Machine<N> {
-    /// As [`Hash`], with a number in the place of the node's own hash.
+    /// Like [`Hash::hash`], but uses `node_hash` instead of the node's own hash.
     pub(crate) fn hash_with<H: Hasher>(&self, node_hash: u64, state: &mut H) {
         (
             self.addr,
@@ -92,7 +100,7 @@ impl<N: Node> Hash for Machine<N> {
     }
 }
 
-/// The number of effects, notes excluded: an added note does not move a crash point.
+/// Counts the effects other than notes, so that adding a note doesn't move a crash point.
 pub fn count_effects<M, R>(effects: &[Effect<M, R>]) -> usize {
     effects
         .iter()
@@ -101,7 +109,7 @@ pub fn count_effects<M, R>(effects: &[Effect<M, R>]) -> usize {
 }
 
 impl<N: Node> Machine<N> {
-    /// A machine that is off, with an empty disk.
+    /// Creates a machine with an empty disk, whose node hasn't booted yet.
     pub fn new(addr: Addr, cfg: Arc<N::Config>) -> Self {
         Machine {
             addr,
@@ -117,47 +125,47 @@ impl<N: Node> Machine<N> {
         }
     }
 
-    /// Its address.
+    /// Returns the node's address.
     pub fn addr(&self) -> Addr {
         self.addr
     }
 
-    /// True if a node runs on it (it may be paused).
+    /// Returns whether the node is up. A paused node counts as up.
     pub fn is_up(&self) -> bool {
         self.node.is_some()
     }
 
-    /// True if it handles nothing until [`Machine::resume`].
+    /// Returns whether the node is waiting for [`Machine::resume`].
     pub fn is_paused(&self) -> bool {
         self.paused
     }
 
-    /// True if a sync is under way.
+    /// Returns whether a slow sync is in progress.
     pub fn is_syncing(&self) -> bool {
         self.syncing
     }
 
-    /// True if effects are held: the node shows no view.
+    /// Returns whether effects are being held back, in which case the node has no view.
     pub fn is_mid_step(&self) -> bool {
         !self.held.is_empty()
     }
 
-    /// The effects that wait.
+    /// Returns the held effects, in order.
     pub fn held(&self) -> impl ExactSizeIterator<Item = &Effect<N::Msg, N::Ret>> {
         self.held.iter()
     }
 
-    /// How often the node was started.
+    /// Returns how many times the node has been started.
     pub fn boots(&self) -> u32 {
         self.boots
     }
 
-    /// The node, unless it is down.
+    /// Returns the node, unless it is down.
     pub(crate) fn node(&self) -> Option<&N> {
         self.node.as_ref()
     }
 
-    /// What the node shows; `None` if it is down or in the middle of a step.
+    /// Returns the node's view, or `None` if it's down or in the middle of a step.
     pub fn view(&self, now: LocalTime) -> Option<N::View> {
         if self.is_mid_step() {
             return None;
@@ -165,7 +173,7 @@ impl<N: Node> Machine<N> {
         self.node.as_ref().map(|node| node.view(now))
     }
 
-    /// Starts the node. What it asks for is added to `out`.
+    /// Starts the node, and adds the effects and timers of its `boot` to `out`.
     pub fn boot(
         &mut self,
         at: Moment,
@@ -185,8 +193,8 @@ impl<N: Node> Machine<N> {
         Ok(())
     }
 
-    /// Runs one handler. What it asks for is added to `out`. The caller asks only a machine that
-    /// is up and not paused.
+    /// Runs the handler for `input`, and adds its effects and timers to `out`. Only call this if
+    /// the node is up and not paused.
     pub fn handle(
         &mut self,
         at: Moment,
@@ -208,7 +216,7 @@ impl<N: Node> Machine<N> {
         panics::catch(|| driver::step(node, at, &*self.cfg, &mut env, input, out))
     }
 
-    /// Carries out the effects of one handler, as far as `interruption` allows. `effects` is empty afterwards.
+    /// Drains a handler's effects, and carries them out up to the `interruption`.
     pub fn execute(
         &mut self,
         effects: &mut Vec<Effect<N::Msg, N::Ret>>,
@@ -223,7 +231,7 @@ impl<N: Node> Machine<N> {
             return self.execute_all(effects, sink);
         }
 
-        // Behind held effects, an interruption counts from the first of this handler's own.
+        // The interruption only counts this handler's effects, not any that were already held.
         let crashes = matches!(interruption, Interruption::CrashAfter(_));
         let mut done = 0;
         for effect in std::mem::take(effects) {
@@ -258,6 +266,7 @@ impl<N: Node> Machine<N> {
         }
     }
 
+    /// Carries out effects directly, in the common case where nothing is held or interrupted.
     fn execute_all(
         &mut self,
         effects: &mut Vec<Effect<N::Msg, N::Ret>>,
@@ -279,6 +288,7 @@ impl<N: Node> Machine<N> {
         Progress::Done
     }
 
+    /// Carries out held effects until they run out, or the node has to wait or stop.
     fn flush(&mut self, sink: &mut impl EffectSink<N>) -> Progress {
         while !self.paused && !self.syncing {
             let Some(effect) = self.held.pop_front() else {
@@ -330,19 +340,19 @@ impl<N: Node> Machine<N> {
         Executed::Done
     }
 
-    /// The node handles nothing from here on, and its held effects stay.
+    /// Pauses the node. Any held effects stay held.
     pub fn pause(&mut self) {
         self.paused = true;
     }
 
-    /// The node resumes, and its held effects are carried out.
+    /// Resumes the node and carries out its held effects.
     pub fn resume(&mut self, sink: &mut impl EffectSink<N>) -> Progress {
         self.paused = false;
         self.flush(sink)
     }
 
-    /// The running sync has succeeded, and the effects that waited for it are carried out (unless the node is paused, or
-    /// the next sync is slow too).
+    /// Completes the slow sync, and carries out the effects that were waiting for it. They keep
+    /// waiting if the node is paused, or if they're behind another slow sync.
     pub fn finish_sync(&mut self, sink: &mut impl EffectSink<N>) -> Progress {
         self.syncing = false;
         if let Some(Effect::Sync { file }) = self.held.front() {
@@ -354,8 +364,7 @@ impl<N: Node> Machine<N> {
         self.flush(sink)
     }
 
-    /// The node and all that it held are gone; the disk keeps what is durable and what `keep` says
-    /// of the rest.
+    /// Drops the node and its held effects. `keep` decides which unsynced writes survive.
     pub fn crash(&mut self, keep: impl FnMut(&FileName, &[DiskOp]) -> Kept) {
         self.node = None;
         self.held.clear();
@@ -365,8 +374,10 @@ impl<N: Node> Machine<N> {
     }
 }
 
+/// The result of carrying out one effect.
 enum Executed<N: Node> {
     Done,
+    /// The effect is a slow sync, which the caller has to hold.
     Waits(Effect<N::Msg, N::Ret>),
     Stops(Stop),
 }

@@ -1,29 +1,32 @@
-//! [`Name`]: a short name inside a key, without an allocation, that a shell takes without quotes.
+//! Short names inside fault keys. A name doesn't allocate, and can be passed to a shell without
+//! quotes.
 
 use crate::digest::Digest;
 use std::fmt::{self, Write};
 use std::hash::Hasher;
 
 const MAX_LEN: usize = 24;
-/// The number of characters of a longer name that stay readable. A hash follows them, and distinguishes the name from
-/// others.
+/// How many characters of a name that's too long stay readable. A hash replaces the rest.
 const PREFIX_LEN: usize = 16;
 
-/// What a handler runs for, unless it is a message: a timer's name, `client0`, `boot`.
+/// Identifies a handler's input other than a message: a timer, a client such as `client0`, or
+/// `boot`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Name([u8; MAX_LEN]);
 
 impl Name {
-    /// No name.
+    /// The empty name.
     pub const NONE: Name = Name([0; MAX_LEN]);
 
-    /// True if there is none.
+    /// Returns whether this is [`Name::NONE`].
     pub fn is_none(self) -> bool {
         self == Name::NONE
     }
 
-    /// Letters, digits and `-` stay; everything else between them becomes one dot. Of a long text the beginning is kept,
-    /// with a hash of the whole text.
+    /// Converts any text to a name. For example, `Retry { id: 3 }` becomes `Retry.id.3`.
+    ///
+    /// ASCII letters, digits and `-` are kept, and each run of other characters between them
+    /// becomes a dot. If the result is too long, its end is replaced with a hash.
     pub fn of(text: &str) -> Self {
         let mut name = String::new();
         for ch in text.chars() {
@@ -42,7 +45,7 @@ impl Name {
         Name::from_sanitized(&format!("{}-{number:06x}", &name[..PREFIX_LEN]))
     }
 
-    /// Reads what [`Name`] shows.
+    /// Parses the output of `Display`. Returns `None` for any other text.
     pub fn parse(text: &str) -> Option<Self> {
         let name = Name::of(text);
         (!text.is_empty() && name.to_string() == text).then_some(name)
@@ -54,7 +57,7 @@ impl Name {
         name
     }
 
-    /// The number that represents the name in a draw; 0 if there is no name.
+    /// Returns the number that represents the name in a draw, or 0 if there is no name.
     pub(crate) fn number(self) -> u32 {
         if self.is_none() {
             return 0;

@@ -1,5 +1,8 @@
-//! Catches panics of a learner's code, stores them with their location, and distinguishes them from a task that is still to
-//! do.
+//! Catches panics in the code under test, and distinguishes them from unfinished tasks.
+//!
+//! `catch_unwind` only returns a panic's payload, so we install a hook that also records its
+//! location and backtrace. The hook remembers the first panic it sees, which lets a test fail even
+//! if the code under test catches that panic itself.
 
 mod frames;
 
@@ -12,7 +15,7 @@ use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, Once};
 
-/// How the panic of one of the simulator's own checks begins.
+/// The start of the panic message when one of the simulator's self-checks fails.
 pub(crate) const OUR_BUG: &str = "this is a bug in the simulator, not in your code.";
 
 /// A panic that was caught.
@@ -25,25 +28,27 @@ pub struct Panic {
 }
 
 impl Panic {
-    /// The name of the task, if the panic says that a task is still to do.
+    /// Returns the name of the task if the panic came from a `todo!`.
     pub fn todo(&self) -> Option<&str> {
         let text = self.message.strip_prefix("not yet implemented")?;
         Some(text.strip_prefix(": ").unwrap_or(text))
     }
 
-    /// Whether the simulator has broken one of its own rules.
+    /// Returns whether the simulator has broken one of its own rules.
     pub(crate) fn is_our_bug(&self) -> bool {
         self.message.starts_with(OUR_BUG)
     }
 
-    /// Whether its location is outside of the user's code, and so tells little.
+    /// Returns whether the panic happened outside the user's code, where its location isn't much
+    /// help.
     pub(crate) fn is_in_library(&self) -> bool {
         self.location
             .as_deref()
             .is_some_and(frames::is_outside_of_workspace)
     }
 
-    /// `, called from src/lib.rs:40`. It is empty unless this is the thread's last panic, and the program has line tables.
+    /// Returns text such as `, called from src/lib.rs:40`. It's empty unless this is the thread's
+    /// latest panic and the program has line tables.
     pub(crate) fn callers(&self) -> String {
         BACKTRACE.with_borrow(|last| match (last, &self.location) {
             (Some((Some(recorded_at), backtrace)), Some(location)) if recorded_at == location => {
@@ -57,7 +62,7 @@ impl Panic {
         })
     }
 
-    /// The panic of a handler. `context` follow its location.
+    /// Converts a handler's panic to a violation. `context` is inserted after the location.
     pub(crate) fn violation(&self, node: Addr, context: &str) -> Violation {
         let location = self
             .location
@@ -69,35 +74,36 @@ impl Panic {
 }
 
 thread_local! {
-    /// Depth of [`caught`]: the hook stays silent inside.
+    /// The number of active calls to [`catch`]. The hook doesn't print while there are any.
     static CATCH_DEPTH: Cell<u32> = const { Cell::new(0) };
     static LAST_IN_THREAD: RefCell<Option<Panic>> = const { RefCell::new(None) };
-    /// The first panic of this thread.
     static FIRST_IN_THREAD: RefCell<Option<Panic>> = const { RefCell::new(None) };
-    /// The location and the backtrace of this thread's last panic, if it was in a library or `RUST_BACKTRACE` is set.
+    /// The location and the backtrace of this thread's last panic, if it was in a library or
+    /// `RUST_BACKTRACE` is set.
     static BACKTRACE: RefCell<Option<(Option<String>, Backtrace)>> = const { RefCell::new(None) };
 }
 
 static HOOK: Once = Once::new();
-/// The first panic of the process.
 static FIRST_IN_PROCESS: Mutex<Option<Panic>> = Mutex::new(None);
 
-/// Whether the hook stays silent outside of [`caught`] too.
+/// Whether the hook stays silent outside [`catch`] too.
 static IS_SILENT: AtomicBool = AtomicBool::new(false);
 
-/// Prints no panic of any thread from now on, because the runner gets the first one in the test's record.
+/// Stops printing panics, on all threads. `cargo lab` gets the first one from the test's record
+/// instead.
 pub(crate) fn silence() {
     IS_SILENT.store(true, Ordering::Relaxed);
 }
 
-/// The backtrace of this thread's last panic, if that panic happened at `location`, and `RUST_BACKTRACE` asks for it.
+/// Takes the backtrace of this thread's latest panic, if it happened at `location` and
+/// `RUST_BACKTRACE` is on.
 pub(crate) fn backtrace_at(location: &str) -> Option<Backtrace> {
     let (recorded_at, backtrace) = BACKTRACE.take()?;
     (recorded_at? == location && Backtrace::capture().status() == BacktraceStatus::Captured)
         .then_some(backtrace)
 }
 
-/// Runs `code`, whose panics do not replace the last backtrace.
+/// Runs `code` without letting its panics replace the recorded backtrace.
 pub(crate) fn keeping_backtrace<T>(code: impl FnOnce() -> T) -> T {
     let last = BACKTRACE.take();
     let result = code();
@@ -105,7 +111,7 @@ pub(crate) fn keeping_backtrace<T>(code: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Installs the hook that records every panic with its location. Idempotent.
+/// Installs the panic hook, unless it's already installed.
 pub(crate) fn install() {
     HOOK.call_once(|| {
         let previous_hook = panic::take_hook();
@@ -141,8 +147,8 @@ pub(crate) fn install() {
     });
 }
 
-/// The first panic that the hook has seen: in this thread, or in any if the process runs this one
-/// test only. Code that swallows its own panic cannot hide it from here.
+/// Returns the first panic since [`reset`], even if it was caught. Only pass `any_thread` if the
+/// process runs a single test.
 pub(crate) fn first_stray(any_thread: bool) -> Option<Panic> {
     if any_thread {
         return FIRST_IN_PROCESS.lock().ok().and_then(|first| first.clone());
@@ -150,7 +156,7 @@ pub(crate) fn first_stray(any_thread: bool) -> Option<Panic> {
     FIRST_IN_THREAD.with(|first_in_thread| first_in_thread.borrow().clone())
 }
 
-/// Forgets what [`first_stray`] knows: before a graded test begins.
+/// Forgets the first panic. A graded test calls this when it starts.
 pub(crate) fn reset() {
     if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
         *first = None;
@@ -158,8 +164,8 @@ pub(crate) fn reset() {
     FIRST_IN_THREAD.with(|first_in_thread| first_in_thread.borrow_mut().take());
 }
 
-/// Forgets the panic of a node that stopped on purpose, so that it does not fail the test. Other panics, before or after
-/// it, stay.
+/// Forgets the panic of a node that stopped on purpose, so that it doesn't fail the test. Any other
+/// panic still counts.
 pub(crate) fn forgive(panic: &Panic) {
     let clear_if_same = |recorded: &mut Option<Panic>| {
         if recorded.as_ref() == Some(panic) {
@@ -172,7 +178,7 @@ pub(crate) fn forgive(panic: &Panic) {
     FIRST_IN_THREAD.with(|first_in_thread| clear_if_same(&mut first_in_thread.borrow_mut()));
 }
 
-/// As [`caught`], for a panic that a test expects. [`first_stray`] does not report it.
+/// Like [`catch`], but keeps [`first_stray`] from reporting the panic.
 pub(crate) fn catch_expected<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     let first = first_stray(true);
     let first_in_thread = first_stray(false);
@@ -185,7 +191,7 @@ pub(crate) fn catch_expected<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     result
 }
 
-/// Runs `code`; a panic is returned.
+/// Runs `code`, and returns its panic as an error instead of printing it.
 pub(crate) fn catch<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     install();
     CATCH_DEPTH.set(CATCH_DEPTH.get() + 1);
@@ -194,6 +200,7 @@ pub(crate) fn catch<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     result.map_err(from_payload)
 }
 
+/// Returns the hook's record of this panic, or just the message if the record is of another one.
 fn from_payload(payload: Box<dyn std::any::Any + Send>) -> Panic {
     let message = payload_message(payload.as_ref());
     let last = LAST_IN_THREAD.with(|last| last.borrow_mut().take());
@@ -213,8 +220,8 @@ fn describe(info: &PanicHookInfo<'_>) -> Panic {
     }
 }
 
-/// A location with `/` on every system, and without its leading `../`: the compiler reaches a learner's files, and some of the
-/// tests, through `../..`.
+/// Converts backslashes to `/`, and removes everything up to the last `../`. The compiler reaches a
+/// learner's files, and some of the tests, through `../..`.
 pub(crate) fn normalize_location(location: String) -> String {
     let location = location.replace('\\', "/");
     match location.rfind("../") {
@@ -223,7 +230,7 @@ pub(crate) fn normalize_location(location: String) -> String {
     }
 }
 
-/// The maximum length of a panic's text in traces and reports, in bytes.
+/// Longer panic messages are truncated in traces and reports.
 const MAX_MESSAGE_BYTES: usize = 8 * 1024;
 
 fn payload_message(payload: &(dyn std::any::Any + Send)) -> String {

@@ -1,4 +1,5 @@
-//! The types that a test needs: `use sim::prelude::*;`. The [first page](crate) says what each is for.
+//! Everything that a typical test needs, in one import: `use sim::prelude::*;`. The [crate's
+//! overview](crate) explains what each item is for.
 
 #[doc(no_inline)]
 pub use crate::{

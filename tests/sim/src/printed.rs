@@ -1,13 +1,15 @@
-//! [`Printed`]: takes back what the code under test prints, so that only the failing run shows it, each line at its event.
+//! Captures what the code under test prints, so that we can show just the failing run's output,
+//! with each line next to its event.
 //!
-//! Under the runner and under `cargo replay`, standard output and standard error are one file, which this process can read and
-//! shorten. Anywhere else, this module does nothing, and the lines appear where they always do.
+//! Under `cargo lab` and `cargo replay`, stdout and stderr go to one file, which this process can
+//! read back and truncate. Anywhere else, nothing is captured, and output appears as usual.
 
 use crate::protocol::REMARK;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::sync::LazyLock;
 
+/// A handle to stdout, if it's a file that we can read.
 static OUTPUT: LazyLock<Option<File>> = LazyLock::new(|| {
     std::env::var_os("LAB_REPORT").or_else(|| std::env::var_os("LAB_OUTPUT_IS_FILE"))?;
     let mut file = standard_output()?;
@@ -32,7 +34,8 @@ fn standard_output() -> Option<File> {
     None
 }
 
-/// Prints a text of the test's own, so that the runner does not take it for the learner's.
+/// Prints text that comes from the test itself, marked so that `cargo lab` doesn't attribute it to
+/// the learner's code.
 pub(crate) fn remark(text: &str) {
     let prefix = match std::env::var_os("LAB_REPORT") {
         Some(_) => REMARK,
@@ -43,12 +46,12 @@ pub(crate) fn remark(text: &str) {
     }
 }
 
-/// A place in the output.
+/// An offset in the output file, or `None` if output isn't captured.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Printed(Option<u64>);
 
 impl Printed {
-    /// The end of the output so far.
+    /// Marks the current end of the output.
     pub(crate) fn from_here() -> Printed {
         Printed(
             OUTPUT
@@ -57,7 +60,7 @@ impl Printed {
         )
     }
 
-    /// Removes what was printed since, and returns at most `max_bytes` bytes of it.
+    /// Removes everything printed since this mark, and returns up to `max_bytes` of it.
     pub(crate) fn take(self, max_bytes: u64) -> String {
         match (self.0, OUTPUT.as_ref()) {
             (Some(start), Some(file)) => take(file, start, max_bytes).expect(EXPECT_OUTPUT_FILE),
@@ -65,7 +68,7 @@ impl Printed {
         }
     }
 
-    /// Removes what was printed since.
+    /// Removes everything printed since this mark.
     pub(crate) fn discard(self) {
         self.take(0);
     }

@@ -1,43 +1,45 @@
-//! What a graded test and the runner exchange: the line that a test reports, and the recorded failures that both keep.
+//! The formats that graded tests and `cargo lab` share: a test's report, and the files of recorded
+//! failures.
 //!
-//! The simulator and the runner (`tests/tools/core`) both compile this file, so it uses serde and nothing else. The names
-//! of the fields are those of stored files.
+//! Both the simulator and `tests/tools/core` compile this file, so it can only depend on serde.
+//! Field names are part of the stored format, so don't rename them.
 
 use serde::{Deserialize, Serialize};
 
-/// How many seeds a swarm tries, unless another number is asked for.
+/// How many seeds a swarm tries by default.
 pub const DEFAULT_SEEDS: u64 = 200;
 
-/// Under the runner, this marks each line of output that comes from the test and not from the code under test.
+/// Under `cargo lab`, the prefix of each line that the test itself prints, as opposed to the code
+/// under test.
 pub const REMARK: &str = "[the test says] ";
 
-/// The line of output that stands before a backtrace. Rust's own panic hook writes the same line.
+/// The line that introduces a backtrace. Rust's own panic hook prints the same one.
 pub const BACKTRACE: &str = "stack backtrace:";
 
 /// How a graded test ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// It came to its end, and at least one thing was checked.
+    /// The test finished, and checked at least one thing.
     Passed,
-    /// A check did not hold, or an invariant was broken.
+    /// A check failed, or an invariant was broken.
     Failed,
-    /// A task is still to do.
+    /// The test reached an unfinished task.
     Todo,
     /// The code under test panicked.
     Panicked,
-    /// A budget ran out before the answer was known. It does not pass.
+    /// A budget ran out before the result was known. This isn't a pass.
     Unknown,
 }
 
-/// What a graded test reports: one line of JSON.
+/// A graded test's report, which is written as one line of JSON.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Record {
     /// The version of this format.
     pub v: u32,
-    /// The version of the simulator, for the seed.
+    /// The simulator's version, which determines what the seed means.
     pub kit: u32,
-    /// Proves that the test wrote it, and not the code under test.
+    /// A secret that proves the report came from the test, rather than from the code under test.
     pub nonce: String,
     /// The test's name.
     pub test: String,
@@ -49,50 +51,52 @@ pub struct Record {
     pub invariant: String,
     /// The seed of the run that failed.
     pub seed: Option<u64>,
-    /// The faults that this run needs, as `--keep` takes them.
+    /// The faults that remain after shrinking, in the format of `--keep`.
     pub kept: Vec<String>,
     /// How many faults the run had before it was shrunk.
     pub of: Option<u64>,
-    /// What was seen.
+    /// What went wrong.
     pub message: String,
     /// `file:line` of the check that failed.
     pub location: Option<String>,
-    /// The command that shows the failure again.
+    /// The command that replays the failure.
     pub replay: Option<String>,
-    /// How many seeds failed, if all were tried.
+    /// How many seeds failed, if the test was counting failures instead of stopping at the first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hits: Option<u64>,
-    /// How many seeds were tried, if all were.
+    /// How many seeds ran, if the test was counting failures.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub runs: Option<u64>,
-    /// In how many runs a judge from outside has looked for a failure. Finding none proves nothing.
+    /// How many runs a judge made. Passing them doesn't prove that the code is correct.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub judged: Option<u64>,
     /// The number of events in the trace of a failed random run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub events: Option<usize>,
-    /// What the solution has cost.
+    /// The solution's measured costs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub costs: Vec<Cost>,
 }
 
-/// One counted cost of a solution. Less is better.
+/// One measured cost of a solution. Lower is better.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Cost {
-    /// What was counted, with its unit: `messages per operation`.
+    /// What was measured, including the unit, such as `messages per operation`.
     pub name: String,
-    /// The figure of the solution.
+    /// The measured value.
     pub seen: f64,
-    /// The largest figure that passes.
+    /// The highest value that passes.
     pub budget: f64,
-    /// The names and the figures of the authors' designs.
+    /// The names and values of our own designs, for comparison.
     pub designs: Vec<(String, f64)>,
 }
 
-/// A file of recorded failures: `regressions.json` beside the graded tests, `.lab/regressions/<lab>.json` of a learner.
+/// A file of recorded failures. Ours is `regressions.json` next to the graded tests, and a
+/// learner's is `.lab/regressions/<lab>.json`.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Regressions {
-    /// The version of the simulator that recorded them. In another version a seed is another run.
+    /// The version of the simulator that recorded them. In any other version, the same seed gives a
+    /// different run.
     pub version: u32,
     /// The failures.
     pub entries: Vec<Regression>,
@@ -103,10 +107,10 @@ pub struct Regressions {
 pub struct Regression {
     /// The graded test's name, or the name of a saved path.
     pub test: String,
-    /// The seed. A path has none.
+    /// The run's seed. A saved path doesn't use it.
     #[serde(default)]
     pub seed: u64,
-    /// The faults, as `--keep` takes them; absent: all that the seed has.
+    /// The faults to keep, in the format of `--keep`. `None` keeps all of the seed's faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keep: Option<String>,
     /// The invariant that was broken.

@@ -1,4 +1,7 @@
-//! Seeds that once failed: the authors' beside the graded tests, a learner's under `.lab`.
+//! Stores the runs that once failed, so that a test can try them first.
+//!
+//! Ours are in `tests/graded/<lab>/regressions.json`, and a learner's are in
+//! `.lab/regressions/<lab>.json`.
 
 use crate::key::{FaultKey, KIT_VERSION, parse_keys};
 use std::fs;
@@ -7,14 +10,16 @@ use std::sync::Mutex;
 
 pub use crate::protocol::{Regression, Regressions};
 
-/// The maximum number of entries in a file; the newest stay. Each entry adds one run to every later execution of its test.
+/// A file keeps only this many of its newest entries, because each one adds a run every time its
+/// test executes.
 const MAX_ENTRIES: usize = 100;
 
 impl Regression {
-    /// The faults to keep; `None` is all that the seed has.
+    /// Returns the faults to keep, or `None` to keep all of the seed's faults.
     ///
     /// # Panics
-    /// If they do not read: [`Regressions::read`] refuses such a file.
+    ///
+    /// Panics if the keys don't parse. [`Regressions::read`] rejects such a file.
     pub fn kept(&self) -> Option<Vec<FaultKey>> {
         let keys = self.keep.as_deref().map(parse_keys)?;
         Some(keys.unwrap_or_else(|err| panic!("{err}")))
@@ -22,8 +27,8 @@ impl Regression {
 }
 
 impl Regressions {
-    /// Reads a file; an absent one is empty. A file of another kit is refused: its seeds would
-    /// replay as something else.
+    /// Reads a file, treating a missing one as empty. Fails if another version of the simulator
+    /// wrote it, because its seeds would now give different runs.
     pub fn read(path: &Path) -> Result<Self, String> {
         let Ok(text) = fs::read_to_string(path) else {
             return Ok(Regressions {
@@ -53,7 +58,7 @@ impl Regressions {
         Ok(regressions)
     }
 
-    /// Adds an entry. The file is written under a temporary name, and then renamed.
+    /// Adds an entry unless the file already has it. The file is replaced atomically.
     pub fn record(path: &Path, entry: Regression) -> Result<(), String> {
         let mut regressions = Regressions::read(path)?;
         if regressions.entries.contains(&entry) {
@@ -72,10 +77,10 @@ impl Regressions {
             .map_err(|err| format!("{} could not be written: {err}", path.display()))
     }
 
-    /// Remembers a learner's failing run, so that the next test of the same name begins with it. Only a lab's own
-    /// folder is written to; elsewhere, and without a `.lab` folder, this does nothing.
+    /// Records a learner's failing run, so that the test starts with it next time. Does nothing if
+    /// the code under test isn't a learner's lab, or if there's no `.lab` directory.
     pub fn remember(lab: &str, entry: Regression) {
-        // The runner keeps what its tests report, under a lock.
+        // `cargo lab` records the failures that are reported to it, under its own lock.
         let is_reported = std::env::var_os("LAB_REPORT").is_some();
         let location = TestLocation::current();
         let state_dir = location.root.join(".lab");
@@ -91,8 +96,8 @@ impl Regressions {
         }
     }
 
-    /// The recorded failures of one test: the authors' and the learner's. A file that cannot be read is reported on
-    /// standard error and skipped.
+    /// Returns a test's recorded failures, both ours and the learner's. An invalid file is reported
+    /// on stderr and skipped.
     pub fn of_test(lab: &str, test: &str) -> Vec<Regression> {
         Regressions::read_all(lab)
             .into_iter()
@@ -100,8 +105,8 @@ impl Regressions {
             .collect()
     }
 
-    /// The saved paths of a lab. They apply only to the learner's own code, because other code may fail on a path that a
-    /// learner has saved.
+    /// Returns a lab's saved paths. They only apply to the learner's own code, because other code
+    /// may fail on a path that the learner saved.
     pub fn paths(lab: &str) -> Vec<Regression> {
         if !TestLocation::current().is_learners_code {
             return Vec::new();
@@ -115,7 +120,8 @@ impl Regressions {
     fn read_all(lab: &str) -> Vec<Regression> {
         let root = TestLocation::current().root;
         let mut files = vec![root.join("tests/graded").join(lab).join("regressions.json")];
-        // Grading with a key gives each student the same seeds, so it ignores the runs that were recorded here.
+        // Grading with a seed key gives every student the same seeds, so it ignores locally
+        // recorded runs.
         if std::env::var_os("LAB_SEED_KEY").is_none() {
             files.push(root.join(".lab/regressions").join(format!("{lab}.json")));
         }
@@ -131,24 +137,25 @@ impl Regressions {
     }
 }
 
-/// Whether the code under test is a learner's, and not a reference.
+/// Returns whether the code under test is a learner's, rather than a reference solution.
 pub(crate) fn is_learners_code() -> bool {
     TestLocation::current().is_learners_code
 }
 
-/// Where a test runs: the workbook's folder, and whether the code under test is a learner's.
 struct TestLocation {
+    /// The workbook's root directory.
     root: PathBuf,
     is_learners_code: bool,
 }
 
 impl TestLocation {
-    /// Cargo runs tests in their package's folder; the runner gives each a folder of its own and names the lab's.
+    /// Works out the location from the package's directory. Cargo runs tests in that directory.
+    /// `cargo lab` runs each one somewhere else, and sets `LAB_FOLDER`.
     fn current() -> TestLocation {
         let named = std::env::var_os("LAB_FOLDER").map(PathBuf::from);
         let dir = named.unwrap_or_else(|| std::env::current_dir().unwrap_or_default());
         let is_in = |parent: &str| dir.parent().is_some_and(|path| path.ends_with(parent));
-        // The package of a learner's code is next to the tests.
+        // The package that builds a learner's code is next to the graded tests.
         let is_package = is_in("tests/graded");
         let is_deep = is_package || is_in("tests/proofs");
         TestLocation {

@@ -1,4 +1,7 @@
-//! The input and output of a graded test: it reads environment variables, and writes one line of JSON.
+//! A graded test's input and output.
+//!
+//! [`Settings`] come from `LAB_*` environment variables. The result goes to `cargo lab` through a
+//! [`Channel`], or is formatted as text under plain `cargo test`.
 
 mod lists;
 
@@ -12,13 +15,13 @@ use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The maximum length of a message, in bytes. The code under test may have written the message.
+/// The limit on a report's message, which may come from the code under test.
 const MAX_MESSAGE_BYTES: usize = 16 * 1024;
 
-/// The default of `LAB_HANDLER_SECONDS`. A usual handler takes microseconds.
+/// The default for `LAB_HANDLER_SECONDS`. A typical handler takes microseconds.
 const DEFAULT_HANDLER_SECONDS: u64 = 10;
 
-/// Truncates a text to `max_bytes` bytes, and says so at its end.
+/// Cuts `text` down to `max_bytes`. If anything was removed, appends a note that says so.
 pub(crate) fn truncate(mut text: String, max_bytes: usize) -> String {
     let original_len = text.len();
     if original_len > max_bytes {
@@ -29,13 +32,14 @@ pub(crate) fn truncate(mut text: String, max_bytes: usize) -> String {
 }
 
 impl Record {
-    /// Truncates the message, because the test would lose its verdict if the report file grew too large.
+    /// Truncates the message, because the test's result would be lost if the report file got too
+    /// large.
     pub(crate) fn shortened(mut self) -> Self {
         self.message = truncate(self.message, MAX_MESSAGE_BYTES);
         self
     }
 
-    /// What a person reads under plain `cargo test`.
+    /// Formats a failure for plain `cargo test`.
     pub(crate) fn describe(&self) -> String {
         let invariant = self.invariant.trim_start_matches("the kit: ");
         let label = match self.outcome {
@@ -55,7 +59,7 @@ impl Record {
                 .filter(|key| key.parse().is_ok_and(|key: FaultKey| key.is_fault()));
             let summary = match (faults.count(), self.of.unwrap_or_default()) {
                 (0, _) => "it fails without any fault".to_string(),
-                // A judge's list joins the faults that belong together, so it has another count.
+                // A judge's list groups related faults, so our count wouldn't match it.
                 _ if self.message.contains(crate::judge::FAULTS_HEADING) => {
                     "with the faults above".to_string()
                 }
@@ -73,14 +77,15 @@ impl Record {
     }
 }
 
-/// Where the record goes. Under plain `cargo test` there is none.
+/// The file through which a test reports to `cargo lab`.
 pub(crate) struct Channel {
     path: PathBuf,
     nonce: String,
 }
 
 impl Channel {
-    /// Reads the nonce and empties the file, so that the code under test cannot read the nonce.
+    /// Reads the nonce from the file `LAB_REPORT`, and then empties the file to hide the nonce from
+    /// the code under test. Returns `None` under plain `cargo test`.
     pub(crate) fn open() -> Option<Self> {
         let path = PathBuf::from(env::var_os("LAB_REPORT")?);
         let text = fs::read_to_string(&path).ok()?;
@@ -106,51 +111,54 @@ impl Channel {
     }
 }
 
-/// What the environment asks of a test.
+/// A test's options, most of which come from the environment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settings {
+    /// `LAB_TEST`: the test's name. The default comes from the name of the thread.
     pub(crate) test: String,
     /// `LAB_SEEDS`: how many seeds a swarm tries.
     pub(crate) seeds: Option<u64>,
-    /// `LAB_SEED`: this seed only.
+    /// `LAB_SEED`: run only this seed.
     pub(crate) seed: Option<u64>,
-    /// `LAB_KEEP`: of its faults, these only.
+    /// `LAB_KEEP`: inject only these faults of that seed.
     pub(crate) keep: Option<Vec<FaultKey>>,
-    /// `LAB_SEED_KEY`: which seeds a swarm tries.
+    /// `LAB_SEED_KEY`: selects the sequence of seeds. See [`Settings::nth_seed`].
     pub(crate) key: u64,
-    /// `LAB_KEYS`: how many fresh keys a swarm goes through in one process, each with its own seeds.
+    /// `LAB_KEYS`: makes a swarm try as many seeds as this many keys would, in one process.
     pub(crate) keys: Option<u64>,
     /// `LAB_HANDLER_SECONDS`: how long one handler may run under plain `cargo test`. 0 is no limit.
     pub(crate) handler_seconds: u64,
     /// `LAB_TRACE`: where to write the trace.
     pub(crate) trace: Option<PathBuf>,
-    /// `LAB_FAILURE`: where to write the trace of a run that failed, so that it can be shown without another one.
+    /// `LAB_FAILURE`: where to write the trace of a failed run, so that it can be shown without a
+    /// rerun.
     pub(crate) failure: Option<PathBuf>,
-    /// `LAB_SCHEDULE`: a schedule of the explorer's to replay.
+    /// `LAB_SCHEDULE`: a file with a schedule to play instead of exploring.
     #[allow(dead_code)]
     pub(crate) schedule: Option<PathBuf>,
-    /// `LAB_TITLE`: what a reader sees of the test, where its name reads badly.
+    /// `LAB_TITLE`: the trace's title, for a test whose name doesn't read well.
     pub(crate) title: Option<String>,
     /// `LAB_NAME`: the lab.
     pub(crate) lab: Option<String>,
-    /// `LAB_BUG`: the bug that was put into the reference, for the trace's title.
+    /// `LAB_BUG`: the bug that was planted in the reference solution, for the trace's title.
     pub(crate) bug: Option<String>,
     /// `LAB_COUNT`: count the failing seeds of a swarm instead of ending at the first.
     pub(crate) count: bool,
     /// `LAB_DETAILED`: the trace is [detailed](crate::Scenario::detailed).
     pub(crate) detailed: bool,
-    /// `LAB_WHOLE`, deprecated for `LAB_DETAILED`: a traced run is not [focused](crate::Scenario::focused).
+    /// `LAB_WHOLE`, deprecated for `LAB_DETAILED`: a traced run isn't
+    /// [focused](crate::Scenario::focused).
     whole: bool,
-    /// `LAB_PART`: the [part](Trace::part) of the test whose run is wanted.
+    /// `LAB_PART`: the [part](Trace::part) of the test to replay.
     pub(crate) part: Option<u64>,
-    /// `LAB_TAKEOVER`: [`Takeover::after`] and then the choices, with commas between them.
+    /// `LAB_TAKEOVER`: [`Takeover::after`] followed by the choices, separated by commas.
     takeover: Option<Takeover>,
-    /// The number of the test's scripts and swarms that have begun.
+    /// How many of the test's scripts and swarms have started.
     pub(crate) parts: u64,
 }
 
 impl Settings {
-    /// Reads the environment variables. An invalid value causes a panic, and is never ignored.
+    /// Reads the environment variables. Panics on an invalid value rather than ignoring it.
     pub(crate) fn read() -> Self {
         let test = env_text("LAB_TEST").unwrap_or_else(|| {
             let thread = std::thread::current();
@@ -191,15 +199,17 @@ impl Settings {
         }
     }
 
-    /// How many seeds a swarm tries where `default` is the count of one key: at least one for each of its `scenarios`.
+    /// Returns how many seeds a swarm tries, which is at least one per scenario. `default` applies
+    /// unless `LAB_SEEDS` is set.
     pub(crate) fn seed_count(&self, default: u64, scenarios: u64) -> u64 {
         self.seeds.unwrap_or(default).max(scenarios) * self.keys.unwrap_or(1)
     }
 
-    /// The `i`-th seed: 0, 1, 2, … for key 0; any other key has seeds of its own, below 2^53 so
-    /// that every reader of JSON keeps them whole.
+    /// Returns a swarm's `i`th seed.
     ///
-    /// A seed chooses its scenario by its remainder, and that is the remainder of `i` under every key. So the `scenarios` take turns.
+    /// For key 0, that's `i` itself. Any other key has its own seeds, which stay below 2^53 so that
+    /// no JSON parser rounds them. A seed selects its scenario by its remainder, so we give it the
+    /// same remainder as `i` to make the scenarios take turns.
     pub(crate) fn nth_seed(&self, i: u64, scenarios: u64) -> u64 {
         if self.key == 0 {
             return i;
@@ -208,7 +218,8 @@ impl Settings {
         drawn % ((1 << 53) / scenarios) * scenarios + i % scenarios
     }
 
-    /// Counts a script or a swarm that begins, and says whether its run is wanted.
+    /// Counts the start of a script or a swarm. Returns false if `LAB_PART` selects a different
+    /// one.
     pub(crate) fn begin_part(&mut self) -> bool {
         self.parts += 1;
         self.is_wanted()
@@ -218,7 +229,8 @@ impl Settings {
         self.part.is_none_or(|part| part == self.parts)
     }
 
-    /// The scenario for the traced run of a replay; `None` unless more is wanted of this part than its usual trace.
+    /// Returns a copy of `scenario` that records the extra details a replay asked for, or `None` if
+    /// this part only needs the usual trace.
     pub(crate) fn with_details<N: Node>(&self, scenario: &Scenario<N>) -> Option<Scenario<N>> {
         if !self.is_wanted() || !(self.detailed || self.whole) {
             return None;
@@ -235,12 +247,13 @@ impl Settings {
         Some(scenario)
     }
 
-    /// False for the traces of the book, which have neither the name of their test nor facts.
+    /// Returns false for the book's traces, which don't include facts or the test's name.
     fn is_for_debugger(&self) -> bool {
         self.detailed || self.failure.is_some()
     }
 
-    /// Gives a trace its title: the test's title, or its name as a sentence, and the bug that was put in.
+    /// Sets the trace's title, which mentions the planted bug if there is one. For the debugger,
+    /// also records the test and the part.
     pub(crate) fn label_trace(&self, trace: &mut Trace) {
         if self.is_for_debugger() {
             trace.test = self.test.clone();
@@ -257,15 +270,15 @@ impl Settings {
         };
     }
 
-    /// The command that shows the failure again, event by event if there are any. A `>` in it is in
-    /// quotes, or a shell would take it for a file.
+    /// Returns the command that replays a failure, if there is one. The keys are quoted, because a
+    /// shell would treat their `>` as a redirection.
     pub(crate) fn replay_command(
         &self,
         lab: Option<&str>,
         seed: Option<u64>,
         keep: &[FaultKey],
     ) -> Option<String> {
-        // A crate of `lab new-system` has a command of its own.
+        // A crate made by `cargo lab new-system` has its own command.
         if let Some(command) = env_text("LAB_REPLAY") {
             return Some(format!("{command} {}", self.test));
         }
@@ -280,8 +293,8 @@ impl Settings {
         })
     }
 
-    /// Writes the trace to the requested path. Without such a path, prints the nodes' notes of a failed run, so that they
-    /// appear under the test.
+    /// Writes the trace to the requested files. If `LAB_TRACE` isn't set and the run failed, prints
+    /// the nodes' notes so that they appear in the test's output.
     pub(crate) fn save_trace(&self, trace: &Trace, facts: &Facts, failed: bool) {
         let to_json = || {
             if self.is_for_debugger() {
@@ -322,7 +335,7 @@ fn env_number(name: &str) -> Option<u64> {
     })
 }
 
-/// Any number of hexadecimal digits, folded to 64 bits; 0 stays 0.
+/// Folds any number of hexadecimal digits into 64 bits. Zero stays zero.
 fn fold_key(text: &str) -> u64 {
     let mut key = 0u64;
     for chunk in text.as_bytes().chunks(16) {

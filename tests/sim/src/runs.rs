@@ -1,4 +1,4 @@
-//! Random runs: one seed of a scenario.
+//! Runs a scenario with a single seed. Swarms and the shrinker are built on this.
 
 mod options;
 
@@ -19,50 +19,51 @@ use std::sync::Arc;
 pub use crate::protocol::DEFAULT_SEEDS;
 pub use options::RunOptions;
 
-/// Which run of a scenario.
+/// Selects one run of a scenario, and what to record about it.
 #[derive(Clone, Debug, Default)]
 pub struct RunSpec {
     /// The seed.
     pub seed: u64,
-    /// Only these faults happen; `None`: all that the seed has.
+    /// If set, only these of the seed's faults happen.
     pub kept: Option<Vec<FaultKey>>,
-    /// True if a readable trace is wanted; it makes the run several times slower.
+    /// Whether to record a trace, which makes the run several times slower.
     pub trace: bool,
-    /// True if [`Outcome::hash`] is wanted.
+    /// Whether to compute [`Outcome::hash`].
     pub hash: bool,
 }
 
-/// What came of a run.
+/// The result of a run.
 pub struct Outcome<N: Node> {
     /// The first broken invariant.
     pub failure: Option<Failure>,
     /// The faults that happened, in order.
     pub faults: Vec<FaultKey>,
-    /// If it was wanted, a hash over all messages, timers, answers and writes: equal for equal
-    /// runs, in every process and build.
+    /// A hash of all messages, timers, responses and writes, or 0 unless [`RunSpec::hash`] was set.
+    /// Equal runs have the same hash in every process and build.
     pub hash: u64,
-    /// Messages delivered.
+    /// The number of messages delivered.
     pub delivered: u64,
-    /// Handlers run.
+    /// The number of handler calls.
     pub handlers: u64,
-    /// Answers that clients got.
+    /// The number of responses that clients received.
     pub answers: u64,
     /// What each node has sent and written, in the scenario's order.
     pub counts: Vec<Counts>,
-    /// The clients' calls with their answers.
+    /// The clients' calls and their responses.
     pub calls: Vec<Call<N::Op, N::Ret>>,
     /// The trace, if [`RunSpec::trace`] was set.
     pub trace: Option<Trace>,
 }
 
-/// What [`run_with`] returns.
+/// An [`Outcome`] with additional results, as returned by [`run_with`].
 #[non_exhaustive]
 pub struct Finished<N: Node> {
     /// What [`run`] returns.
     pub outcome: Outcome<N>,
-    /// The facts beside the outcome's trace. They are empty if the run was not traced.
+    /// The facts that go with the trace. They're empty if the run wasn't traced.
     pub facts: Facts,
-    /// If the run has replayed whole phases of a search: the keys of the same run as a schedule.
+    /// If the run replayed entire phases of a search, the keys that describe the same run as a
+    /// schedule.
     pub(crate) itemized: Option<Vec<FaultKey>>,
 }
 
@@ -73,9 +74,9 @@ pub struct Failure {
     pub violation: Violation,
     /// When the invariant was broken.
     pub at: SimTime,
-    /// Where it was seen.
+    /// The node where the violation was detected.
     pub node: Addr,
-    /// The handler's panic, if that is what it was.
+    /// The panic, if the violation is that a handler panicked.
     pub panic: Option<Panic>,
 }
 
@@ -88,7 +89,7 @@ pub fn run<N: Node, C: Checker<N>>(
     run_shared(&Arc::new(scenario.clone()), Erased::new(checker), spec)
 }
 
-/// As [`run`], without a copy of the scenario.
+/// Like [`run`], but doesn't clone the scenario.
 pub fn run_shared<N: Node, C: Checker<N>>(
     scenario: &Arc<Scenario<N>>,
     checker: C,
@@ -97,7 +98,7 @@ pub fn run_shared<N: Node, C: Checker<N>>(
     run_shared_with(scenario, checker, &spec.clone().into()).outcome
 }
 
-/// As [`run`], with settings and a result to which a later release can add.
+/// Like [`run`], but with option and result types that later releases can extend.
 pub fn run_with<N: Node, C: Checker<N>>(
     scenario: &Scenario<N>,
     checker: C,
@@ -106,7 +107,8 @@ pub fn run_with<N: Node, C: Checker<N>>(
     run_shared_with(&Arc::new(scenario.clone()), Erased::new(checker), options)
 }
 
-/// Every random run begins here.
+/// Makes a plain or a directed run, and discards what the nodes printed. The other functions in
+/// this module all call this one.
 pub(crate) fn run_shared_with<N: Node, C: Checker<N>>(
     scenario: &Arc<Scenario<N>>,
     checker: C,

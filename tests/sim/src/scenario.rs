@@ -1,4 +1,5 @@
-//! [`Scenario`]: the nodes of a run, the operations of its clients, the faults that may happen, and how a trace shows it.
+//! Describes a simulated system: its nodes, its clients, the faults that can happen, and how it
+//! appears in traces.
 
 mod clients;
 mod fields;
@@ -20,52 +21,63 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A run without its seed.
+/// Everything that determines a run, apart from the seed.
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
-/// let ann = |turn: &Turn<'_, Server>| (turn.nth < 3).then(|| Ask { node: SERVER, op: 7, after: ms(10) });
+/// let ann = |turn: &Turn<'_, Server>| {
+///     (turn.nth < 3).then(|| Ask {
+///         node: SERVER,
+///         op: 7,
+///         after: ms(10),
+///     })
+/// };
 /// let scenario = Scenario::new("scores").node(SERVER, "server", "server", ()).client("Ann", ann);
 /// # assert_eq!(run(&scenario, (), &RunSpec::default()).calls.len(), 3);
 /// ```
 pub struct Scenario<N: Node> {
-    /// The lab's folder name, `lock`; traces and replay commands carry it.
+    /// The name of the lab's directory, such as `lock`. It appears in traces and replay commands.
     pub lab: &'static str,
     /// The title of its traces.
     pub title: String,
     /// The nodes, in the order in which they boot and are shown.
     pub places: Vec<Place<N>>,
-    /// The clients of random runs; scripts ask by themselves.
+    /// The clients of random runs. A script sends its own requests.
     pub clients: Vec<Client<N>>,
-    /// One-way delay of a message. A script uses the lower end, for every message.
+    /// The one-way delay of a message. A script uses the lower bound for every message.
     pub delay: Range<Duration>,
-    /// Bound on each clock's rate against true time, in parts per million.
+    /// How fast or slow a clock may run, in parts per million.
     pub drift_ppm: u32,
-    /// How long faults happen and clients ask.
+    /// How long faults are injected and clients send requests.
     pub horizon: Duration,
-    /// How long the run continues after that, without faults and new operations. What must happen in the end, happens here.
+    /// How long the run continues after `horizon`, without faults. This gives the system time for
+    /// whatever has to happen eventually.
     pub quiet: Duration,
-    /// How long the clients begin new operations in the quiet time. Zero by default.
+    /// How far into the quiet time clients keep starting operations. The default is zero.
     pub asks_after_faults: Duration,
     /// See [`Scenario::retiring`].
     #[doc(hidden)]
     pub retired: Option<Retired<N>>,
-    /// If set, a failure is judged from outside: its operations are shrunk too, and its report lists them. [`crate::Test::judge`] sets it.
+    /// Whether a failure's operations are shrunk too, and listed in its report.
+    /// [`crate::Test::judge`] sets this.
     #[doc(hidden)]
     pub focused: bool,
-    /// If set, a trace has every event, with the node's fields and the lines of its code. `cargo lab replay` sets it.
+    /// Whether a trace has every event, along with the nodes' fields and source lines.
+    /// `cargo lab replay` sets this.
     #[doc(hidden)]
     pub detailed: bool,
-    /// If set, a traced run ends with the choices of a reader. `cargo lab replay --from` sets it.
+    /// If set, a reader's choices replace the end of a traced run. `cargo lab replay --from` sets
+    /// this.
     #[doc(hidden)]
     pub takeover: Option<Takeover>,
     /// See [`Scenario::showing_fields`].
     #[doc(hidden)]
     pub fields: Option<fn(&N) -> String>,
-    /// If set, it directs each random run. [`crate::Test::search`] sets it.
+    /// The search that directs each random run. [`crate::Test::search`] sets this.
     #[doc(hidden)]
     pub search: Option<Search<N>>,
-    /// If set, it makes the trace from all recorded events, for a lab that shows its runs in its own way.
+    /// Rewrites a trace that has all recorded events, for a lab that presents its runs in its own
+    /// way.
     #[doc(hidden)]
     pub draw: Option<fn(&Recording<'_, N>, &mut Trace)>,
     /// What to look for when two runs of one seed differ.
@@ -75,24 +87,26 @@ pub struct Scenario<N: Node> {
     pub faults: Faults<N>,
     /// How traces show messages, operations and states.
     pub show: Show<N>,
-    /// If set, every message is encoded and decoded on its way, and must come out equal.
+    /// See [`Scenario::over_the_wire`].
     pub wire: bool,
-    /// If set, an operation that has no answer at the end of the run is a violation, unless its node crashed. Set by
-    /// default, because a node that never answers passes every other check. The explorer checks this under
-    /// [`Scope::check_ends`](crate::explore::Scope::check_ends). A script may stop at any moment, so it checks its own answers.
+    /// Whether it's a violation if an operation has no response when the run ends, unless its node
+    /// crashed. This is on by default, because a node that never responds passes every other check.
+    ///
+    /// The explorer only checks it with [`Scope::check_ends`](crate::explore::Scope::check_ends). A
+    /// script can stop at any point, so it has to check its own responses.
     pub must_answer: bool,
-    /// A handler that panics with one of these in its message stops its node, and is no violation.
+    /// The panic messages with which a node may stop itself. See [`Scenario::stops_on`].
     pub stops: Vec<&'static str>,
-    /// Messages on one link arrive in the order in which they were sent.
+    /// Whether the messages on each link arrive in the order they were sent.
     pub fifo: bool,
-    /// Which answers are a success. A graded test in which no operation has one does not pass.
+    /// Decides which responses count as successes. A graded test doesn't pass without any.
     pub success: Option<IsGood<N>>,
-    /// The minimum share of a swarm's operations that must succeed, and the test for a success.
+    /// See [`Scenario::must_succeed`].
     #[doc(hidden)]
     pub coverage: Option<(f64, IsGood<N>)>,
-    /// More effects in one handler are a violation.
+    /// A handler with more effects than this is reported as a send loop.
     pub max_effects: usize,
-    /// More events in one millisecond of true time are a violation ("send loop").
+    /// More events than this in one millisecond of true time are reported as a send loop.
     pub max_events_per_ms: u32,
 }
 
@@ -100,9 +114,9 @@ pub struct Scenario<N: Node> {
 pub struct Place<N: Node> {
     /// Its address.
     pub addr: Addr,
-    /// Its name in traces: `client A`.
+    /// Its name in traces, such as `client A`.
     pub name: String,
-    /// Its kind: `server`, `session`, `storage`.
+    /// Its kind, such as `server`, `session` or `storage`.
     pub role: String,
     /// Its configuration.
     pub cfg: Arc<N::Config>,
@@ -113,34 +127,35 @@ pub struct Place<N: Node> {
 /// A message's label in a trace.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Label {
-    /// What it says.
+    /// The text to show.
     pub text: String,
-    /// What it is to its receiver.
+    /// Whether the message is a request, a reply, and so on.
     pub class: Class,
 }
 
-/// A stretch on a node's lane: a lease that is held.
+/// A period that's highlighted on a node's lane in a trace, such as a lease that it holds.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BandLabel {
-    /// Its text: `lease → A · token 33`.
+    /// The text to show, such as `lease → A · token 33`.
     pub text: String,
     /// When it expires, on the node's own clock.
     pub until: Option<LocalTime>,
 }
 
-/// How traces show a lab.
+/// The functions that label a node's values in traces. The default uses `Debug`.
 pub struct Show<N: Node> {
-    /// A message.
+    /// Labels a message.
     pub msg: fn(&N::Msg) -> Label,
-    /// What a client asks.
+    /// Labels a client's request.
     pub op: fn(&N::Op) -> String,
-    /// The answer to a client.
+    /// Labels a response to a client.
     pub ret: fn(&N::Ret) -> String,
-    /// A timer.
+    /// Labels a timer.
     pub timer: fn(&N::Timer) -> String,
-    /// The bands open on a node's lane.
+    /// Returns the bands that are open while a node has this view.
     pub bands: fn(&N::View) -> Vec<BandLabel>,
-    /// True for messages that a trace leaves out when they changed nothing: heartbeats.
+    /// Returns true for routine messages, such as heartbeats. A trace leaves them out if they
+    /// didn't change anything.
     pub dull: fn(&N::Msg) -> bool,
 }
 
@@ -169,7 +184,8 @@ impl<N: Node> Default for Show<N> {
 }
 
 impl<N: Node> Show<N> {
-    /// As the default, for messages of unknown meaning: a node "tells" them, and does not "ask".
+    /// Like the default, but doesn't assume that messages are requests. A trace then says that a
+    /// node "tells" another, rather than "asks".
     pub fn neutral() -> Self {
         let msg = |msg: &N::Msg| Label {
             text: format!("{msg:?}"),
@@ -210,7 +226,7 @@ impl<N: Node> Clone for Scenario<N> {
 }
 
 impl<N: Node> Scenario<N> {
-    /// What a reader calls a node.
+    /// Returns a node's display name, or its address if it isn't in the scenario.
     pub(crate) fn name_of(&self, node: Addr) -> String {
         self.places
             .iter()
@@ -218,8 +234,10 @@ impl<N: Node> Scenario<N> {
             .map_or_else(|| node.to_string(), |place| place.name.clone())
     }
 
-    /// A scenario without nodes, clients and faults: delay 1 to 5 ms, drift 1 %, horizon 5 s and
-    /// 2 s of quiet.
+    /// Creates a scenario without nodes, clients or faults.
+    ///
+    /// Messages take 1 to 5 ms, and clocks may drift by 1%. A run lasts 5 s, followed by 2 s of
+    /// quiet time.
     pub fn new(lab: &'static str) -> Self {
         Scenario {
             lab,
@@ -253,7 +271,7 @@ impl<N: Node> Scenario<N> {
         }
     }
 
-    /// Adds a node.
+    /// Adds a node. `name` and `role` appear in traces.
     pub fn node(
         mut self,
         addr: Addr,
@@ -271,7 +289,7 @@ impl<N: Node> Scenario<N> {
         self
     }
 
-    /// The same scenario with other configurations: `change` is called with the configuration of each node.
+    /// Calls `change` on the configuration of each node added so far.
     pub fn configured(mut self, change: impl Fn(Addr, &mut N::Config)) -> Self
     where
         N::Config: Clone,
@@ -282,13 +300,13 @@ impl<N: Node> Scenario<N> {
         self
     }
 
-    /// Sets the title.
+    /// Sets the title of the scenario's traces.
     pub fn titled(mut self, title: impl Into<String>) -> Self {
         self.title = title.into();
         self
     }
 
-    /// Sets what may go wrong.
+    /// Sets the faults that random runs inject.
     pub fn with_faults(mut self, faults: Faults<N>) -> Self {
         self.faults = faults;
         self
@@ -300,7 +318,7 @@ impl<N: Node> Scenario<N> {
         self
     }
 
-    /// Sets the bound on each clock's rate against true time.
+    /// Sets how fast or slow a clock may run, in parts per million.
     pub fn with_drift_ppm(mut self, ppm: u32) -> Self {
         self.drift_ppm = ppm;
         self
@@ -313,68 +331,73 @@ impl<N: Node> Scenario<N> {
         self
     }
 
-    /// Sets how traces show the lab.
+    /// Sets how traces label messages, operations and timers.
     pub fn shown(mut self, show: Show<N>) -> Self {
         self.show = show;
         self
     }
 
-    /// Encodes and decodes every message on its way. It must come out equal, and have at most [`node::MAX_MESSAGE_BYTES`].
+    /// Encodes and decodes every message, as a real server would. It's a violation if a message
+    /// comes out different, or is longer than [`node::MAX_MESSAGE_BYTES`].
     pub fn over_the_wire(mut self) -> Self {
         self.wire = true;
         self
     }
 
-    /// Lets a node stop itself on purpose: a panic whose message contains `text` (`broken disk`, say)
-    /// takes the node down and is no violation. It stays down until a script starts it again.
+    /// Lets a node stop itself on purpose. A panic whose message contains `text`, such as
+    /// `broken disk`, then takes the node down instead of failing the test. The node stays down
+    /// unless a script restarts it.
     pub fn stops_on(mut self, text: &'static str) -> Self {
         self.stops.push(text);
         self
     }
 
-    /// Lets every link keep the order of its messages, as a connection does: a slow message delays those after it. No
-    /// message overtakes another, and a copy arrives directly after its original. Messages can still be lost, because
-    /// connections break. In a script, held messages still arrive as the script says, and the explorer still tries every
-    /// order.
+    /// Makes every link deliver its messages in order, like a connection.
+    ///
+    /// A slow message delays the ones after it, and a duplicate arrives right after its original.
+    /// Messages can still be lost, because connections break. A script can still reorder the
+    /// messages that it holds, and the explorer still tries every order.
     pub fn fifo(mut self) -> Self {
         self.fifo = true;
         self
     }
 
-    /// Says which answers are a success: a lock that was granted, not one that was refused. Every lab says it once, for
-    /// all its scenarios: a test in which nothing succeeds shows nothing, and does not pass.
+    /// Defines which responses count as successes, such as a granted lock but not a rejected one. A
+    /// test in which nothing succeeds proves nothing, so it doesn't pass. Each lab defines this
+    /// once, for all its scenarios.
     pub fn success(mut self, is_success: IsGood<N>) -> Self {
         self.success = Some(is_success);
         self
     }
 
-    /// Of all operations that a swarm's clients ask, over all its runs, at least `share` must be
-    /// answered so that `is_success` is true. A swarm in which nothing succeeds shows nothing.
+    /// Requires that at least the fraction `share` of a swarm's operations, across all its runs,
+    /// get a response that satisfies `is_success`.
     pub fn must_succeed(mut self, share: f64, is_success: IsGood<N>) -> Self {
         self.coverage = Some((share, is_success));
         self
     }
 
-    /// The share of a swarm's operations that must succeed, and the test for a success. At least one operation must
-    /// succeed.
+    /// Returns the fraction of a swarm's operations that have to succeed, and the definition of
+    /// success. Even a fraction of 0 requires one success.
     pub(crate) fn required_successes(&self) -> Option<(f64, IsGood<N>)> {
         self.coverage
             .or(self.success.map(|is_success| (0.0, is_success)))
     }
 
-    /// True for the panic of a node that stops on purpose.
+    /// Returns true if `panic` means that a node stopped on purpose.
     pub(crate) fn is_stop(&self, panic: &Panic) -> bool {
         is_deliberate_stop(&self.stops, panic)
     }
 
-    /// Lets operations stay unanswered (a lock that waits forever).
+    /// Allows operations that never get a response, such as a request that waits for a lock
+    /// forever.
     pub fn may_stay_unanswered(mut self) -> Self {
         self.must_answer = false;
         self
     }
 }
 
-/// True if the panic's message contains one of `texts`; a task to do is never a stop.
+/// Returns true if the panic's message contains one of `texts`. A `todo!` never counts.
 pub(crate) fn is_deliberate_stop(texts: &[&str], panic: &Panic) -> bool {
     panic.todo().is_none() && texts.iter().any(|text| panic.message.contains(text))
 }

@@ -1,4 +1,8 @@
-//! [`Script`]: a schedule that a test writes: it says what the network and the machines do.
+//! Scripted runs, in which a test decides what the network and the machines do.
+//!
+//! This file runs a script, and has its methods for requests and time. The submodules add faults
+//! and assertions. When an invariant breaks, the current method unwinds out of the test's closure,
+//! so tests don't have to check for errors.
 
 mod expect;
 mod machines;
@@ -20,48 +24,53 @@ use std::time::Duration;
 
 pub use crate::world::Snapshot;
 
-/// A simulated world that does what the test says.
+/// A simulated run that a test controls step by step. Get one from
+/// [`Test::script`](crate::Test::script).
 ///
-/// Nothing is random: every message takes the scenario's shortest delay, clocks do not drift, `set_timer_within` takes the
-/// start of its range and `choose` takes 0, unless the script says otherwise. The checkers run after every event, and a
-/// violation ends the script at once.
+/// Nothing is random. Unless you say otherwise, every message takes the scenario's shortest delay,
+/// clocks don't drift, `set_timer_within` picks the start of its range, and `choose` returns 0. The
+/// checkers run after every event, and a violation ends the script immediately.
 pub struct Script<N: Node> {
     pub(crate) world: World<N, Erased<N>>,
+    /// The invariant that a failed expectation is reported under.
     label: String,
     pub(crate) checks: u64,
     failure_location: Option<String>,
+    /// Why the script gave up, if it did.
     pub(crate) unknown: Option<String>,
     /// The tally of the explorations that this script has started.
     pub(crate) explored: Tally,
 }
 
-/// What a test does with a script.
+/// The test's closure, with its type erased.
 pub(crate) type Schedule<'s, N> = &'s mut dyn FnMut(&mut Script<N>);
 
-/// What a script's end unwinds with; [`Script::play`] catches it.
+/// The payload with which a script unwinds when it ends early.
 struct Ended;
 
-/// What came of a script.
+/// The result of a script.
 pub struct Played<T> {
-    /// What the schedule returned; `None` if it failed.
+    /// What the schedule returned, or `None` if it didn't finish.
     pub value: Option<T>,
-    /// How many of its expectations and events were looked at.
+    /// The number of expectations and handlers that were checked.
     pub checks: u64,
     /// Why it failed.
     pub failure: Option<Failure>,
     /// `file:line` of the script's call that failed.
     pub location: Option<String>,
-    /// Why it is not known whether it failed: a search in it gave up.
+    /// Why the result is unknown, if an exploration gave up.
     pub unknown: Option<String>,
-    /// How much succeeded of what was asked, explorations included.
+    /// How many operations succeeded, including in explorations.
     pub tally: Tally,
     /// What happened.
     pub trace: Trace,
 }
 
 impl<N: Node> Script<N> {
-    /// Boots the scenario's nodes and plays a schedule. A failed expectation names the invariant `label`. A failure before
-    /// the schedule's first line or after its last line gets the location of this call.
+    /// Boots the scenario's nodes and runs `schedule`.
+    ///
+    /// A failed expectation is reported as a violation of `label`. A failure during the boot or the
+    /// final checks gets the location of this call.
     #[track_caller]
     #[doc(hidden)]
     pub fn play<T>(
@@ -74,7 +83,7 @@ impl<N: Node> Script<N> {
         played
     }
 
-    /// As [`Script::play`], and also returns the facts beside the trace.
+    /// Like [`Script::play`], but also returns the trace's facts.
     #[track_caller]
     #[doc(hidden)]
     pub fn play_with_facts<T>(
@@ -87,7 +96,7 @@ impl<N: Node> Script<N> {
         let mut value = None;
         let schedule =
             &mut |script: &mut Self| value = once.take().map(|schedule| schedule(script));
-        // Inside of a closure the caller is this file.
+        // Inside a closure, the caller's location would be this file.
         let caller = Location::caller();
         let (played, facts) = Script::run(scenario, Erased::new(checker), label, schedule, caller);
 
@@ -103,7 +112,8 @@ impl<N: Node> Script<N> {
         (played, facts)
     }
 
-    /// Compiled once for a lab's node, whatever the schedule is.
+    /// Does the work of [`Script::play`]. It's only generic over the node, so all of a lab's
+    /// scripts share one copy.
     pub(crate) fn run(
         scenario: &Scenario<N>,
         checker: Erased<N>,
@@ -134,7 +144,7 @@ impl<N: Node> Script<N> {
             && !self.world.failed()
             && self.unknown.is_none()
         {
-            // The schedule itself panicked, perhaps in a helper of the learner's.
+            // The schedule itself panicked, possibly in a function that the learner wrote.
             let location = panic.location.as_deref().unwrap_or("an unknown place");
             let message = if panic.is_our_bug() {
                 panic.message.clone()
@@ -177,7 +187,7 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Ends the script without a verdict.
+    /// Ends the script with an unknown result.
     #[track_caller]
     pub(crate) fn give_up(&mut self, reason: String) -> ! {
         let location = Location::caller();
@@ -214,6 +224,7 @@ impl<N: Node> Script<N> {
         self.world.host_mut(i)
     }
 
+    /// Returns the node's index, or fails the script if the node is down.
     #[track_caller]
     fn require_up(&mut self, addr: Addr) -> usize {
         let i = self.index_of(addr);
@@ -223,17 +234,18 @@ impl<N: Node> Script<N> {
         i
     }
 
-    /// Sends a client's operation to the node, which handles it at once. Returns the operation's id.
+    /// Sends a client's request to `node`, without any network delay, and returns its ID.
     ///
-    /// If an equal operation has no final answer yet, the [judge](crate::judge) takes this call for its retry, which may return
-    /// what was true at the first try. For a new read, use [`Script::independent_op`].
+    /// If an equal operation doesn't have a final response yet, the [judge](crate::judge) treats
+    /// this call as its retry, which may return what was true at the first try. For a new read, use
+    /// [`Script::independent_op`].
     #[track_caller]
     pub fn op(&mut self, node: Addr, op: N::Op) -> OpId {
         self.call(node, op, self.history().len() as u64)
     }
 
-    /// As [`Script::op`], but the call is never a retry. So a read must see all that was confirmed before this call, even while an
-    /// equal read waits.
+    /// Like [`Script::op`], but the call never counts as a retry. A read then has to see everything
+    /// that was confirmed before this call, even if an equal read is still waiting.
     #[track_caller]
     pub fn independent_op(&mut self, node: Addr, op: N::Op) -> OpId {
         self.call(node, op, INDEPENDENT | self.history().len() as u64)
@@ -247,20 +259,20 @@ impl<N: Node> Script<N> {
         id
     }
 
-    /// The client of the operation `id` gives up, and doesn't get any later answer. Messages that are already in flight still arrive,
-    /// so the operation may still take effect.
+    /// Makes the client of operation `id` give up, so that it gets no more responses. Messages in
+    /// flight still arrive, so the operation may still take effect.
     #[track_caller]
     pub fn cancel(&mut self, id: OpId) {
         self.world.give_up(id.number() as usize);
         self.unwind_if_failed();
     }
 
-    /// The last answer to the operation `id`, if it has arrived.
+    /// Returns the final response to operation `id`, if it has arrived.
     pub fn answer(&self, id: OpId) -> Option<&N::Ret> {
         self.world.calls().get(id.number() as usize)?.answer()
     }
 
-    /// All answers to the operation `id` so far.
+    /// Returns all responses to operation `id` so far.
     pub fn answers(&self, id: OpId) -> Vec<&N::Ret> {
         let call = self.world.calls().get(id.number() as usize);
         call.map_or_else(Vec::new, |call| {
@@ -268,7 +280,8 @@ impl<N: Node> Script<N> {
         })
     }
 
-    /// Lets true time pass. A message that needs longer stays in flight, and never arrives if the script ends first.
+    /// Runs the simulation for `time`. A message that takes longer stays in flight, and never
+    /// arrives if the script ends first.
     #[track_caller]
     pub fn run_for(&mut self, time: Duration) {
         self.world.note_lasting_faults();
@@ -279,7 +292,8 @@ impl<N: Node> Script<N> {
         self.world.skip_to(until);
     }
 
-    /// Lets time pass until `done` returns true, at most for `limit`. Returns whether it did.
+    /// Runs the simulation until `done` returns true, but no longer than `limit`. Returns whether
+    /// `done` was satisfied.
     #[track_caller]
     pub fn run_until(&mut self, limit: Duration, mut done: impl FnMut(&Self) -> bool) -> bool {
         self.world.note_lasting_faults();
@@ -294,8 +308,8 @@ impl<N: Node> Script<N> {
         true
     }
 
-    /// Fires a pending timer of the node now, before it is due. The test fails if the timer is not pending. A paused
-    /// node handles it when it resumes.
+    /// Fires one of the node's timers early, or fails the test if it isn't pending. A paused node
+    /// handles the timer when it resumes.
     #[track_caller]
     pub fn fire(&mut self, addr: Addr, timer: &N::Timer) {
         let i = self.require_up(addr);
@@ -307,35 +321,35 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// The node's pending timers.
+    /// Returns the node's pending timers.
     pub fn timers(&self, addr: Addr) -> Vec<&N::Timer> {
         let host = self.world.host(self.index_of(addr));
         host.pending_timers().collect()
     }
 
-    /// What the node shows now; `None` if it is down or in the middle of a handler.
+    /// Returns the node's view, or `None` if it's down or in the middle of a handler.
     pub fn view(&self, addr: Addr) -> Option<N::View> {
         let host = self.world.host(self.index_of(addr));
         host.view(self.world.now())
     }
 
-    /// True time.
+    /// Returns the current true time.
     pub fn now(&self) -> SimTime {
         SimTime(self.world.now())
     }
 
-    /// When, in true time, the node's clock shows `local`.
+    /// Returns the true time at which the node's clock reads `local`.
     pub fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {
         let host = self.world.host(self.index_of(addr));
         host.true_time(local)
     }
 
-    /// All calls so far.
+    /// Returns all calls so far, oldest first.
     pub fn history(&self) -> &[Call<N::Op, N::Ret>] {
         self.world.calls()
     }
 
-    /// The state now: an exploration can start from it.
+    /// Captures the current state, for an exploration to start from.
     #[doc(hidden)]
     pub fn snapshot(&self) -> Snapshot<N, Erased<N>> {
         self.world.snapshot()

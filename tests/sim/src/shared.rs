@@ -1,4 +1,5 @@
-//! [`Shared`]: a value that many states of a world have in common, copied when one of them changes it.
+//! A copy-on-write pointer, which lets many states share a node's disk until one of them changes
+//! it.
 
 use crate::explore::fasthash::fingerprint;
 use std::fmt;
@@ -7,14 +8,15 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// A reference-counted value that caches its fingerprint after the first use.
+/// A reference-counted value that's cloned on mutable access if it's shared. It caches its hash
+/// until the next mutable access.
 #[derive(Clone, Default)]
 pub struct Shared<T>(Arc<Inner<T>>);
 
 #[derive(Default)]
 struct Inner<T> {
     value: T,
-    /// 0 until it is known.
+    /// The value's fingerprint, or 0 if it hasn't been computed.
     cached_hash: AtomicU64,
 }
 

@@ -1,5 +1,9 @@
-//! From a failing run to the few faults that it needs: delta debugging on the set of kept keys. Leaving a key out does not
-//! change the other faults, so a replay answers exactly one question.
+//! Reduces a failing run to the few faults that it needs, using delta debugging.
+//!
+//! We replay the seed with some keys left out, and keep the smaller run if it fails in the same
+//! way. That works because leaving out a key doesn't change the other faults. Faults are removed
+//! first, and then the clients' operations. For a search, a last round removes individual faults
+//! from within its phases.
 
 use crate::check::{Checker, Violation};
 use crate::key::{FaultKey, FaultKind, Tag};
@@ -10,13 +14,13 @@ use node::Node;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// A failing run and what is left of it.
+/// A failing run after shrinking.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
     /// The run's seed.
     pub seed: u64,
-    /// The faults that it needs, sorted. Leaving out any one of them loses the violation, unless
-    /// the budget of replays ran out first.
+    /// The remaining faults, sorted. The violation needs every one of them, unless the budget of
+    /// replays ran out.
     pub kept: Vec<FaultKey>,
     /// The number of faults before shrinking.
     pub of: usize,
@@ -29,8 +33,8 @@ pub struct Shrunk {
 }
 
 impl Shrunk {
-    /// The number of its faults. Leaving out operations is none, and neither is a phase of a search. The links that one phase cuts
-    /// are one fault.
+    /// Counts the remaining faults. Skipped operations and a search's phases don't count, and all
+    /// the links that one phase cuts count as one.
     pub fn faults(&self) -> usize {
         let mut phases_with_cuts = Set::new();
         self.kept
@@ -41,21 +45,22 @@ impl Shrunk {
     }
 }
 
-/// The maximum number of replays, because a learner waits for the result.
+/// Limits the time spent on shrinking, because a learner is waiting for the result.
 const MAX_REPLAYS: usize = 600;
-/// The maximum number of handlers in all replays of a judge's failure, whose runs can be large.
+/// Limits the total number of handler calls for a judge's failure, whose runs can be long.
 const MAX_HANDLERS: u64 = 1_000_000;
-/// The number of ranges of one client's operations that shrinking tries to leave out.
+/// How many ranges of each client's operations we try to leave out.
 const MAX_RANGES: usize = 16;
-/// How much longer the last phase of a schedule lasts, if the run still fails then. That phase often ends with the wrong answer. If
-/// that answer comes a little later without one fault, the other faults must still be in force.
+/// How much we try to extend the last phase of a schedule. That phase often ends with the wrong
+/// response. If removing a fault delays the response a little, the other faults still have to be in
+/// effect.
 const GRACE_MICROS: u64 = 50_000;
 
-/// What shrinking needs to know of a run.
+/// The parts of an outcome that the shrinker needs, without the node's type.
 struct Replay {
     failure: Option<Failure>,
     faults: Vec<FaultKey>,
-    /// The same run as a schedule, if it has whole phases of a search.
+    /// The same run as a schedule, if it has entire phases of a search.
     itemized: Option<Vec<FaultKey>>,
     /// The client of each call.
     calls: Vec<Option<u32>>,
@@ -78,8 +83,9 @@ struct Shrinker<'a> {
     run: &'a dyn Fn(&RunSpec) -> Replay,
     clients: u32,
     seed: u64,
-    /// What the first failure broke, and where it panicked if it did.
+    /// The [signature](signature_of) of the original failure.
     signature: (String, bool, Option<String>),
+    /// The keys of the smallest failing run so far.
     best: Vec<FaultKey>,
     failure: Failure,
     /// The client of each call in the best run so far.
@@ -90,8 +96,9 @@ struct Shrinker<'a> {
     max_handlers: u64,
 }
 
-/// What stays the same while a failure shrinks. All panics break the same invariant, so their location counts too. A run on
-/// which a checker gave up has broken no invariant.
+/// Returns what has to stay the same while a failure shrinks: the invariant, whether the checker
+/// gave up, and the location of a panic. The location matters because all panics break the same
+/// invariant.
 fn signature_of(failure: &Failure) -> (String, bool, Option<String>) {
     let Violation {
         invariant, unknown, ..
@@ -104,7 +111,8 @@ fn signature_of(failure: &Failure) -> (String, bool, Option<String>) {
     )
 }
 
-/// Shrinks the failing run `outcome` of `seed`. The violated invariant stays the same, and so does a panic's location.
+/// Shrinks `outcome`, a run of `seed`, or returns `None` if it didn't fail. The result breaks the
+/// same invariant, and panics at the same location if it panics.
 pub fn shrink<N: Node, C: Checker<N>>(
     scenario: &Arc<Scenario<N>>,
     checker: &C,
@@ -168,7 +176,7 @@ fn shrink_with(
 
     Some(Shrunk {
         seed,
-        // The faults of a phase had no keys of their own before.
+        // The count can grow, because a phase's faults only get their own keys in a schedule.
         of: of.max(shrinker.best.iter().filter(|key| key.is_fault()).count()),
         kept: shrinker.best,
         failure: shrinker.failure,
@@ -194,7 +202,8 @@ impl Shrinker<'_> {
         outcome
     }
 
-    /// Runs with these faults; if it fails in the same way, they are the best so far.
+    /// Replays the run with only the `kept` keys. If it fails in the same way, makes it the best
+    /// run and returns true.
     fn try_with(&mut self, kept: Vec<FaultKey>) -> bool {
         if self.is_out_of_budget() {
             return false;
@@ -205,7 +214,7 @@ impl Shrinker<'_> {
             Some(failure) if signature_of(&failure) == self.signature => {
                 self.failure = failure;
                 self.calls = outcome.calls;
-                // Faults that did not even happen before the violation are gone as well.
+                // This also drops any kept faults that didn't happen before the violation.
                 self.best = outcome.faults;
                 self.best.sort_unstable();
                 self.best.dedup();
@@ -215,8 +224,9 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Turns the phases of a search into a schedule, and shrinks its faults and its operations in turn. This has a budget of its own,
-    /// because until here a phase has kept all its cuts and crashes.
+    /// Converts a search's phases to a schedule, and alternates between removing faults and
+    /// operations. This gets a fresh budget, because so far each phase has kept all its cuts and
+    /// crashes.
     fn shrink_schedule(&mut self) {
         self.max_replays = self.replays + MAX_REPLAYS;
         self.max_handlers = self.handlers + MAX_HANDLERS;
@@ -246,7 +256,8 @@ impl Shrinker<'_> {
         self.drop_keys(&|key| key.kind != FaultKind::Skip && !Tag::End.matches(key));
     }
 
-    /// Of the keys that `is_candidate`, leaves out all, halves, quarters, … and at last single ones, until no single one can go.
+    /// Tries to remove all the candidate keys, then halves, quarters and so on, until no single one
+    /// can be removed.
     fn drop_keys(&mut self, is_candidate: &dyn Fn(&FaultKey) -> bool) {
         let split = |keys: &[FaultKey]| -> (Vec<FaultKey>, Vec<FaultKey>) {
             keys.iter().copied().partition(is_candidate)
@@ -282,8 +293,7 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Lets each client leave out its first operations, as many as can go. Only a run in which fewer are asked counts:
-    /// otherwise a later operation has merely failed in the place of an earlier one.
+    /// Makes each client skip as many of its first operations as possible.
     fn skip_first_operations(&mut self) {
         for client in 0..self.clients {
             let mut step = self.call_count(client).next_power_of_two() as u64;
@@ -300,8 +310,9 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Leaves out whole clients, then the last operations of each client, then ever smaller parts of the others. With fewer
-    /// operations, fewer faults may be needed.
+    /// Tries to leave out entire clients, then each client's last operations, and then smaller and
+    /// smaller ranges of the rest. Finally retries the faults, since fewer operations may need
+    /// fewer of them.
     fn omit_operations(&mut self) {
         let needed: Vec<u32> = (0..self.clients)
             .filter(|client| !self.omit(*client, 0, FaultKey::REST))
@@ -330,7 +341,7 @@ impl Shrinker<'_> {
         self.drop_faults();
     }
 
-    /// Lets a client leave out these operations, if the run then fails in the same way with fewer calls.
+    /// Tries to make `client` skip its operations `from..to`, and returns whether that worked.
     fn omit(&mut self, client: u32, from: u64, to: u64) -> bool {
         let mut kept = self.best.clone();
         let is_clients_skip = |key: &FaultKey| key.kind == FaultKind::Skip && key.a == client;
@@ -339,7 +350,8 @@ impl Shrinker<'_> {
         self.try_with_fewer_calls(kept)
     }
 
-    /// As `try_with`, but only a run with fewer calls counts.
+    /// Like `try_with`, but only accepts a run with fewer calls. Otherwise a later operation may
+    /// merely have failed instead of an earlier one.
     fn try_with_fewer_calls(&mut self, kept: Vec<FaultKey>) -> bool {
         let best = self.best.clone();
         let failure = self.failure.clone();

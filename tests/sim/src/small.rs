@@ -1,34 +1,36 @@
-//! [`Map`] and [`Set`]: what a checker remembers, in a sorted vector.
+//! A map and a set that are backed by sorted vectors, for a checker's state.
 //!
-//! They behave like `BTreeMap` and `BTreeSet`, but an insertion moves the later items. In return they are quick to copy, which the
-//! explorer does for each state, and they take a tenth of the time to compile. A lab's checkers have dozens of them.
+//! They behave like `BTreeMap` and `BTreeSet`, except that insertion takes linear time. In return,
+//! they're quick to clone, which the explorer does for every state. They also compile ten times
+//! faster, which matters because a lab's checkers have dozens of them.
 
 use std::borrow::Borrow;
 use std::fmt::{self, Debug};
 
-/// A map whose keys are in order.
+/// A map that's sorted by key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Map<K, V>(Vec<(K, V)>);
 
-/// The place of one key in a [`Map`], whether it has a value or not.
+/// An occupied or vacant slot in a [`Map`].
 pub struct Entry<'m, K, V> {
     map: &'m mut Map<K, V>,
     key: K,
+    /// The key's index, or else the index at which to insert it.
     index: Result<usize, usize>,
 }
 
 impl<K, V> Map<K, V> {
-    /// An empty map.
+    /// Creates an empty map.
     pub const fn new() -> Self {
         Map(Vec::new())
     }
 
-    /// The number of keys.
+    /// Returns the number of keys.
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether the map has no key.
+    /// Returns true if the map has no entries.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -38,22 +40,22 @@ impl<K, V> Map<K, V> {
         self.0.clear();
     }
 
-    /// The keys in order, with their values.
+    /// Iterates over the entries, sorted by key.
     pub fn iter(&self) -> Iter<'_, K, V> {
         self.0.iter().map(|(key, value)| (key, value))
     }
 
-    /// The keys in order, with their values to change.
+    /// Iterates over the entries, sorted by key, with mutable values.
     pub fn iter_mut(&mut self) -> impl DoubleEndedIterator<Item = (&K, &mut V)> {
         self.0.iter_mut().map(|(key, value)| (&*key, value))
     }
 
-    /// The keys in order.
+    /// Iterates over the keys in order.
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + Clone {
         self.0.iter().map(|(key, _)| key)
     }
 
-    /// The values, in the order of their keys.
+    /// Iterates over the values, sorted by key.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + Clone {
         self.0.iter().map(|(_, value)| value)
     }
@@ -71,7 +73,7 @@ impl<K, V> Map<K, V> {
             .binary_search_by(|(other, _)| other.borrow().cmp(key))
     }
 
-    /// The key's value.
+    /// Returns the value for `key`.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -81,24 +83,24 @@ impl<K, V> Map<K, V> {
 }
 
 impl<K: Ord, V> Map<K, V> {
-    /// The key's value, to change.
+    /// Returns a mutable reference to the value for `key`.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let index = self.find(key).ok()?;
         Some(&mut self.0[index].1)
     }
 
-    /// The keys from `first` on, with their values.
+    /// Iterates over the entries whose keys are at least `first`.
     pub fn starting_at(&self, first: &K) -> Iter<'_, K, V> {
         let (Ok(index) | Err(index)) = self.find(first);
         self.0[index..].iter().map(|(key, value)| (key, value))
     }
 
-    /// Whether the key has a value.
+    /// Returns true if the map has a value for `key`.
     pub fn contains_key(&self, key: &K) -> bool {
         self.find(key).is_ok()
     }
 
-    /// Sets the key's value, and returns the value that it had.
+    /// Sets the value for `key`, and returns the previous one.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.find(&key) {
             Ok(index) => return Some(std::mem::replace(&mut self.0[index].1, value)),
@@ -113,7 +115,7 @@ impl<K: Ord, V> Map<K, V> {
         Some(self.0.remove(index).1)
     }
 
-    /// The key's place, to read or to fill.
+    /// Returns the slot for `key`, so that you can read or fill it.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         let index = self.find(&key);
         Entry {
@@ -125,7 +127,7 @@ impl<K: Ord, V> Map<K, V> {
 }
 
 impl<'m, K, V> Entry<'m, K, V> {
-    /// The key's value; `new` makes one if it has none.
+    /// Returns the value, after inserting `new()` if the slot is vacant.
     pub fn or_insert_with(self, new: impl FnOnce() -> V) -> &'m mut V {
         let index = self.index.unwrap_or_else(|index| {
             self.map.0.insert(index, (self.key, new()));
@@ -134,12 +136,12 @@ impl<'m, K, V> Entry<'m, K, V> {
         &mut self.map.0[index].1
     }
 
-    /// The key's value, which is `value` if it had none.
+    /// Returns the value, after inserting `value` if the slot is vacant.
     pub fn or_insert(self, value: V) -> &'m mut V {
         self.or_insert_with(|| value)
     }
 
-    /// The key's value, which is the default if it had none.
+    /// Returns the value, after inserting the default if the slot is vacant.
     pub fn or_default(self) -> &'m mut V
     where
         V: Default,
@@ -206,12 +208,12 @@ impl<K: Debug, V: Debug> Debug for Map<K, V> {
     }
 }
 
-/// A set whose items are in order.
+/// A sorted set.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Set<T>(Vec<T>);
 
 impl<T> Set<T> {
-    /// An empty set.
+    /// Creates an empty set.
     pub const fn new() -> Self {
         Set(Vec::new())
     }
@@ -228,12 +230,12 @@ impl<T> Set<T> {
 }
 
 impl<T: Ord> Set<T> {
-    /// Whether the set has the item.
+    /// Returns true if `item` is in the set.
     pub fn contains(&self, item: &T) -> bool {
         self.0.binary_search(item).is_ok()
     }
 
-    /// Adds the item; false if the set had it.
+    /// Adds `item`, and returns whether it's new.
     pub fn insert(&mut self, item: T) -> bool {
         let Err(index) = self.0.binary_search(&item) else {
             return false;
@@ -242,7 +244,7 @@ impl<T: Ord> Set<T> {
         true
     }
 
-    /// Removes the item; false if the set did not have it.
+    /// Removes `item`, and returns whether it was in the set.
     pub fn remove(&mut self, item: &T) -> bool {
         let Ok(index) = self.0.binary_search(item) else {
             return false;
@@ -252,7 +254,7 @@ impl<T: Ord> Set<T> {
     }
 }
 
-/// The items in order, with `iter`, `len` and the other methods of a slice.
+/// A set dereferences to a sorted slice, which provides `iter`, `len` and so on.
 impl<T> std::ops::Deref for Set<T> {
     type Target = [T];
 

@@ -1,6 +1,9 @@
-//! Sorting for generic code. The standard sorts take longer to compile than most of a run's code, once for each type of item.
+//! Sorts that are cheap to compile, for use in generic code.
+//!
+//! The standard sorts are instantiated for each item type, and take longer to compile than most of
+//! the simulator's own code.
 
-/// A stable sort. The keys are sorted by code that is compiled only once.
+/// Sorts `items` stably. The actual sorting is done on the keys, by non-generic code.
 pub(crate) fn by_key<T>(items: &mut [T], key: impl Fn(&T) -> u64) {
     let mut keys = Vec::with_capacity(items.len());
     for item in items.iter() {
@@ -11,12 +14,13 @@ pub(crate) fn by_key<T>(items: &mut [T], key: impl Fn(&T) -> u64) {
     }
 }
 
-/// For each place in turn, the place with which it must swap its item.
+/// Returns the swaps that sort `keys`. Going from left to right, the item at `i` has to be swapped
+/// with the one at `result[i]`.
 fn swaps(keys: &[u64]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..keys.len()).collect();
     order.sort_by_key(|index| keys[*index]);
 
-    // Where each item is by now, and which item is at each place.
+    // Track where the swaps so far have moved each item, and which item is at each index.
     let (mut index_of, mut item_at): (Vec<usize>, Vec<usize>) =
         (0..keys.len()).map(|i| (i, i)).unzip();
     let swap = |(index, item): (usize, usize)| {
@@ -29,7 +33,8 @@ fn swaps(keys: &[u64]) -> Vec<usize> {
     order.into_iter().enumerate().map(swap).collect()
 }
 
-/// An insertion sort, for a few items or for items that are nearly sorted.
+/// Sorts `items` stably in quadratic time. Use it if there are only a few, or if they're nearly
+/// sorted.
 pub(crate) fn insertion<T>(items: &mut [T], is_less: impl Fn(&T, &T) -> bool) {
     for mut index in 1..items.len() {
         while index > 0 && is_less(&items[index], &items[index - 1]) {

@@ -1,21 +1,21 @@
-//! [`Tally`]: how many of the clients' operations succeeded. If none does, every invariant holds, but the test proves
-//! nothing.
+//! Counts successful operations. A system that rejects every request doesn't break any invariant,
+//! so a test in which nothing succeeds mustn't pass.
 
 use crate::call::Call;
 use crate::scenario::IsGood;
 use node::Node;
 
-/// What came of the operations of one or more runs.
+/// The number of requested and successful operations in one or more runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Tally {
-    /// Operations that clients asked, in scenarios that say what a success is.
+    /// The number of requests, counting only scenarios that define success.
     pub asked: u64,
-    /// Of those, how many were answered with a success.
+    /// How many of those got a successful response.
     pub succeeded: u64,
 }
 
 impl Tally {
-    /// The tally of `calls`; zero if the scenario does not define a success.
+    /// Counts `calls`, or returns zeros if the scenario doesn't define success.
     pub(crate) fn from_calls<N: Node>(
         is_success: Option<IsGood<N>>,
         calls: &[Call<N::Op, N::Ret>],
@@ -38,7 +38,7 @@ impl Tally {
         self.succeeded += other.succeeded;
     }
 
-    /// Why nothing can be concluded from these runs.
+    /// Returns an error message if there were requests, but none succeeded.
     pub(crate) fn vacuous_reason(self) -> Option<String> {
         (self.asked > 0 && self.succeeded == 0).then(|| {
             format!(

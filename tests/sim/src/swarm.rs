@@ -1,4 +1,7 @@
-//! [`Swarm`]: one scenario with many seeds, until one fails. The failure is then shrunk.
+//! Swarm testing, which runs scenarios with many seeds and reports the smallest failure.
+//!
+//! Recorded regressions run first, followed by new seeds. After the first failure we try a few more
+//! seeds, shrink the ones that failed, and replay the smallest to get its trace.
 
 mod audit;
 
@@ -16,33 +19,33 @@ use crate::world::search;
 use node::Node;
 use std::sync::Arc;
 
-/// The number of seeds of each swarm that are run twice and compared.
+/// How many of a swarm's first seeds run twice, to check that runs are deterministic.
 pub const TWICE: u64 = 16;
-/// The number of seeds that are tried after the first failing one, to find a smaller failure.
+/// How many seeds we try after the first failure, in the hope of a smaller one.
 const EXTRA_SEEDS: u64 = 40;
-/// The maximum number of failing seeds that are shrunk.
 const MAX_SHRUNK_SEEDS: usize = 3;
 
-/// A shrunk failure with more faults is long. The swarm then looks for a shorter one, with this number of handlers at most.
+/// If a shrunk failure has more faults than this, we keep looking for a shorter one.
 const MAX_SHORT_FAULTS: usize = 5;
+/// How many handler calls we spend on that, including shrinking.
 const MAX_EXTRA_HANDLERS: u64 = 2_000_000;
 
 /// What a swarm found.
 #[derive(Clone, Debug, Default)]
 pub struct Swarm {
-    /// Seeds run.
+    /// The number of runs.
     pub runs: u64,
-    /// Seeds that failed: all of them if they were to be counted, else 0 or 1.
+    /// The number of failing seeds. Unless `LAB_COUNT` is set, the swarm stops after the first few.
     pub hits: u64,
-    /// Handlers run, over all seeds.
+    /// The number of handler calls in all runs.
     pub handlers: u64,
-    /// Answers that clients got, over all seeds.
+    /// The number of responses that clients received in all runs.
     pub answers: u64,
-    /// Operations that clients asked, over all seeds.
+    /// The number of requests that clients sent in all runs.
     pub asked: u64,
-    /// Of those, how many were answered with a success.
+    /// How many of those requests succeeded.
     pub succeeded: u64,
-    /// What the operations have cost, in the runs of [`crate::Test::judge`].
+    /// The costs of the runs. They're only measured for [`crate::Test::judge`].
     pub costs: Costs,
     /// The smallest failure.
     pub found: Option<Shrunk>,
@@ -51,7 +54,7 @@ pub struct Swarm {
 }
 
 impl Swarm {
-    /// Why a swarm that found nothing shows nothing.
+    /// Returns an error message if too few operations succeeded for the runs to prove anything.
     pub(crate) fn vacuous_reason<N: Node>(&self, scenario: &Scenario<N>) -> Option<String> {
         let Swarm { runs, asked, .. } = self;
         if scenario.clients.is_empty() || *runs < TWICE {
@@ -76,15 +79,16 @@ impl Swarm {
     }
 }
 
-/// How much a swarm tries under one seed key, unless the settings name a number of seeds.
+/// How much work a swarm does per seed key, unless `LAB_SEEDS` overrides it.
 #[derive(Clone, Copy)]
 pub(crate) enum Effort {
     Runs(u64),
-    /// New runs begin until this many handlers have run.
+    /// Keep starting runs until this many handlers have been called.
     Handlers(u64),
 }
 
-/// Runs seeds until one fails, recorded ones first. The seed chooses one of the scenarios. The facts belong to [`Swarm::trace`].
+/// Runs a swarm, in which each seed selects one of the scenarios. Also returns the facts for
+/// [`Swarm::trace`].
 pub(crate) fn swarm<N: Node, C: Checker<N>>(
     scenarios: &[Scenario<N>],
     effort: Effort,
@@ -93,6 +97,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     recorded: &[Regression],
 ) -> (Swarm, Facts) {
     let mut runner = SwarmRunner::new(scenarios, checker, settings);
+    // A test can have several swarms, and the keys to replay may be from another one.
     let belongs_here = |kept: &Option<Vec<FaultKey>>| {
         let plans_them =
             |search| search::could_have_planned(&search, kept.as_deref().unwrap_or_default());
@@ -118,7 +123,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
             return runner.finish();
         }
     }
-    // Recorded runs are shrunk and differ from learner to learner, so they do not count for a budget.
+    // Recorded runs are shrunk and differ between learners, so they don't count toward a budget.
     runner.swarm.costs = Costs::default();
 
     let scenario_count = scenarios.len() as u64;
@@ -177,7 +182,8 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     runner.finish()
 }
 
-/// Whether a scenario of this kind has made a run. The keys tell a search, a story and a plain random run apart.
+/// Returns whether the `kept` keys are from the kind of run that `scenario` makes: a search, a
+/// story, or a plain random run.
 fn could_have_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -> bool {
     let keys = kept.unwrap_or_default();
     let story = scenario
@@ -188,14 +194,15 @@ fn could_have_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -
         && keys.iter().copied().find(FaultKey::is_story) == story
 }
 
+/// Runs individual seeds, and accumulates their results in `swarm`.
 struct SwarmRunner<'c, N: Node, C> {
     scenarios: Vec<Arc<Scenario<N>>>,
     checker: &'c C,
     settings: &'c Settings,
     swarm: Swarm,
-    /// Those of the swarm's trace.
+    /// The facts that go with the swarm's trace.
     facts: Facts,
-    /// The seeds and the hashes of the first runs.
+    /// The seed and hash of each of the first runs, for the audit.
     first_runs: Vec<(u64, u64)>,
 }
 
@@ -219,7 +226,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         self.scenarios[(seed % self.scenarios.len() as u64) as usize].clone()
     }
 
-    /// Runs one seed, and counts nothing.
+    /// Makes a run without adding it to the swarm's totals.
     fn run_uncounted(&self, spec: &RunSpec) -> Finished<N> {
         let mut scenario = self.scenario(spec.seed);
         if spec.trace
@@ -261,7 +268,8 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         finished
     }
 
-    /// The `i`-th run; the first ones twice.
+    /// Makes the swarm's `i`th run. The first [`TWICE`] are repeated, and any difference is
+    /// reported in `swarm.found`.
     fn run_nth(&mut self, i: u64, seed: u64) -> Outcome<N> {
         if i >= TWICE {
             return self.run(seed, None);
@@ -281,7 +289,8 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         first
     }
 
-    /// Shrinks those of these runs that have failed, and returns the number of handlers that this took.
+    /// Shrinks the runs that failed, and keeps the smallest failure so far. Returns the number of
+    /// handler calls that took.
     fn keep_smallest(&mut self, failing: Vec<(u64, Outcome<N>)>) -> u64 {
         let mut spent = 0;
         for (seed, outcome) in failing {
@@ -291,7 +300,8 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             self.swarm.hits = self.swarm.hits.max(1);
             spent += shrunk.handlers;
 
-            // A certain failure is preferred to an unknown result.
+            // Prefer a definite failure to an unknown result, then fewer faults, then an earlier
+            // violation.
             let is_judged = self.scenarios[0].focused;
             let faults = |shrunk: &Shrunk| {
                 if is_judged {
@@ -319,6 +329,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         spent
     }
 
+    /// Replays the smallest failure, if there is one, to record its trace and write its report.
     fn trace_failure(&mut self) {
         let Some(mut found) = self.swarm.found.take() else {
             return;
@@ -344,7 +355,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             return self.report_instead(found, violation);
         }
 
-        // A checker explains more in a traced run.
+        // Checkers give better explanations in a traced run.
         found.failure = traced.failure.expect("the audit has seen it repeat");
         explain(
             &scenario,
@@ -355,7 +366,8 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
         self.swarm.found = Some(found);
     }
 
-    /// Replays one seed with a trace, whether it fails or not. The seed runs twice, to detect nondeterminism.
+    /// Replays one seed with a trace, whether it fails or not. The seed runs twice, to detect
+    /// nondeterminism.
     fn replay(&mut self, seed: u64, kept: Option<Vec<FaultKey>>) {
         let spec = RunSpec {
             seed,
@@ -375,7 +387,7 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             self.swarm.hits = 1;
             let mut found = Shrunk {
                 seed,
-                // A replay does not know how many faults there were before shrinking.
+                // A replay doesn't know how many faults there were before shrinking.
                 of: spec.kept.as_ref().map_or(outcome.faults.len(), |_| 0),
                 kept: outcome.faults,
                 failure,

@@ -1,20 +1,21 @@
-//! True time, which no node can read. Checkers compare the nodes' clocks with it.
+//! True time, which is the simulator's own clock. Nodes can't read it, but checkers can compare the
+//! nodes' clocks with it.
 
 use std::fmt;
 use std::ops::{Add, Sub};
 use std::time::Duration;
 
-/// Microseconds of true time since the run began.
+/// A point in true time, in microseconds since the start of the run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct SimTime(pub u64);
 
 impl SimTime {
-    /// The microseconds.
+    /// Returns the number of microseconds since the start of the run.
     pub const fn as_micros(self) -> u64 {
         self.0
     }
 
-    /// How long after `earlier` this is; zero if it is not after it.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is actually later.
     pub fn since(self, earlier: SimTime) -> Duration {
         Duration::from_micros(self.0.saturating_sub(earlier.0))
     }
@@ -46,12 +47,12 @@ impl fmt::Display for SimTime {
     }
 }
 
-/// A duration in whole microseconds; it saturates at `u64::MAX`.
+/// Converts a duration to whole microseconds, saturating at `u64::MAX`.
 pub(crate) fn micros(duration: Duration) -> u64 {
     u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// `n` milliseconds.
+/// Returns a duration of `n` milliseconds.
 pub const fn ms(n: u64) -> Duration {
     Duration::from_millis(n)
 }

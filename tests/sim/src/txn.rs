@@ -1,27 +1,26 @@
-//! Are transactions isolated: a checker of list-append histories.
+//! Checks the isolation of transactions that read lists and append to them.
 //!
-//! **Idea.** Every write appends a unique value to a list, so a read shows which transactions wrote before it and in which
-//! order. The reads give the order of versions, and that order gives the dependencies between transactions. A cycle of
-//! dependencies is an anomaly with a name. The names and their meaning are Adya's (1999); reading them off lists is the
-//! idea of Kingsbury and Alvaro's Elle (2020).
+//! Every write appends a unique value, so a read shows which transactions wrote before it, and in
+//! what order. From that order of versions, we derive the dependencies between transactions. A
+//! cycle of dependencies is an anomaly. The anomalies and their names are from Adya (1999), and
+//! using lists to find them is from Kingsbury and Alvaro's Elle (2020).
 //!
-//! **What is exact.** If every transaction that is known to have committed is here, a history without anomalies is
-//! serializable, and one with anomalies is not. [`Level`] says which anomalies a weaker promise allows.
-//!
-//! **Where to look.** [`check`] judges; `txn/versions.rs` reads version orders and finds the anomalies of single reads,
-//! `txn/cycle.rs` finds cycles.
+//! As long as a history includes every transaction that's known to have committed, it's
+//! serializable exactly if it has no anomalies. A weaker [`Level`] allows some of them. Start with
+//! [`check`].
 
 mod cycle;
 mod versions;
 
 use std::fmt::{self, Debug};
 
-/// One operation of a transaction, with what it showed.
+/// A *micro-operation*: one read or append within a transaction.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Mop<K, V> {
-    /// Adds a value at the end of the list at a key. No other append of the history has this key and value.
+    /// Appends a value to a key's list. No other append in the history may have the same key and
+    /// value.
     Append(K, V),
-    /// The list that it saw. An absent key is an empty list.
+    /// Reads a key, with this result. A missing key reads as an empty list.
     Read(K, Vec<V>),
 }
 
@@ -32,42 +31,46 @@ pub enum End {
     Committed,
     /// The client received an abort. No other transaction may ever see this transaction's writes.
     Aborted,
-    /// The client received no answer. The transaction counts as committed if another transaction saw one of its writes.
+    /// The client got no response. The transaction counts as committed if another transaction saw
+    /// one of its writes.
     Unknown,
 }
 
 /// One transaction.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Txn<K, V> {
-    /// In the order in which they happened.
+    /// Its operations, in order.
     pub mops: Vec<Mop<K, V>>,
     /// How it ended.
     pub end: End,
-    /// Its first moment, in any unit that orders the moments of one history ([`crate::history::Instant::place`]).
+    /// When it started, in any unit that orders the history's events, such as
+    /// [`crate::history::Instant::place`].
     pub begun: u64,
-    /// The moment of its answer; `None` without one.
+    /// When its response arrived, if it did.
     pub ended: Option<u64>,
 }
 
-/// What can go wrong, weakest promise first.
+/// The kinds of anomalies, starting with those that even the weakest level forbids.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Name {
-    /// The reads of a key contradict each other, or a value is there twice, or no transaction wrote it: no order of
-    /// versions explains them.
+    /// No order of versions explains the reads of a key. They contradict each other, contain a
+    /// value twice, or contain a value that nobody wrote.
     Incompatible,
-    /// A transaction does not see its own writes, or sees a key change between two reads without writing it.
+    /// A transaction doesn't see its own writes, or sees a key change between two reads without
+    /// writing it.
     Internal,
     /// Write cycle: two transactions overwrite each other.
     G0,
-    /// Aborted read: a value of an aborted transaction was seen.
+    /// Aborted read: a transaction saw a value that an aborted transaction wrote.
     G1a,
-    /// Intermediate read: a value was seen that its transaction later wrote over.
+    /// Intermediate read: a transaction saw a version that its writer later overwrote.
     G1b,
-    /// Circular information flow: each of some transactions saw, or overwrote, another's writes.
+    /// Circular information flow: a cycle in which each transaction saw or overwrote the previous
+    /// one's writes.
     G1c,
-    /// A cycle with one anti-dependency: lost update and read skew are such.
+    /// A cycle with one anti-dependency, such as a lost update or read skew.
     GSingle,
-    /// A cycle with several anti-dependencies, between items: write skew is one.
+    /// A cycle with several anti-dependencies on items, such as write skew.
     G2Item,
 }
 
@@ -86,24 +89,24 @@ impl fmt::Display for Name {
     }
 }
 
-/// What a system promises.
+/// An isolation level. Each one also forbids what the previous ones do.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Level {
-    /// PL-1: no G0.
+    /// Forbids G0 (Adya's PL-1).
     ReadUncommitted,
-    /// PL-2: no G1 either.
+    /// Forbids G1a, G1b and G1c (PL-2).
     ReadCommitted,
-    /// No G-single either, but write skew (G2-item) may happen: all that snapshot isolation promises *and can be decided
-    /// from dependencies alone*.
+    /// Forbids G-single, but allows write skew (G2-item). That's the part of snapshot isolation
+    /// that *can be checked from dependencies alone*.
     Snapshot,
-    /// PL-2.99: none of these anomalies.
+    /// Forbids all of these anomalies (PL-2.99).
     Serializable,
     /// Serializable, in an order that agrees with real time.
     StrictSerializable,
 }
 
 impl Level {
-    /// Whether a system of this level may never show `name`.
+    /// Returns whether this level rules out the anomaly `name`.
     pub fn forbids(self, name: Name) -> bool {
         match name {
             Name::Incompatible | Name::Internal | Name::G0 => true,
@@ -117,13 +120,13 @@ impl Level {
 /// One anomaly of a history.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Anomaly {
-    /// Its name.
+    /// The kind of anomaly.
     pub name: Name,
-    /// True if it is a cycle only because one transaction had ended before another began.
+    /// Whether the cycle depends on one transaction ending before another started.
     pub real_time: bool,
-    /// The transactions, by their index in the history; a cycle in its order.
+    /// The indices of the transactions involved. For a cycle, they're in the cycle's order.
     pub txns: Vec<usize>,
-    /// What was seen.
+    /// A description of what happened.
     pub text: String,
 }
 
@@ -138,7 +141,8 @@ impl fmt::Display for Anomaly {
     }
 }
 
-/// The first anomaly that a level forbids, if there is one. Real time counts for [`Level::StrictSerializable`] alone.
+/// Fails with the first anomaly that `level` forbids. Real time only matters for
+/// [`Level::StrictSerializable`].
 pub fn check<K: Ord + Clone + Debug, V: Ord + Clone + Debug>(
     txns: &[Txn<K, V>],
     level: Level,
@@ -153,7 +157,8 @@ pub fn check<K: Ord + Clone + Debug, V: Ord + Clone + Debug>(
     }
 }
 
-/// All anomalies: those of single reads, and a shortest cycle in each strongly connected component of the dependencies.
+/// Returns the anomalies in individual reads, plus a shortest cycle from each strongly connected
+/// component of the dependency graph.
 pub fn anomalies<K: Ord + Clone + Debug, V: Ord + Clone + Debug>(
     txns: &[Txn<K, V>],
     real_time: bool,

@@ -1,14 +1,16 @@
-//! The check of [`Scenario::over_the_wire`](crate::Scenario::over_the_wire): would a real server receive this message?
+//! Checks that a message would reach a real server intact, for
+//! [`Scenario::over_the_wire`](crate::Scenario::over_the_wire).
 
 use crate::check::Violation;
 use crate::report::truncate;
 use node::{Addr, Data, MAX_MESSAGE_BYTES};
 use std::fmt::Debug;
 
-/// The most bytes of a message's text in a report.
+/// Longer messages are truncated in a report.
 const MAX_SHOWN_BYTES: usize = 300;
 
-/// Returns the message as its receiver decodes it, and leaves its encoding in `bytes`.
+/// Encodes `msg` into `bytes`, and returns what the receiver would decode. Fails if the encoding is
+/// too long, or doesn't decode to exactly `msg`.
 pub(crate) fn round_trip<M: Data>(
     sender: Addr,
     msg: &M,

@@ -1,26 +1,31 @@
-//! [`Watchdog`]: ends a plain `cargo test` in which a handler does not return.
+//! Aborts a plain `cargo test` if a handler doesn't return.
+//!
+//! A background thread looks at the test's trail once a second, and counts how long it has stayed
+//! in the same handler.
 
 use super::{EXPECT_RECORDED, SharedTrail, TRAIL};
 use std::io::Write;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::time::{Duration, Instant};
 
-/// After this many seconds, the handler is named. A loop that allocates may use up the memory before the limit.
+/// When to warn about a slow handler. We name it early because a loop that allocates may run out of
+/// memory before it reaches the time limit.
 const NOTICE_SECONDS: u64 = 2;
-/// If the wait of a second takes this long, the whole process was stopped: at a breakpoint, say.
+/// If a one-second wait takes this long, the whole process was suspended, for example at a
+/// breakpoint.
 const SUSPENDED_THRESHOLD: Duration = Duration::from_millis(1_500);
 /// The exit code of a failed `cargo test`.
 const TEST_FAILED: i32 = 101;
 
-/// Watches the handlers of this thread until it is dropped.
+/// Watches the current thread's handlers until it's dropped.
 pub(crate) struct Watchdog {
-    /// The watching thread ends when this is dropped.
+    /// Dropping this stops the background thread.
     _alive: Sender<()>,
     previous_trail: Option<SharedTrail>,
 }
 
 impl Watchdog {
-    /// One handler may take `limit_seconds` seconds.
+    /// Starts watching. The process exits if a single handler runs for `limit_seconds`.
     pub(crate) fn start(test: String, limit_seconds: u64) -> Watchdog {
         let trail = SharedTrail::default();
         let previous_trail = TRAIL.replace(Some(trail.clone()));
@@ -65,7 +70,7 @@ fn watch(trail: &SharedTrail, ended: &Receiver<()>, test: &str, limit_seconds: u
                  Look for an infinite loop, or code that waits on a lock, a channel or a real \
                  clock. LAB_HANDLER_SECONDS sets this limit."
             ));
-            // A thread cannot be stopped from outside.
+            // There's no way to kill just the stuck thread.
             std::process::exit(TEST_FAILED);
         }
         if seconds == NOTICE_SECONDS {
@@ -74,7 +79,7 @@ fn watch(trail: &SharedTrail, ended: &Receiver<()>, test: &str, limit_seconds: u
     }
 }
 
-/// The test harness would hold back an `eprintln!` until the test ends.
+/// Writes straight to stderr. The test harness would capture an `eprintln!` until the test ends.
 fn print_uncaptured(text: &str) {
     writeln!(std::io::stderr(), "\n{text}").expect("standard error is open");
 }

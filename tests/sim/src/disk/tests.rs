@@ -1,3 +1,5 @@
+//! Tests what reads see and what survives a crash, at each stage of a write.
+
 use super::*;
 
 fn name(file: &str) -> FileName {
@@ -12,13 +14,14 @@ fn replace(bytes: &[u8]) -> DiskOp {
     DiskOp::Replace(bytes.into())
 }
 
-/// A handler writes, and its effect is carried out.
+/// Writes to `file` and carries out the effect, but doesn't sync.
 fn write_pending(disk: &mut Disk, file: &str, op: DiskOp) {
     disk.write(&name(file), &op);
     disk.execute(&name(file), op);
 }
 
-/// What is left of `log` after a crash that keeps `whole` writes, and `torn` bytes of the next one.
+/// Returns the contents of `log` after a crash that keeps `whole` writes and `torn` bytes of the
+/// next one.
 fn after_crash(disk: &Disk, whole: usize, torn: usize) -> Option<Vec<u8>> {
     let mut disk = disk.clone();
     disk.crash(|_, _| Kept { whole, torn });
@@ -44,7 +47,7 @@ fn a_crash_keeps_what_was_synced_and_a_first_part_of_the_rest() {
     assert_eq!(surviving(0, 0), b"ab");
     assert_eq!(surviving(1, 0), b"abcd");
     assert_eq!(surviving(2, 0), b"abcdefg");
-    // A torn piece of the next append, never more than all of it.
+    // A crash can also keep a piece of the next append, but nothing beyond its end.
     assert_eq!(surviving(0, 1), b"abc");
     assert_eq!(surviving(1, 2), b"abcdef");
     assert_eq!(surviving(1, 99), b"abcdefg");
@@ -56,7 +59,7 @@ fn what_no_effect_has_carried_out_is_lost_in_any_crash() {
     write_pending(&mut disk, "log", append(b"ab"));
     disk.write(&name("log"), &append(b"cd"));
     assert_eq!(disk.read("log"), Some(&b"abcd"[..]));
-    // A sync covers what came before it only.
+    // A sync only covers the writes that were carried out before it.
     disk.sync(&name("log"));
     assert_eq!(disk.durable("log"), Some(&b"ab"[..]));
     assert_eq!(
@@ -79,7 +82,7 @@ fn a_replace_is_atomic_and_not_durable_before_its_sync() {
 
     disk.sync(&name("log"));
     write_pending(&mut disk, "log", replace(b"newer"));
-    // Never a mixture, however much is torn.
+    // A torn replace never leaves a mix of the old and new contents.
     assert_eq!(after_crash(&disk, 0, 2).as_deref(), Some(&b"old"[..]));
     assert_eq!(after_crash(&disk, 1, 0).as_deref(), Some(&b"newer"[..]));
     disk.sync(&name("log"));
@@ -112,7 +115,7 @@ fn a_truncation_within_writes_under_way_leaves_what_is_durable() {
     write_pending(&mut disk, "log", append(b"ab"));
     disk.sync(&name("log"));
 
-    // This write's sync is slow: the next handler writes before the sync has ended.
+    // This write's sync is slow, so the next handler writes before it finishes.
     write_pending(&mut disk, "log", append(b"cde"));
     disk.write(&name("log"), &DiskOp::Truncate(2));
     disk.write(&name("log"), &append(b"f"));
@@ -151,7 +154,7 @@ fn room_is_counted_by_what_reads_see() {
     write_pending(&mut disk, "vote", replace(b"12345"));
     assert_eq!(disk.free_bytes(), 0);
 
-    // A capacity below the used bytes leaves no free bytes, and the data stays.
+    // Shrinking the capacity below what's in use doesn't delete anything.
     disk.set_capacity(3);
     assert_eq!((disk.free_bytes(), disk.used_bytes()), (0, 6));
     disk.crash(|_, _| Kept::SYNCED);

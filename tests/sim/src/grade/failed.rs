@@ -1,4 +1,4 @@
-//! [`Failed`]: why a graded test did not pass.
+//! Converts violations and panics to the one form in which a graded test reports them.
 
 use crate::key::FaultKey;
 use crate::panics::Panic;
@@ -6,7 +6,8 @@ use crate::protocol::Verdict;
 use crate::runs::Failure;
 use crate::shrink::Shrunk;
 
-/// Why the test failed. The first failure stays, even if other code catches the unwinding.
+/// Why a test didn't pass. The test stores this before it unwinds, so the first failure counts even
+/// if other code catches the unwinding.
 #[derive(Clone, Debug)]
 pub(super) struct Failed {
     pub(super) verdict: Verdict,
@@ -14,11 +15,14 @@ pub(super) struct Failed {
     pub(super) message: String,
     pub(super) location: Option<String>,
     pub(super) seed: Option<u64>,
+    /// The faults that remain after shrinking.
     pub(super) kept: Vec<FaultKey>,
+    /// The number of faults before shrinking.
     pub(super) original_faults: usize,
 }
 
 impl Failed {
+    /// Describes a failed run. Only a random run has `shrunk`.
     pub(super) fn from_failure(failure: &Failure, shrunk: Option<&Shrunk>) -> Self {
         let mut failed = match &failure.panic {
             Some(panic) => Failed::from_panic(failure.violation.invariant.clone(), panic),
@@ -32,6 +36,7 @@ impl Failed {
             },
         };
 
+        // For an unfinished task, the message stays the task's name.
         if failed.verdict != Verdict::Todo {
             failed.message.clone_from(&failure.violation.message);
         }
@@ -43,6 +48,7 @@ impl Failed {
         failed
     }
 
+    /// Classifies a panic as an unfinished task, a bug in the simulator, or a real panic.
     pub(super) fn from_panic(invariant: String, panic: &Panic) -> Self {
         let todo = panic.todo();
         let (verdict, invariant) = match todo {

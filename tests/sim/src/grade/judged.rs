@@ -1,4 +1,4 @@
-//! The checks of a graded test that judges from outside. See [`crate::judge`].
+//! The methods of [`Test`] that treat a node as a black box. See [`crate::judge`] for an overview.
 
 use super::Test;
 use crate::check::Checker;
@@ -14,19 +14,24 @@ use node::Node;
 use std::sync::Arc;
 
 impl Test {
-    /// Makes `runs` random runs, and returns what they have cost. The scenarios take turns, under every seed key, and each
-    /// runs at least once. A failure is shrunk, and reported as [`crate::judge`] describes.
+    /// Makes `runs` random runs and returns their costs.
     ///
-    /// A replay names only the seed, and runs this seed in each of the test's calls.
+    /// The scenarios take turns, whatever the seed key is, and each runs at least once. A failure
+    /// is shrunk, and reported as described in [`crate::judge`]. A replay only specifies a seed, so
+    /// it tries that seed in each call that the test makes.
     ///
     /// # Panics
-    /// If there is no scenario.
+    ///
+    /// Panics if `scenarios` is empty.
     ///
     /// # Example
+    ///
     /// ```
     /// # use sim::{*, example::*, judge::*};
-    /// let mixes = [Faults::none(), Faults::network()].map(|faults| scenario().with_faults(faults));
-    /// grade("Linearizable", |test| assert_eq!(test.judge(&mixes, Linearizable(Highest), 10).runs, 10));
+    /// let mixes = [Faults::none(), Faults::network()].map(|mix| scenario().with_faults(mix));
+    /// grade("Linearizable", |test| {
+    ///     assert_eq!(test.judge(&mixes, Linearizable(Highest), 10).runs, 10)
+    /// });
     /// ```
     #[track_caller]
     pub fn judge<N: Node>(
@@ -57,6 +62,7 @@ impl Test {
         let costs = self.run_swarm(&scenarios, effort, checker);
         self.judged_runs += costs.runs;
 
+        // In a replay, keep one traced run to show in case a cost exceeds its budget.
         if self.settings.seed.is_none()
             && let Some(scenario) = self.settings.with_details(&scenarios[0])
         {
@@ -69,16 +75,21 @@ impl Test {
         costs
     }
 
-    /// As [`Test::judge`], but `search` directs the runs. It makes new runs until `handlers` handlers have run, in all copies of the
-    /// runs together. So a design with many messages gets fewer runs and takes no longer, and the verdict is the same on every machine.
-    /// A million handlers take a few seconds.
+    /// Like [`Test::judge`], but `search` directs the runs.
     ///
-    /// The scenarios need several clients that [retry](Scenario::retrying), because a client that waits at a cut-off node cannot ask.
+    /// It keeps starting runs until `handlers` handlers have been called, counting those in copies
+    /// of a run. A design that sends many messages therefore gets fewer runs rather than more time,
+    /// and the result is the same on every machine. A million handlers take a few seconds.
+    ///
+    /// The scenarios need several clients that [retry](Scenario::retrying), because a client that's
+    /// waiting for an isolated node can't send another request.
     ///
     /// ```
     /// # use sim::{*, example::*, judge::*};
     /// let search = Search::probing(|_turn, _server| Some(0));
-    /// grade("Linearizable", |test| test.search(&[scenario()], Linearizable(Highest), search, 1_000));
+    /// grade("Linearizable", |test| {
+    ///     test.search(&[scenario()], Linearizable(Highest), search, 1_000)
+    /// });
     /// ```
     #[track_caller]
     pub fn search<N: Node>(
@@ -96,7 +107,8 @@ impl Test {
         self.judge_with(scenarios, &Erased::new(checker), Effort::Handlers(handlers));
     }
 
-    /// As [`Test::search`], but each run is a [`Story`](crate::judge::Story). Each plot runs in each scenario, at least once.
+    /// Like [`Test::search`], but each run is a [`Story`](crate::judge::Story). Every plot runs at
+    /// least once in every scenario.
     ///
     /// ```should_panic
     /// # use sim::{*, example::*, judge::*};
@@ -107,7 +119,9 @@ impl Test {
     ///     story.start(&[SERVER]);
     ///     story.ask(0, SERVER, &|_| 0);
     /// }
-    /// grade("Linearizable", |test| test.stories(&[scenario()], Linearizable(Highest), &[forgets], 100));
+    /// grade("Linearizable", |test| {
+    ///     test.stories(&[scenario()], Linearizable(Highest), &[forgets], 100)
+    /// });
     /// ```
     #[track_caller]
     pub fn stories<N: Node>(
@@ -127,8 +141,11 @@ impl Test {
         self.judge_with(stories, &Erased::new(checker), Effort::Handlers(handlers));
     }
 
-    /// As [`Test::explore`], for a node of any design. A design can have more states than the scope's limit, or need a timer to answer
-    /// at all. Both mean that no failure was found, so this proves nothing unless it fails. Each `cx.choose` has one result.
+    /// Like [`Test::explore`], for a node whose design you don't know.
+    ///
+    /// Such a node may have more states than the scope's limit, or may need a timer before it
+    /// responds at all. Neither fails the test, so a pass proves nothing. Only one result of each
+    /// `cx.choose` is tried.
     #[track_caller]
     pub fn search_orders<N: Node>(
         &mut self,
@@ -146,14 +163,16 @@ impl Test {
         self.checks += explored.states as u64;
     }
 
-    /// Reports a cost, and fails the test if it is above the budget. `name` includes the unit: `messages per operation`. If it
-    /// ends with ` ms`, the replay follows a slow operation.
+    /// Reports the cost `seen`, and fails the test if it exceeds `budget`.
     ///
-    /// `designs` are figures to show beside it. Leave them empty, and the runner shows those that `cargo lab check --write` has
-    /// measured for the reference and the right variants.
+    /// `name` includes the unit, as in `messages per operation`. If it ends with ` ms`, the replay
+    /// follows a slow operation. `designs` are other figures to compare with. If it's empty,
+    /// `cargo lab` shows the ones that `cargo lab check --write` measured for the reference
+    /// solution and its correct variants.
     ///
-    /// A replay of one seed checks no budget. Neither do the seeds of a secret key, because a cost near its budget would then pass
-    /// by luck: the runner repeats such a test with the public seeds.
+    /// The budget isn't checked in a replay of a single seed. It isn't checked under a secret seed
+    /// key either, where a cost near the budget would pass or fail by luck. `cargo lab` reruns such
+    /// a test with the public seeds.
     #[track_caller]
     pub fn cost(&mut self, name: &str, seen: f64, budget: f64, designs: &[(&str, f64)]) {
         if self.settings.seed.is_some() || self.settings.count {
@@ -177,7 +196,8 @@ impl Test {
         let message = format!("{name}: {seen:.1}, but the budget is {budget}");
         self.traced = self.judged_runs > 0;
 
-        // Of several judges, the one that has measured this figure, or else the last.
+        // If the test called `judge` several times, prefer the call that measured this figure, and
+        // fall back to the last one.
         let sample = std::mem::take(&mut self.samples)
             .into_iter()
             .max_by_key(|(costs, ..)| usual_figures(costs).contains(&seen));
@@ -201,6 +221,7 @@ impl Test {
     }
 }
 
+/// Returns the figures that tests usually derive from `costs` and pass to [`Test::cost`].
 fn usual_figures(costs: &Costs) -> [f64; 5] {
     let total = costs.total();
     [

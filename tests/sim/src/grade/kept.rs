@@ -1,4 +1,7 @@
-//! [`KeptRun`]: one random run of a graded test, as a test of your own.
+//! Saved runs, which turn one random run of a graded test into a regression test.
+//!
+//! A graded test is a function without arguments, so [`KeptRun::check`] passes it the run through a
+//! thread-local.
 
 use crate::key::{FaultKey, parse_keys};
 use crate::report::Settings;
@@ -8,7 +11,8 @@ thread_local! {
     static PENDING_RUN: Cell<Option<KeptRun>> = const { Cell::new(None) };
 }
 
-/// One run of a graded test, with its clients and its promises. `cargo lab replay --save NAME` writes such a test.
+/// One run of a graded test, with that test's clients and invariants.
+/// `cargo lab replay --save NAME` generates a test that uses this.
 #[must_use = "it runs only with `check`"]
 pub struct KeptRun {
     test: fn(),
@@ -18,7 +22,8 @@ pub struct KeptRun {
 }
 
 impl KeptRun {
-    /// The run of `test` with this seed, so far without faults. `part` counts the test's scripts, searches and swarms from 1.
+    /// Selects the run of `test` with this seed, and no faults yet. `part` says which of the test's
+    /// scripts, searches and swarms it's from, starting at 1.
     pub fn of(test: fn(), part: u64, seed: u64) -> KeptRun {
         KeptRun {
             test,
@@ -28,10 +33,11 @@ impl KeptRun {
         }
     }
 
-    /// Adds faults of the seed, with commas between them.
+    /// Enables some of the seed's faults, given as a comma-separated list of keys.
     ///
     /// # Panics
-    /// If `faults` has not the form that `--keep` takes.
+    ///
+    /// Panics if `faults` isn't in the format that `--keep` takes.
     #[track_caller]
     pub fn with(mut self, faults: &str) -> KeptRun {
         match parse_keys(faults) {
@@ -44,7 +50,8 @@ impl KeptRun {
     /// Plays the run.
     ///
     /// # Panics
-    /// If it breaks a promise.
+    ///
+    /// Panics if the run breaks an invariant.
     pub fn check(self) {
         let test = self.test;
         PENDING_RUN.set(Some(self));
@@ -52,7 +59,8 @@ impl KeptRun {
     }
 }
 
-/// Narrows the settings to the run that this thread checks, if any. The options of a replay come first.
+/// Restricts `settings` to the saved run that this thread is checking, and returns whether there is
+/// one. A seed or faults from a replay's options take precedence.
 pub(super) fn apply_pending_run(settings: &mut Settings) -> bool {
     let Some(run) = PENDING_RUN.take() else {
         return false;

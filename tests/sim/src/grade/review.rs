@@ -1,7 +1,9 @@
-//! [`Review`]: finds a setting that keeps a test's random runs from testing what they're meant to.
+//! Finds settings that keep a test's random runs from testing what they're meant to, such as a
+//! crash rate combined with `max_down: 0`.
 //!
-//! It changes no run, and only counts if the test would otherwise pass. It looks at all of a test's scenarios together, because
-//! they often share their settings: a list of five servers may also serve a cluster of three.
+//! The review never changes a run, and only matters if the test would otherwise pass. It considers
+//! all of a test's scenarios together, because they often share settings. For example, a list of
+//! five servers may also be used for a cluster of three.
 
 use crate::check::Checker;
 use crate::erased::Erased;
@@ -10,7 +12,7 @@ use crate::key::FaultKind;
 use crate::scenario::Scenario;
 use node::{Addr, Node};
 
-/// What a test's scenarios have set so far.
+/// The relevant settings of all the scenarios that a test has run so far.
 #[derive(Default)]
 pub(super) struct Review {
     /// The nodes of all scenarios.
@@ -23,10 +25,11 @@ pub(super) struct Review {
     checkers: Usable<&'static str>,
 }
 
-/// Whether any of several things can have an effect, and why the first of the others can't.
+/// Tracks whether at least one of several faults or checkers can have an effect.
 #[derive(Default)]
 struct Usable<T> {
     has_any: bool,
+    /// What rules out the first one that can't.
     obstacle: Option<T>,
 }
 
@@ -44,7 +47,8 @@ impl<T> Usable<T> {
 /// The name of a setting, the kind of its faults, and their probability.
 type Rate = (&'static str, FaultKind, f64);
 
-/// What can rule out a scenario's faults. It isn't generic, so that most of this file is compiled only once.
+/// The settings that can rule out a scenario's faults. This isn't generic, so that most of this
+/// file is only compiled once.
 struct Limits<'s> {
     only: &'s [(FaultKind, Vec<Addr>)],
     max_down: usize,
@@ -55,7 +59,8 @@ struct Limits<'s> {
 }
 
 impl Review {
-    /// `has_calls` says whether a client asked for anything in the runs.
+    /// Adds a scenario to the review. `has_calls` says whether any client sent a request in its
+    /// runs.
     pub(super) fn add<N: Node>(
         &mut self,
         scenario: &Scenario<N>,
@@ -72,7 +77,7 @@ impl Review {
 
         let mut rates = rates(faults);
         match scenario.search {
-            // A plot orders faults of its own.
+            // A story injects its own faults.
             Some(search) if search.story.is_some() => self.faults.add(None),
             Some(search) => {
                 let settings = search.settings;
@@ -115,14 +120,15 @@ impl Review {
         }
     }
 
-    /// An empty list isn't a typo, but a way to switch something off.
+    /// Adds a setting that names nodes. An empty list is ignored, because that's a way to turn
+    /// something off rather than a typo.
     fn add_list(&mut self, setting: String, nodes: &[Addr]) {
         if !nodes.is_empty() {
             self.lists.push((setting, nodes.to_vec()));
         }
     }
 
-    /// What's wrong with the settings, and how to fix it.
+    /// Describes what's wrong with the settings and how to fix it, if anything is.
     pub(super) fn mistake(&self) -> Option<String> {
         if let Some((name, rate)) = self.bad_rate {
             return Some(format!(
@@ -154,6 +160,7 @@ impl Review {
 }
 
 impl Limits<'_> {
+    /// Returns the nodes that `only` restricts this kind of fault to.
     fn targets(&self, kind: FaultKind) -> Option<&[Addr]> {
         self.only
             .iter()
@@ -161,7 +168,7 @@ impl Limits<'_> {
             .map(|(_, nodes)| &nodes[..])
     }
 
-    /// The setting under which no fault of this kind can happen.
+    /// Returns the setting that rules out this kind of fault, if there is one.
     fn obstacle(&self, kind: FaultKind) -> Option<&'static str> {
         use FaultKind::*;
         let stops_a_node = matches!(
@@ -215,7 +222,7 @@ fn rates<N: Node>(faults: &Faults<N>) -> Vec<Rate> {
     rates
 }
 
-/// The faults of a search's phases, which happen whatever the rates in [`Faults`] are.
+/// Returns the faults of a search's phases, which happen regardless of the rates in [`Faults`].
 fn search_rates(crashes: bool) -> [Rate; 5] {
     [
         ("search", FaultKind::Partition, 1.0),
@@ -226,7 +233,7 @@ fn search_rates(crashes: bool) -> [Rate; 5] {
     ]
 }
 
-/// `Addr(1), Addr(2)`, without repetitions.
+/// Formats addresses as `Addr(1), Addr(2)`, sorted and without duplicates.
 fn format_addrs(addrs: &[Addr]) -> String {
     let mut numbers: Vec<_> = addrs.iter().map(|addr| addr.0).collect();
     numbers.sort_unstable();

@@ -1,4 +1,5 @@
-//! From what a graded test has seen to the record that it reports.
+//! Decides the result of a graded test once its body has ended, and builds the [`Record`] that
+//! reports it.
 
 use super::Test;
 use super::failed::Failed;
@@ -6,12 +7,13 @@ use crate::key::{FaultKey, KIT_VERSION};
 use crate::panics::{self, Panic};
 use crate::protocol::{Record, Verdict};
 
-/// The suffix of the message for a panic after which the code continued.
+/// Appended to the message of a panic that didn't end the test.
 const SWALLOWED: &str =
     " (this panic was caught, or happened on another thread, but it still counts)";
 
 impl Test {
-    /// Why a test without a failure proves nothing. A replay of one seed or one schedule is exempt.
+    /// Explains why the test proves nothing even if it didn't fail. A replay of one seed or one
+    /// schedule is exempt.
     fn vacuous_reason(&self) -> Option<String> {
         let is_replay = self.settings.seed.is_some() || self.settings.schedule.is_some();
         self.review
@@ -20,7 +22,11 @@ impl Test {
             .filter(|_| !is_replay)
     }
 
-    /// The verdict. A failure that was noted counts before anything that came after it.
+    /// Returns the test's result. The first of these that applies decides it:
+    ///
+    /// 1. A failure that the test recorded.
+    /// 2. `panic`, which ended the body, or else `stray`, which the body survived.
+    /// 3. A reason why the test proves nothing.
     pub(super) fn verdict(
         self,
         panic: Option<Panic>,

@@ -1,8 +1,9 @@
-//! Reads a panic's message. `PanicHookInfo::payload_as_str` does that from Rust 1.91 on.
+//! A stand-in for `PanicHookInfo::payload_as_str`, which needs Rust 1.91.
 
 use std::any::Any;
 
-/// The message in a panic's `payload`, unless it came from `panic_any` with another type.
+/// Returns the message in a panic's `payload`, or `None` if `panic_any` was called with something
+/// other than a string.
 pub fn message(payload: &(dyn Any + Send)) -> Option<&str> {
     let formatted = payload.downcast_ref::<String>().map(String::as_str);
     formatted.or_else(|| payload.downcast_ref::<&str>().copied())

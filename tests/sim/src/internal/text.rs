@@ -1,15 +1,16 @@
-//! Finds places to cut a string without splitting a character.
+//! Finds offsets at which a string can be cut without splitting a character.
 //!
 //! `str` has methods with the same names from Rust 1.91 on, but we support older versions.
 
-/// The last character boundary at or before the byte `index`, which may lie past the end.
+/// Returns the last character boundary at or before the byte `index`, which may be past the end.
 pub fn floor_char_boundary(text: &str, index: usize) -> usize {
     (0..=index.min(text.len()))
         .rfind(|&offset| text.is_char_boundary(offset))
         .unwrap_or(0)
 }
 
-/// The first character boundary at or after the byte `index`, or else the end of `text`.
+/// Returns the first character boundary at or after the byte `index`, or the length of `text` if
+/// there is none.
 pub fn ceil_char_boundary(text: &str, index: usize) -> usize {
     (index..text.len())
         .find(|&offset| text.is_char_boundary(offset))

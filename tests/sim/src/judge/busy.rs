@@ -1,17 +1,20 @@
-//! What a busy node repeats while an operation waits. The run of a livelock is too long for a report with steps to look at.
+//! Summarizes a busy node's traffic when an operation is stuck.
+//!
+//! A livelock has too many steps to list in a report, so we count the messages that the node keeps
+//! sending and receiving instead.
 
 use crate::trace::{Event, Kind, Trace};
 use node::Addr;
 use std::collections::BTreeMap;
 
-/// In microseconds.
 const MICROS_PER_SECOND: u64 = 1_000_000;
-/// A node is busy if it sends this number of messages in a second.
+/// A node counts as busy if it sends at least this many messages in a second.
 const MIN_BUSY_MESSAGES: usize = 50;
-/// The most kinds of messages in one line.
+/// The maximum number of message kinds on one line.
 const MAX_KINDS: usize = 4;
 
-/// The report's lines about the second before `until`. There are none unless the node is busy and the trace has all messages.
+/// Returns the report's lines about the second before the true time `until`. Returns none if the
+/// node wasn't busy, or if the trace is missing events.
 pub(super) fn busy_lines(trace: &Trace, node: Addr, name: &str, until: u64) -> Vec<String> {
     let last_second = until.saturating_sub(MICROS_PER_SECOND)..=until;
     let is_recent = |event: &&Event| event.k == Kind::Send && last_second.contains(&event.t);
@@ -29,7 +32,7 @@ pub(super) fn busy_lines(trace: &Trace, node: Addr, name: &str, until: u64) -> V
     ]
 }
 
-/// Such as `70 × Read, 12 × Write Unlock`, the most frequent kind first.
+/// Counts messages by kind, most frequent first, as in `70 × Read, 12 × Write Unlock`.
 fn tally<'t>(messages: impl Iterator<Item = &'t Event>) -> String {
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
     for message in messages {
@@ -52,7 +55,8 @@ fn tally<'t>(messages: impl Iterator<Item = &'t Event>) -> String {
     parts.join(", ")
 }
 
-/// A label's first word, and the first variant inside it.
+/// Returns a label's first word and the first variant nested in it. For example,
+/// `Write { op: Some(Unlock) }` becomes `Write Unlock`.
 fn kind_of(label: &str) -> String {
     let mut words = label.split(|ch: char| !ch.is_alphabetic());
     let outer = words.find(|word| !word.is_empty()).unwrap_or("a value");

@@ -1,4 +1,4 @@
-//! [`Counts`] and [`Costs`]: what nodes send and write, and how long their clients wait.
+//! Measures what a design costs: how much its nodes send and write, and how long its clients wait.
 
 use super::operation::scenario_operations;
 use crate::runs::Outcome;
@@ -7,16 +7,16 @@ use node::Node;
 use std::iter::Sum;
 use std::ops::{Add, Sub};
 
-/// What a node has sent and written.
+/// How much a node has sent and written.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Counts {
-    /// Messages sent, the lost ones too.
+    /// The number of messages sent, including lost ones.
     pub messages: u64,
-    /// Their bytes. Only a scenario [over the wire](Scenario::over_the_wire) counts them.
+    /// The encoded size of those messages. It's only counted with [`Scenario::over_the_wire`].
     pub bytes: u64,
-    /// Syncs.
+    /// The number of syncs.
     pub syncs: u64,
-    /// Bytes written to files.
+    /// The number of bytes written to files.
     pub written: u64,
 }
 
@@ -51,21 +51,23 @@ impl Sum for Counts {
     }
 }
 
-/// What the runs of one [`crate::Test::judge`] have cost.
+/// The combined costs of the runs that one call to [`crate::Test::judge`] made.
 #[derive(Clone, Default, Debug)]
 pub struct Costs {
     /// The number of runs.
     pub runs: u64,
     /// The number of answered operations.
     pub operations: u64,
-    /// What each node has sent and written in all runs, in the scenario's order.
+    /// Each node's totals across all runs, in the scenario's order.
     pub nodes: Vec<Counts>,
-    /// In microseconds, from the first try to the answer: of every operation, and the longest of each run.
+    /// The latency of each answered operation, in microseconds since its first try.
     latencies: Vec<u64>,
+    /// The highest latency of each run.
     longest: Vec<u64>,
 }
 
 impl Costs {
+    /// Adds the costs of one run.
     pub(crate) fn add<N: Node>(&mut self, scenario: &Scenario<N>, outcome: &Outcome<N>) {
         let run_start = self.latencies.len();
         for operation in scenario_operations(scenario, &outcome.calls) {
@@ -87,23 +89,23 @@ impl Costs {
         }
     }
 
-    /// What all nodes together have sent and written.
+    /// Returns the sum of all nodes' counts.
     pub fn total(&self) -> Counts {
         self.nodes.iter().copied().sum()
     }
 
-    /// A count, such as `costs.total().syncs`, for each answered operation.
+    /// Divides a count, such as `costs.total().syncs`, by the number of answered operations.
     pub fn per_operation(&self, count: u64) -> f64 {
         count as f64 / self.operations.max(1) as f64
     }
 
-    /// The median time from an operation's first try to its answer, in milliseconds.
+    /// Returns the median time from an operation's first try to its response, in milliseconds.
     pub fn latency_ms(&self) -> f64 {
         median_ms(&self.latencies)
     }
 
-    /// The time of the slowest operation of a run, in milliseconds, as the median of all runs. If each run has one fault, this is
-    /// the time to recover from it.
+    /// Returns the median of each run's highest latency, in milliseconds. If each run has one
+    /// fault, that's the time it takes to recover.
     pub fn longest_wait_ms(&self) -> f64 {
         median_ms(&self.longest)
     }

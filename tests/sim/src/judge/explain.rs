@@ -1,4 +1,5 @@
-//! The report of a failure that was judged from outside: the operations that contradict each other, and the faults that remain.
+//! Writes a judge's failure report: a timeline of the operations that contradict each other,
+//! followed by the faults that remain after shrinking.
 
 use super::busy::busy_lines;
 use super::operation::{Operation, scenario_operations};
@@ -9,13 +10,14 @@ use crate::time::SimTime;
 use crate::trace::{Fault, Trace, clock_text};
 use node::Node;
 
-/// The report lists at most this number of operations, and of faults.
+/// The maximum number of operations in a report, and also of faults.
 const MAX_LISTED: usize = 8;
-/// The most faults beside what a busy node repeats.
+/// The maximum number of faults if the report also summarizes a busy node.
 const MAX_FAULTS_IF_BUSY: usize = 3;
 pub(crate) const FAULTS_HEADING: &str = "The faults that remain after shrinking:";
 
-/// Adds the history and the faults to the message of a focused scenario's failure.
+/// Appends the report to the violation's message in `found`. Does nothing unless the scenario is
+/// [focused](Scenario::focused).
 pub(crate) fn explain<N: Node>(
     scenario: &Scenario<N>,
     calls: &[Call<N::Op, N::Ret>],
@@ -34,7 +36,7 @@ pub(crate) fn explain<N: Node>(
     let mut busy = Vec::new();
     for mut operation in scenario_operations(scenario, calls) {
         if !named.contains(&operation.id()) {
-            // A checker that names only a retry takes it for an operation of its own.
+            // If the checker named only a retry, it treats that retry as a separate operation.
             let first = Some(operation.id());
             let mut retries = calls.iter().filter(|call| call.retry_of == first);
             let Some(retry) = retries.find(|call| named.contains(&call.id)) else {
@@ -71,7 +73,7 @@ fn append_report(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fa
     let until = found.failure.at.as_micros();
     let faults = &faults[..faults.partition_point(|fault| fault.t <= until)];
     lines.extend_from_slice(busy);
-    // A busy run uses up the budget of shrinking, so most of a long list has not been shown to matter.
+    // A busy run exhausts the shrinker's budget, so most of the remaining faults may be irrelevant.
     let max_faults = if busy.is_empty() {
         MAX_LISTED
     } else {
@@ -94,14 +96,15 @@ fn append_report(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fa
     found.failure.violation.message = lines.join("\n");
 }
 
-/// One operation: the places of its beginning and of its answer in the run's order, and its text.
+/// One operation in the timeline. `asked` and `answered` are positions in the run's order of
+/// requests and responses.
 struct Row {
     asked: u64,
     answered: Option<u64>,
     text: String,
 }
 
-/// The operation as it was at the time `until`.
+/// Describes the operation as it was at the time `until`.
 fn row<N: Node>(
     scenario: &Scenario<N>,
     operation: &Operation<'_, N::Op, N::Ret>,
@@ -135,7 +138,8 @@ fn row<N: Node>(
     }
 }
 
-/// One line for each operation. Its bar shows the order of the beginnings and the answers, not their times.
+/// Draws one line for each operation: `[===]` if it was answered, and `[....` if not. The bars show
+/// the order of events, not their times.
 fn timeline(rows: &[Row]) -> Vec<String> {
     let ends = |row: &Row| [Some(row.asked), row.answered];
     let mut positions: Vec<u64> = rows.iter().flat_map(ends).flatten().collect();

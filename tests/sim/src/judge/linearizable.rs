@@ -1,4 +1,7 @@
-//! [`Linearizable`]: checks the clients' history, and finds the fewest answers that contradict each other.
+//! The checker that applies [`crate::linear`] to a simulated run.
+//!
+//! It merges retries into operations and checks each key separately. If a key fails, it finds the
+//! first response that no order can explain, and the earlier responses that it conflicts with.
 
 use super::NO_CALLS;
 use super::operation::{Operation, merge};
@@ -11,7 +14,7 @@ use crate::small::{Map, Set};
 use node::{Node, OpId};
 use std::hash::Hash;
 
-/// The budget of each search that only shortens an explanation.
+/// The budget for each of the extra checks that only make an explanation shorter.
 const MAX_EXPLANATION_STEPS: u64 = 100_000;
 
 /// A specification for [`Linearizable`].
@@ -19,17 +22,19 @@ pub trait Service: Model + Clone + Eq + Hash + 'static {
     /// The name of the invariant in reports.
     const INVARIANT: &'static str;
 
-    /// Whether an answer only asks the client to retry.
+    /// Returns true if the response only tells the client to retry.
     fn is_try_again(ret: &Self::Ret) -> bool;
 }
 
-/// Each operation takes effect at one moment between its first try and its answer, and at most once.
+/// Checks that each operation takes effect at most once, at some instant between its first try and
+/// its response.
 ///
-/// A random run is checked at its end, and a script after each answer. The exhaustive explorer keeps no history, so it refuses
-/// this checker.
+/// A random run is checked when it ends, and a script after each response. The explorer doesn't
+/// keep a history, so it rejects this checker.
 ///
-/// In a script, several tries of one operation can get a final answer. The history must be right whichever of them the client
-/// takes, so a retried read may return a newer value. See [`Script::op`](crate::Script::op) for what counts as a retry.
+/// In a script, several tries of one operation can get a final response. The history has to be
+/// linearizable whichever one the client uses, so a retried read may return a newer value. See
+/// [`Script::op`](crate::Script::op) for what counts as a retry.
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
@@ -74,6 +79,7 @@ impl<N: Node, S: Service<Op = N::Op, Ret = N::Ret>> Checker<N> for Linearizable<
             }
             .violation_with_any_response(&merged.later_answers, step.is_traced())
         };
+        // Report the earliest violation, and prefer a definite one to an unknown result.
         keys.into_iter()
             .filter_map(check_key)
             .min_by_key(|violation| (violation.unknown, violation.broken_at))
@@ -89,7 +95,8 @@ struct KeyHistory<'s, S: Service> {
 }
 
 impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
-    /// Checks the history as it is, and then with each later answer in the place of its operation's earliest one.
+    /// Checks the history as it is, and then once for each later response, which replaces its
+    /// operation's earliest one.
     fn violation_with_any_response(
         mut self,
         later_answers: &[(OpId, &'s Ret<S::Ret>)],
@@ -110,8 +117,8 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
         })
     }
 
-    /// Checks the history up to the position `end` in the run's order, without the answers of the operations in
-    /// `forgotten`.
+    /// Checks the history up to position `end` in the run's order. Operations whose indices are in
+    /// `forgotten` count as unanswered.
     fn check(&self, end: u64, forgotten: &Set<usize>, budget: u64) -> Verdict {
         let begun = self
             .operations
@@ -121,7 +128,7 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
             let answer = operation
                 .answer
                 .filter(|ret| ret.order <= end && !forgotten.contains(&index));
-            // `History::from_times` orders by `at`, and the order of the run has no ties.
+            // `History::from_times` sorts by `at`, so we pass positions, which are never equal.
             let instant = |order| Instant {
                 place: order,
                 at: order,
@@ -141,6 +148,8 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
         linear::check(self.model, &History::from_times(history), budget)
     }
 
+    /// Checks the complete history. With `should_explain`, a violation also names the earlier
+    /// operations that the wrong response conflicts with.
     fn violation(&self, should_explain: bool) -> Option<Violation> {
         let none_forgotten = Set::new();
         match self.check(u64::MAX, &none_forgotten, linear::STEPS) {
@@ -157,6 +166,7 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
             }
         }
 
+        // Binary search for the first response after which the history isn't linearizable.
         let mut answers: Vec<_> = self
             .operations
             .iter()
@@ -200,8 +210,9 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
         )
     }
 
-    /// Those of the `earlier` operations without whose answers there is no contradiction. An operation whose answer is forgotten
-    /// may still take effect, so the contradiction that remains is a real one.
+    /// Returns the `earlier` operations whose responses the contradiction depends on, by forgetting
+    /// one response at a time. An operation without a response may still take effect, so any
+    /// contradiction that remains is real.
     fn needed(&self, end: u64, earlier: impl Iterator<Item = usize>) -> Vec<usize> {
         let mut forgotten = Set::new();
         let mut needed = Vec::new();
@@ -210,7 +221,8 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
             match self.check(end, &forgotten, MAX_EXPLANATION_STEPS) {
                 Verdict::NotLinearizable(_) => continue,
                 Verdict::Linearizable { .. } => needed.push(index),
-                // Each forgotten answer doubles the search. The older answers stay, and are not shown.
+                // Each forgotten response doubles the search, so we stop here and don't show older
+                // ones.
                 Verdict::Unknown(_) => break,
             }
             forgotten.remove(&index);

@@ -1,49 +1,51 @@
-//! [`Operation`]: all tries of one operation, as its client sees them.
+//! Groups a run's calls into operations. Every retry is a separate [`Call`], but a checker usually
+//! wants to treat all the tries of a request as one [`Operation`].
 
 use crate::call::{Call, INDEPENDENT, Ret};
 use node::OpId;
 
-/// One operation, from its first try to the answer that ends it. Without such an answer, it may take effect at any later time, or
-/// never.
+/// A request, from its first try to its final response. Without such a response, it may take effect
+/// at any later time, or never.
 #[derive(Debug)]
 pub struct Operation<'c, O, R> {
-    /// The first try. It has the operation, the client and the time at which the operation began.
+    /// The first try, which has the request, the client and the start time.
     pub first: &'c Call<O, R>,
     /// The last try so far.
     pub last: &'c Call<O, R>,
     /// The number of tries that reached a node.
     pub tries: u32,
-    /// The answer, unless there is none or it asks for a retry. If several tries have one, this is the earliest.
+    /// The earliest final response to any of the tries, not counting those that ask for a retry.
     pub answer: Option<&'c Ret<R>>,
 }
 
 impl<'c, O, R> Operation<'c, O, R> {
-    /// The name by which [`crate::Violation::about`] knows it.
+    /// Returns the ID to pass to [`crate::Violation::about`].
     pub fn id(&self) -> OpId {
         self.first.id
     }
 
-    /// What was asked.
+    /// Returns the request.
     pub fn op(&self) -> &'c O {
         &self.first.op
     }
 
-    /// The value of the answer.
+    /// Returns the value of the response.
     pub fn ret(&self) -> Option<&'c R> {
         self.answer.map(|answer| &answer.value)
     }
 
-    /// Whether this operation was answered before `other` began.
+    /// Returns whether this operation was answered before `other` started.
     pub fn precedes(&self, other: &Self) -> bool {
         self.answer
             .is_some_and(|answer| answer.order < other.first.asked_order)
     }
 }
 
-/// Merges the tries of each operation. The result is in the order in which the operations began.
+/// Groups calls into operations, in the order they started. `try_again` recognizes a response that
+/// only asks for a retry.
 ///
-/// In a script, a call is a retry if an equal operation has no answer yet, unless it comes from
-/// [`Script::independent_op`](crate::Script::independent_op).
+/// In a script, a call counts as a retry if an equal operation doesn't have a response yet, unless
+/// it was made with [`Script::independent_op`](crate::Script::independent_op).
 pub fn operations<O: PartialEq, R>(
     calls: &[Call<O, R>],
     try_again: impl Fn(&R) -> bool,
@@ -51,14 +53,15 @@ pub fn operations<O: PartialEq, R>(
     merge(calls, |_, ret| try_again(ret)).operations
 }
 
-/// The calls of a run, as operations.
+/// The result of [`merge`].
 pub(super) struct Merged<'c, O, R> {
     pub(super) operations: Vec<Operation<'c, O, R>>,
-    /// In a script, several tries of an operation can get a final answer. These are all but the earliest, each with the operation's id.
+    /// In a script, several tries of an operation can get a final response. These are all but the
+    /// earliest, each with its operation's ID.
     pub(super) later_answers: Vec<(OpId, &'c Ret<R>)>,
 }
 
-/// As [`operations`], but `try_again` also receives the client of the call.
+/// Like [`operations`], but `try_again` also gets the index of the call's client.
 pub(super) fn merge<O: PartialEq, R>(
     calls: &[Call<O, R>],
     try_again: impl Fn(Option<u32>, &R) -> bool,
@@ -113,7 +116,8 @@ pub(super) fn merge<O: PartialEq, R>(
     }
 }
 
-/// The operations of a scenario's run. Each client has its own rule for the answers that ask for a retry.
+/// Groups the calls of a random run, using each client's own rule for which responses ask for a
+/// retry.
 pub(crate) fn scenario_operations<'c, N: node::Node>(
     scenario: &crate::Scenario<N>,
     calls: &'c [Call<N::Op, N::Ret>],

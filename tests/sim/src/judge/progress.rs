@@ -1,4 +1,4 @@
-//! [`Progress`]: operations are answered once the faults have ended.
+//! A liveness checker: once the faults have ended, clients have to get their responses.
 
 use super::NO_CALLS;
 use super::operation::{operations, scenario_operations};
@@ -8,14 +8,16 @@ use crate::time::{SimTime, micros};
 use node::Node;
 use std::time::Duration;
 
-/// Every operation is answered within a time, counted from its first try or from the end of the faults, whichever is later.
+/// Checks that every operation is answered in time. The clock starts at its first try or at the end
+/// of the faults, whichever is later.
 ///
-/// An operation is excused if it began during the faults and its client does not retry forever, or if its client can ask only a node
-/// that is gone. A deadline after the end of the run is not checked, so the run's quiet time must be longer than `within`. If it is
-/// shorter, a missing answer makes the result unknown.
+/// An operation is excused if it started during the faults and its client doesn't retry forever, or
+/// if the only node that its client can ask is down for good. A deadline after the end of the run
+/// isn't checked, so the scenario's quiet time has to be longer than `within`. If it's shorter, a
+/// missing response makes the result unknown.
 ///
-/// A script's client does not retry by itself. There, only a try that begins after the last fault and is not cancelled needs an
-/// answer, and any answer counts. The explorer refuses this checker.
+/// A script doesn't retry automatically. There, a try only needs a response if it starts after the
+/// last fault and isn't canceled, and any response will do. The explorer rejects this checker.
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
@@ -29,7 +31,7 @@ use std::time::Duration;
 pub struct Progress {
     /// The name of the invariant in reports.
     pub invariant: &'static str,
-    /// The time that an operation may take.
+    /// How long an operation may take.
     pub within: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! [`Search`]: runs that look for a mistake, and do not wait for chance.
+//! The settings of a directed search for bugs. The search itself is in `world/search.rs`.
 
 use crate::erased::Erased;
 use crate::key::FaultKey;
@@ -10,35 +10,43 @@ use node::{Addr, Node};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// What a client asks this node in a probe. `None` if this client does not ask this node.
+/// Returns the request that a client sends to this node in a probe, or `None` if the client doesn't
+/// use that node.
 pub type Question<N> = fn(&Turn<'_, N>, Addr) -> Option<<N as Node>::Op>;
 
 type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunOptions) -> Finished<N>;
 type CloneCheck<N> = fn(&Arc<Scenario<N>>, Erased<N>, u64) -> bool;
 
-/// How [`Test::search`](crate::Test::search) looks for mistakes in a node of any design.
+/// Configures how [`Test::search`](crate::Test::search) looks for bugs in a node of any design.
 ///
-/// A random run often does damage that no client sees, because the protocol repairs it a moment later. A search has three means
-/// against that.
+/// A random run often does damage that no client sees, because the protocol fixes it a moment
+/// later. A search uses three techniques to expose it:
 ///
-/// - **Phases.** The run is a series of short phases. In each, only some nodes reach each other, or links lose some kinds of
-///   messages, and a few clients ask. A phase often ends in the middle of the work, directly after a write. Unlike other
-///   partitions, some phases also lose the messages that are already in flight on the links that they cut.
-/// - **Probes.** After a phase, a copy of the run is questioned at once. For example, a majority restarts and is asked, and then
-///   the nodes that were cut off. Hidden damage becomes a wrong answer.
-/// - **Redeliveries.** After a handler, old messages to its node are tried on a copy of that node. One that would change the node arrives
-///   again. Right code ignores most old messages, so this aims at a missing check.
+/// - **Phases.** The run is a series of short phases. In each one, a few clients send requests
+///   while only some nodes can reach each other, or while links lose certain kinds of messages. A
+///   phase often ends right after a write, with the work half done. Unlike other partitions, some
+///   phases also lose the messages that are in flight on the links they cut.
+/// - **Probes.** After a phase, the search copies the run and queries the copy right away. For
+///   example, it restarts and queries a majority, and then queries the nodes that were cut off.
+///   This turns hidden damage into a wrong response.
+/// - **Redeliveries.** After a handler, the search tries old messages on a copy of the node, and
+///   delivers one again if it would change the node. Correct code ignores most old messages, so
+///   this finds missing checks.
 ///
-/// All of this happens within the scenario's time for faults, and in addition to its [`Faults`](crate::Faults). Clocks that drift do
-/// so as far as the scenario allows. The scenario's clients choose their operations as usual, but the phases decide when they ask.
+/// All of this happens during the scenario's time for faults, on top of its
+/// [`Faults`](crate::Faults). A clock that drifts does so at the maximum rate. Clients choose their
+/// operations as usual, but the phases decide when they send them.
 ///
-/// The phases obey [`Faults::max_down`](crate::Faults::max_down) and [`Faults::only`](crate::Faults::only()), and under
-/// [`Scenario::fifo`] nothing is redelivered. The rates and durations in `Faults` are not those of the phases.
+/// The phases respect [`Faults::max_down`](crate::Faults::max_down) and
+/// [`Faults::only`](crate::Faults::only()), but have their own rates and durations. With
+/// [`Scenario::fifo`], nothing is redelivered.
 ///
-/// The search interprets no message, state or file. It only copies and compares them, and tells the variants of an enum apart. If
-/// you write a message's `Hash` by hand, begin with `write_isize` of its kind, as the derived one does. Each
-/// phase, probe and redelivery has a [`FaultKey`] (`scene`, `probe` and `echo`), so a failure is an ordinary run:
-/// a seed, and the faults to keep.
+/// The search never interprets a message, a state or a file. It only copies and compares them, and
+/// distinguishes the variants of an enum. If you implement a message's `Hash` by hand, start by
+/// passing its kind to `write_isize`, as the derived one does.
+///
+/// Every phase, probe and redelivery has a [`FaultKey`] (`scene`, `probe` and `echo`), so a failure
+/// is replayed like any other, from a seed and a list of faults.
 ///
 /// ```should_panic
 /// # use sim::{*, example::*, judge::*};
@@ -49,34 +57,36 @@ type CloneCheck<N> = fn(&Arc<Scenario<N>>, Erased<N>, u64) -> bool;
 pub struct Search<N: Node> {
     /// What the probes ask.
     pub(crate) question: Question<N>,
-    /// What the builder's methods have set.
     pub(crate) settings: SearchSettings,
-    /// The key and the plot of a story, which has no phases and probes.
+    /// Set if the runs follow a story instead of phases and probes.
     pub(crate) story: Option<(FaultKey, Plot<N>)>,
-    /// A pointer, so that only the tests that search compile the search.
+    /// Makes one run. It's a function pointer so that only the tests that search have to compile
+    /// the search.
     pub(crate) run: DirectedRun<N>,
-    /// A pointer for the same reason. A story makes no clones.
+    /// Checks that clones are independent, and is a pointer for the same reason. `None` for a
+    /// story, which doesn't clone nodes.
     pub(crate) clones_differ: Option<CloneCheck<N>>,
 }
 
-/// The part of a [`Search`] that does not depend on the node's type. A new setting is a field here, and a method of the builder.
+/// The part of a [`Search`] that doesn't depend on the node's type. To add a setting, add a field
+/// here and a builder method.
 #[derive(Clone, Copy)]
 pub(crate) struct SearchSettings {
     /// Whether nodes may crash.
     pub(crate) crashes: bool,
-    /// Whether input can overtake the timers that have come due in a pause.
+    /// Whether input can overtake the timers that became due during a pause.
     pub(crate) late_timers: bool,
     /// Whether a scenario may encode its messages.
     pub(crate) encodes: bool,
-    /// Whether each run is a comeback.
+    /// Set by [`Search::aiming_at_old_answers`].
     pub(crate) comebacks: bool,
     /// The age of the oldest message that may arrive again.
     pub(crate) max_redelivery_age: Duration,
     /// How often a step of a probe asks each of its nodes.
     pub(crate) questions_per_node: u32,
-    /// The share of the probes that run on to the scenario's end.
+    /// The fraction of probes that continue to the end of the scenario.
     pub(crate) share_to_end: f64,
-    /// The node that all others need.
+    /// The node that all the others depend on.
     pub(crate) shared: Option<Addr>,
 }
 
@@ -104,7 +114,8 @@ impl<N: Node> Clone for Search<N> {
 impl<N: Node> Copy for Search<N> {}
 
 impl<N: Node> Search<N> {
-    /// A search whose probes ask this. It cuts links, pauses nodes, and loses and repeats messages. No node crashes.
+    /// Creates a search whose probes ask `question`. It cuts links, pauses nodes, and loses and
+    /// repeats messages, but doesn't crash nodes.
     pub fn probing(question: Question<N>) -> Self {
         Search {
             question,
@@ -115,7 +126,8 @@ impl<N: Node> Search<N> {
         }
     }
 
-    /// Directs the runs of [`Test::stories`](crate::Test::stories).
+    /// Creates the settings for a run of [`Test::stories`](crate::Test::stories) in this part of a
+    /// test.
     pub(crate) fn following(plot: Plot<N>, part: u64) -> Self {
         Search {
             question: |_, _| None,
@@ -126,55 +138,63 @@ impl<N: Node> Search<N> {
         }
     }
 
-    /// Also crashes and restarts nodes. They lose what they have not synced.
+    /// Also crashes and restarts nodes, which can lose their unsynced writes.
     pub fn with_crashes(mut self) -> Self {
         self.settings.crashes = true;
         self
     }
 
-    /// After half of the pauses, the timers that have come due fire a millisecond after the node has resumed. So requests and messages
-    /// overtake them, as they can in a real process. This finds a lease that only a timer ends, without a look at the clock.
+    /// Delays overdue timers by a millisecond after half of the pauses, so that requests and
+    /// messages overtake them, as they can in a real process. This catches a lease that relies on a
+    /// timer to expire instead of checking the clock.
     pub fn with_late_timers(mut self) -> Self {
         self.settings.late_timers = true;
         self
     }
 
-    /// Aims every run at one mistake: a vote or an acknowledgement of an earlier term or ballot counts for the present one. A node
-    /// leads, loses to a rival, and leads again. It is then cut off and receives old messages, and the others go on without it.
+    /// Aims every run at one bug: counting a vote or an acknowledgment from an earlier term or
+    /// ballot toward the current one.
     ///
-    /// Use it beside a general search, with five to ten clients. If the design elects a leader, some scenarios need five nodes.
-    /// Such a run has only the final probe, and does not go on [to the end](Search::to_the_end).
+    /// A node leads, loses to a rival, and leads again. Then it's cut off and receives old
+    /// messages, while the others continue without it. Such a run only has the final probe, and
+    /// doesn't continue [to the end](Search::to_the_end).
+    ///
+    /// Use this in addition to a general search, with five to ten clients. If the design elects a
+    /// leader, include scenarios with five nodes.
     pub fn aiming_at_old_answers(mut self) -> Self {
         self.settings.comebacks = true;
         self
     }
 
-    /// Lets [`Test::search`](crate::Test::search) ignore [`Scenario::over_the_wire`], which takes about a quarter of its time.
+    /// Lets [`Test::search`](crate::Test::search) ignore [`Scenario::over_the_wire`], which takes
+    /// about a quarter of its time.
     pub fn without_encoding(mut self) -> Self {
         self.settings.encodes = false;
         self
     }
 
-    /// A message that is redelivered is at most this old. Without a limit, any message of the run can arrive again.
+    /// Limits the age of redelivered messages. By default, any message of the run can arrive again.
     pub fn echoes_within(mut self, age: Duration) -> Self {
         self.settings.max_redelivery_age = age;
         self
     }
 
-    /// A probe asks each of its nodes this many times. The default is once.
+    /// Sets how many times a probe asks each of its nodes. The default is once.
     pub fn asking_each(mut self, times: u32) -> Self {
         self.settings.questions_per_node = times;
         self
     }
 
-    /// This share of the probes runs on to the scenario's end, where [`Checker::at_end`](crate::Checker::at_end) looks at it. The
-    /// others end after their last answer, with [`Checker::so_far`](crate::Checker::so_far). The default is a tenth.
+    /// Sets the fraction of probes that continue to the end of the scenario, where
+    /// [`Checker::at_end`](crate::Checker::at_end) is called. The others stop after their last
+    /// response, and call [`Checker::so_far`](crate::Checker::so_far). The default is 0.1.
     pub fn to_the_end(mut self, share: f64) -> Self {
         self.settings.share_to_end = share;
         self
     }
 
-    /// All other nodes need this one, as they need a database. It counts for no majority, and is seldom cut off.
+    /// Marks a node that all the others depend on, such as a database. It doesn't count toward a
+    /// majority, and is rarely cut off.
     pub fn sharing(mut self, node: Addr) -> Self {
         self.settings.shared = Some(node);
         self

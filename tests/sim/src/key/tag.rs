@@ -1,9 +1,13 @@
-//! [`Tag`]: further kinds of keys. [`FaultKind`] is exhaustive and cannot grow, so such a key has a word and some numbers as its name.
+//! Additional kinds of keys.
+//!
+//! [`FaultKind`] is public and exhaustive, so we can't add variants to it. A tagged key reuses an
+//! existing kind, and stores a keyword and some numbers in its name. For example, `part:1.and.2@4`
+//! is a partition whose name is `and.2`.
 
 use super::{FaultKey, FaultKind};
 use crate::name::Name;
 
-/// All but the last belong to the schedule of a search.
+/// The meaning of a tagged key. All tags but `LateTimers` are part of a search's schedule.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Tag {
     /// `scene:PHASE.at.ORDER.ACTIVE.ANSWERED#TIME`: a phase begins.
@@ -33,7 +37,7 @@ impl Tag {
         Tag::LateTimers,
     ];
 
-    /// The kind of its keys, the word in their names, and how many numbers follow it.
+    /// Returns the kind of this tag's keys, their keyword, and how many numbers follow it.
     fn syntax(self) -> (FaultKind, &'static str, usize) {
         match self {
             Tag::Start => (FaultKind::Scene, "at", 3),
@@ -46,6 +50,8 @@ impl Tag {
         }
     }
 
+    /// Builds a key with this tag. `numbers` go in its name, and `a` and `n` in the fields of those
+    /// names.
     pub(crate) fn key(self, a: u32, numbers: &[u32], n: u64) -> FaultKey {
         let (kind, keyword, _) = self.syntax();
         let mut name = keyword.to_string();
@@ -55,7 +61,7 @@ impl Tag {
         FaultKey::handler(kind, a, Name::of(&name), n)
     }
 
-    /// The tag of a key that has one, and the numbers in its name.
+    /// Returns a key's tag and the numbers in its name, or `None` if it isn't tagged.
     pub(crate) fn parse(key: &FaultKey) -> Option<(Tag, Vec<u32>)> {
         let name = key.name.to_string();
         let mut parts = name.split('.');

@@ -1,4 +1,9 @@
-//! The search for an order of the operations of one key.
+//! The backtracking search for a valid order of one key's operations.
+//!
+//! The requests and responses of the answered operations form a doubly linked list, in the order
+//! they happened. Any request before the first response in the list can be placed next. Placing an
+//! operation unlinks its two entries, and backtracking links them in again. Unanswered operations
+//! aren't in the list, because they don't have to be placed at all.
 
 use super::{Model, Stuck};
 use crate::explore::fasthash::Fast;
@@ -8,26 +13,28 @@ use std::collections::HashSet;
 /// How a turn of one key's search ended.
 pub(super) enum TurnResult {
     Ordered,
-    /// Everything was tried.
+    /// Every order was tried, and none is valid.
     NoOrder,
     /// The turn's steps are used up. The next turn continues from here.
     Paused,
 }
 
-/// An index into the linked list of the requests and answers that are still to be placed. The list has a sentinel at each
-/// end, so removing and reinserting an operation needs no special cases.
+/// An index into the linked list. The list has a sentinel at each end, so unlinking and relinking
+/// need no special cases.
 type ListIndex = usize;
 const HEAD: ListIndex = 0;
 
 /// Where the search looks for the next operation to place.
 #[derive(Clone, Copy)]
 enum Cursor {
-    /// Among the answered operations, here in the list.
+    /// At this entry of the list.
     Answered(ListIndex),
-    /// Among the unanswered operations: the index of the next one, and the position before which it must have been asked.
+    /// At this index into the operations. The second field is the position before which a candidate
+    /// must have been requested.
     Unanswered(usize, u64),
 }
 
+/// An operation in the order so far, with what's needed to undo it.
 struct Placed<S> {
     operation: usize,
     before: S,
@@ -37,23 +44,28 @@ struct Placed<S> {
 
 pub(super) struct Search<'a, M: Model> {
     model: &'a M,
-    /// First the answered operations, then the unanswered ones, each in the order of their requests.
+    /// First the answered operations, then the unanswered ones, each in the order of their
+    /// requests.
     operations: Vec<&'a Operation<M::Op, M::Ret>>,
+    /// The number of answered operations.
     answered: usize,
-    /// For each list element: its operation, and whether it is the answer.
+    /// For each list entry: its operation, and whether it's the response.
     events: Vec<(usize, bool)>,
     next: Vec<ListIndex>,
     prev: Vec<ListIndex>,
-    /// For each answered operation: the elements of its request and its answer.
+    /// For each answered operation: the list entries of its request and its response.
     elements: Vec<(ListIndex, ListIndex)>,
     set: PlacedSet,
     state: M::State,
     path: Vec<Placed<M::State>>,
+    /// The number of answered operations in `path`.
     placed: usize,
     /// Where the next turn begins.
     cursor: Cursor,
+    /// The combinations of placed operations and state that we've already reached.
     tried: HashSet<(Box<[u64]>, M::State), Fast>,
-    /// The most operations that were placed, with the answer that could not be reached then and the state.
+    /// The farthest we've come: the number of placed operations, the operation that had to come
+    /// next, and the state.
     best: Option<(usize, usize, M::State)>,
 }
 
@@ -110,7 +122,8 @@ impl<'a, M: Model> Search<'a, M> {
         }
     }
 
-    /// Searches for at most `max_steps` further steps, and returns how many it took.
+    /// Continues the search for up to `max_steps` steps. Returns how many it took, and why it
+    /// stopped.
     pub(super) fn run(&mut self, max_steps: u64) -> (u64, TurnResult) {
         let mut steps = 0;
         let mut cursor = self.cursor;
@@ -137,14 +150,14 @@ impl<'a, M: Model> Search<'a, M> {
         (steps, TurnResult::Ordered)
     }
 
-    /// The next operation that may come now, and where to look after it.
+    /// Returns the next operation to try in this position, and the cursor for the one after it.
     fn next_candidate(&mut self, cursor: &mut Cursor) -> Option<(usize, Cursor)> {
         if let Cursor::Answered(at) = *cursor {
             let (operation, is_response) = self.events[at];
             if !is_response {
                 return Some((operation, Cursor::Answered(self.next[at])));
             }
-            // Nothing that was asked after this answer may come before it.
+            // Nothing that was requested after this response can come before it.
             self.update_best();
             let first = self.answered;
             *cursor = Cursor::Unanswered(first, self.operations[operation].end());
@@ -162,7 +175,8 @@ impl<'a, M: Model> Search<'a, M> {
         None
     }
 
-    /// Places `operation` if its answer is right here and this has not been tried.
+    /// Appends `operation` to the order. Returns false if the model rejects it here, or if it leads
+    /// nowhere new.
     fn place(&mut self, operation: usize, resume: Cursor) -> bool {
         let details = self.operations[operation];
         let Some(after) = self.model.apply(&self.state, &details.op, details.ret()) else {
@@ -187,7 +201,8 @@ impl<'a, M: Model> Search<'a, M> {
         }
         let before = std::mem::replace(&mut self.state, after);
 
-        // If any order begins here, then one that begins with this read does.
+        // If any valid order continues from here, then one continues with this read. An exhausted
+        // cursor keeps us from trying the alternatives.
         let only_reads = |ret| self.model.only_reads(&details.op, ret);
         let resume = if details.ret().is_some_and(only_reads) {
             Cursor::Unanswered(self.operations.len(), 0)
@@ -229,7 +244,7 @@ impl<'a, M: Model> Search<'a, M> {
         self.prev[next] = at;
     }
 
-    /// Keeps how far this came, if no other attempt came farther.
+    /// Records the current position if it's the farthest so far.
     fn update_best(&mut self) {
         if self
             .best
@@ -246,7 +261,7 @@ impl<'a, M: Model> Search<'a, M> {
         self.best = Some((self.placed, self.events[at].0, self.state.clone()));
     }
 
-    /// How far a search came that has found no order. `steps` are those of all keys.
+    /// Describes how far an unsuccessful search got. `steps` is the total for all keys.
     pub(super) fn stuck(mut self, key: &M::Key, steps: u64) -> Stuck {
         self.update_best();
         let (placed, operation, state) = self.best.expect("an operation was left");
@@ -270,17 +285,17 @@ impl<'a, M: Model> Search<'a, M> {
     }
 }
 
-/// The set of operations that are placed.
+/// A bit set of the placed operations.
 ///
-/// Most early operations are placed, and no late ones. So a key holds only the words between them, and is one or two words
-/// long for a history of any length.
+/// At any point, nearly all early operations are placed and no late ones are. The cache key only
+/// includes the words in between, which are usually one or two however long the history is.
 struct PlacedSet {
     answered: Vec<u64>,
     unanswered: Vec<u64>,
     first_unanswered: usize,
-    /// No word before this one has a gap.
+    /// All words of `answered` before this one are full.
     low: usize,
-    /// No word after this one has a member.
+    /// All words of `answered` after this one are empty.
     high: usize,
 }
 
@@ -295,6 +310,7 @@ impl PlacedSet {
         }
     }
 
+    /// Returns the word that holds the bit for `operation`, and the bit's mask.
     fn word(&mut self, operation: usize) -> (&mut u64, u64) {
         match operation.checked_sub(self.first_unanswered) {
             Some(i) => (&mut self.unanswered[i / 64], 1 << (i % 64)),

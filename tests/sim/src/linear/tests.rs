@@ -1,17 +1,18 @@
-//! Good, bad and undecidable histories, and a comparison with trying every order.
+//! Tests the linearizability checker on valid, invalid and intractable histories, and compares it
+//! with brute force.
 
 use super::*;
 use crate::history::{Instant, Told};
 use proptest::prelude::*;
 
-/// A map from small keys to small numbers, 0 at first.
+/// A key-value store in which every value starts at 0.
 struct Kv;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Op {
     Get(u8),
     Put(u8, u8),
-    /// Key, expected, new.
+    /// Compare-and-swap: the key, the expected value and the new value.
     Cas(u8, u8, u8),
 }
 
@@ -52,9 +53,9 @@ impl Model for Kv {
     }
 }
 
+/// An operation's start time, end time, request and response.
 type Row = (u64, Option<u64>, Op, Option<Ret>);
 
-/// A history from (asked, answered, operation, answer).
 fn history(rows: impl IntoIterator<Item = Row>) -> History<Op, Ret> {
     let moment = |at| Instant { place: 0, at };
     History::from_times(
@@ -94,7 +95,8 @@ fn overlapping_reads_may_see_either_value() {
 
 #[test]
 fn many_overlapping_reads_take_few_steps() {
-    // The write is asked first and must come after the last read, so the search has to take everything back.
+    // The write starts first, but has to be placed after the last read, so the search has to
+    // backtrack all the way.
     let rows = |last| {
         let reads = (1..=40).map(|from| get(from, 100, 1));
         let all = [put(0, 100, 1)].into_iter().chain(reads);
@@ -140,7 +142,8 @@ fn a_dropped_unanswered_write_would_accuse_a_right_store() {
     assert!(!judge(rows[1..].to_vec()).passed());
 }
 
-/// Many writes at once, and a read of a value that no client wrote: all orders have to be tried.
+/// Returns many concurrent writes, and a read of a value that nobody wrote. The checker has to try
+/// every order to reject that.
 fn intractable() -> impl Iterator<Item = Row> {
     let swaps = (0..40).map(|i| (i, Some(1000), Op::Cas(0, i as u8, 99), None));
     let writes = (0..24).map(|i| put(0, 1000, i as u8 + 1));
@@ -210,8 +213,8 @@ fn keys_do_not_disturb_each_other_and_the_bad_one_is_named() {
     assert_eq!(stuck.key, "3");
 }
 
-/// The answers of a correct store to `clients` clients that never wait: each operation takes place at a moment within its
-/// interval. A few answers are lost.
+/// Generates the history of a correct store with about `clients` concurrent clients. One response
+/// in `lost_every` is lost, or none if that's 0.
 fn valid_rows(operations: u64, keys: u64, clients: u64, lost_every: u64) -> Vec<Row> {
     let mut state = vec![0_u8; keys as usize];
     let mut rows = Vec::new();
@@ -260,7 +263,8 @@ fn ten_thousand_operations_are_judged() {
     }
 }
 
-/// Whether some order of all answered and some unanswered operations is right, by trying them all.
+/// Tries every order of the answered operations and any subset of the unanswered ones. Returns
+/// whether one is valid. `placed` has a bit for each row.
 fn brute_force(rows: &[Row], placed: u32, state: u8) -> bool {
     let is_unplaced = |i: &usize| placed & (1 << i) == 0;
     let is_unanswered = |i: &usize| rows[*i].3.is_none();

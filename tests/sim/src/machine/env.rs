@@ -1,4 +1,4 @@
-//! [`HandlerEnv`]: the disk and the randomness that a handler reaches through its context.
+//! Connects a handler's `Ctx` to the simulated disk and to the driver's randomness.
 
 use super::RandomSource;
 use crate::disk::Disk;
@@ -7,10 +7,13 @@ use node::driver::{DiskOp, Env, FileName, Origin};
 use std::ops::Range;
 use std::time::Duration;
 
+/// The parts of a machine that a handler borrows while it runs.
 pub(super) struct HandlerEnv<'a, R> {
     pub(super) disk: &'a mut Shared<Disk>,
     pub(super) random: &'a mut R,
+    /// Collects the source locations of effects, in a detailed trace only.
     pub(super) origins: &'a mut Option<Vec<Origin>>,
+    /// Whether a script has corrupted one of the files.
     pub(super) is_damaged: bool,
 }
 

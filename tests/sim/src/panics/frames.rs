@@ -1,8 +1,10 @@
-//! Finds the user's lines in the text of a backtrace. Stable Rust has no other way to read its frames.
+//! Finds the user's code in a backtrace, so that a panic inside a library can be traced to its
+//! caller.
+//!
+//! We parse the backtrace's text, because stable Rust has no other way to read its frames.
 
 use super::normalize_location;
 
-/// The most lines that a report names.
 const MAX_CALLERS: usize = 3;
 
 const SIMULATOR: &str = "tests/sim/src/";
@@ -23,12 +25,14 @@ fn is_library(location: &str) -> bool {
         || top_directories.iter().any(|dir| relative.starts_with(dir))
 }
 
-/// Cargo gives the compiler a relative path only for the files of the workspace.
+/// Returns true for a library or an absolute path. Cargo only passes relative paths to the compiler
+/// for the workspace's own files.
 pub(super) fn is_outside_of_workspace(location: &str) -> bool {
     is_library(location) || location.starts_with('/') || location.get(1..3) == Some(":/")
 }
 
-/// `core/src/time.rs:12`, `raft-0.7.0/src/raft.rs:34`
+/// Removes the machine-specific start of a library's path, leaving `core/src/time.rs:12` or
+/// `raft-0.7.0/src/raft.rs:34`.
 pub(super) fn shortened(location: &str) -> &str {
     let inner = match location.split_once(REGISTRY) {
         Some((_, in_registry)) => in_registry.split_once('/'),
@@ -39,7 +43,8 @@ pub(super) fn shortened(location: &str) -> &str {
     inner.map_or(location, |(_, inner)| inner)
 }
 
-/// The innermost line of each of the user's files, between the panic at `location` and the simulator.
+/// Returns the `file:line` of the user's frames between the panic and the simulator, innermost
+/// first. Of consecutive frames in one file, only the innermost is listed.
 pub(super) fn user_callers(backtrace: &str, panic_location: &str) -> Vec<String> {
     let mut locations: Vec<String> = backtrace
         .lines()
@@ -52,7 +57,8 @@ pub(super) fn user_callers(backtrace: &str, panic_location: &str) -> Vec<String>
         .filter(|location| location != panic_location)
         .collect();
 
-    // These are in the package under test. The others may be a library that it names by its path.
+    // Paths that start with `./` are in the package under test. The others may belong to a path
+    // dependency.
     if locations.iter().any(|location| location.starts_with("./")) {
         locations.retain(|location| location.starts_with("./"));
     }
@@ -65,7 +71,7 @@ pub(super) fn user_callers(backtrace: &str, panic_location: &str) -> Vec<String>
         .collect()
 }
 
-/// Windows has no columns.
+/// Turns `file:line:column` into `file:line`. On Windows, there's no column to begin with.
 fn without_column(location: &str) -> &str {
     let shorter =
         strip_trailing_number(location).filter(|rest| strip_trailing_number(rest).is_some());

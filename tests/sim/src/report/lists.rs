@@ -1,9 +1,9 @@
-//! Breaks the lists in a failure's message between words. Under plain `cargo test`, nothing else would.
+//! Word-wraps the lists of operations and faults in a failure's message, for plain `cargo test`.
 
-/// The width of the smallest terminal that we write for.
+/// The width of the narrowest terminal that we support.
 const COLUMNS: usize = 80;
 
-/// Breaks each indented line that's too long, such as an operation or a fault. It continues behind its bar or its number.
+/// Wraps each indented line that's too long. Other lines are left alone.
 pub(super) fn wrapped(message: &str) -> String {
     let lines: Vec<_> = message
         .split('\n')
@@ -18,6 +18,8 @@ pub(super) fn wrapped(message: &str) -> String {
     lines.join("\n")
 }
 
+/// Wraps one item, with a hanging indent as wide as its marker. The marker is a bar such as
+/// `[===]`, or a number such as `1.`.
 fn wrapped_item(line: &str) -> String {
     let text = line.trim_start_matches(|ch: char| " [=].".contains(ch) || ch.is_ascii_digit());
     let marker = &line[..line.len() - text.len()];

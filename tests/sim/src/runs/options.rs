@@ -1,12 +1,12 @@
-//! [`RunOptions`]: the settings of one run.
+//! A builder for the settings of a single run.
 
 use super::RunSpec;
 use crate::key::FaultKey;
 
-/// Which run of a scenario [`run_with`](super::run_with) makes, and what it records.
+/// Selects the run that [`run_with`](super::run_with) makes, and what it records.
 ///
-/// Its fields are private, so a release can add a setting without breaking your code. [`RunSpec`] and [`Scenario`](crate::Scenario)
-/// cannot grow in that way.
+/// Unlike [`RunSpec`] and [`Scenario`](crate::Scenario), this type has private fields, so a release
+/// can add a setting without breaking your code.
 ///
 /// ```
 /// # use sim::{example::scenario, runs::{RunOptions, run_with}};
@@ -17,12 +17,12 @@ use crate::key::FaultKey;
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct RunOptions {
-    /// The settings that a [`RunSpec`] has too. A new setting is a field beside this one, and its default changes no run.
+    /// Add new settings next to this field, with defaults that don't change any run.
     spec: RunSpec,
 }
 
 impl RunOptions {
-    /// The run of this seed with all its faults, without a trace and without a hash.
+    /// Selects the run with this seed and all of its faults, without a trace or a hash.
     pub fn new(seed: u64) -> Self {
         RunOptions::from(RunSpec {
             seed,
@@ -30,19 +30,19 @@ impl RunOptions {
         })
     }
 
-    /// Of the seed's faults, only these happen.
+    /// Restricts the run to these of the seed's faults.
     pub fn keeping(mut self, faults: impl IntoIterator<Item = FaultKey>) -> Self {
         self.spec.kept = Some(faults.into_iter().collect());
         self
     }
 
-    /// Whether the run records its trace and its facts. That makes it several times slower.
+    /// Sets whether to record a trace and its facts, which makes the run several times slower.
     pub fn traced(mut self, enabled: bool) -> Self {
         self.spec.trace = enabled;
         self
     }
 
-    /// Whether the run computes [`Outcome::hash`](super::Outcome::hash).
+    /// Sets whether to compute [`Outcome::hash`](super::Outcome::hash).
     pub fn hashed(mut self, enabled: bool) -> Self {
         self.spec.hash = enabled;
         self

@@ -1,4 +1,4 @@
-//! The clients of a scenario: what they ask, and how they retry.
+//! The clients of a scenario: how they choose their requests, and how they retry.
 
 use super::Scenario;
 use crate::call::Call;
@@ -8,44 +8,56 @@ use node::{Addr, Node};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A sequential client: it asks, waits for the answer, thinks, asks again.
+/// A client that sends one request at a time, and waits for the response before it chooses the
+/// next.
 pub struct Client<N: Node> {
     /// Its name in traces.
     pub name: String,
-    /// The next operation; `None` ends the client. Pure: it may use only what [`Turn`] offers.
+    /// Chooses the next request, or returns `None` to stop. It has to be a pure function of the
+    /// [`Turn`].
     pub next: NextOp<N>,
-    /// After this time without an answer the client gives up, and the node's `on_cancel` is called. The call stays open
-    /// forever, and the client continues as a new process.
+    /// How long the client waits for a response. After that, the node's `on_cancel` is called, the
+    /// call stays open forever, and the client continues as a new process.
     pub patience: Option<Duration>,
-    /// How the client retries; `None` if it does not.
+    /// How the client retries, if it does.
     pub retries: Option<Retries<N>>,
 }
 
-/// How a client retries an operation. Each try is a [`Call`] of its own, with the same operation.
+/// A client's retry policy. Each try is a separate [`Call`] with the same operation.
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
-/// let bob = |turn: &Turn<'_, Server>| (turn.nth == 0).then(|| Ask { node: SERVER, op: 500, after: ms(1) });
+/// let bob = |turn: &Turn<'_, Server>| {
+///     (turn.nth == 0).then(|| Ask {
+///         node: SERVER,
+///         op: 500,
+///         after: ms(1),
+///     })
+/// };
 /// let three_tries = Retries { most: 3, ..Retries::new(|answer| *answer == 500) };
 /// let with_bob = scenario().client("Bob", bob).retrying(three_tries);
 /// # let calls = run(&with_bob, (), &RunSpec::default()).calls;
 /// # assert_eq!(calls.iter().filter(|call| call.op == 500).count(), 3);
 /// ```
 pub struct Retries<N: Node> {
-    /// The client retries after this time without an answer, and at once if its node crashes or is down.
+    /// How long to wait for a response. If the node crashes or is down, the try fails without this
+    /// wait.
     pub timeout: Duration,
-    /// Whether an answer asks the client to retry. Such an answer promises nothing: the operation may still take effect.
+    /// Recognizes a response that asks the client to retry. Such a response promises nothing, so
+    /// the operation may still take effect.
     pub try_again: IsGood<N>,
     /// The time between two tries.
     pub pause: Duration,
-    /// After a failed try at one of these nodes, the client turns to the next one of them. At any other node, it stays.
+    /// The nodes to fail over between. After a failed try at one of them, the client moves on to
+    /// the next. After one at any other node, it retries that same node.
     pub nodes: Vec<Addr>,
-    /// After this number of tries, the client abandons the operation and continues with its next one.
+    /// The maximum number of tries, after which the client moves on to its next operation.
     pub most: u32,
 }
 
 impl<N: Node> Retries<N> {
-    /// Retries at the same node until there is an answer: a timeout of 300 ms, and 10 ms between two tries.
+    /// Creates a policy that retries the same node forever, with a timeout of 300 ms and 10 ms
+    /// between tries.
     pub fn new(try_again: IsGood<N>) -> Self {
         Retries {
             timeout: ms(300),
@@ -56,13 +68,13 @@ impl<N: Node> Retries<N> {
         }
     }
 
-    /// The same, but each retry goes to the next of these nodes.
+    /// Makes retries cycle through `nodes`.
     pub fn among(mut self, nodes: &[Addr]) -> Self {
         self.nodes = nodes.to_vec();
         self
     }
 
-    /// The node of the try that follows a try at `failed`.
+    /// Returns the node to try after `failed`.
     pub(crate) fn next_node(&self, failed: Addr) -> Addr {
         match self.nodes.iter().position(|node| *node == failed) {
             Some(index) => self.nodes[(index + 1) % self.nodes.len()],
@@ -80,20 +92,20 @@ impl<N: Node> Clone for Retries<N> {
     }
 }
 
-/// Whether an answer is a success.
+/// A predicate on responses.
 pub type IsGood<N> = fn(&<N as Node>::Ret) -> bool;
 
-/// What a client does next.
+/// A function that chooses a client's next request.
 pub type NextOp<N> = Arc<dyn Fn(&Turn<'_, N>) -> Option<Ask<N>> + Send + Sync>;
 
-/// One operation of a client.
+/// The request that a client has chosen.
 #[derive(Clone)]
 pub struct Ask<N: Node> {
-    /// The node that is asked.
+    /// The node to send it to.
     pub node: Addr,
-    /// What is asked.
+    /// The operation.
     pub op: N::Op,
-    /// How long the client thinks before it.
+    /// How long the client waits before sending it.
     pub after: Duration,
 }
 
@@ -101,7 +113,13 @@ pub struct Ask<N: Node> {
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
-/// let bob = |turn: &Turn<'_, Server>| Some(Ask { node: SERVER, op: *turn.one_of(1, &[500, 600]), after: ms(50) });
+/// let bob = |turn: &Turn<'_, Server>| {
+///     Some(Ask {
+///         node: SERVER,
+///         op: *turn.one_of(1, &[500, 600]),
+///         after: ms(50),
+///     })
+/// };
 /// let with_bob = scenario().client("Bob", bob);
 /// # let calls = run(&with_bob, (), &RunSpec::default()).calls;
 /// # assert!(calls.iter().any(|call| call.op == 600));
@@ -109,17 +127,17 @@ pub struct Ask<N: Node> {
 pub struct Turn<'a, N: Node> {
     /// The client's index in the scenario.
     pub client: u32,
-    /// How many operations it has asked before.
+    /// How many operations it has chosen before this one.
     pub nth: u64,
-    /// Randomness of this turn; `draw.again(1)` is another.
+    /// The randomness for this turn. Use [`Draw::again`] if you need more than one number.
     pub draw: Draw,
-    /// True time.
+    /// The current true time.
     pub now: SimTime,
     pub(crate) calls: &'a [Call<N::Op, N::Ret>],
 }
 
 impl<'a, N: Node> Turn<'a, N> {
-    /// This client's calls so far, newest first.
+    /// Returns this client's calls so far, newest first.
     pub fn past(&self) -> impl Iterator<Item = &'a Call<N::Op, N::Ret>> + use<'a, N> {
         let me = Some(self.client);
         self.calls
@@ -128,17 +146,18 @@ impl<'a, N: Node> Turn<'a, N> {
             .filter(move |call| call.client == me)
     }
 
-    /// The calls of all clients so far, oldest first. With them, clients can react to each other.
+    /// Returns the calls of all clients so far, oldest first. This lets clients react to each
+    /// other.
     pub fn calls(&self) -> &'a [Call<N::Op, N::Ret>] {
         self.calls
     }
 
-    /// The answer to the last call, if it came.
+    /// Returns the response to this client's latest call, if it got one.
     pub fn last_answer(&self) -> Option<&'a N::Ret> {
         self.past().next().and_then(Call::answer)
     }
 
-    /// One of `choices`, drawn at random. Use a different `which` for each draw of one turn.
+    /// Picks one of `choices` at random. Use a different `which` for each pick in a turn.
     pub fn one_of<'call, T>(&self, which: u64, choices: &'call [T]) -> &'call T {
         &choices[self.draw.again(which).below(choices.len() as u64) as usize]
     }
@@ -156,7 +175,8 @@ impl<N: Node> Clone for Client<N> {
 }
 
 impl<N: Node> Scenario<N> {
-    /// Adds a client of random runs.
+    /// Adds a client for random runs. `next` chooses each of its requests, or returns `None` to
+    /// stop.
     pub fn client(
         mut self,
         name: impl Into<String>,
@@ -171,7 +191,7 @@ impl<N: Node> Scenario<N> {
         self
     }
 
-    /// Lets every client give up after this time without an answer.
+    /// Makes the clients added so far give up after waiting this long for a response.
     pub fn patience(mut self, patience: Duration) -> Self {
         for client in &mut self.clients {
             client.patience = Some(patience);
@@ -179,8 +199,10 @@ impl<N: Node> Scenario<N> {
         self
     }
 
-    /// Lets the clients that were added since the last such call retry in this way. A retry can stay unanswered, so this also
-    /// calls [`Scenario::may_stay_unanswered`]: [`crate::judge::Progress`] demands the answers.
+    /// Sets the retry policy of the clients added so far that don't have one yet.
+    ///
+    /// A single try may never get a response, so this also calls [`Scenario::may_stay_unanswered`].
+    /// Use [`crate::judge::Progress`] to require responses.
     pub fn retrying(mut self, retries: Retries<N>) -> Self {
         for client in &mut self.clients {
             client.retries.get_or_insert_with(|| retries.clone());
@@ -188,19 +210,21 @@ impl<N: Node> Scenario<N> {
         self.may_stay_unanswered()
     }
 
-    /// Lets the clients begin new operations for this time after the faults have ended. It must be shorter than the quiet time.
+    /// Lets clients keep starting operations for `time` after the faults end. That has to be
+    /// shorter than the quiet time.
     pub fn asking_after_faults(mut self, time: Duration) -> Self {
         self.asks_after_faults = time;
         self
     }
 
-    /// Switches nodes off forever when an answer says that they are no longer needed, such as the members that have left a cluster.
-    /// The explorer cannot do this, so it panics with a message if it meets such an answer.
+    /// Shuts nodes down for good when a response says that they're no longer needed, such as
+    /// members that have left a cluster. The explorer can't do that, so it panics on such a
+    /// response.
     pub fn retiring(mut self, nodes: Retired<N>) -> Self {
         self.retired = Some(nodes);
         self
     }
 }
 
-/// The nodes that an operation with this answer retires.
+/// A function that returns the nodes to shut down, given an operation and its response.
 pub type Retired<N> = fn(&<N as Node>::Op, &<N as Node>::Ret) -> Vec<Addr>;

@@ -1,4 +1,7 @@
-//! How the replay of a failure gets the fields of a node, although [`Node`] does not demand `Debug`.
+//! Lets a replay show a node's fields, even though [`Node`] doesn't require `Debug`.
+//!
+//! Rust prefers an inherent method to a trait's. A call to `showing_fields` therefore uses the real
+//! method if the node implements `Debug`, and falls back to [`WithoutDebug`] otherwise.
 
 use super::Scenario;
 use node::Node;
@@ -12,8 +15,8 @@ impl<N: Node + Debug> Scenario<N> {
     }
 }
 
-/// With this trait in scope, [`Scenario::showing_fields`] also compiles for a node without `Debug`, and then does nothing. A graded
-/// test needs that, because a learner may have removed the `derive`.
+/// Makes a call to [`Scenario::showing_fields`] compile for a node without `Debug`. Graded tests
+/// import this because a learner may have removed the `derive`.
 pub trait WithoutDebug: Sized {
     /// Does nothing.
     fn showing_fields(self) -> Self {

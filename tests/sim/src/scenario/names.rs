@@ -1,11 +1,12 @@
-//! What a reader calls the nodes of a scenario.
+//! Replaces addresses with node names in text that a learner reads, such as a violation's message.
 
 use super::Scenario;
 use node::{Addr, Node};
 
 impl<N: Node> Scenario<N> {
-    /// Replaces each address in `text`, such as `n3`, with the node's name: `client C (n3)` the first time, and `client C`
-    /// after that. A judge's report has only the names.
+    /// Replaces each address in `text` with its node's name. For example, `n3` becomes
+    /// `client C (n3)` the first time, and `client C` after that. A judge's report never includes
+    /// the address.
     pub fn with_names(&self, text: &str) -> String {
         let mut names = Vec::with_capacity(self.places.len());
         for place in &self.places {
@@ -24,6 +25,7 @@ fn replace_addresses(names: &[(Addr, &str)], text: &str, only_names: bool) -> St
         let end = start + 1 + digits.count();
         let token = &rest[start..end];
 
+        // Leave the token alone if it's part of a longer word, or if it follows a parenthesis.
         let is_boundary = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric() && c != '_');
         let before = rest[..start]
             .chars()

@@ -1,39 +1,42 @@
-//! [`Recording`]: what a lab knows about a run when it draws the trace itself.
+//! Types for customizing a traced run: [`Recording`] for a lab that draws its own traces, and
+//! [`Takeover`] for a reader who changes how a replay ends.
 
 use crate::call::Call;
 use crate::check::Violation;
 use node::Node;
 use std::collections::BTreeMap;
 
-/// The values behind the events of a trace. See [`crate::Scenario::draw`].
+/// The typed values that a trace's events refer to. [`crate::Scenario::draw`] receives this.
 #[non_exhaustive]
 pub struct Recording<'a, N: Node> {
-    /// The messages that are not [dull](crate::Show::dull), by their ids in the trace.
+    /// The messages that aren't [dull](crate::Show::dull), by their IDs in the trace.
     #[deprecated(note = "use `Recording::message`")]
     pub messages: &'a BTreeMap<u64, N::Msg>,
-    /// The clients' calls. A call's index is its id in the trace.
+    /// The clients' calls. A call's index is its ID in the trace.
     pub calls: &'a [Call<N::Op, N::Ret>],
     /// The broken invariant, if there is one.
     pub violation: Option<&'a Violation>,
-    /// False if the reader wants the whole run.
+    /// False if the reader asked for the entire run.
     pub focused: bool,
-    /// If set, the trace must keep all that a reader may ask for, and mark what it [has chosen](crate::trace::Detail::chosen).
+    /// If set, the trace has to keep everything that a reader may ask for, and mark the important
+    /// events as [chosen](crate::trace::Detail::chosen).
     pub detailed: bool,
 }
 
 impl<'a, N: Node> Recording<'a, N> {
-    /// The message with this id in the trace, unless it is [dull](crate::Show::dull).
+    /// Returns the message with this ID in the trace, unless it is [dull](crate::Show::dull).
     #[expect(deprecated)]
     pub fn message(&self, id: u64) -> Option<&'a N::Msg> {
         self.messages.get(&id)
     }
 }
 
-/// Where a reader takes over a replay, and what the reader chooses there.
+/// The point at which a reader takes over a replay, and their choices from there on.
 #[derive(Clone, Debug)]
 pub struct Takeover {
-    /// The number of the trace's events that happen as they did.
+    /// How many of the trace's events are replayed unchanged.
     pub after: usize,
-    /// Each is a number among the [offers](crate::trace::Trace::offers) of its moment, from 1.
+    /// Each choice is a position, starting at 1, in the [offers](crate::trace::Trace::offers) that
+    /// are available at that point.
     pub choices: Vec<usize>,
 }

@@ -1,4 +1,5 @@
-//! A script's checks. A check that fails ends the script.
+//! Assertions for scripts. Each one counts as a check, and a failed one ends the script with a
+//! violation.
 
 use super::Script;
 use crate::grade::describe_mismatch;
@@ -6,7 +7,7 @@ use node::Node;
 use std::fmt::{Debug, Display};
 
 impl<N: Node> Script<N> {
-    /// Checks that `holds` is true. The script fails with `message` if it is not.
+    /// Fails the script with `message` unless `holds` is true.
     #[track_caller]
     pub fn expect(&mut self, holds: bool, message: impl Display) {
         self.checks += 1;
@@ -15,7 +16,8 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// As [`Script::expect`], for another invariant than the test's.
+    /// Like [`Script::expect`], but reports a failure under `invariant` instead of the test's own
+    /// invariant.
     #[track_caller]
     pub fn expect_of(&mut self, invariant: &str, holds: bool, message: impl Display) {
         self.checks += 1;
@@ -25,7 +27,7 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Checks that two values are equal. The message of a failure shows both.
+    /// Fails the script unless the two values are equal. The failure shows both of them.
     #[track_caller]
     pub fn expect_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;

@@ -1,4 +1,4 @@
-//! A script's orders for nodes: crashes, pauses, disks, clocks.
+//! The methods with which a script controls nodes: crashes, pauses, disks, clocks and randomness.
 
 use super::Script;
 use crate::disk::Kept;
@@ -7,17 +7,18 @@ use node::{Addr, Node};
 use std::time::Duration;
 
 impl<N: Node> Script<N> {
-    /// The node crashes; its disk keeps what was synced. The test fails if the node is down already, as it can be after
-    /// [`Script::crash_at_effect`].
+    /// Crashes the node, keeping only what it has synced. Fails the test if the node is already
+    /// down, which it can be after [`Script::crash_at_effect`].
     ///
-    /// It loses its timers, its open operations, and whatever waited for a pause or a slow sync to end. Messages that it has already
-    /// sent still arrive. A message on its way to the node is lost only if it arrives while the node is down.
+    /// The node loses its timers, its open operations, and anything that was waiting for a pause or
+    /// a slow sync to end. Messages that it has already sent still arrive. A message to the node is
+    /// only lost if it arrives while the node is down.
     #[track_caller]
     pub fn crash(&mut self, addr: Addr) {
         self.crash_keeping(addr, |_| Kept::SYNCED);
     }
 
-    /// As [`Script::crash`], but `keep` says what the disk keeps of the unsynced writes of each file.
+    /// Like [`Script::crash`], but `keep` decides which of each file's unsynced writes survive.
     #[track_caller]
     pub fn crash_keeping(&mut self, addr: Addr, mut keep: impl FnMut(&str) -> Kept) {
         let i = self.index_of(addr);
@@ -32,8 +33,8 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// In its next handler that asks for more than `count` effects, the node crashes after the first
-    /// `count` of them; the disk keeps what was synced. Messages among those `count` effects still arrive.
+    /// Makes the node crash after `count` effects, in its next handler that has more than that. The
+    /// disk keeps what was synced, and messages among those first effects still arrive.
     #[track_caller]
     pub fn crash_at_effect(&mut self, addr: Addr, count: usize) {
         let i = self.require_up(addr);
@@ -42,7 +43,8 @@ impl<N: Node> Script<N> {
             .interrupt_next(Interruption::CrashAfter(count));
     }
 
-    /// The node restarts after a crash. It gets the messages that are still in flight, even those sent before the crash.
+    /// Restarts a crashed node. It receives any messages that are still in flight, even those sent
+    /// before the crash.
     #[track_caller]
     pub fn restart(&mut self, addr: Addr) {
         let i = self.index_of(addr);
@@ -53,15 +55,15 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// The message with which the node stopped itself (see [`crate::Scenario::stops_on`]); `None` if it did not, or has
-    /// restarted since.
+    /// Returns the message with which the node [stopped itself](crate::Scenario::stops_on), unless
+    /// it has restarted since.
     pub fn stopped(&self, addr: Addr) -> Option<String> {
         let host = self.world.host(self.index_of(addr));
         host.stopped().map(str::to_owned)
     }
 
-    /// Damages a file on the disk of a node that is down: the next start reads what `change` made of
-    /// it.
+    /// Corrupts a file by applying `change` to its contents. Fails the test if the node is up or
+    /// the file doesn't exist.
     #[track_caller]
     pub fn damage(&mut self, addr: Addr, file: &str, change: impl FnOnce(&mut Vec<u8>)) {
         let i = self.index_of(addr);
@@ -73,15 +75,15 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// As [`Script::restart`], but with an empty disk.
+    /// Like [`Script::restart`], but with an empty disk.
     #[track_caller]
     pub fn restart_with_amnesia(&mut self, addr: Addr) {
         self.host(addr).lose_disk();
         self.restart(addr);
     }
 
-    /// The node handles no events from here on: messages wait when they arrive, including those already in flight, and timers fire
-    /// late. Messages that it has already sent still arrive.
+    /// Pauses the node. Its timers and incoming messages, including those already in flight, wait
+    /// until it resumes. Messages that it has already sent still arrive.
     #[track_caller]
     pub fn pause(&mut self, addr: Addr) {
         let i = self.require_up(addr);
@@ -89,8 +91,8 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// In its next handler that asks for more than `count` effects, the node is paused after the first
-    /// `count`; the others leave on resume.
+    /// Makes the node pause after `count` effects, in its next handler that has more than that. The
+    /// remaining effects happen when it resumes.
     #[track_caller]
     pub fn pause_at_effect(&mut self, addr: Addr, count: usize) {
         let i = self.require_up(addr);
@@ -99,7 +101,8 @@ impl<N: Node> Script<N> {
             .interrupt_next(Interruption::PauseAfter(count));
     }
 
-    /// The node resumes. Its held effects leave, and then it handles the waiting messages and timers in the order in which they came.
+    /// Resumes a paused node. It carries out its held effects, and then handles the waiting
+    /// messages and timers in the order they arrived.
     #[track_caller]
     pub fn resume(&mut self, addr: Addr) {
         let i = self.require_up(addr);
@@ -107,8 +110,8 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// As [`Script::resume`], but the timers that have come due fire a millisecond later. So the messages and operations that have
-    /// waited overtake them, as they can in a real process.
+    /// Like [`Script::resume`], but overdue timers fire a millisecond later. Waiting messages and
+    /// operations then overtake them, as they can in a real process.
     #[track_caller]
     pub fn resume_with_late_timers(&mut self, addr: Addr) {
         let i = self.require_up(addr);
@@ -116,14 +119,16 @@ impl<N: Node> Script<N> {
         self.resume(addr);
     }
 
-    /// The node's next sync takes until [`Script::finish_sync`]. The node keeps handling events, but all of its effects after that
-    /// sync wait. Messages that it sent before the sync still arrive.
+    /// Makes the node's next sync take until [`Script::finish_sync`]. The node keeps handling
+    /// events, but all of its effects after that sync wait. Messages that it sent before the sync
+    /// still arrive.
     #[track_caller]
     pub fn slow_sync(&mut self, addr: Addr) {
         self.host(addr).slow_next_sync();
     }
 
-    /// The slow sync succeeds, and the effects that waited for it leave now. If the node is paused, they leave when it resumes.
+    /// Completes the slow sync, and carries out the effects that were waiting for it. If the node
+    /// is paused, they wait until it resumes.
     #[track_caller]
     pub fn finish_sync(&mut self, addr: Addr) {
         let i = self.require_up(addr);
@@ -136,13 +141,14 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// The node's next sync fails. A slow sync that's already in progress isn't affected.
+    /// Makes the node's next sync fail. A slow sync that's already in progress isn't affected.
     #[track_caller]
     pub fn fail_next_sync(&mut self, addr: Addr) {
         self.host(addr).fail_next_sync();
     }
 
-    /// Limits the node's disk to `bytes` more bytes. Writes that a handler has already asked for still succeed.
+    /// Limits the node's disk to `bytes` more bytes. Writes that a handler has already asked for
+    /// still succeed.
     #[track_caller]
     pub fn leave_room(&mut self, addr: Addr, bytes: u64) {
         let disk = self.host(addr).disk_mut();
@@ -150,7 +156,7 @@ impl<N: Node> Script<N> {
         disk.set_capacity(capacity);
     }
 
-    /// The wall clock of the node steps by `micros` microseconds. Pending timers don't move.
+    /// Moves the node's wall clock by `micros` microseconds. Pending timers aren't affected.
     #[track_caller]
     pub fn step_wall(&mut self, addr: Addr, micros: i64) {
         let i = self.index_of(addr);
@@ -158,8 +164,8 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// The clocks of the node run `ppm` parts per million fast from here on (slow if negative). Pending timers follow the new
-    /// rate for the time that they have left.
+    /// Makes the node's clock run `ppm` parts per million fast, or slow if that's negative. Pending
+    /// timers use the new rate for their remaining time.
     #[track_caller]
     pub fn set_rate(&mut self, addr: Addr, ppm: i32) {
         let i = self.index_of(addr);
@@ -167,30 +173,32 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// Sets the results of the node's next `set_timer_within` draws, in order. Each stays within its range. Pending timers
-    /// don't move.
+    /// Queues results for the node's next calls to `set_timer_within`. Each is clamped to the
+    /// requested range. Pending timers aren't affected.
     pub fn next_within(&mut self, addr: Addr, draws: &[Duration]) {
         self.host(addr).add_times(draws);
     }
 
-    /// Sets the results of the node's next `choose` draws, in order.
+    /// Queues results for the node's next calls to `choose`.
     pub fn next_choices(&mut self, addr: Addr, draws: &[u32]) {
         self.host(addr).add_choices(draws);
     }
 
-    /// Takes the node's later draws from a seed, for a design that needs chance to elect a leader or to choose a peer.
-    /// [`Script::next_within`] and [`Script::next_choices`] then have no effect.
+    /// Makes the node's draws pseudorandom from now on, for a design that needs randomness to elect
+    /// a leader or pick a peer. [`Script::next_within`] and [`Script::next_choices`] then have no
+    /// effect.
     pub fn seed_draws(&mut self, addr: Addr, seed: u64) {
         self.host(addr).seed_draws(seed);
     }
 
-    /// The content of a file on the node's disk, as the node reads it. Only for tests of a file format that is given.
+    /// Returns a file's contents as the node would read them. Only use this to test a file format
+    /// that the lab prescribes.
     pub fn file(&self, addr: Addr, file: &str) -> Option<Vec<u8>> {
         let disk = self.world.host(self.index_of(addr)).disk();
         disk.read(file).map(<[u8]>::to_vec)
     }
 
-    /// How many syncs the node has made.
+    /// Returns how many syncs the node has made.
     pub fn count_syncs(&self, addr: Addr) -> usize {
         self.world.host(self.index_of(addr)).syncs() as usize
     }

@@ -1,6 +1,7 @@
-//! A script's orders for the network.
+//! The methods with which a script controls the network.
 //!
-//! What happens to a message is decided when it leaves its node, so no order here affects a message that's already in flight.
+//! A message's fate is decided when it leaves its node, so nothing here affects a message that's
+//! already in flight.
 
 use super::Script;
 use crate::time::micros;
@@ -8,16 +9,17 @@ use node::{Addr, Node};
 use std::time::Duration;
 
 impl<N: Node> Script<N> {
-    /// Holds back the messages that `from` sends to `to` from now on. Messages that are already in flight still arrive, so call this
-    /// before the one that you want to catch is sent. While the link is cut, new messages are lost instead.
+    /// Holds back the messages that `from` sends to `to` from now on. Messages that are already in
+    /// flight still arrive, so call this before the one that you want to catch is sent. While the
+    /// link is cut, new messages are lost instead.
     #[track_caller]
     pub fn hold(&mut self, from: Addr, to: Addr) {
         let (from, to) = self.link(from, to);
         self.world.net_mut().hold(from, to);
     }
 
-    /// As [`Script::hold`] for all links, so that you can [`Script::deliver`] new messages one by one. Messages that are already in
-    /// flight still arrive by themselves.
+    /// Holds all links, so that you can [`Script::deliver`] new messages one by one. Messages that
+    /// are already in flight still arrive by themselves.
     #[track_caller]
     pub fn hold_all(&mut self) {
         let nodes = self.world.addrs().len() as u16;
@@ -28,15 +30,15 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Stops holding the link. Its held messages leave now, in the order in which they were sent, and take the link's delay. They
-    /// arrive even if the link is cut.
+    /// Stops holding the link. Its held messages leave now, in the order in which they were sent,
+    /// and take the link's delay. They arrive even if the link is cut.
     #[track_caller]
     pub fn release(&mut self, from: Addr, to: Addr) {
         let (from, to) = self.link(from, to);
         self.world.net_mut().release(from, to);
     }
 
-    /// As [`Script::release`] for all links.
+    /// Calls [`Script::release`] on every link.
     #[track_caller]
     pub fn release_all(&mut self) {
         let nodes = self.world.addrs().len() as u16;
@@ -47,13 +49,14 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// The held messages: sender, receiver, content, in the order in which they were sent. Messages in flight aren't among them.
+    /// Returns the held messages as (sender, receiver, message), in the order they were sent. This
+    /// doesn't include messages in flight.
     pub fn waiting(&self) -> Vec<(Addr, Addr, &N::Msg)> {
         self.world.net().held()
     }
 
-    /// Delivers the first held message from `from` to `to` that `predicate` accepts, right now and even if the link is cut. The test
-    /// fails if there is none. A message in flight doesn't count.
+    /// Delivers the first held message from `from` to `to` that `predicate` accepts, right now and
+    /// even if the link is cut. The test fails if there is none. A message in flight doesn't count.
     #[track_caller]
     pub fn deliver(&mut self, from: Addr, to: Addr, predicate: impl Fn(&N::Msg) -> bool) {
         let (sender, receiver) = self.link(from, to);
@@ -63,8 +66,8 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// Loses the first held message from `from` to `to` that `predicate` accepts. The test fails if there is none. A message in flight
-    /// doesn't count.
+    /// Loses the first held message from `from` to `to` that `predicate` accepts. The test fails if
+    /// there is none. A message in flight doesn't count.
     #[track_caller]
     pub fn lose(&mut self, from: Addr, to: Addr, predicate: impl Fn(&N::Msg) -> bool) {
         let (sender, receiver) = self.link(from, to);
@@ -81,34 +84,41 @@ impl<N: Node> Script<N> {
         ));
     }
 
-    /// Loses the next `n` messages that `from` sends to `to`. Messages that are already in flight or held aren't affected.
+    /// Loses the next `n` messages that `from` sends to `to`. Messages that are already in flight
+    /// or held aren't affected.
     #[track_caller]
     pub fn drop_next(&mut self, from: Addr, to: Addr, n: usize) {
         let (from, to) = self.link(from, to);
         self.world.net_mut().drop_next(from, to, n);
     }
 
-    /// The next message sent from `from` to `to` arrives a second time, `later` after the first. Under
-    /// [`Scenario::fifo()`](crate::Scenario::fifo()), both arrive at the later time. Messages that are already in flight or held
-    /// aren't copied. If the link holds the original, the copy still arrives by itself.
+    /// Duplicates the next message from `from` to `to`. The copy arrives `later` after the
+    /// original, except that with [`Scenario::fifo()`](crate::Scenario::fifo()), both arrive at the
+    /// later time.
+    ///
+    /// Messages that are already in flight or held aren't copied. If the link holds the original,
+    /// the copy still arrives by itself.
     #[track_caller]
     pub fn duplicate_next(&mut self, from: Addr, to: Addr, later: Duration) {
         let (from, to) = self.link(from, to);
         self.world.net_mut().duplicate_next(from, to, micros(later));
     }
 
-    /// Messages from `from` to `to` that are sent or released from now on take this long. Those already in flight keep their time
-    /// of arrival, so a new message can overtake them, except under [`Scenario::fifo()`](crate::Scenario::fifo()).
+    /// Sets the delay of the messages from `from` to `to` that are sent or released from now on.
+    /// Those already in flight keep their arrival time, so a new message can overtake them, except
+    /// with [`Scenario::fifo()`](crate::Scenario::fifo()).
     #[track_caller]
     pub fn delay(&mut self, from: Addr, to: Addr, delay: Duration) {
         let (from, to) = self.link(from, to);
         self.world.net_mut().set_delay(from, to, micros(delay));
     }
 
-    /// Loses the messages that `from` sends to `to` from now on. Messages that are already in flight still arrive, and held ones
-    /// stay held. To lose one of those, [`Script::hold`] the link before it's sent, and then [`Script::lose`] it.
+    /// Loses the messages that `from` sends to `to` from now on. Messages that are already in
+    /// flight still arrive, and held ones stay held. To lose one of those, [`Script::hold`] the
+    /// link before it's sent, and then [`Script::lose`] it.
     ///
-    /// A message that still waits in its node, behind a slow sync or a pause, counts as sent only when it leaves.
+    /// A message that's still waiting in its node for a slow sync or a pause only counts as sent
+    /// when it leaves.
     #[track_caller]
     pub fn cut_link(&mut self, from: Addr, to: Addr) {
         let (from, to) = self.link(from, to);
@@ -118,7 +128,7 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// Messages that `from` sends to `to` from now on get through again. Lost messages stay lost, and a held link stays held.
+    /// Restores the link from `from` to `to`. Lost messages stay lost, and a held link stays held.
     #[track_caller]
     pub fn heal_link(&mut self, from: Addr, to: Addr) {
         let (from, to) = self.link(from, to);
@@ -126,7 +136,8 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// Cuts all links of `addr`, in both directions. As with [`Script::cut_link`], messages that are already in flight still arrive.
+    /// Cuts all links of `addr`, in both directions. As with [`Script::cut_link`], messages that
+    /// are already in flight still arrive.
     #[track_caller]
     pub fn isolate(&mut self, addr: Addr) {
         for other in self.world.addrs().to_vec() {
@@ -137,8 +148,8 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Cuts all links between the groups, in both directions. A node that is in no group keeps its links. As with
-    /// [`Script::cut_link`], messages that are already in flight still arrive.
+    /// Cuts all links between the groups, in both directions. A node that is in no group keeps its
+    /// links. As with [`Script::cut_link`], messages that are already in flight still arrive.
     #[track_caller]
     pub fn partition(&mut self, groups: &[&[Addr]]) {
         for (i, group) in groups.iter().enumerate() {
@@ -153,7 +164,7 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// As [`Script::heal_link`] for all links.
+    /// Calls [`Script::heal_link`] on every link.
     #[track_caller]
     pub fn heal(&mut self) {
         let nodes = self.world.addrs().len() as u16;
@@ -165,7 +176,8 @@ impl<N: Node> Script<N> {
         self.unwind_if_failed();
     }
 
-    /// How many messages from `from` to `to` that `predicate` accepts were sent so far, whether or not they arrived.
+    /// Counts the messages from `from` to `to` that satisfy `predicate`, whether or not they
+    /// arrived.
     pub fn count_sent(&self, from: Addr, to: Addr, predicate: impl Fn(&N::Msg) -> bool) -> usize {
         self.count_sent_dyn(from, to, &predicate)
     }

@@ -1,4 +1,7 @@
-//! Before a swarm reports a failure, it checks its assumptions: runs repeat, and clones are independent.
+//! Checks the simulator's assumptions before a swarm reports a failure.
+//!
+//! If runs aren't deterministic, or if a clone shares state with its original, the failure may have
+//! nothing to do with the protocol. In that case, we report the broken assumption instead.
 
 use super::{SwarmRunner, TWICE};
 use crate::assumption::{self, CLONE_ADVICE};
@@ -12,11 +15,13 @@ use crate::trace::{self, Narrator, Trace};
 use node::{Addr, Node};
 use std::sync::Arc;
 
-/// How often the failing run is repeated, and how many of the swarm's first runs are.
+/// How many times we repeat the failing run, and also how many of the swarm's first runs we repeat
+/// once.
 const REPEATS: usize = 4;
 
 impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
-    /// `replayed` is how the traced replay of `found` has ended.
+    /// Returns the violation to report instead of `found`, if an assumption is broken. `replayed`
+    /// is the failure in the traced replay of `found`.
     pub(super) fn broken_assumption(
         &self,
         found: &Shrunk,
@@ -56,7 +61,8 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
         self.run_uncounted(&spec).outcome.hash
     }
 
-    /// `None` also if the scenario's runs make no clones.
+    /// Returns a violation if a clone behaves differently from its original. Only a search makes
+    /// clones, so other scenarios aren't checked.
     pub(super) fn dependent_clones(&self, seed: u64) -> Option<Violation> {
         let scenario = self.scenario(seed);
         let clones_differ = scenario.search?.clones_differ?;
@@ -64,7 +70,7 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
             .then(assumption::dependent_clones)
     }
 
-    /// Reports a broken assumption in place of the failure, also in the swarm's trace.
+    /// Replaces the violation in `found` and in the swarm's trace, and makes it the swarm's result.
     pub(super) fn report_instead(&mut self, mut found: Shrunk, violation: Violation) {
         if let Some(trace) = &mut self.swarm.trace {
             trace.violation = Some(trace::Violation {
@@ -82,7 +88,8 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
         self.swarm.found = Some(found);
     }
 
-    /// Two runs of `spec` have differed. Reports where such runs part.
+    /// Reports that two runs of `spec` differed. This reruns it with tracing to find out where they
+    /// diverge.
     pub(super) fn report_difference(&mut self, spec: &RunSpec, first: &Outcome<N>) {
         let options = RunOptions::from(spec.clone()).traced(true);
         let mut scenario = self.scenario(spec.seed);
@@ -95,7 +102,7 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
             (outcome.trace.expect("a trace was wanted"), facts)
         };
 
-        // Two runs of such code can be equal by chance.
+        // Even nondeterministic code can produce the same run twice, so try several times.
         let (trace, facts) = run();
         let other = (0..TWICE)
             .map(|_| run().0)
@@ -106,7 +113,7 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
         self.swarm.hits += 1;
         self.swarm.found = Some(Shrunk {
             seed: spec.seed,
-            // Keep all faults: shrinking is impossible if runs are not deterministic.
+            // Keep all faults: shrinking is impossible if runs aren't deterministic.
             kept: first.faults.clone(),
             of: first.faults.len(),
             failure: Failure {
@@ -123,6 +130,8 @@ impl<N: Node, C: Checker<N>> SwarmRunner<'_, N, C> {
     }
 }
 
+/// Describes the first event in which two traces differ, and returns its node and time too.
+/// `second` is `None` if we couldn't reproduce the difference.
 fn describe_divergence(first: &Trace, second: Option<Trace>) -> (String, Addr, SimTime) {
     let Some(second) = second else {
         let evidence = "the same seed ran twice, and the two runs differed.";

@@ -1,19 +1,23 @@
-//! Dependencies between transactions, and the shortest cycle of each kind.
+//! The dependency graph of a history, and the search for its cycles.
+//!
+//! The edges of a cycle determine which anomaly it is. Only write-write edges make G0, and a
+//! write-read edge makes it G1c. With one read-write edge it's G-single, and with more it's
+//! G2-item.
 
 use super::{Anomaly, Name, Txn};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;
 
-/// Why one transaction comes before another.
+/// Why a transaction A has to come before a transaction B.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Edge {
-    /// The other's version follows its version.
+    /// Write-write: B overwrote A's version.
     Ww,
-    /// The other read its version.
+    /// Write-read: B read A's version.
     Wr,
-    /// The other's version follows the version that it read: an anti-dependency.
+    /// Read-write, or an anti-dependency: B overwrote the version that A read.
     Rw,
-    /// It had ended before the other began.
+    /// Real time: A ended before B started.
     Rt,
 }
 
@@ -25,12 +29,12 @@ const RT: u8 = 1 << Edge::Rt as u8;
 #[derive(Clone)]
 pub(super) struct Graph {
     committed: Vec<bool>,
-    /// For each transaction: those after it, with the set of reasons.
+    /// For each transaction, those that depend on it, each with a bit mask of [`Edge`]s.
     successors: Vec<BTreeMap<usize, u8>>,
 }
 
 impl Graph {
-    /// An empty graph. `committed` says for each transaction whether it takes part.
+    /// Creates a graph without edges. Only the transactions marked in `committed` can get any.
     pub(super) fn new(committed: Vec<bool>) -> Self {
         let successors = vec![BTreeMap::new(); committed.len()];
         Graph {
@@ -49,10 +53,10 @@ impl Graph {
         }
     }
 
-    /// Adds an edge from each transaction to those that began after it had ended. Edges that follow from others are left
-    /// out, or their number would be quadratic.
+    /// Adds an edge from each transaction to those that started after it ended. Transitive edges
+    /// are omitted, because there would be quadratically many.
     pub(super) fn with_real_time<K, V>(mut self, txns: &[Txn<K, V>]) -> Self {
-        // An end at the same moment as a beginning overlaps with it: beginnings first.
+        // Starts sort before ends, so transactions that touch count as overlapping.
         let mut events: Vec<(u64, bool, usize)> = Vec::new();
         for (i, txn) in txns.iter().enumerate().filter(|(i, _)| self.committed[*i]) {
             events.push((txn.begun, false, i));
@@ -62,6 +66,7 @@ impl Graph {
         }
         events.sort_unstable();
 
+        // The finished transactions that no other finished transaction has an edge from.
         let mut latest: Vec<usize> = Vec::new();
         let mut predecessors: Vec<Vec<usize>> = vec![Vec::new(); txns.len()];
         for (_, is_end, i) in events {
@@ -78,9 +83,9 @@ impl Graph {
         self
     }
 
-    /// Finds in each strongly connected component the shortest cycle of the first kind that it has. With `real_time`, only
-    /// cycles with a real-time edge count. A cycle of a weaker kind explains its component: cycles of later kinds would be
-    /// that cycle with detours.
+    /// Reports one cycle for each strongly connected component: the shortest one of the most basic
+    /// kind. Cycles of later kinds would be the same cycle with detours. With `real_time`, only
+    /// cycles that have a real-time edge count.
     pub(super) fn anomalies<K: Debug, V: Debug>(
         &self,
         txns: &[Txn<K, V>],
@@ -124,7 +129,8 @@ impl Graph {
             })
     }
 
-    /// The strongly connected components with more than one member (Kosaraju's algorithm, without recursion).
+    /// Returns the strongly connected components with more than one member (Kosaraju's algorithm,
+    /// without recursion).
     fn components(&self, mask: u8, within: impl Fn(usize) -> bool) -> Vec<Vec<usize>> {
         let n = self.successors.len();
         let next = |from: usize| -> Vec<usize> {
@@ -168,7 +174,8 @@ impl Graph {
         components
     }
 
-    /// The shortest closed walk over edges of `mask` for which `is_match` holds.
+    /// Returns the shortest closed walk that only uses the edges in `mask` and satisfies
+    /// `is_match`. Each step is a transaction and its outgoing edge.
     fn shortest_cycle(
         &self,
         within: &BTreeSet<usize>,
@@ -186,7 +193,7 @@ impl Graph {
         best
     }
 
-    /// Breadth-first from `start` back to it, in at most `max_len` steps.
+    /// Searches breadth first for a walk from `start` back to itself, of at most `max_len` steps.
     fn shortest_cycle_through(
         &self,
         start: usize,
@@ -234,7 +241,7 @@ impl Graph {
     }
 }
 
-/// Where a walk is, and what it met.
+/// A state of the search: the current transaction, and the kinds of edges that led to it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Walk {
     at: usize,
@@ -256,6 +263,7 @@ impl Walk {
     }
 }
 
+/// Appends `root` and the unseen transactions that it can reach to `finished`, in postorder.
 fn depth_first(
     root: usize,
     next: &impl Fn(usize) -> Vec<usize>,

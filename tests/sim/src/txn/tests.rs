@@ -1,4 +1,4 @@
-//! One history for each anomaly, right ones, and a comparison with trying every serial order.
+//! Tests the isolation checker on an example of each anomaly, and compares it with brute force.
 
 use super::*;
 use proptest::prelude::*;
@@ -13,7 +13,7 @@ fn read(key: char, list: &[u32]) -> Mop<char, u32> {
     Mop::Read(key, list.to_vec())
 }
 
-/// A committed transaction that overlaps with all others.
+/// Returns a committed transaction that overlaps with all the others.
 fn txn(mops: impl IntoIterator<Item = Mop<char, u32>>) -> TestTxn {
     Txn {
         mops: mops.into_iter().collect(),
@@ -211,7 +211,7 @@ fn two_thousand_transactions_are_judged() {
         }
     }
 
-    // A cleared list is a store that lost its data: the reads contradict each other, at any size.
+    // Clearing a list simulates a store that lost data, so the reads contradict each other.
     let start = std::time::Instant::now();
     assert!(check(&txns, Level::StrictSerializable).is_err());
     println!("2000 transactions, a broken store: {:?}", start.elapsed());
@@ -220,8 +220,8 @@ fn two_thousand_transactions_are_judged() {
     assert_eq!(check(&before_loss, Level::StrictSerializable), Ok(()));
 }
 
-/// Whether some serial order of the committed transactions explains every read, by trying them all. Those without a
-/// known end may take part or not.
+/// Tries every serial order, and returns whether one explains all committed reads. A transaction
+/// with an unknown end may be left out. `placed` has a bit for each transaction.
 fn brute_force(txns: &[TestTxn], placed: u32, lists: &[Vec<u32>; 2], real_time: bool) -> bool {
     let is_unplaced = |i: usize| placed & (1 << i) == 0;
     if (0..txns.len()).all(|i| !is_unplaced(i) || txns[i].end != End::Committed) {
@@ -257,8 +257,8 @@ fn brute_force(txns: &[TestTxn], placed: u32, lists: &[Vec<u32>; 2], real_time: 
     })
 }
 
-/// Transactions that a store with no isolation, or with little, might run: operations of all of them in any order,
-/// reads that see the present or the past, some ends unknown.
+/// Generates histories of a store with little or no isolation. Operations interleave freely, reads
+/// may be stale, and some transactions abort or have an unknown end.
 fn histories() -> impl Strategy<Value = Vec<TestTxn>> {
     let step = (0..4_usize, 0..5_u8, 0..2_u8, 0..8_usize);
     (

@@ -1,4 +1,7 @@
-//! The order of versions that the reads of a history show, and what single reads show to be wrong.
+//! Infers each key's order of versions from the reads, and builds the dependency graph from it.
+//!
+//! For example, if someone reads `[1, 2]`, the writer of 1 comes before the writer of 2, and so
+//! does anyone who read just `[1]`. Along the way, we report the anomalies that don't need a cycle.
 
 use super::cycle::{Edge, Graph};
 use super::{Anomaly, End, Mop, Name, Txn};
@@ -14,13 +17,15 @@ struct Writer {
 
 pub(super) struct Versions<K, V> {
     writers: Map<(K, V), Writer>,
-    /// For each key the longest list that a read showed.
+    /// For each key, the longest list that anyone read.
     order: Map<K, Vec<V>>,
-    /// For each transaction, whether it counts: it has committed, or its end is unknown and a read saw its writes.
+    /// Whether each transaction counts as committed. One with an unknown end does if a read saw its
+    /// writes.
     committed: Vec<bool>,
 }
 
 impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
+    /// Finds each value's writer and each key's order, and adds any inconsistent reads to `found`.
     pub(super) fn infer(txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Self {
         let mut writers = Map::new();
         for (i, txn) in txns.iter().enumerate() {
@@ -52,9 +57,11 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         versions
     }
 
-    /// Replays one transaction against itself, and takes its reads of others' writes into the order.
+    /// Checks that transaction `i` is consistent with itself, and adds what it read from others to
+    /// the order.
     fn add_txn(&mut self, i: usize, txn: &Txn<K, V>, found: &mut Vec<Anomaly>) {
-        // What the transaction must see from now on: the list it read, and what it appended itself.
+        // Once it has read a key, it has to see that list plus its own appends. Before that, we
+        // only know that the list has to end with its own appends.
         let mut seen: Map<&K, Vec<V>> = Map::new();
         let mut own_appends: Map<&K, Vec<V>> = Map::new();
         for mop in &txn.mops {
@@ -90,7 +97,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         }
     }
 
-    /// A first read of a key: what other transactions left there.
+    /// Adds a transaction's first read of a key. `list` doesn't include its own appends.
     fn add_read(&mut self, i: usize, key: &K, list: &[V], found: &mut Vec<Anomaly>) {
         for value in list {
             let Some(writer) = self.writers.get(&(key.clone(), value.clone())) else {
@@ -122,7 +129,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         }
     }
 
-    /// The dependencies, and the aborted and intermediate reads on the way.
+    /// Builds the dependency graph, and adds any aborted and intermediate reads to `found`.
     pub(super) fn into_graph(mut self, txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Graph {
         for (i, txn) in txns.iter().enumerate() {
             if txn.end == End::Aborted {
@@ -141,8 +148,8 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         graph
     }
 
-    /// For each key, the transactions whose committed appends appear in no read. They come after all appends that were
-    /// read.
+    /// Returns, for each key, the committed transactions with an append that nobody read. Those
+    /// appends come after all the ones that were read.
     fn unseen(&self) -> Map<&K, Set<usize>> {
         let seen: Set<(&K, &V)> = self
             .order
@@ -181,6 +188,8 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         }
     }
 
+    /// Orders transaction `i` after the writer of each version that it read, and before the writer
+    /// of the next version.
     fn add_read_edges(
         &self,
         i: usize,
@@ -233,7 +242,6 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         }
     }
 
-    /// The aborted reads among one read's values.
     fn report_aborted_reads(
         &self,
         i: usize,
