@@ -25,10 +25,10 @@ fn main() -> io::Result<()> {
 
     let workbook = if packed.is_file() {
         println!("cargo::rerun-if-changed={}", packed.display());
-        let files = archive::read(&fs::read(packed)?, archive::is_of_workbook);
+        let files = archive::read(&fs::read(packed)?, archive::is_workbook_file);
         pack(files.ok_or_else(|| io::Error::other("packed/workbook.tar is damaged"))?)?
     } else if is_release && root.join("tests/graded/catalogue.toml").is_file() {
-        let names = archive::TOP.iter().chain(&archive::EDITOR_SETTINGS);
+        let names = archive::TOP_LEVEL.iter().chain(&archive::EDITOR_SETTINGS);
         for path in names.map(|name| root.join(name)) {
             // Watching a file that doesn't exist would make cargo rebuild every time.
             if path.exists() {

@@ -80,7 +80,7 @@ fn run() -> Result<(), Failure> {
     let args = parse_args()?;
     let words: Vec<&str> = args.words.iter().map(String::as_str).collect();
     if let ["figure", file, name] = words[..] {
-        let list = lab_figures::list(name, file.as_ref()).map_err(Failure::Runtime)?;
+        let list = lab_figures::render_trace(name, file.as_ref()).map_err(Failure::Runtime)?;
         print!("{list}");
         return Ok(());
     }

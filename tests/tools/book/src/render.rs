@@ -76,11 +76,11 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let course = Course::read(&source).map_err(Error::msg)?;
     driver.book.for_each_chapter_mut(|page| {
         let path = page.source_path.clone().unwrap_or_default();
-        let marked = course.marked(&path, &page.content);
+        let marked = course.add_markup(&path, &page.content);
         let file = source.join(&path);
-        match marked.and_then(|text| lab_figures::filled(&file, &text)) {
+        match marked.and_then(|text| lab_figures::expand(&file, &text)) {
             Ok(text) => {
-                page.content = opening::arranged(&file, &page.name, &page.parent_names, &text)
+                page.content = opening::rearrange(&file, &page.name, &page.parent_names, &text)
             }
             Err(error) => errors.push(error),
         }
@@ -179,7 +179,7 @@ fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
 pub fn read_traces(book: &Path) -> Result<usize, String> {
     let traces = find_files(&book.join("src/assets/traces"), "json")?;
     for path in &traces {
-        lab_figures::list("", path)?;
+        lab_figures::render_trace("", path)?;
     }
     Ok(traces.len())
 }

@@ -32,7 +32,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
     for (file, patch) in bug_diffs.chain(variant_diffs) {
         let mut changed = reference.clone();
         // If a diff doesn't apply at all, the check that runs it reports that.
-        if patch.is_true(&reference) || patch.apply(&mut changed).is_err() {
+        if patch.matches_exactly(&reference) || patch.apply(&mut changed).is_err() {
             continue;
         }
         if write {
@@ -70,5 +70,6 @@ fn render_diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources)
 fn replace_diff(page: &Path, diff: &str) -> Result<(), Error> {
     let text = read_text(page)?;
     let edits = lab::fences::diffs(&text).map(|block| (block.code, diff));
-    fs::write(page, lab_pages::markdown::replaced(&text, edits)).map_err(Error::file("write", page))
+    fs::write(page, lab_pages::markdown::apply_edits(&text, edits))
+        .map_err(Error::file("write", page))
 }

@@ -22,7 +22,7 @@ use lab::skeleton::{self, Sources};
 use lab::style;
 use lab_core::build::build_folder;
 use lab_core::build::scratch::Scratch;
-use lab_core::run::regressions::{self, most_telling};
+use lab_core::run::regressions::{self, best_failure};
 use lab_core::run::testing::Settings;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -112,13 +112,13 @@ pub fn check(
     seeds: Option<u64>,
     screens: Option<&Path>,
 ) -> Result<bool, Error> {
-    let failures = build_folder::of(&workbook.root).join("foreign-failures");
+    let failures = build_folder::for_workbook(&workbook.root).join("foreign-failures");
     fs::create_dir_all(&failures).map_err(Error::file("create", &failures))?;
     let settings = Settings {
         seeds,
         failures: Some(failures),
         // A learner sees the simplest of all the failures, so a screen needs every test to run.
-        until_one_fails: screens.is_none(),
+        fail_fast: screens.is_none(),
         ..Settings::default()
     };
 
@@ -161,7 +161,7 @@ fn check_one(
     settings: &Settings,
     tally: &mut Tally,
 ) -> Result<bool, Error> {
-    let scratch = Scratch::of(workbook, &lab.name)?.replacing(solution.files);
+    let scratch = Scratch::open(workbook, &lab.name)?.with_files(solution.files);
     let original = scratch.reference();
     // Compile every mistake, so that choosing a different one next time doesn't need a new build.
     let with_mistakes = solution
@@ -227,7 +227,7 @@ impl Tally {
                 cancel: &NEVER_CANCEL,
             };
             let result = replayer.run(settings)?;
-            let failure = most_telling(slice::from_ref(&result)).map(|(_, test)| test);
+            let failure = best_failure(slice::from_ref(&result)).map(|(_, test)| test);
             let Some(test) = failure.filter(caught_it) else {
                 continue;
             };
@@ -239,7 +239,7 @@ impl Tally {
                 self.caught_for_points += 1;
                 "points"
             };
-            let faults = style::count(regressions::faults(test), "fault");
+            let faults = style::count(regressions::fault_count(test), "fault");
             let outcome = format!(
                 "caught by {} ({}, {faults}, {:.1} s), costs {cost}",
                 test.name, test.invariant, test.seconds

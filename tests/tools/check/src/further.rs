@@ -33,7 +33,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
         }
         solutions.retain(|wrong| chosen.includes(&wrong.id));
 
-        let scratch = Scratch::of(workbook, &lab.name)?;
+        let scratch = Scratch::open(workbook, &lab.name)?;
         let reference = scratch.reference();
         let copies = solutions.iter().map(|wrong| wrong.apply(reference));
         let builds = Builds::new(&scratch, lab, copies)?;

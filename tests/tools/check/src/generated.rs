@@ -20,8 +20,8 @@ pub fn check_all(workbook: &Workbook, write: bool) -> Result<bool, Error> {
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
     let root = &workbook.root;
     let name = &lab.name;
-    let mut files = generated::of_lab(workbook, lab)?;
-    files.push(contents::of(workbook)?);
+    let mut files = generated::for_lab(workbook, lab)?;
+    files.push(contents::generate(workbook)?);
     files.retain(|file| !generated::is_current(root, file));
     if write {
         for file in &files {

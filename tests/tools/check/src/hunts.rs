@@ -9,7 +9,7 @@ use lab::skeleton;
 use lab_core::hunt::{self, Hunt, sources};
 use lab_core::names;
 use lab_core::report::screen;
-use lab_core::run::regressions::most_telling;
+use lab_core::run::regressions::best_failure;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{StageResult, Verdict};
 use lab_core::workbook::{Workbook, durable};
@@ -63,7 +63,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
 
 fn remove_dirs(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
-    for dir in [root.join(hunt.code_folder()), hunt.runs_folder(root)] {
+    for dir in [root.join(hunt.code_dir()), hunt.runs_dir(root)] {
         if dir.exists() {
             fs::remove_dir_all(&dir).map_err(Error::file("remove", &dir))?;
         }
@@ -75,12 +75,12 @@ fn remove_dirs(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
 fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<Outcome, Error> {
     let (results, built) = lab_learn::judge_hunt(hunt_workbook, false, &NEVER_CANCEL)?;
     let is_diagnostic = |line: &&str| line.starts_with("warning") || line.starts_with("error");
-    if let Some(line) = built.said.lines().find(is_diagnostic) {
+    if let Some(line) = built.output.lines().find(is_diagnostic) {
         return Ok(Outcome::fail(format!("its build says: {line}")));
     }
 
     // The bug's own stage is tested first.
-    let Some((_, failure)) = most_telling(&results[..1]) else {
+    let Some((_, failure)) = best_failure(&results[..1]) else {
         return Ok(Outcome::fail("no test in the bug's stage fails".into()));
     };
     let visible = screen::stage(SCRATCH_NAME, &results[0]) + &hunt.report;
@@ -88,7 +88,7 @@ fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<Outcome, Erro
         return Ok(Outcome::fail(format!("the learner can read `{spoiler}`")));
     }
 
-    let description = screen::what_broke(failure);
+    let description = screen::failure_message(failure);
     let headline = description.lines().next().unwrap_or_default();
     Ok(Outcome::pass(format!(
         "fails as given, with no warning: {headline}"

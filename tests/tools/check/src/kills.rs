@@ -92,7 +92,7 @@ fn catch_bug(
         "{id} caught by {} ({}, {}; {swarm_rate})",
         test.name,
         invariant_id(&test.invariant),
-        kind.map_or("?", Kind::word)
+        kind.map_or("?", Kind::label)
     )))
 }
 
@@ -129,7 +129,7 @@ pub fn find_catching_test<'l>(
         for filter in [Filter::CountsAsKill, Filter::Unit] {
             let settings = Settings {
                 filter,
-                until_one_fails: true,
+                fail_fast: true,
                 ..Settings::default()
             };
             let results = program.run(&stages, &settings)?;

@@ -22,7 +22,7 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     let mut count = 0;
     let mut problems = Vec::new();
     for page in &pages {
-        let path = workbook.shown(page);
+        let path = workbook.display_path(page);
         let text = read_text(page)?;
         for (line, problem) in page_problems(page, &text, &mut count)? {
             problems.push(format!("{path}:{line}: {problem}"));
@@ -61,7 +61,7 @@ fn page_problems(
 
     let mut targets = markdown::attributes(text, &["href", "src"]);
     let links = markdown::links(text).into_iter();
-    targets.extend(links.map(|link| (link.place.start, link.target)));
+    targets.extend(links.map(|link| (link.range.start, link.target)));
     for (offset, target) in targets {
         *count += 1;
         problems.extend(link_problem(page, &target)?.map(|err| (line_of(text, offset), err)));

@@ -96,7 +96,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
 
 /// Mutates `files`, each of which comes with the stage to test first.
 fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result<bool, Error> {
-    let scratch = Scratch::of(workbook, &lab.name)?;
+    let scratch = Scratch::open(workbook, &lab.name)?;
     let mut known_survivors = String::new();
     for file in workbook.proofs(&lab.name, "survivors.md") {
         known_survivors += &read_text(&file)?;

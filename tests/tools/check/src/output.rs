@@ -38,14 +38,16 @@ impl Outcome {
 /// Describes test results, as in "a: passed; b and 3 more: not_built error: …". A build error that
 /// consecutive tests share is only shown once.
 pub fn summarize(tests: &[&TestResult]) -> String {
-    let groups = tests.chunk_by(|a, b| a.is_unrun_like(b)).map(|group| {
-        let first = group[0];
-        let others = match group.len() - 1 {
-            0 => String::new(),
-            more => format!(" and {more} more"),
-        };
-        let verdict = first.verdict.name();
-        format!("{}{others}: {verdict} {}", first.name, first.message)
-    });
+    let groups = tests
+        .chunk_by(|a, b| a.skipped_for_same_reason(b))
+        .map(|group| {
+            let first = group[0];
+            let others = match group.len() - 1 {
+                0 => String::new(),
+                more => format!(" and {more} more"),
+            };
+            let verdict = first.verdict.name();
+            format!("{}{others}: {verdict} {}", first.name, first.message)
+        });
     groups.collect::<Vec<_>>().join("; ")
 }

@@ -65,7 +65,7 @@ impl<'a> Builds<'a> {
         sources: impl Iterator<Item = Result<Sources, String>>,
     ) -> Result<Self, Error> {
         let copies = Copies::new(scratch, sources, Box::new(|package| build(package, lab)))?;
-        if let Some(err) = &copies.spoiled {
+        if let Some(err) = &copies.combined_error {
             style::put(&format!(
                 "compiling each one separately, because together they fail: {err}\n"
             ));

@@ -33,7 +33,7 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     let mut ok = true;
     for page in markdown::pages(&workbook.root, &["book/src", "tests/graded", "README.md"])? {
         for line in raw_lines(&read_text(&page)?) {
-            let location = format!("{}:{line}", workbook.shown(&page));
+            let location = format!("{}:{line}", workbook.display_path(&page));
             ok = report(false, "markdown", &format!("{location}: {ADVICE}"));
         }
     }

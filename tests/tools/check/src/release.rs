@@ -162,7 +162,7 @@ fn check_history(workbook: &Workbook, releases: &[Release], write: bool) -> Resu
         let files = git::files(&workbook.root, commit, |_| true)?;
         let actual = files
             .get("Cargo.toml")
-            .and_then(|file| Version::of_manifest(&file.bytes));
+            .and_then(|file| Version::from_manifest(&file.bytes));
         if actual.as_ref() != Some(version) {
             let message = format!("{RELEASES}: commit {commit} doesn't have version {version}");
             return Ok(report(false, "release", &message));
@@ -198,7 +198,7 @@ fn check_list(
 fn read_releases(workbook: &Workbook) -> Result<Vec<Release>, Error> {
     let file = workbook.root.join(RELEASES);
     let mut releases = Vec::new();
-    for (index, line) in checksums::read_if_there(&file)?.lines().enumerate() {
+    for (index, line) in checksums::read_or_empty(&file)?.lines().enumerate() {
         let line = line.trim_start_matches('\u{feff}').trim();
         if line.is_empty() || line.starts_with('#') {
             continue;

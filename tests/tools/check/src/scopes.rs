@@ -32,7 +32,7 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
 
     let test = TestProcess {
         program,
-        folder: &package.folder,
+        package_dir: &package.dir,
         lab: &lab.name,
         path: "scopes::full_scopes",
         test: "full_scopes",

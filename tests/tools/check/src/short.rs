@@ -49,7 +49,7 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
         lab.add_extra_tests(step);
     }
 
-    let scratch = Scratch::of(workbook, name)?;
+    let scratch = Scratch::open(workbook, name)?;
     let states = states::derive(workbook, &lab, steps, scratch.reference())?;
     let copies = states.iter().map(|state| state.sources.clone());
     let builds = Builds::new(&scratch, &lab, copies)?;
@@ -116,14 +116,14 @@ fn settings(stage: &Stage, expected: &Expected<'_>) -> Settings {
     let tests = stage.tests().iter().filter(|test| test.kind != Kind::Swarm);
     Settings {
         filter: Filter::Among(tests.map(|test| test.name.clone()).collect()),
-        until_one_fails: true,
+        fail_fast: true,
         ..Settings::default()
     }
 }
 
 /// Returns the failure that `cargo lab` would show the learner.
 fn shown_failure(result: &StageResult) -> Option<&TestResult> {
-    regressions::most_telling(slice::from_ref(result)).map(|(_, test)| test)
+    regressions::best_failure(slice::from_ref(result)).map(|(_, test)| test)
 }
 
 fn expect_todo(result: &StageResult, task: &str) -> Outcome {

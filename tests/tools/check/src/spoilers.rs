@@ -27,11 +27,15 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
         }
 
         for line in quotes::suspects(&text, &reference_lines) {
-            let mut withheld = marks::solution_folds(&text)
-                .chain(marks::marked(&text, marks::DESIGN))
-                .chain(marks::marked(&text, marks::REFERENCE));
+            let mut withheld = marks::solution_sections(&text)
+                .chain(marks::marked_ranges(&text, marks::DESIGN))
+                .chain(marks::marked_ranges(&text, marks::REFERENCE));
             if !withheld.any(|range| range.contains(&line.start)) {
-                let location = format!("{}:{}", workbook.shown(&page), line_of(&text, line.start));
+                let location = format!(
+                    "{}:{}",
+                    workbook.display_path(&page),
+                    line_of(&text, line.start)
+                );
                 ok = report(false, "spoilers", &format!("{location}: {ADVICE}"));
             }
         }

@@ -22,7 +22,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
             .filter(|stage| chosen.includes(&stage.number().to_string()))
             .collect();
 
-        let scratch = Scratch::of(workbook, &lab.name)?;
+        let scratch = Scratch::open(workbook, &lab.name)?;
         let copies = stages
             .iter()
             .map(|stage| later_stages::remove(scratch.reference(), lab, stage.number()));

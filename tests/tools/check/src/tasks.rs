@@ -42,7 +42,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
             continue;
         }
 
-        let scratch = Scratch::of(workbook, &lab.name)?;
+        let scratch = Scratch::open(workbook, &lab.name)?;
         let states = states::derive(workbook, lab, scratch.reference())?;
         let sources = states.iter().map(|state| Ok(state.sources.clone()));
         let builds = Builds::new(&scratch, lab, sources)?;

@@ -8,7 +8,7 @@
 use crate::output::report;
 use crate::program::TestProgram;
 use lab::error::Error;
-use lab_core::exec::temporary::PrivateFolder;
+use lab_core::exec::temporary::PrivateDir;
 use lab_core::run::testing::{Filter, Settings};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::bugs::Bug;
@@ -159,7 +159,7 @@ fn record(
     test: &str,
     settings: Settings,
 ) -> Result<Option<Vec<u8>>, Error> {
-    let temp_dir = PrivateFolder::new()?;
+    let temp_dir = PrivateDir::new()?;
     let file = temp_dir.join("trace.json");
     let settings = Settings {
         trace: Some(file.clone()),
@@ -177,7 +177,7 @@ fn failing_part(
     stage: &Stage,
     test: &str,
 ) -> Result<Option<usize>, Error> {
-    let failures = PrivateFolder::new()?;
+    let failures = PrivateDir::new()?;
     let for_debugger = Settings {
         failures: Some(failures.join("")),
         ..Settings::default()

@@ -20,7 +20,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
         variants.retain(|variant| chosen.includes(&variant.id));
         chosen.require_found(variants.iter().map(|variant| variant.id.as_str()))?;
 
-        let scratch = Scratch::of(workbook, &lab.name)?;
+        let scratch = Scratch::open(workbook, &lab.name)?;
         let copies = variants
             .iter()
             .map(|variant| variant.sources(scratch.reference()));

@@ -34,7 +34,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, options: &LabOptions) -> Result<boo
     let skeleton_is_current = lab_files::check_skeleton(workbook, lab, options.write)?;
     ok &= skeleton_is_current;
 
-    let scratch = Scratch::of(workbook, &lab.name)?;
+    let scratch = Scratch::open(workbook, &lab.name)?;
     let original = scratch.reference();
     let skeleton = skeleton::derive(&workbook.solution_folder(&lab.name))?;
     let copies = [Ok(skeleton), Ok(original.clone())]

@@ -79,7 +79,7 @@ fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
             return Err((line_number, format!("{id} is taken: choose another ID")));
         }
 
-        let Some(diff) = diffs.find(|diff| diff.place.start == range.end) else {
+        let Some(diff) = diffs.find(|diff| diff.range.start == range.end) else {
             return Err((
                 line_number + 1,
                 format!("{id}: expected a ```diff block below the heading"),
@@ -141,7 +141,7 @@ fn parse_changes<'t>(
             .collect::<Result<Vec<_>, _>>()
             .map_err(|number| (number, "each line must start with a space, - or +".into()))?;
         let edit = Edit::new(marked_lines);
-        if edit.has_no_place() {
+        if edit.matches_anywhere() {
             return Err((
                 start,
                 "added lines need an existing line next to them".into(),
@@ -185,10 +185,10 @@ impl Change {
             return Err(format!("there is no {location}"));
         }
 
-        let tokens = Tokens::of(text);
+        let tokens = Tokens::new(text);
         let matches = scopes
             .iter()
-            .flat_map(|scope| self.edit.places(&tokens, scope));
+            .flat_map(|scope| self.edit.find_matches(&tokens, scope));
         match matches.collect::<Vec<usize>>()[..] {
             [only] => Ok(self.edit.apply(&tokens, only)),
             [] => Err(match self.edit.missing_line(&tokens, &scopes) {

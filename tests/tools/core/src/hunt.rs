@@ -74,7 +74,7 @@ fn split_block(page: &str) -> Option<(&str, &str, &str)> {
 }
 
 /// Returns true if `word` is a valid name for a hunt, which also names a directory and a package.
-pub fn is_name(word: &str) -> bool {
+pub fn is_valid_name(word: &str) -> bool {
     let is_word = |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase());
     word.split('-').all(is_word)
 }
@@ -99,7 +99,7 @@ impl Hunt {
                 message: message.to_string(),
             })
         };
-        if !is_name(&block.name) {
+        if !is_valid_name(&block.name) {
             return reject("a hunt's `name` must be lowercase words separated by hyphens");
         }
         if last_stage < bug.stage || lab.stage(last_stage).is_none() {
@@ -133,15 +133,15 @@ impl Hunt {
     }
 
     pub fn is_started(&self, root: &Path) -> bool {
-        root.join(self.code_folder()).is_dir()
+        root.join(self.code_dir()).is_dir()
     }
 
     pub fn is_solved(&self, root: &Path) -> bool {
-        self.runs_folder(root).join("solved").is_file()
+        self.runs_dir(root).join("solved").is_file()
     }
 
     pub fn set_solved(&self, root: &Path) -> Result<(), Error> {
-        durable::replace(&self.runs_folder(root).join("solved"), b"")
+        durable::replace(&self.runs_dir(root).join("solved"), b"")
     }
 
     /// Creates the learner's copy if necessary, and returns a workbook whose only lab is that copy.

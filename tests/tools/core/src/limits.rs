@@ -60,7 +60,7 @@ pub struct Enforced {
 }
 
 impl Enforced {
-    pub fn here() -> Enforced {
+    pub fn on_this_system() -> Enforced {
         Enforced {
             wall: true,
             cpu: cfg!(unix),
@@ -70,7 +70,7 @@ impl Enforced {
     }
 
     /// Returns a warning for the report if any limit isn't enforced.
-    pub fn complaint(self) -> Option<String> {
+    pub fn warning(self) -> Option<String> {
         let missing: Vec<&str> = [
             (self.cpu, "CPU time"),
             (self.memory, "memory"),

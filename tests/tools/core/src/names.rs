@@ -8,7 +8,7 @@
 use crate::hunt;
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::stage_set::StageSet;
-use crate::workbook::{LAB_PLACES, Workbook, standing};
+use crate::workbook::{LAB_PARENT_DIRS, Workbook, standing};
 use lab::command_line::resolved;
 use lab::error::Error;
 use lab::notes;
@@ -186,7 +186,7 @@ fn find_by_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'
     let root = resolved(&workbook.root)?;
     let bases = [Path::new("."), &root, &root.join("labs")];
     for path in bases.iter().flat_map(|base| resolved(&base.join(&word))) {
-        let in_lab = LAB_PLACES
+        let in_lab = LAB_PARENT_DIRS
             .iter()
             .filter_map(|parent| path.strip_prefix(root.join(parent)).ok())
             .find_map(|relative| lab_and_file(workbook, relative));
@@ -225,7 +225,7 @@ fn parse_stage_set(lab: &Lab, text: &str) -> Result<StageSet, Error> {
     let stages: StageSet = numbers
         .parse()
         .map_err(|reason| Error::Usage(format!("--stages: {reason}")))?;
-    stages.within(lab)
+    stages.validate(lab)
 }
 
 /// Replaces the names in a single stage or a range of stages with numbers.

@@ -34,7 +34,7 @@ pub struct Report {
 
 impl Report {
     /// Removes `files` from the list of changed files.
-    pub fn overlook(&mut self, files: &[String]) {
+    pub fn ignore_changes(&mut self, files: &[String]) {
         self.changed.retain(|file| !files.contains(file));
     }
 }

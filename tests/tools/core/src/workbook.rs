@@ -34,7 +34,7 @@ use stage_set::StageSet;
 use std::path::{Path, PathBuf};
 
 /// The directories that have a subdirectory for each lab.
-pub const LAB_PLACES: [&str; 8] = [
+pub const LAB_PARENT_DIRS: [&str; 8] = [
     "labs",
     "labs/servers",
     "solutions",
@@ -81,7 +81,7 @@ impl Workbook {
     /// Finds and reads the user's workbook, and applies its hint rules to this process.
     pub fn open() -> Result<Workbook, Error> {
         let workbook = Workbook::at(root::find()?)?;
-        let usual = HintRules::usual(root::is_handed_out(&workbook.root));
+        let usual = HintRules::defaults(root::is_handed_out(&workbook.root));
         hint_rules::set_rules(workbook.catalogue.hints.unwrap_or(usual));
         Ok(workbook)
     }
@@ -161,13 +161,13 @@ impl Workbook {
     /// Returns the directory that the learner edits.
     pub fn lab_folder(&self, lab: &str) -> PathBuf {
         match &self.hunt {
-            Some(hunt) => self.root.join(hunt.code_folder()),
+            Some(hunt) => self.root.join(hunt.code_dir()),
             None => self.root.join("labs").join(lab),
         }
     }
 
     /// Formats `path` for a message: relative to the root, with forward slashes.
-    pub fn shown(&self, path: &Path) -> String {
+    pub fn display_path(&self, path: &Path) -> String {
         lab::portable::slashed(path.strip_prefix(&self.root).unwrap_or(path))
     }
 
@@ -220,7 +220,7 @@ impl Workbook {
     /// never in git.
     pub fn own_folder(&self) -> PathBuf {
         match &self.hunt {
-            Some(hunt) => hunt.runs_folder(&self.root).join(".lab"),
+            Some(hunt) => hunt.runs_dir(&self.root).join(".lab"),
             None => self.root.join(".lab"),
         }
     }

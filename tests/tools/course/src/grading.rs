@@ -68,7 +68,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         .stages
         .clone()
         .unwrap_or_else(|| workbook.assigned(lab))
-        .within(lab)?;
+        .validate(lab)?;
     let stage_subset = (stages != StageSet::all(lab)).then(|| stages.clone());
     let mut course = earlier::build_course(workbook, earlier.as_ref(), stage_subset, options)?;
     compiler::check(&workbook.root, earlier.as_ref(), options)?;
@@ -93,7 +93,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
             .as_ref()
             .and_then(|earlier| earlier.counted_stages(out))
             .unwrap_or_else(|| infer_stages(lab, &class, &skeleton, options))
-            .within(lab)?;
+            .validate(lab)?;
     }
 
     // Note everyone's uploads before we narrow the class to this run's rows.
@@ -262,7 +262,7 @@ fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Gra
         );
         return all;
     }
-    let stages = found.in_words();
+    let stages = found.describe();
     style::put(&format!(
         "the submissions are from an earlier release, so they're graded on its {stages}; use \
          `--stages {all}` to count every stage\n"

@@ -31,7 +31,7 @@ use lab_core::workbook::generated::{self, contents};
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::pin::Pin;
 use lab_core::workbook::tables::read_table;
-use lab_core::workbook::{LAB_PLACES, LAB_PROOFS, PROOFS, Workbook, checksums};
+use lab_core::workbook::{LAB_PARENT_DIRS, LAB_PROOFS, PROOFS, Workbook, checksums};
 use lab_pages::{markdown, marks};
 use packages::Packages;
 use std::collections::BTreeSet;
@@ -205,7 +205,7 @@ impl Handout<'_> {
     fn write_generated_files(&self) -> Result<(), Error> {
         let handout = Workbook::at(self.dest.clone())?;
         for lab in &handout.labs {
-            for file in generated::of_learner(&handout, lab)? {
+            for file in generated::for_learner(&handout, lab)? {
                 generated::write(&handout.root, &file)?;
             }
         }
@@ -264,7 +264,7 @@ impl Handout<'_> {
             if is_in("labs/servers", lab) && self.with_server.contains(lab) {
                 return true;
             }
-            if !self.labs.contains(lab) && LAB_PLACES.iter().any(|parent| is_in(parent, lab)) {
+            if !self.labs.contains(lab) && LAB_PARENT_DIRS.iter().any(|parent| is_in(parent, lab)) {
                 return false;
             }
             let graded = Path::new("tests/graded").join(lab);
@@ -370,7 +370,9 @@ fn release_files(root: &Path) -> Result<Vec<PathBuf>, Error> {
         root.join(".gitignore"),
         root.join(archive::LABS_CONFIG),
     ];
-    let visible = archive::TOP.iter().filter(|name| !name.starts_with('.'));
+    let visible = archive::TOP_LEVEL
+        .iter()
+        .filter(|name| !name.starts_with('.'));
     paths.extend(
         visible
             .chain(&archive::EDITOR_SETTINGS)
@@ -387,7 +389,7 @@ fn release_files(root: &Path) -> Result<Vec<PathBuf>, Error> {
 /// Copies a file, converting it to Unix line endings. Scripts need them, and so does the code that
 /// rewrites the handout's manifests and pages.
 fn copy(from: &Path, to: &Path) -> Result<(), Error> {
-    let mut file = archive::file(from).map_err(Error::file("copy", from))?;
+    let mut file = archive::read_file(from).map_err(Error::file("copy", from))?;
     file.bytes = archive::with_unix_line_ends(&file.bytes).into_owned();
     file.put(to).map_err(Error::file("write", to))
 }
@@ -415,10 +417,10 @@ fn without_diff(page: &str) -> String {
     let Some(diff) = lab::fences::diffs(&page).next() else {
         return page;
     };
-    let removed = markdown::folds(&page)
+    let removed = markdown::collapsed_sections(&page)
         .into_iter()
-        .find(|fold| fold.contains(&diff.place.start))
-        .unwrap_or(diff.place);
+        .find(|fold| fold.contains(&diff.range.start))
+        .unwrap_or(diff.range);
     format!(
         "{}{}",
         &page[..removed.start],

@@ -126,8 +126,8 @@ fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
 
     // Reload the workbook, so that it has the new lab.
     let workbook = Workbook::at(root.clone())?;
-    let contents = contents::of(&workbook)?;
-    for file in generated::of_lab(&workbook, workbook.lab(name)?)? {
+    let contents = contents::generate(&workbook)?;
+    for file in generated::for_lab(&workbook, workbook.lab(name)?)? {
         generated::write(root, &file)?;
     }
     lock_file::write(&workbook, name)?;

@@ -247,7 +247,7 @@ impl Course {
                 format!("the assignment `{stored_name}`")
             }
             _ if self.lab == lab && has_same_stages => return Ok(()),
-            (_, Some(stages)) => format!("{} of the lab `{}`", stages.in_words(), self.lab),
+            (_, Some(stages)) => format!("{} of the lab `{}`", stages.describe(), self.lab),
             (_, None) => format!("the lab `{}`", self.lab),
         };
         Err(Error::Usage(format!(

@@ -28,7 +28,7 @@ const TRACES: &str = "assets/traces/";
 
 /// Renders the trace at `path` as a list of its events. `name` identifies it on the page, as in
 /// `lock/d4`.
-pub fn list(name: &str, path: &Path) -> Result<String, String> {
+pub fn render_trace(name: &str, path: &Path) -> Result<String, String> {
     let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
     let trace = Trace::from_json(&text).map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(figure(&without_nested_fields(trace), name))
@@ -51,7 +51,7 @@ fn without_nested_fields(mut trace: Trace) -> Trace {
 ///
 /// Other includes are left to mdBook, which also reports a missing trace. An include of a bug's
 /// page is first cut short, to leave out the bug's hunt.
-pub fn filled(file: &Path, text: &str) -> Result<String, String> {
+pub fn expand(file: &Path, text: &str) -> Result<String, String> {
     let mut output = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once(INCLUDE) {
@@ -68,7 +68,7 @@ pub fn filled(file: &Path, text: &str) -> Result<String, String> {
             && !is_escaped
             && trace.is_file()
         {
-            output.push_str(list(name, &trace)?.trim_end());
+            output.push_str(render_trace(name, &trace)?.trim_end());
             rest = after_include;
         } else if let Some(shorter) = without_hunt(file, path.trim()) {
             output.extend([INCLUDE, &shorter]);
@@ -104,7 +104,7 @@ mod tests {
         fs::write(&file, "Title\r\nStory\r\n\r\n<!-- hunt\r\n-->\r\n").unwrap();
         let name = file.file_name().unwrap().display();
         let include = |lines| format!("{INCLUDE}{name}{lines}}}}}");
-        let actual = ["", ":2:", ":1:2"].map(|lines| filled(&file, &include(lines)).unwrap());
+        let actual = ["", ":2:", ":1:2"].map(|lines| expand(&file, &include(lines)).unwrap());
         fs::remove_file(&file).unwrap();
         assert_eq!(actual, ["::3", ":2:3", ":1:2"].map(include));
     }
@@ -112,7 +112,7 @@ mod tests {
     #[test]
     fn the_lists_of_the_book_are_those_of_its_traces() {
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src/lock");
-        let expected = list("lock/d4", &dir.join("../assets/traces/lock/d4.json"));
+        let expected = render_trace("lock/d4", &dir.join("../assets/traces/lock/d4.json"));
         let include = "{{#include ../assets/traces/lock/d4.md}}";
         let escaped = "\\{{#include ../assets/traces/lock/d4.md}}";
         let others = format!(
@@ -120,7 +120,7 @@ mod tests {
              {{{{#include "
         );
         assert!(expected.is_ok());
-        let actual = filled(&dir.join("page.md"), &format!("{include}\n{others}"));
+        let actual = expand(&dir.join("page.md"), &format!("{include}\n{others}"));
         assert_eq!(
             actual,
             expected.map(|list| format!("{}\n{others}", list.trim_end()))

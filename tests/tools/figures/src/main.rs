@@ -42,12 +42,12 @@ fn preprocess() -> Result<(), Box<dyn Error>> {
 /// Walks the book's JSON, and rewrites the content of every chapter in it.
 fn process_chapters(node: &mut Value, source_dir: &Path, course: &Course) -> Result<(), String> {
     if let (Some(page), Some(text)) = (node["source_path"].as_str(), node["content"].as_str()) {
-        let text = course.marked(Path::new(page), text)?;
+        let text = course.add_markup(Path::new(page), text)?;
         let file = source_dir.join(page);
         let name = node["name"].as_str().unwrap_or_default();
         let parents = Vec::deserialize(&node["parent_names"]).unwrap_or_default();
-        let text = lab_figures::filled(&file, &text)?;
-        node["content"] = opening::arranged(&file, name, &parents, &text).into();
+        let text = lab_figures::expand(&file, &text)?;
+        node["content"] = opening::rearrange(&file, name, &parents, &text).into();
     }
 
     let recurse = |child| process_chapters(child, source_dir, course);

@@ -8,7 +8,7 @@ const FIRST_TASK: &str = "\n### Task ";
 /// Rearranges `text`, the contents of the page `file`. `name` and `parents` are the page's title
 /// and its ancestors' in the table of contents. A page that isn't part of a lab is returned
 /// unchanged.
-pub fn arranged(file: &Path, name: &str, parents: &[String], text: &str) -> String {
+pub fn rearrange(file: &Path, name: &str, parents: &[String], text: &str) -> String {
     let has_overview = file.with_file_name("README.md").is_file();
     let Some(lab) = parents.first().filter(|_| has_overview) else {
         return text.to_string();

@@ -51,7 +51,7 @@ impl Course {
 
     /// Adds the course's markup to `text`, the contents of `page`. That's a relative path such as
     /// `lock/1-table.md`.
-    pub fn marked(&self, page: &Path, text: &str) -> Result<String, String> {
+    pub fn add_markup(&self, page: &Path, text: &str) -> Result<String, String> {
         let is_this_page = |step: &Step| Path::new(&step.page) == page;
         match self.steps.iter().position(is_this_page) {
             Some(index) => self.chapter(index, text),

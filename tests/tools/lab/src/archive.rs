@@ -17,7 +17,7 @@ pub type Files = BTreeMap<String, File>;
 pub struct File {
     pub bytes: Vec<u8>,
     /// Whether the file is executable. This only has an effect on Unix.
-    pub is_program: bool,
+    pub is_executable: bool,
 }
 
 impl File {
@@ -27,14 +27,14 @@ impl File {
             fs::create_dir_all(dir)?;
         }
         fs::write(path, &self.bytes)?;
-        self.allow_to_run(path)
+        self.set_executable(path)
     }
 
     /// Makes `path` executable if this file is a program.
     #[cfg(unix)]
-    pub fn allow_to_run(&self, path: &Path) -> io::Result<()> {
+    pub fn set_executable(&self, path: &Path) -> io::Result<()> {
         use std::os::unix::fs::PermissionsExt;
-        if !self.is_program {
+        if !self.is_executable {
             return Ok(());
         }
 
@@ -45,7 +45,7 @@ impl File {
     }
 
     #[cfg(not(unix))]
-    pub fn allow_to_run(&self, _: &Path) -> io::Result<()> {
+    pub fn set_executable(&self, _: &Path) -> io::Result<()> {
         Ok(())
     }
 }
@@ -62,7 +62,7 @@ pub fn with_unix_line_ends(bytes: &[u8]) -> Cow<'_, [u8]> {
 
 /// The entries in a workbook's root directory, apart from the [`EDITOR_SETTINGS`]. Anything else
 /// there, including `.github`, belongs to the user.
-pub const TOP: [&str; 13] = [
+pub const TOP_LEVEL: [&str; 13] = [
     ".cargo",
     ".ci",
     ".clippy.toml",
@@ -110,7 +110,10 @@ const TOOL_DIRS: [&str; 4] = [
 
 /// Reads the files of the workbook at `root`, except for an instructor's hidden tests.
 pub fn of_folder(root: &Path) -> io::Result<Files> {
-    let mut files = below(root, &[&TOP[..], &EDITOR_SETTINGS, &[LABS_CONFIG]].concat())?;
+    let mut files = read_paths(
+        root,
+        &[&TOP_LEVEL[..], &EDITOR_SETTINGS, &[LABS_CONFIG]].concat(),
+    )?;
     files.retain(|path, _| !is_hidden_test(Path::new(path)));
     if !files.contains_key(HANDED_OUT) {
         files.remove(PIN);
@@ -120,7 +123,7 @@ pub fn of_folder(root: &Path) -> io::Result<Files> {
 
 /// Returns true if [`of_folder`] would include a file with this path. The [`PIN`] always counts,
 /// because earlier releases came with one.
-pub fn is_of_workbook(path: &str) -> bool {
+pub fn is_workbook_file(path: &str) -> bool {
     if path == LABS_CONFIG || EDITOR_SETTINGS.contains(&path) {
         return true;
     }
@@ -132,7 +135,7 @@ pub fn is_of_workbook(path: &str) -> bool {
         }
         rest = dir;
     }
-    TOP.contains(&rest) && !is_hidden_test(Path::new(path))
+    TOP_LEVEL.contains(&rest) && !is_hidden_test(Path::new(path))
 }
 
 /// Returns true if the relative `path` is in `tests/graded/LAB/hidden`, where an instructor keeps
@@ -143,7 +146,7 @@ pub fn is_hidden_test(path: &Path) -> bool {
 
 /// Recursively reads the files at `paths`, which are relative to `root`. Skips symlinks, missing
 /// paths, and whatever tools have left behind in the directories.
-pub fn below(root: &Path, paths: &[&str]) -> io::Result<Files> {
+pub fn read_paths(root: &Path, paths: &[&str]) -> io::Result<Files> {
     let mut files = Files::new();
     let mut pending: Vec<String> = paths.iter().map(ToString::to_string).collect();
     while let Some(name) = pending.pop() {
@@ -163,17 +166,17 @@ pub fn below(root: &Path, paths: &[&str]) -> io::Result<Files> {
                 }
             }
         } else if metadata.is_file() {
-            files.insert(name, file(&path).map_err(add_path)?);
+            files.insert(name, read_file(&path).map_err(add_path)?);
         }
     }
     Ok(files)
 }
 
 /// Reads the contents and the executable bit of the file at `path`.
-pub fn file(path: &Path) -> io::Result<File> {
+pub fn read_file(path: &Path) -> io::Result<File> {
     Ok(File {
         bytes: fs::read(path)?,
-        is_program: is_program(&fs::metadata(path)?),
+        is_executable: is_program(&fs::metadata(path)?),
     })
 }
 
@@ -246,7 +249,7 @@ fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK_LEN]> {
         .find(|(_, name)| name.len() <= NAME.len())
         .filter(|(prefix, _)| prefix.len() <= PREFIX.len())
         .ok_or_else(|| io::Error::other(format!("{path}: the path is too long for the archive")))?;
-    let mode = if file.is_program {
+    let mode = if file.is_executable {
         "0000755"
     } else {
         "0000644"
@@ -292,7 +295,13 @@ pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> 
             if wanted(&path) {
                 let bytes = rest.get(..size)?.to_vec();
                 let is_program = octal(&header[MODE])? & 0o100 != 0;
-                files.insert(path, File { bytes, is_program });
+                files.insert(
+                    path,
+                    File {
+                        bytes,
+                        is_executable: is_program,
+                    },
+                );
             }
         }
         archive = rest.get(size.next_multiple_of(BLOCK_LEN)..)?;
@@ -317,7 +326,7 @@ mod tests {
     fn what_was_packed_is_unpacked() {
         let file = |size: usize, is_program| File {
             bytes: vec![7; size],
-            is_program,
+            is_executable: is_program,
         };
         let long = format!("{}/{}", "a".repeat(90), "b".repeat(90));
         let files = Files::from([

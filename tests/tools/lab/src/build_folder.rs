@@ -26,14 +26,14 @@ const HOLDER_FILE: &str = "builder";
 const OWNER_FILE: &str = "workbook";
 
 /// Returns the build directory of the workbook at `root`.
-pub fn of(root: &Path) -> PathBuf {
+pub fn for_workbook(root: &Path) -> PathBuf {
     target_dir(root).join("lab").join(key(root))
 }
 
 /// Returns the build directory for the book and its diagrams. It's separate so that the learner's
 /// tests don't have to wait for cargo's lock while the book compiles.
-pub fn of_book(root: &Path) -> PathBuf {
-    of(root).join("book")
+pub fn for_book(root: &Path) -> PathBuf {
+    for_workbook(root).join("book")
 }
 
 /// Returns the subdirectories that cargo created in `dir` because the user set `build.target`. Each
@@ -101,7 +101,7 @@ fn target_dir(root: &Path) -> PathBuf {
 
 /// Records that the workbook at `root` owns `dir`, and deletes the build directories of workbooks
 /// that were moved or deleted.
-pub fn begin(dir: &Path, root: &Path) {
+pub fn claim(dir: &Path, root: &Path) {
     let others = dir.parent().and_then(|parent| fs::read_dir(parent).ok());
     for other in others.into_iter().flatten().flatten() {
         let owner = fs::read_to_string(other.path().join(OWNER_FILE));

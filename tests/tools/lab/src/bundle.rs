@@ -28,13 +28,13 @@ pub struct Release {
 
 impl Release {
     /// Reads the release in the [`unpacked`] directory, or else the one in the current workbook.
-    pub fn here() -> Result<Release, Error> {
+    pub fn current() -> Result<Release, Error> {
         let root = unpacked().map_or_else(root::find, Ok)?;
-        Release::of(archive::of_folder(&root).map_err(Error::file("read", &root))?)
+        Release::new(archive::of_folder(&root).map_err(Error::file("read", &root))?)
     }
 
     /// Resets the labs in `files` to their skeletons, and adds the list of checksums.
-    pub fn of(files: Files) -> Result<Release, Error> {
+    pub fn new(files: Files) -> Result<Release, Error> {
         let mut release = Release::without_list(files)?;
         file_list::add(&mut release.files);
         Ok(release)

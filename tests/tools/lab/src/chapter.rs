@@ -90,7 +90,7 @@ impl Chapter {
     /// section ends at the next heading of level 2 or deeper, or at a `<details>` element.
     fn section(&self, is_wanted: impl Fn(&str) -> bool) -> Option<(String, Vec<Block>)> {
         let fences = fences::all(&self.0);
-        let fence_at = |offset| fences.iter().find(|fence| fence.place.contains(&offset));
+        let fence_at = |offset| fences.iter().find(|fence| fence.range.contains(&offset));
         let mut lines = fences::lines(&self.0).map(|(range, line)| (range.start, line.trim_end()));
         let mut prose = lines
             .by_ref()

@@ -11,7 +11,7 @@ pub struct Fence<'t> {
     pub language: &'t str,
     /// The block's byte range, including both delimiter lines. An unclosed block runs to the end of
     /// the text.
-    pub place: Range<usize>,
+    pub range: Range<usize>,
     /// The byte range between the delimiter lines.
     pub code: Range<usize>,
 }
@@ -40,7 +40,7 @@ pub fn all(text: &str) -> Vec<Fence<'_>> {
             .map_or(text.len()..text.len(), |(range, _)| range);
         fences.push(Fence {
             language: language.trim(),
-            place: opening.start..closing.end,
+            range: opening.start..closing.end,
             code: opening.end..closing.start,
         });
     }

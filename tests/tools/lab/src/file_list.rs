@@ -19,14 +19,14 @@ pub type Hashes = BTreeMap<String, String>;
 /// Adds the [`LIST`] of `files` to them, replacing any older one.
 pub fn add(files: &mut Files) {
     let list = File {
-        bytes: text(&of(files)).into_bytes(),
-        is_program: false,
+        bytes: text(&hashes(files)).into_bytes(),
+        is_executable: false,
     };
     files.insert(LIST.to_string(), list);
 }
 
 /// Hashes every file except for the learner's work and the list itself.
-pub fn of(files: &Files) -> Hashes {
+pub fn hashes(files: &Files) -> Hashes {
     files
         .iter()
         .filter(|(path, _)| is_listed(path))

@@ -76,7 +76,9 @@ fn is_new_learner(root: &Path) -> bool {
 /// Returns the lab's first stage if `line` is a new learner's `goto LAB`.
 fn goto_target(root: &Path, line: &CommandLine) -> Option<Position> {
     match line.words.as_slice() {
-        [lab] if line.command.name == "goto" && is_new_learner(root) => Position::of(root, lab, 1),
+        [lab] if line.command.name == "goto" && is_new_learner(root) => {
+            Position::find(root, lab, 1)
+        }
         _ => None,
     }
 }

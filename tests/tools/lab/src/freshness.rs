@@ -45,7 +45,7 @@ impl Part {
 
     /// Returns everything that `lab`'s tests are compiled from. The code under test is `package`,
     /// which is in `dir`.
-    pub fn all_of(root: &Path, lab: &str, package: &str, dir: &Path) -> Vec<Part> {
+    pub fn for_lab(root: &Path, lab: &str, package: &str, dir: &Path) -> Vec<Part> {
         let simulator = Part::simulator(root);
         let graded = root.join("tests/graded").join(lab);
         let world = Part::world(root, lab, &graded);
@@ -286,7 +286,11 @@ impl Record {
 
 /// Makes sure that the next build of the workspace `manifest` in `dir` recompiles every part that
 /// changed. The inner error tells the user why the sources can't be built.
-pub fn before(dir: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), String>, Error> {
+pub fn before_build(
+    dir: &Path,
+    manifest: &Path,
+    parts: &[Part],
+) -> Result<Result<(), String>, Error> {
     reset_future_mtimes(dir);
     for part in parts {
         let snapshot = match take_snapshot(part) {
@@ -311,7 +315,7 @@ pub fn before(dir: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), 
 
 /// Updates the records after a build. Cargo will notice a file that was saved during the build,
 /// unless its modification time is old or only has whole seconds.
-pub fn after(dir: &Path, parts: &[Part]) -> Result<(), Error> {
+pub fn after_build(dir: &Path, parts: &[Part]) -> Result<(), Error> {
     for part in parts {
         let record = Record::read(dir, part);
         let is_noticed = |time: &Option<SystemTime>| {

@@ -27,7 +27,7 @@ pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<
             updater(&line, embedded)?
         }
         // Another release may understand a command line that we can't parse.
-        (line, Some(embedded)) => match root::around()? {
+        (line, Some(embedded)) => match root::enclosing()? {
             Some(root) if !embedded.is_release_of(&root) => other_release(&root),
             root => program_for(&line?, &root.ok_or_else(root::no_workbook)?, None)?,
         },
@@ -69,10 +69,10 @@ fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Err
     line.at_most(1)?;
     let root = match line.word(0) {
         Some(dir) => root::named(Path::new(&dir))?,
-        None => root::around()?.ok_or_else(root::no_workbook)?,
+        None => root::enclosing()?.ok_or_else(root::no_workbook)?,
     };
 
-    let release = build_folder::of(&root).join("release");
+    let release = build_folder::for_workbook(&root).join("release");
     embedded.unpack(&release)?;
     let mut command = ensure_built(&Build::new(Program::Update, &release, &root), line, &root)?;
     command.env(bundle::UNPACKED, release);

@@ -27,8 +27,8 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
     let dir = PathBuf::from(name);
     require_unused(&dir)?;
     let release = match embedded {
-        Some(embedded) => Release::of(embedded.files()?)?,
-        None => Release::here()?,
+        Some(embedded) => Release::new(embedded.files()?)?,
+        None => Release::current()?,
     };
 
     let start_history = |staging: &Path| match outer_repository(staging, &dir) {

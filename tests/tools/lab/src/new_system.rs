@@ -93,7 +93,7 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
         }
         let file = File {
             bytes: text.into(),
-            is_program: false,
+            is_executable: false,
         };
         files.insert(path, file);
     }

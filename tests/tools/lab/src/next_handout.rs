@@ -30,8 +30,9 @@ pub fn delegated(line: &CommandLine) -> Result<Option<Command>, Error> {
 
     let handout = root::find()?;
     let workbook = root::named(Path::new(&dir))?;
-    let sources =
-        |root: &Path| archive::below(root, &UPDATER_SOURCES).map_err(Error::file("read", root));
+    let sources = |root: &Path| {
+        archive::read_paths(root, &UPDATER_SOURCES).map_err(Error::file("read", root))
+    };
     if !root::is_handed_out(&handout)
         || sources(&handout)? != sources(&workbook)?
         || !has_valid_manifests(&workbook)

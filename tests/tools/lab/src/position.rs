@@ -22,7 +22,7 @@ impl Position {
         let read_from = |file: &str| {
             let (lab, stage) =
                 parse_current(&fs::read_to_string(root.join(".lab").join(file)).ok()?)?;
-            Position::of(root, &lab, stage)
+            Position::find(root, &lab, stage)
         };
         read_from("progress.json")
             .or_else(|| read_from("results.json"))
@@ -31,11 +31,11 @@ impl Position {
 
     /// Returns the first stage of the first lab.
     pub fn first(root: &Path) -> Option<Position> {
-        Position::of(root, &first_lab(root)?, 1)
+        Position::find(root, &first_lab(root)?, 1)
     }
 
     /// Looks up a stage in the lab's `lab.toml`. Returns `None` if there's no such lab or stage.
-    pub fn of(root: &Path, lab: &str, stage: u32) -> Option<Position> {
+    pub fn find(root: &Path, lab: &str, stage: u32) -> Option<Position> {
         let path = root.join("tests/graded").join(lab).join("lab.toml");
         let manifest = fs::read_to_string(path).ok()?;
         // The stages are listed in order, starting with 1.

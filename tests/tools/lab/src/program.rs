@@ -35,8 +35,8 @@ impl Build {
             dir: match program {
                 // A page of the book can start this build at any time, so keep it out of the tests'
                 // way.
-                Program::Site => build_folder::of_book(root),
-                _ => build_folder::of(root),
+                Program::Site => build_folder::for_book(root),
+                _ => build_folder::for_workbook(root),
             },
         }
     }
@@ -61,7 +61,7 @@ impl Build {
             return Ok(file);
         }
 
-        build_folder::begin(&build_folder::of(&self.root), &self.root);
+        build_folder::claim(&build_folder::for_workbook(&self.root), &self.root);
         let sources_hash = self.sources_hash();
         let mut parts = self.parts();
         if self.program == Program::Learn {
@@ -69,9 +69,9 @@ impl Build {
         }
 
         let manifest = self.workspace.join("Cargo.toml");
-        freshness::before(&self.dir, &manifest, &parts)?.map_err(Error::Environment)?;
+        freshness::before_build(&self.dir, &manifest, &parts)?.map_err(Error::Environment)?;
         let file = self.compile(on_progress)?;
-        freshness::after(&self.dir, &parts)?;
+        freshness::after_build(&self.dir, &parts)?;
 
         // If this fails, the next command only has to ask cargo again.
         let _ = fs::write(self.stamp_file(), stamp_text(sources_hash, &file));

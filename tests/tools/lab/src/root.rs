@@ -10,7 +10,7 @@ pub fn is_workbook(dir: &Path) -> bool {
 }
 
 /// Returns the workbook that contains the current directory, if any.
-pub fn around() -> Result<Option<PathBuf>, Error> {
+pub fn enclosing() -> Result<Option<PathBuf>, Error> {
     let current_dir = env::current_dir().map_err(|error| {
         Error::Environment(format!(
             "the current directory no longer exists ({error}): change to the workbook's directory"
@@ -57,7 +57,7 @@ pub fn from_cargo() -> Option<PathBuf> {
 
 /// Returns the workbook around the current directory, or else the one that cargo started us from.
 pub fn find() -> Result<PathBuf, Error> {
-    around()?.or_else(from_cargo).ok_or_else(no_workbook)
+    enclosing()?.or_else(from_cargo).ok_or_else(no_workbook)
 }
 
 /// This file replaces the reference solutions in a handout. No other workbook has it.

@@ -176,7 +176,7 @@ impl Hint {
                  the current stage".into(),
             ));
         }
-        let format = Format::of(line)?;
+        let format = Format::from_command_line(line)?;
         if format == Format::Junit {
             return Err(Error::Usage(
                 "`hint` doesn't support the junit format: use text or json".into(),
@@ -328,7 +328,7 @@ impl Explore {
                 None
             },
             from,
-            format: Format::of(line)?,
+            format: Format::from_command_line(line)?,
             book: BookOptions::parse(line)?,
         })
     }

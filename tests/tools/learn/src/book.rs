@@ -269,7 +269,7 @@ fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<Pa
     if succeeded && let Some(program) = programs.unwrap_or_default().remove("lab-book") {
         return Ok(program);
     }
-    let reason = match machine::fault(&log, &build_folder::of_book(&paths.root)) {
+    let reason = match machine::fault(&log, &build_folder::for_book(&paths.root)) {
         Some(fault) => format!("not built: {}. To get it, {}", fault.cause, fault.advice),
         None => format!("not built: {}", log_summary(paths)),
     };

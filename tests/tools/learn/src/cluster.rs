@@ -71,7 +71,7 @@ fn require_raft(workbook: &Workbook) -> Result<(), Error> {
 
     let progress = standing::load(workbook)?;
     let mut stages = raft.stages.iter().take(RAFT_STAGES);
-    match stages.find(|stage| !progress.is_green(&raft.name, stage)) {
+    match stages.find(|stage| !progress.is_passing(&raft.name, stage)) {
         None => workbook.require_lib(&raft.name),
         Some(stage) => Err(Error::Usage(format!(
             "--own-raft needs stages 1 to {RAFT_STAGES} of the Raft lab, but stage {0} doesn't \
@@ -99,7 +99,7 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
     }
     workbook.require_lib(&lab.name)?;
 
-    let dir = build_folder::of(&workbook.root);
+    let dir = build_folder::for_workbook(&workbook.root);
     let program = build_folder::programs(&dir).join(format!("cluster-{feature}"));
     if !program.is_file() {
         eprintln!(
@@ -142,7 +142,7 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
             "the code didn't compile; see cargo's errors above. {}",
             advice_after_build(&dir)
         )),
-        Err(failure) => fail(&failure.said),
+        Err(failure) => fail(&failure.output),
     }
 }
 
@@ -154,7 +154,7 @@ fn costs(
     stage: &Stage,
     solution: bool,
 ) -> (&'static str, Vec<(String, f64)>) {
-    let tested = results::of_stage(workbook, lab, stage).filter(|_| !solution);
+    let tested = results::latest(workbook, lab, stage).filter(|_| !solution);
     let yours: Vec<_> = tested
         .iter()
         .flat_map(|result| result.all())

@@ -67,15 +67,15 @@ const SUSPECT_ASYNC_WORDS: [(&str, &str, &str); 7] = [
 
 /// Returns the hints for a run of `stages`, as lines for the terminal.
 pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -> String {
-    let clocks = real_clocks::places(workbook, lab, stages);
+    let clocks = real_clocks::locations(workbook, lab, stages);
     let mut hints: Vec<String> = real_clocks::advice(&clocks).into_iter().collect();
     hints.extend(in_sources(workbook, &lab.name));
     let has_build_error = stages
         .iter()
         .any(|stage| built.program(&stage.target()).is_none());
     if has_build_error {
-        hints.extend(in_errors(&built.said));
-        hints.extend(crate::newer_rust::hint(workbook, lab, &built.said));
+        hints.extend(in_errors(&built.output));
+        hints.extend(crate::newer_rust::hint(workbook, lab, &built.output));
     }
 
     let label = paint(Color::Yellow, "hint:");
@@ -100,8 +100,9 @@ pub fn added_crates(workbook: &Workbook, lab: &Lab) -> String {
 fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
     let dir = workbook.lab_folder(lab);
     let yours = learner_sources::texts(&dir);
-    let location =
-        |path: &Path, index: usize| format!("{}:{}", workbook.shown(&dir.join(path)), index + 1);
+    let location = |path: &Path, index: usize| {
+        format!("{}:{}", workbook.display_path(&dir.join(path)), index + 1)
+    };
 
     if workbook.has_world(lab) {
         let hints = yours.iter().flat_map(|(path, text)| {

@@ -14,7 +14,7 @@ use lab::portable::slashed;
 use lab::skeleton::{self, Sources, Task};
 use lab::style::{self, Color, paint};
 use lab_core::hunt::{Hunt, sources};
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::source::learner_sources;
 use lab_core::text::diff::unified;
 use lab_core::workbook::manifest::Stage;
@@ -54,7 +54,7 @@ pub fn diff(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
 
 /// Compares the learner's copy in a hunt with our code without the bug.
 pub fn hunt(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
-    let dir = hunt.code_folder();
+    let dir = hunt.code_dir();
     let yours = learner_sources::try_texts(&workbook.root.join(&dir))?;
     let ours = sources::formatted(&workbook.root, sources::fixed(workbook, hunt)?)?;
 
@@ -108,7 +108,7 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     }
 
     if !view.is_excerpt() {
-        say(&format!(
+        print_wrapped(&format!(
             "\nThis is only one way to solve it. To use it, run `cargo lab solution {} --write`, \
              which backs up your code first.\n",
             view.part.to_args()
@@ -272,14 +272,14 @@ impl<'w> View<'w> {
     fn explain_omissions(&self) {
         let command = self.command();
         if self.is_excerpt() {
-            say(&format!(
+            print_wrapped(&format!(
                 "\nThis function depends on the rest of our solution to the stage. To see all of \
                  it, run `cargo lab {}`.\n",
                 self.stage_command()
             ));
         }
         for path in self.withheld_files() {
-            say(&format!(
+            print_wrapped(&format!(
                 "\n{path} is hidden because our version also solves other stages. To see it, run \
                  `cargo lab {command} --yes`.\n"
             ));
@@ -294,7 +294,7 @@ impl<'w> View<'w> {
             .map(|stage| stage.to_string())
             .collect();
         if !hidden.is_empty() {
-            say(&format!(
+            print_wrapped(&format!(
                 "\nOur code for stage {} is hidden until you finish it. To see it now, run \
                  `cargo lab {command} --yes`.\n",
                 hidden.join(", ")

@@ -35,7 +35,7 @@ pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> 
     passed &= check_temp_dir();
     check_port(args.port);
     check_browser();
-    if let Some(problem) = Enforced::here().complaint() {
+    if let Some(problem) = Enforced::on_this_system().warning() {
         report_note("limits", &problem);
     } else {
         report_ok(
@@ -154,8 +154,8 @@ fn advice_on_toolchain(by_rustup: bool) -> &'static str {
 /// Links a program instead of looking for `cc`, because a cargo config or conda can choose another
 /// linker.
 fn check_linker(workbook: &Workbook) -> bool {
-    let limits = LimitsTable::default().of_compiler();
-    match linker::fault(&build_folder::of(&workbook.root), &limits) {
+    let limits = LimitsTable::default().for_compiler();
+    match linker::fault(&build_folder::for_workbook(&workbook.root), &limits) {
         Ok(None) => {
             report_ok("linker", "links an empty program");
             true
@@ -200,7 +200,7 @@ fn check_progress(workbook: &Workbook) -> bool {
 }
 
 fn check_temp_dir() -> bool {
-    match temporary::has_room(temporary::FOR_A_BUILD) {
+    match temporary::check_free_space(temporary::MIN_FREE_BYTES_FOR_BUILD) {
         Ok(()) => {
             let dir = std::env::temp_dir().display().to_string();
             report_ok("temporary", &dir);

@@ -55,7 +55,7 @@ pub fn cost(progress: &Progress, lab: &Lab, stage: &Stage, level: u8) -> Option<
         format!(
             "H{level} caps this stage at {}% (it costs {lost}%, or {})",
             100 - lost,
-            points.in_words()
+            points.describe()
         )
     })
 }
@@ -123,7 +123,7 @@ impl ShownHint {
                 "     (H{next} caps this stage at {left}% of its points)\n"
             ));
         }
-        readable::fit(&(rendered + &self.solution_offer))
+        readable::wrap_to_terminal(&(rendered + &self.solution_offer))
     }
 }
 

@@ -16,7 +16,7 @@ use lab::style;
 use lab_core::build::cargo::Built;
 use lab_core::hunt::{self, Hunt, folder};
 use lab_core::names;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::run::testing::Settings;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::StageResult;
@@ -94,7 +94,7 @@ pub fn target_of(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>
             .or_else(|| name_from_current_dir(workbook));
         return name.map(|name| find(workbook, &name)).transpose();
     };
-    if !hunt::is_name(&word) || names::find(workbook, &word).is_ok() {
+    if !hunt::is_valid_name(&word) || names::find(workbook, &word).is_ok() {
         return Ok(None);
     }
     Ok(hunt::all(workbook)?
@@ -130,14 +130,14 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
         "reset" if line.flag("manifest") => {
             line.read(only_name)?;
             enter(workbook, hunt)?;
-            say("restored the hunt's Cargo.toml\n");
+            print_wrapped("restored the hunt's Cargo.toml\n");
         }
         "reset" => {
             line.read(only_name)?;
             folder::reset(workbook, &hunt)?;
-            say(&format!(
+            print_wrapped(&format!(
                 "restored {}/src, including the bug\n",
-                hunt.code_folder()
+                hunt.code_dir()
             ));
             // Start the hints over, too.
             let entered = enter(workbook, hunt)?;
@@ -151,14 +151,14 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
             if yes || hunt.is_solved(&workbook.root) || confirm(question, command, &hunt)? {
                 match command {
                     "diff" => compare::hunt(workbook, &hunt)?,
-                    _ => say(&texts::story_with_sources(workbook, &hunt)),
+                    _ => print_wrapped(&texts::story_with_sources(workbook, &hunt)),
                 }
             }
         }
         "hint" => {
             line.read(only_name)?;
             let entered = enter(workbook, hunt)?;
-            say(&texts::next_hint(&entered, hunt_of(&entered))?);
+            print_wrapped(&texts::next_hint(&entered, hunt_of(&entered))?);
         }
         _ => {
             let entered = enter(workbook, hunt)?;
@@ -197,9 +197,9 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
     }
 
     let (results, _) = judge(entered, true, &AtomicBool::new(false))?;
-    let is_solved = results.iter().all(StageResult::is_green);
+    let is_solved = results.iter().all(StageResult::all_passed);
     if is_solved {
-        say(&(texts::solved() + &texts::story_with_sources(entered, hunt_of(entered))));
+        print_wrapped(&(texts::solved() + &texts::story_with_sources(entered, hunt_of(entered))));
     }
     Ok(is_solved)
 }
@@ -234,11 +234,11 @@ pub fn judge(
             cancel,
         )?;
         results.extend(result);
-        if cancel.load(Ordering::Relaxed) || !results.iter().all(StageResult::is_green) {
+        if cancel.load(Ordering::Relaxed) || !results.iter().all(StageResult::all_passed) {
             return Ok((results, built));
         }
         if !print_results && style::interactive() {
-            say(&format!("\x1b[K  stage {} passes\n", stage.number()));
+            print_wrapped(&format!("\x1b[K  stage {} passes\n", stage.number()));
         }
         last_built = built;
     }

@@ -11,8 +11,8 @@ use lab::error::Error;
 use lab::style;
 use lab_core::build::paths;
 use lab_core::console;
-use lab_core::report::readable::say;
-use lab_core::run::trace::{folder_of_failures, forget};
+use lab_core::report::readable::print_wrapped;
+use lab_core::run::trace::{failures_dir, remove_stale};
 use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Run, Selection, Story, Trace, TraceFile, states, states_text};
 use std::fs;
@@ -31,7 +31,7 @@ pub fn failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trac
 }
 
 fn read_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<TraceFile>, Error> {
-    let path = folder_of_failures(workbook, lab)?.join(format!("{test}.json"));
+    let path = failures_dir(workbook, lab)?.join(format!("{test}.json"));
     read_from_test(workbook, &path)
 }
 
@@ -58,7 +58,7 @@ pub fn publish(
             Some(trace) => {
                 durable::replace(&trace_path(workbook, name)?, trace.to_json().as_bytes())?
             }
-            None => forget(&trace_path(workbook, name)?)?,
+            None => remove_stale(&trace_path(workbook, name)?)?,
         }
     }
     Ok(())
@@ -72,7 +72,7 @@ pub fn record<T>(
     let path = trace_path(workbook, &format!("replay-{}", std::process::id()))?;
     let result = run(&path);
     let trace = read_from_test(workbook, &path);
-    forget(&path)?;
+    remove_stale(&path)?;
     Ok((result?, trace?))
 }
 
@@ -180,6 +180,6 @@ pub fn print(
             Story::of(&run, baseline.as_ref(), &selection).text_within(console::width())
         }
     };
-    say(&style::visible(&text));
+    print_wrapped(&style::visible(&text));
     Ok(())
 }

@@ -7,7 +7,7 @@ use crate::short::texts;
 use crate::untested::Untested;
 use lab::error::Error;
 use lab::style::{self, Color, paint};
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
@@ -30,7 +30,7 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
     let progress = load(workbook)?;
     let (current_lab, current_stage) = current(workbook, &progress)?;
     style::put(&format!("{}\n", totals(workbook, &progress)));
-    if let Some(due) = workbook.catalogue.assignments.due_in_words() {
+    if let Some(due) = workbook.catalogue.assignments.describe_due() {
         style::put(&format!("{due}\n"));
     }
 
@@ -119,11 +119,11 @@ fn stage_line(
     if let Some(remark) = workbook
         .catalogue
         .assignments
-        .remark(&lab.name, stage.number())
+        .label(&lab.name, stage.number())
     {
         text += &format!("   {remark}");
     }
-    match progress.red(&lab.name, stage).len() {
+    match progress.regressed_tests(&lab.name, stage).len() {
         0 => text,
         count => {
             let failing = format!("failing: {}", style::count(count, "test"));
@@ -134,7 +134,7 @@ fn stage_line(
 
 pub fn next(workbook: &Workbook) -> Result<(), Error> {
     match advance(workbook)? {
-        Some(line) => say(&format!("{line}\n")),
+        Some(line) => print_wrapped(&format!("{line}\n")),
         None if !workbook.steps.is_empty() => style::put(&texts::course_finished()),
         None => {
             let totals = totals(workbook, &load(workbook)?);
@@ -172,7 +172,7 @@ pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {
             .or(lab.stages.first())
             .ok_or_else(|| Error::Usage(format!("the lab `{name}` has no stages yet")))?,
     };
-    say(&format!("{}\n", set_current(workbook, lab, stage)?));
+    print_wrapped(&format!("{}\n", set_current(workbook, lab, stage)?));
     Ok(())
 }
 

@@ -6,7 +6,7 @@ use crate::ticker::{PROGRESS_INTERVAL_SECS, every_second};
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::Built;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Filter, Settings, Side};
@@ -28,11 +28,11 @@ pub fn run(
 ) -> Result<bool, Error> {
     let test_names = passed_random_tests(selection, results);
     if test_names.is_empty() {
-        say("  These tests don't use random runs, so there's nothing more to search.\n");
+        print_wrapped("  These tests don't use random runs, so there's nothing more to search.\n");
         return Ok(true);
     }
 
-    say(&format!(
+    print_wrapped(&format!(
         "\n  Searching with new seeds for {seconds} s. Press Ctrl-C to stop early.\n"
     ));
     let search = Search {
@@ -49,7 +49,7 @@ pub fn run(
             search.is_time_up.store(true, Ordering::Relaxed);
         } else if elapsed.is_multiple_of(PROGRESS_INTERVAL_SECS) {
             let round = search.rounds.load(Ordering::Relaxed) + 1;
-            say(&format!("    {elapsed} of {seconds} s, round {round}\n"));
+            print_wrapped(&format!("    {elapsed} of {seconds} s, round {round}\n"));
         }
     };
     if let Some(failed) = every_second(tick, || search.find_failure())? {
@@ -58,7 +58,9 @@ pub fn run(
 
     let rounds = search.rounds.into_inner();
     if rounds == 0 {
-        say("  There wasn't enough time for one round of these tests. Increase --seconds.\n");
+        print_wrapped(
+            "  There wasn't enough time for one round of these tests. Increase --seconds.\n",
+        );
         return Ok(true);
     }
     let mut effort = style::count(rounds as usize, "more round");
@@ -67,7 +69,7 @@ pub fn run(
     if runs > 0 {
         effort += &format!(" ({})", style::count(runs as usize, "run"));
     }
-    say(&format!("  No failure found in {effort} of these tests.\n"));
+    print_wrapped(&format!("  No failure found in {effort} of these tests.\n"));
     Ok(true)
 }
 
@@ -110,7 +112,7 @@ impl Search<'_> {
             let settings = Settings {
                 seed_key: Some(format!("{:016x}", RandomState::new().hash_one(()))),
                 skips_public_seeds: true,
-                until_one_fails: true,
+                fail_fast: true,
                 filter: Filter::Among(self.test_names.clone()),
                 ..Settings::default()
             };
@@ -154,7 +156,7 @@ impl Search<'_> {
             .all()
             .find(|test| test.verdict != Verdict::Passed && test.seed.is_some());
         if let Some(test) = seeded {
-            say("  Found a seed that fails. From now on, the test will try it first.\n");
+            print_wrapped("  Found a seed that fails. From now on, the test will try it first.\n");
             regressions::record(
                 self.workbook,
                 &lab.name,
@@ -178,13 +180,15 @@ impl Search<'_> {
                 true,
                 &AtomicBool::new(false),
             )?;
-            if regressions::most_telling(&rerun).is_some() {
-                return Ok(failed.is_green());
+            if regressions::best_failure(&rerun).is_some() {
+                return Ok(failed.all_passed());
             }
-            say("  This failure didn't happen again, so your code may not be deterministic:\n");
+            print_wrapped(
+                "  This failure didn't happen again, so your code may not be deterministic:\n",
+            );
         }
 
         style::put(&screen::stage(&lab.name, &failed));
-        Ok(failed.is_green())
+        Ok(failed.all_passed())
     }
 }

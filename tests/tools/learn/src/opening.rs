@@ -8,7 +8,7 @@ use crate::last_run;
 use lab::error::Error;
 use lab::{notes, style};
 use lab_core::build::cargo::{Built, Package};
-use lab_core::run::regressions::{MAX_EVENTS, keep_of, most_telling};
+use lab_core::run::regressions::{MAX_EVENTS, best_failure, keep_option};
 use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -135,7 +135,7 @@ impl Replayer<'_> {
             filter: Filter::Named(test.name.clone()),
             seed: test.seed,
             seeds: settings.seeds,
-            keep: test.seed.map(|_| keep_of(&test.kept)),
+            keep: test.seed.map(|_| keep_option(&test.kept)),
             schedule: settings.schedule.clone(),
             part: part.filter(|part| *part > 0),
             detailed: true,
@@ -160,7 +160,7 @@ impl Replayer<'_> {
 /// Returns the simplest failure if rerunning it would reproduce it, which rules out a failed
 /// determinism check.
 fn replayable_failure(result: &StageResult) -> Option<&TestResult> {
-    let (_, test) = most_telling(slice::from_ref(result))?;
+    let (_, test) = best_failure(slice::from_ref(result))?;
     let has_run =
         matches!(test.verdict, Verdict::Failed | Verdict::Panicked) && test.replay.is_some();
     (has_run && !test.invariant.ends_with("determinism")).then_some(test)

@@ -6,7 +6,7 @@ use crate::test_run;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::testing::{self, Settings, Side};
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -31,7 +31,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let never = AtomicBool::new(false);
     let built = cargo::build_tests(&package, &["mine".to_string()], &never)?;
     let Some(program) = built.program("mine") else {
-        say(&format!(
+        print_wrapped(&format!(
             "  your tests don't compile: {}\n",
             built.first_error()
         ));
@@ -49,14 +49,14 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         locates_fault: true,
         ..Settings::default()
     };
-    let names = testing::names(program, &package.folder, &never)?;
+    let names = testing::test_names(program, &package.dir, &never)?;
 
     let mut passed = built.left_out.is_empty();
     for name in names.iter().filter(|name| !is_graded(name)) {
         if let Some(mut result) = testing::run_own(&package, lab, name, &settings)? {
             passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
             test_run::shorten_replay(&mut result);
-            style::put(&screen::one(&result));
+            style::put(&screen::single_test(&result));
         }
     }
     Ok(passed)
@@ -123,7 +123,7 @@ pub fn save_run(
     text += &test_source(trace, &module, seed, &name);
     durable::replace(&file, text.as_bytes())?;
 
-    say(&format!(
+    print_wrapped(&format!(
         "  added the test `{name}` to labs/{0}/tests/mine.rs. Run it with \
          `cargo lab test {0} --mine`\n",
         lab.name

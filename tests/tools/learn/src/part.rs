@@ -10,7 +10,7 @@ use crate::args;
 use lab::error::Error;
 use lab::{notes, style};
 use lab_core::names::{self, Named};
-use lab_core::report::readable::{fit, say};
+use lab_core::report::readable::{print_wrapped, wrap_to_terminal};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
@@ -56,11 +56,11 @@ impl<'w> Part<'w> {
         }
 
         let question = format!("Do you mean only task {task} (t), or {all} (a)? [t/a]");
-        match style::ask(&fit(&question)).as_str() {
+        match style::ask(&wrap_to_terminal(&question)).as_str() {
             "t" | "task" => part.task = Some(task),
             "a" | "all" => {}
             _ => {
-                say("canceled\n");
+                print_wrapped("canceled\n");
                 return Ok(None);
             }
         }
@@ -94,7 +94,9 @@ impl<'w> Part<'w> {
     }
 
     pub fn has_stage(&self, number: u32) -> bool {
-        self.stages.as_ref().is_none_or(|stages| stages.has(number))
+        self.stages
+            .as_ref()
+            .is_none_or(|stages| stages.contains(number))
     }
 
     /// Returns the part's stages in order. There's always at least one.
@@ -172,7 +174,7 @@ impl<'w> Part<'w> {
 /// Asks a yes-or-no question. Without a terminal, it fails and says to run `command` with `--yes`.
 pub fn confirm(question: &str, command: &str) -> Result<bool, Error> {
     if style::interactive() {
-        Ok(style::confirm(&fit(question)))
+        Ok(style::confirm(&wrap_to_terminal(question)))
     } else {
         Err(Error::Usage(format!(
             "{question} To confirm, run `cargo lab {command} --yes`"

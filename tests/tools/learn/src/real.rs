@@ -38,7 +38,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     }
     doctor::report_missing_systems(lab);
 
-    let dir = build_folder::of(&workbook.root);
+    let dir = build_folder::for_workbook(&workbook.root);
     let program = format!("real{}", std::env::consts::EXE_SUFFIX);
     if !build_folder::programs(&dir).join(program).is_file() {
         eprintln!("note: the first run has to compile the exercise, which takes about a minute");

@@ -17,7 +17,7 @@ use lab::style;
 use lab_core::build::build_folder;
 use lab_core::build::freshness;
 use lab_core::names;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions::{self, Failure};
 use lab_core::run::testing::{self, Filter, Settings, Side};
@@ -141,7 +141,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
     {
         return Ok(None);
     }
-    let last = regressions::last(workbook).filter(|last| matches_args(last, args));
+    let last = regressions::last_failure(workbook).filter(|last| matches_args(last, args));
     let Some((last, mut result)) = last.and_then(|last| Some((last.clone(), last.result?))) else {
         return Ok(None);
     };
@@ -153,7 +153,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
     if !is_same_code && args.test.is_some() {
         return Ok(None);
     }
-    let builder = package.target.as_deref().and_then(build_folder::builder);
+    let builder = package.build_dir.as_deref().and_then(build_folder::builder);
     if builder.is_none() && (!is_same_code || result.replay.is_some()) {
         return Ok(None);
     }
@@ -165,7 +165,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
             last_run::print(trace, None, &args.steps)?;
         }
         test_run::shorten_replay(&mut result);
-        style::put(&screen::one(&result));
+        style::put(&screen::single_test(&result));
     }
     if !has_trace {
         style::put(NO_TRACE);
@@ -176,7 +176,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
         } else {
             "but your code has changed since then"
         };
-        say(&format!(
+        print_wrapped(&format!(
             "  this is the run as it was recorded, {caveat}. {builder} is compiling; replay again \
              when it's done\n"
         ));
@@ -215,13 +215,13 @@ fn select_run<'w>(
     args: &args::Replay,
 ) -> Result<(&'w Lab, &'w Stage, Settings), Error> {
     let has_explicit_run = args.run.seed.is_some() || args.run.schedule.is_some();
-    let last = regressions::last(workbook).filter(|last| matches_args(last, args));
+    let last = regressions::last_failure(workbook).filter(|last| matches_args(last, args));
     if !has_explicit_run && let Some(last) = &last {
         let lab = workbook.lab(&last.lab)?;
         let stage = workbook.stage(lab, &last.stage.to_string())?;
         let settings = Settings {
             seed: last.seed,
-            keep: last.seed.map(|_| regressions::keep_of(&last.keep)),
+            keep: last.seed.map(|_| regressions::keep_option(&last.keep)),
             filter: Filter::Named(last.test.clone()),
             ..Settings::default()
         };
@@ -260,7 +260,7 @@ fn select_run<'w>(
         && !has_options
     {
         settings.seed = failed.seed;
-        settings.keep = Some(regressions::keep_of(&failed.kept));
+        settings.keep = Some(regressions::keep_option(&failed.kept));
     }
     Ok((lab, stage, settings))
 }

@@ -33,8 +33,8 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     let name = args.lab.as_str();
     let skeletons = skeleton::derive(&workbook.solution_folder(name))?;
     if part.is_whole_lab() {
-        backup::replace(workbook, name, &learner_sources::files(&skeletons), true)?;
-        merge_base::forget(&workbook.root, name)?;
+        backup::replace(workbook, name, &learner_sources::to_files(&skeletons), true)?;
+        merge_base::remove(&workbook.root, name)?;
         if !workbook.lab_folder(name).join("Cargo.toml").exists() {
             restore_manifest(workbook, part.lab)?;
         }
@@ -164,10 +164,11 @@ fn reset_whole_files(
 /// Restores the lab's generated files, such as `Cargo.toml`, and leaves its code alone.
 fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     let name = &lab.name;
-    for file in generated::of_learner(workbook, lab)? {
+    for file in generated::for_learner(workbook, lab)? {
         let path = workbook.root.join(&file.0);
         if path.is_file() && !generated::is_current(&workbook.root, &file) {
-            let backup_dir = backup::new_folder(&workbook.own_folder().join("backup").join(name))?;
+            let backup_dir =
+                backup::create_timestamped_dir(&workbook.own_folder().join("backup").join(name))?;
             let copy = backup_dir.join(path.file_name().unwrap_or_default());
             fs::copy(&path, &copy).map_err(Error::file("copy", &path))?;
             let shown = slashed(copy.strip_prefix(&workbook.root).unwrap_or(&copy));

@@ -8,7 +8,7 @@ use crate::{args, exercises};
 use lab::error::Error;
 use lab::machine::advice_after_build;
 use lab_core::build::{build_folder, cargo};
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
 use std::fs;
@@ -40,7 +40,7 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
     if is_ending {
         short::test_unchecked_steps(workbook)?;
         let progress = standing::load(workbook)?;
-        say(&ending::unpassed_steps(workbook, &progress));
+        print_wrapped(&ending::unpassed_steps(workbook, &progress));
         arguments.extend(ending::options(workbook, &progress));
     }
 
@@ -87,7 +87,7 @@ pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<
         workbook.require_lib("capstone")?;
     }
 
-    let dir = build_folder::of(&workbook.root).join("shop");
+    let dir = build_folder::for_workbook(&workbook.root).join("shop");
     // The program passes this directory to cargo with its symlinks resolved. If cargo gets two
     // names for one directory, it waits for its own lock.
     let resolved = fs::create_dir_all(&dir).and_then(|()| fs::canonicalize(&dir));
@@ -164,7 +164,7 @@ fn require_finished(workbook: &Workbook, name: &str) -> Result<(), Error> {
     match lab
         .stages
         .iter()
-        .find(|stage| !progress.is_green(name, stage))
+        .find(|stage| !progress.is_passing(name, stage))
     {
         None => workbook.require_lib(name),
         Some(stage) => Err(Error::Usage(format!(

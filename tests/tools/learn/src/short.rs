@@ -17,7 +17,7 @@ use lab::error::Error;
 use lab::portable::slashed;
 use lab::skeleton::{self, Sources};
 use lab::{notes, style};
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::testing::Settings;
 use lab_core::short::lending::{self, Originals};
@@ -45,13 +45,13 @@ pub fn command(workbook: &Workbook, args: &args::Short) -> Result<(), Error> {
         return Ok(());
     }
 
-    say(&begin(workbook)?);
+    print_wrapped(&begin(workbook)?);
     let view = &short::view(Workbook::open()?)?;
     test_written_steps(view)?;
     let (lab, stage) = go_to_open_step(view)?;
 
     let totals = standing::totals(view, &standing::load(view)?);
-    say(&format!(
+    print_wrapped(&format!(
         "{totals} · {} {}: {}\nRun `cargo lab` to see your task. To switch to the full course, run \
          {}.\n",
         lab.name,
@@ -185,7 +185,7 @@ fn test_step(view: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
     let never = AtomicBool::new(false);
     let (results, _) = test_run::run(view, &selection, &Settings::default(), false, &never)?;
     for result in &results {
-        say(&format!("{}\n", screen::heading(&lab.name, result)));
+        print_wrapped(&format!("{}\n", screen::heading(&lab.name, result)));
     }
     Ok(())
 }
@@ -201,7 +201,7 @@ pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
 
     let (lab, stage) = standing::current(view, &progress)?;
     list::set_current(view, lab, stage)?;
-    results::start_again(view, lab, stage, &progress)?;
+    results::reset(view, lab, stage, &progress)?;
     Ok((lab, stage))
 }
 
@@ -218,19 +218,19 @@ fn leave(workbook: &Workbook) -> Result<(), Error> {
         }
     }
     if labs.is_empty() {
-        say("you aren't taking the short course, so nothing was changed\n");
+        print_wrapped("you aren't taking the short course, so nothing was changed\n");
         return Ok(());
     }
 
     for (lab, count, taken) in &labs {
         if !taken.edited.is_empty() {
-            backup::keep_and_tell(workbook, &lab.name, &workbook.lab_folder(&lab.name))?;
+            backup::create_and_report(workbook, &lab.name, &workbook.lab_folder(&lab.name))?;
         }
         write(workbook, lab, &taken.files)?;
         let count = style::count(*count, "task");
-        say(&format!("{}: removed our code from {count}\n", lab.name));
+        print_wrapped(&format!("{}: removed our code from {count}\n", lab.name));
         for task in &taken.edited {
-            say(&format!(
+            print_wrapped(&format!(
                 "  you had edited our code for task {task}, so your lines are still there as \
                  comments\n"
             ));
@@ -241,8 +241,8 @@ fn leave(workbook: &Workbook) -> Result<(), Error> {
         progress.current = None
     })?);
     let (lab, stage) = standing::current(workbook, &progress)?;
-    results::start_again(workbook, lab, stage, &progress)?;
-    say(&format!(
+    results::reset(workbook, lab, stage, &progress)?;
+    print_wrapped(&format!(
         "Your own functions are unchanged. You're taking the full course, {}\n",
         list::set_current(workbook, lab, stage)?
     ));
@@ -278,5 +278,5 @@ fn write(workbook: &Workbook, lab: &Lab, files: &Sources) -> Result<(), Error> {
     }
 
     let dir = workbook.lab_folder(&lab.name);
-    learner_sources::put(&dir, &learner_sources::files(files), false)
+    learner_sources::write(&dir, &learner_sources::to_files(files), false)
 }

@@ -8,7 +8,7 @@ use crate::part::{Part, confirm};
 use lab::error::Error;
 use lab::portable::slashed;
 use lab::style;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::source::{backup, learner_sources};
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, merge_base, standing};
@@ -63,9 +63,9 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
 
     change.apply(&conflict_advice(&part))?;
     part.set_taken(workbook, true)?;
-    say(&format!("copied our solution to {title} into your lab\n"));
+    print_wrapped(&format!("copied our solution to {title} into your lab\n"));
     if args.yes {
-        say(&format!("{summary}{warnings}"));
+        print_wrapped(&format!("{summary}{warnings}"));
     }
     Ok(())
 }
@@ -100,9 +100,9 @@ fn take_lab(
         return Ok(());
     }
 
-    let files = learner_sources::files(&reference.solution(&stages));
+    let files = learner_sources::to_files(&reference.solution(&stages));
     backup::replace(workbook, name, &files, true)?;
-    merge_base::forget(&workbook.root, name)?;
+    merge_base::remove(&workbook.root, name)?;
     part.set_taken(workbook, true)?;
     style::put(&format!("replaced labs/{name}/src with our solution\n"));
     Ok(())

@@ -7,7 +7,7 @@ use crate::{
 use lab::error::Error;
 use lab::skeleton;
 use lab_core::report::learner_tests;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -36,7 +36,7 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         test_run::run(workbook, &selection, &settings, true, &never)
     })?;
 
-    say(&common_mistakes::lines(
+    print_wrapped(&common_mistakes::lines(
         workbook,
         selection.lab,
         &selection.stages,
@@ -45,17 +45,19 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     let is_partial = settings.is_partial() || selection.test.is_some();
     let paths_pass = is_partial || explore::test_saved_paths(workbook, selection.lab)?;
     if let Some(line) = starting_advice(workbook, &selection, &results) {
-        say(&format!("  {line}\n"));
+        print_wrapped(&format!("  {line}\n"));
     }
 
-    let is_green = results.iter().all(StageResult::is_green) && paths_pass;
+    let is_green = results.iter().all(StageResult::all_passed) && paths_pass;
     match args.seconds {
         Some(seconds) if is_green => {
             return longer_search::run(workbook, &selection, &results, &built, seconds);
         }
-        Some(_) => say("  These tests have to pass before the longer search can start.\n"),
+        Some(_) => {
+            print_wrapped("  These tests have to pass before the longer search can start.\n")
+        }
         None if is_green && !is_partial => {
-            say(&next_steps(workbook, &selection, args.words.is_empty()))
+            print_wrapped(&next_steps(workbook, &selection, args.words.is_empty()))
         }
         None => {}
     }
@@ -70,7 +72,7 @@ fn test_mine(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     } else {
         learner_tests::command(workbook, lab)?
     };
-    say(&common_mistakes::added_crates(workbook, lab));
+    print_wrapped(&common_mistakes::added_crates(workbook, lab));
     Ok(unit_tests_pass && others_pass)
 }
 
@@ -97,7 +99,7 @@ fn starting_advice(
     if workbook.hunt.is_some() {
         return None;
     }
-    let failing = results.iter().find(|result| !result.is_green())?;
+    let failing = results.iter().find(|result| !result.all_passed())?;
     let stage = selection.lab.stage(failing.stage)?;
 
     // Some starter code has no `todo!`, so its tests fail like those of a wrong solution.

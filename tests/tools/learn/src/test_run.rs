@@ -9,7 +9,7 @@ use lab::spelling::suggestion;
 use lab::style;
 use lab_core::build::cargo::Built;
 use lab_core::build::freshness;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Settings, Side};
@@ -101,10 +101,10 @@ pub fn run(
     let code_hash = freshness::content_hash(&package.parts);
 
     let mut settings = settings.clone();
-    settings.first_failure = Some(screen::first_failure);
+    settings.on_first_failure = Some(screen::print_first_failure);
     settings.locates_fault = true;
     if !settings.is_partial() {
-        settings.failures = Some(trace::folder_of_failures(workbook, &lab.name)?);
+        settings.failures = Some(trace::failures_dir(workbook, &lab.name)?);
     }
 
     let saves_each_stage = selection.stages.len() > 1 && !settings.is_partial();
@@ -138,7 +138,7 @@ pub fn run(
     if !settings.is_partial() && !cancel.load(Ordering::Relaxed) {
         let progress = save_results(workbook, selection, &results, code_hash)?;
         if print_results {
-            say(&earlier_stage_advice(workbook, lab, &results, &progress));
+            print_wrapped(&earlier_stage_advice(workbook, lab, &results, &progress));
         }
     }
     Ok((results, built))
@@ -155,7 +155,7 @@ fn save_results(
     regressions::record(workbook, &lab.name, results, code_hash)?;
     let stage = selection.stages.first().copied();
     let before = standing::load(workbook)?;
-    let progress = results::keep(workbook, lab, stage, results)?;
+    let progress = results::record(workbook, lab, stage, results)?;
 
     // Only take a snapshot after a single stage. Code that's tested on several at once may solve
     // the later ones too.
@@ -208,7 +208,7 @@ pub fn earlier_stage_advice(
     };
     let mut advice = format!("start with `cargo lab test {name} {number}`");
     // A learner who has never tested that stage has skipped it on purpose.
-    if workbook.has_reference(name) && !progress.knows(name, number) {
+    if workbook.has_reference(name) && !progress.has_record(name, number) {
         let numbers = missing.iter().map(|stage| stage.number());
         let stages = numbers.fold(StageSet::only(number), StageSet::with);
         advice += &format!(
@@ -224,7 +224,7 @@ fn missing_stages<'l>(
     results: &[StageResult],
     progress: &Progress,
 ) -> Vec<&'l Stage> {
-    let failing = results.iter().find(|result| !result.is_green());
+    let failing = results.iter().find(|result| !result.all_passed());
     // A hunt starts at its bug's stage, so its earlier stages haven't been tested yet.
     let Some(failing) = failing.filter(|_| !lab.independent && lab.original.is_none()) else {
         return Vec::new();
@@ -233,7 +233,7 @@ fn missing_stages<'l>(
     let is_missing = |stage: &&Stage| {
         let stage_progress = progress.stage(&lab.name, stage.number());
         let is_ours = stage_progress.taken && stage_progress.red.is_empty();
-        stage.number() < failing.stage && !is_ours && !progress.is_green(&lab.name, stage)
+        stage.number() < failing.stage && !is_ours && !progress.is_passing(&lab.name, stage)
     };
     lab.stages.iter().filter(is_missing).collect()
 }

@@ -4,7 +4,7 @@
 use lab::error::Error;
 use lab::{rust_text, style};
 use lab_core::build::cargo::{self, UNIT_TESTS};
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::testing::{self, Side};
 use lab_core::source::learner_sources;
@@ -25,18 +25,18 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let built = cargo::build_tests(&package, &[UNIT_TESTS.into()], &AtomicBool::new(false))?;
     let Some(program) = built.program(UNIT_TESTS) else {
         let error = built.first_error();
-        say(&format!("  your unit tests don't compile: {error}\n\n"));
+        print_wrapped(&format!("  your unit tests don't compile: {error}\n\n"));
         return Ok(false);
     };
 
-    say(&format!(
+    print_wrapped(&format!(
         "  Your unit tests in labs/{}/src (not graded):\n",
         lab.name
     ));
     let mut passed = true;
     for result in testing::run_unit_tests(&package, lab, program)? {
         passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
-        style::put(&screen::one(&result));
+        style::put(&screen::single_test(&result));
     }
     style::put("\n");
     Ok(passed)

@@ -50,11 +50,11 @@ impl Untested {
             for stage in &lab.stages {
                 // A stage that only changes earlier code never had a `todo!`, so it counts if the
                 // stage before it does.
-                is_untested = !progress.knows(&lab.name, stage.number())
+                is_untested = !progress.has_record(&lab.name, stage.number())
                     && except != Some((&lab.name, stage.number()))
                     && has_no_todo(&yours, stage)
                     && (is_untested || skeleton_has_todo(&reference, stage));
-                if is_untested && assigned.has(stage.number()) {
+                if is_untested && assigned.contains(stage.number()) {
                     found.push(StageId {
                         lab: lab.name.clone(),
                         stage: stage.number(),
@@ -76,7 +76,7 @@ impl Untested {
     /// Returns a line on how to restore the progress, or `None` once all the stages have been
     /// tested.
     pub fn advice(&self, progress: &Progress) -> Option<String> {
-        let has_run = |id: &StageId| progress.knows(&id.lab, id.stage);
+        let has_run = |id: &StageId| progress.has_record(&id.lab, id.stage);
         let line = format!("  Moved from another computer? {}.\n", self.remedy);
         (!self.stages.iter().all(has_run)).then_some(line)
     }

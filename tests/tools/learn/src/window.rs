@@ -32,7 +32,7 @@ use lab::error::Error;
 use lab::style;
 use lab::waiting_page::OPENED;
 use lab_core::build::cargo::Built;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::run::testing::Settings;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -233,7 +233,7 @@ impl<'w> Window<'w> {
         self.has_diagram = false;
         self.awaits_diagram = false;
         if let Err(error) = self.workbook.require_lib(&self.lab.name) {
-            return say(&format!("  {error}\n"));
+            return print_wrapped(&format!("  {error}\n"));
         }
 
         let print_results = self.keys.is_none();
@@ -284,7 +284,7 @@ impl<'w> Window<'w> {
         let (mut results, built) = match result {
             Ok(done) => done,
             Err(error) => {
-                say(&format!("  error: {error}\n"));
+                print_wrapped(&format!("  error: {error}\n"));
                 return Ok(());
             }
         };
@@ -349,14 +349,14 @@ impl<'w> Window<'w> {
     fn advance(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         let Some(line) = list::advance(self.workbook)? else {
             if self.workbook.steps.is_empty() {
-                say("  every stage is done\n");
+                print_wrapped("  every stage is done\n");
             } else {
-                say(&crate::short::texts::course_finished());
+                print_wrapped(&crate::short::texts::course_finished());
             }
             return Ok(());
         };
 
-        say(&format!("  {line}\n"));
+        print_wrapped(&format!("  {line}\n"));
         let (lab, stage) = standing::current(self.workbook, &standing::load(self.workbook)?)?;
         self.switch_to(scope, lab, stage)
     }

@@ -29,9 +29,9 @@ pub fn events(page: &str) -> impl Iterator<Item = (Event<'_>, Range<usize>)> {
 /// A link or an image.
 pub struct Link {
     /// The range of the whole link.
-    pub place: Range<usize>,
+    pub range: Range<usize>,
     /// The range of the text between its brackets.
-    pub words: Range<usize>,
+    pub text: Range<usize>,
     /// The destination, percent-decoded.
     pub target: String,
 }
@@ -43,9 +43,9 @@ pub fn links(page: &str) -> Vec<Link> {
         // A link's text starts out empty, and grows with each event inside the link.
         let enclosing = links
             .iter_mut()
-            .find(|link| link.place.contains(&place.end));
-        if let Some(link) = enclosing.filter(|link| link.place.start < place.start) {
-            link.words.end = link.words.end.max(place.end);
+            .find(|link| link.range.contains(&place.end));
+        if let Some(link) = enclosing.filter(|link| link.range.start < place.start) {
+            link.text.end = link.text.end.max(place.end);
         }
 
         let target = match event {
@@ -61,8 +61,8 @@ pub fn links(page: &str) -> Vec<Link> {
             place.end += 2;
         }
         links.push(Link {
-            words: place.start + 1..place.start + 1,
-            place,
+            text: place.start + 1..place.start + 1,
+            range: place,
             target: percent_decode(&target),
         });
     }
@@ -105,7 +105,7 @@ fn searchable_html(page: &str) -> String {
 
 /// Returns the range of each `<details>` element, including nested ones. An element that's never
 /// closed runs to the end of the page.
-pub fn folds(page: &str) -> Vec<Range<usize>> {
+pub fn collapsed_sections(page: &str) -> Vec<Range<usize>> {
     let html = searchable_html(page);
     let mut folds = Vec::new();
     let mut open = Vec::new();
@@ -158,7 +158,7 @@ pub fn directive_file(line: &str) -> Option<&str> {
 
 /// Applies `edits` to `page`. If two ranges overlap, both are removed, and only the one that starts
 /// first gets its replacement.
-pub fn replaced<'n>(page: &str, edits: impl Iterator<Item = (Range<usize>, &'n str)>) -> String {
+pub fn apply_edits<'n>(page: &str, edits: impl Iterator<Item = (Range<usize>, &'n str)>) -> String {
     let mut edits: Vec<_> = edits.collect();
     edits.sort_by_key(|(range, _)| range.start);
 

@@ -39,7 +39,7 @@ pub fn comments(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
 
 /// Returns the byte range from each `<!-- name -->` through the next `<!-- /name -->`, or through
 /// the end of the page if there isn't one.
-pub fn marked(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
+pub fn marked_ranges(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
     comments(page, name).map(move |begin| {
         let end = comments(page, &format!("/{name}")).find(|end| end.start > begin.start);
         begin.start..end.map_or(page.trim_end().len(), |end| end.end)
@@ -48,14 +48,16 @@ pub fn marked(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
 
 /// Returns the byte range of each collapsed section whose summary contains the words "our
 /// solution".
-pub fn solution_folds(page: &str) -> impl Iterator<Item = Range<usize>> {
-    markdown::folds(page).into_iter().filter(|fold| {
-        let fold = page[fold.clone()].to_lowercase().replace("&nbsp;", " ");
-        let summary = lab::html::strip(fold.split("</summary").next().unwrap_or_default());
-        let words: Vec<&str> = summary
-            .split(|c: char| !c.is_alphabetic())
-            .filter(|word| !word.is_empty())
-            .collect();
-        words.windows(2).any(|pair| pair == ["our", "solution"])
-    })
+pub fn solution_sections(page: &str) -> impl Iterator<Item = Range<usize>> {
+    markdown::collapsed_sections(page)
+        .into_iter()
+        .filter(|fold| {
+            let fold = page[fold.clone()].to_lowercase().replace("&nbsp;", " ");
+            let summary = lab::html::strip(fold.split("</summary").next().unwrap_or_default());
+            let words: Vec<&str> = summary
+                .split(|c: char| !c.is_alphabetic())
+                .filter(|word| !word.is_empty())
+                .collect();
+            words.windows(2).any(|pair| pair == ["our", "solution"])
+        })
 }

@@ -46,7 +46,7 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
         bug.patch
             .apply(&mut copy)
             .map_err(|err| invalid(&bug.file, err))?;
-        if schemata::differs_in_bodies(&reference, &copy) {
+        if schemata::differs_only_in_bodies(&reference, &copy) {
             copies.push(copy);
             let name = bug.name.as_ref().unwrap_or(&bug.id);
             bug_list.push(json!({ "id": bug.id, "name": name, "title": bug.title }));

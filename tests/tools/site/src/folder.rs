@@ -88,7 +88,7 @@ fn read_site(dir: &Path) -> io::Result<Files> {
     let names = fs::read_dir(dir)?
         .map(|entry| Ok(entry?.file_name().display().to_string()))
         .collect::<io::Result<Vec<_>>>()?;
-    archive::below(dir, &names.iter().map(String::as_str).collect::<Vec<_>>())
+    archive::read_paths(dir, &names.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
 #[cfg(test)]

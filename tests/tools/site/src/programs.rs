@@ -67,9 +67,9 @@ pub fn build(
     programs: &[Program],
     platform: Platform,
 ) -> Result<Vec<PathBuf>, Error> {
-    let dir = build_folder::of_book(&workbook.root);
+    let dir = build_folder::for_book(&workbook.root);
     let _lock = build_folder::lock(&dir, &AtomicBool::new(false))?;
-    build_folder::begin(&build_folder::of(&workbook.root), &workbook.root);
+    build_folder::claim(&build_folder::for_workbook(&workbook.root), &workbook.root);
     let sources = dir.join("live");
     workspace::write(workbook, programs, &sources)?;
 
@@ -135,7 +135,7 @@ pub fn compile(mut command: Command, root: &Path) -> Result<BTreeMap<String, Pat
     if !output.status.success() {
         return Err(Error::Environment(format!(
             "the build failed; see cargo's messages above. {}",
-            advice_after_build(&build_folder::of_book(root))
+            advice_after_build(&build_folder::for_book(root))
         )));
     }
     Ok(executables(&output.stdout[..], "bin"))

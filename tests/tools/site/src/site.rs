@@ -93,7 +93,7 @@ fn render(root: &Path) -> Result<PathBuf, Error> {
             .unwrap_or_default(),
     };
 
-    let out = build_folder::of(root).join("site");
+    let out = build_folder::for_workbook(root).join("site");
     let status = Command::new(&program)
         .arg("build")
         .arg("--book")

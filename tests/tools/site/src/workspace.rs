@@ -11,7 +11,7 @@ use crate::live_program::{Program, TOYS};
 use lab::build_folder::PROFILE;
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
-use lab_core::build::scratch::write_if_new;
+use lab_core::build::scratch::write_if_changed;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::tables::{make_paths_absolute, read_table};
@@ -89,7 +89,7 @@ pub fn write_root(
         inherits = "dev"
         package = profiles
     };
-    write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())?;
+    write_if_changed(&dir.join("Cargo.toml"), &manifest.to_string())?;
 
     // Use the workbook's versions of all dependencies. Cargo prunes the ones that we don't need.
     let lock = workbook.root.join("Cargo.lock");
@@ -217,7 +217,7 @@ pub fn package(name: &str, library: &str, dependencies: Table) -> Table {
 
 pub fn write_package(dir: &Path, manifest: &Table, sources: &Sources) -> Result<(), Error> {
     skeleton::lay(dir, sources)?;
-    write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())
+    write_if_changed(&dir.join("Cargo.toml"), &manifest.to_string())
 }
 
 /// Removes and returns the table `name`, or returns an empty one if it's missing.

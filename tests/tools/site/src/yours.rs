@@ -18,7 +18,7 @@ use lab_core::exec::capture::{self, ProcessOutput};
 use lab_core::exec::process::End;
 use lab_core::limits::Limits;
 use lab_core::run::channel;
-use lab_core::run::evidence::TestFolder;
+use lab_core::run::evidence::TestDir;
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -76,7 +76,7 @@ fn handle(
     program: &Program,
     request: &str,
 ) -> Result<Value, Error> {
-    let dir = TestFolder::new()?;
+    let dir = TestDir::new()?;
     let file = dir.join("question");
     fs::write(&file, request).map_err(Error::file("write", &file))?;
     let limits = Limits {
@@ -85,7 +85,7 @@ fn handle(
         ..lab.limits()
     };
     let finished = capture::run(&program.file, &limits, &AtomicBool::new(false), |command| {
-        dir.give_to(command, &workbook.lab_folder(&lab.name));
+        dir.configure(command, &workbook.lab_folder(&lab.name));
         command.args(file.parent());
     })?;
 
@@ -108,7 +108,7 @@ fn handle(
 
     let lines: Vec<&str> = finished.output.lines().collect();
     let tail = &lines[lines.len().saturating_sub(MAX_PRINTED_LINES)..];
-    response["printed"] = channel::short(&tail.join("\n")).into();
+    response["printed"] = channel::sanitize_message(&tail.join("\n")).into();
     Ok(response)
 }
 
@@ -117,7 +117,7 @@ fn error_response(message: &str, at: Option<u64>) -> Value {
 }
 
 fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
-    let message = channel::short(panic["message"].as_str().unwrap_or_default());
+    let message = channel::sanitize_message(panic["message"].as_str().unwrap_or_default());
     let panic_location = panic["location"].as_str().unwrap_or_default();
     let function = program.function(&panic["function"]);
     let subject = functions::subject(function);

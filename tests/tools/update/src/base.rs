@@ -22,7 +22,7 @@ pub fn read(root: &Path, lab: &str) -> Result<Files, Error> {
     let files = skeleton.into_iter().map(|(path, text)| {
         let file = File {
             bytes: text.into_bytes(),
-            is_program: false,
+            is_executable: false,
         };
         (path.to_string_lossy().replace('\\', "/"), file)
     });
@@ -30,9 +30,9 @@ pub fn read(root: &Path, lab: &str) -> Result<Files, Error> {
 }
 
 fn read_saved(root: &Path, lab: &str) -> Result<Files, Error> {
-    let prefix = merge_base::folder(lab);
+    let prefix = merge_base::dir(lab);
     let dir = prefix.trim_end_matches('/');
-    let files = archive::below(root, &[dir]).map_err(Error::file("read", &root.join(dir)))?;
+    let files = archive::read_paths(root, &[dir]).map_err(Error::file("read", &root.join(dir)))?;
     Ok(files
         .into_iter()
         .filter_map(|(path, file)| Some((path.strip_prefix(&prefix)?.to_string(), file)))
@@ -47,14 +47,14 @@ pub fn save(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
 
     let step = |(path, file): (&String, &File)| {
         let step = Step::new(Action::Added, Some(file.clone()));
-        (merge_base::folder(lab) + path, step)
+        (merge_base::dir(lab) + path, step)
     };
     Ok(base.iter().map(step).collect())
 }
 
 /// Plans to delete the saved base, so that the next update derives it from the reference again.
 pub fn discard_saved(root: &Path, lab: &str) -> Result<Plan, Error> {
-    let prefix = merge_base::folder(lab);
+    let prefix = merge_base::dir(lab);
     Ok(read_saved(root, lab)?
         .keys()
         .map(|path| (prefix.clone() + path, Step::new(Action::Removed, None)))

@@ -11,7 +11,7 @@ use lab::bundle::Release;
 use lab::error::Error;
 use lab::file_list::{self, Hashes};
 use lab_core::hunt;
-use lab_core::workbook::LAB_PLACES;
+use lab_core::workbook::LAB_PARENT_DIRS;
 use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::checksums::{self, version::Version};
 use lab_core::workbook::generated::{self, contents};
@@ -36,7 +36,7 @@ pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Er
 
     let mut dirs = hunt_dirs_to_keep(root, files, &release.labs)?;
     for lab in &labs {
-        dirs.extend(LAB_PLACES.map(|parent| format!("{parent}/{lab}/")));
+        dirs.extend(LAB_PARENT_DIRS.map(|parent| format!("{parent}/{lab}/")));
     }
     let cargo_files_merged = !dirs.is_empty();
     let carried = if cargo_files_merged {
@@ -47,7 +47,7 @@ pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Er
 
     // A kept file keeps its listed hash, so that a report still shows whether the student has
     // changed it.
-    let mut hashes = file_list::of(files);
+    let mut hashes = file_list::hashes(files);
     hashes.extend(carried);
     insert_text(files, file_list::LIST, file_list::text(&hashes));
     Ok((labs, cargo_files_merged))
@@ -88,9 +88,9 @@ fn hunt_dirs_to_keep(
 }
 
 fn is_same_release(root: &Path, files: &Files) -> Result<bool, Error> {
-    let old = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
+    let old = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::from_manifest(&bytes));
     let new = files.get("Cargo.toml");
-    Ok(old == new.and_then(|file| Version::of_manifest(&file.bytes)))
+    Ok(old == new.and_then(|file| Version::from_manifest(&file.bytes)))
 }
 
 /// Drops every step that touches the student's code in the kept `labs`. Those files aren't in any
@@ -162,7 +162,7 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
         let file = root.join(path);
         files.insert(
             path.clone(),
-            archive::file(&file).map_err(Error::file("read", &file))?,
+            archive::read_file(&file).map_err(Error::file("read", &file))?,
         );
     }
 
@@ -233,7 +233,7 @@ fn insert_text(files: &mut Files, path: &str, text: String) {
         path.to_string(),
         File {
             bytes: text.into_bytes(),
-            is_program: false,
+            is_executable: false,
         },
     );
 }

@@ -36,7 +36,8 @@ pub fn plan(
         return Ok(plan);
     }
 
-    let yours = archive::below(root, &[&dir]).map_err(Error::file("read", &root.join(&dir)))?;
+    let yours =
+        archive::read_paths(root, &[&dir]).map_err(Error::file("read", &root.join(&dir)))?;
     let mut planner = LabPlanner {
         root,
         release,
@@ -252,7 +253,7 @@ fn merge_file(path: &str, base: &File, yours: &File, new: &File) -> Result<Step,
     })?;
     let file = File {
         bytes: merged.into_bytes(),
-        is_program: yours.is_program,
+        is_executable: yours.is_executable,
     };
     Ok(Step::new(Action::Merged, Some(file)).with_note("your code, plus this release's changes"))
 }

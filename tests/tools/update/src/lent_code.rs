@@ -39,7 +39,7 @@ pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> 
     for (path, text) in lending::lend(&merged, &originals, &own_tasks) {
         let file = File {
             bytes: text.into_bytes(),
-            is_program: false,
+            is_executable: false,
         };
         let step = Step::new(Action::Merged, Some(file))
             .with_note("your code, plus new versions of the tasks we filled in");

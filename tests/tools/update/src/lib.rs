@@ -66,7 +66,7 @@ fn update(args: &Args) -> Result<(), Error> {
         return undo(&root, &records);
     }
 
-    let mut release = Release::here()?;
+    let mut release = Release::current()?;
     reject_downgrade(&root, &release)?;
     reject_full_release(&root, &release)?;
     if let Some((record, false)) = records.last()? {
@@ -106,7 +106,7 @@ fn update(args: &Args) -> Result<(), Error> {
 
 fn print_due_assignment(root: &Path) -> Result<(), Error> {
     let assignments: Assignments = manifest::read_toml(&root.join(earlier_labs::CATALOGUE))?;
-    if let Some((description, due)) = assignments.due_in_words().zip(assignments.due) {
+    if let Some((description, due)) = assignments.describe_due().zip(assignments.due) {
         let stage = assignments.current[&due.lab].first();
         style::put(&format!(
             "\n{description}.\nTo start on it, run `cargo lab goto {} {stage}` in your \
@@ -124,7 +124,7 @@ fn find_workbook(args: &Args) -> Result<PathBuf, Error> {
         return root::named(named);
     }
 
-    let root = root::around()?.ok_or_else(root::no_workbook)?;
+    let root = root::enclosing()?.ok_or_else(root::no_workbook)?;
     if bundle::unpacked().is_none() && !args.undo {
         return Err(Error::Usage(
             "this directory is the new release. Name the workbook that you want to update, as in \
@@ -137,11 +137,11 @@ fn find_workbook(args: &Args) -> Result<PathBuf, Error> {
 
 /// Refuses a release that is older than the workbook, because it would remove files.
 fn reject_downgrade(root: &Path, release: &Release) -> Result<(), Error> {
-    let current = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
+    let current = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::from_manifest(&bytes));
     let new = release.files.get("Cargo.toml");
     match (
         current,
-        new.and_then(|file| Version::of_manifest(&file.bytes)),
+        new.and_then(|file| Version::from_manifest(&file.bytes)),
     ) {
         (Some(current), Some(new)) if current > new => Err(Error::Usage(format!(
             "the workbook is at release {current}, but this program contains the older release \

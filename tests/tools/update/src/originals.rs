@@ -34,18 +34,18 @@ pub struct Originals {
 
 impl Originals {
     pub fn read(root: &Path, release: &Release) -> Result<Originals, Error> {
-        let mut baseline = Baseline::of(root)?;
+        let mut baseline = Baseline::find(root)?;
         let last_release = match baseline.source {
             Source::List => Hashes::new(),
             Source::Upstream | Source::Unknown => checksums::read_list(&root.join(LAST_RELEASE))?,
         };
-        let earlier = Earlier::of(&release.files)?;
+        let earlier = Earlier::from_release(&release.files)?;
 
         // A release that shipped without a list can be recognized by the older list that it
         // contains. `earlier` has everything that's missing from that one.
-        let older_list = checksums::read_if_there(&root.join(LAST_RELEASE))?;
+        let older_list = checksums::read_or_empty(&root.join(LAST_RELEASE))?;
         if baseline.source == Source::Unknown
-            && earlier.has(LAST_RELEASE, &hash_of(older_list.as_bytes()))
+            && earlier.contains(LAST_RELEASE, &hash_of(older_list.as_bytes()))
         {
             baseline = Baseline {
                 source: Source::List,
@@ -56,7 +56,11 @@ impl Originals {
         let mut maybe_ours = BTreeSet::new();
         if baseline.source == Source::Unknown && !last_release.is_empty() {
             let files = archive::of_folder(root).map_err(Error::file("read", root))?;
-            maybe_ours.extend(files.into_keys().filter(|path| checksums::is_given(path)));
+            maybe_ours.extend(
+                files
+                    .into_keys()
+                    .filter(|path| checksums::is_provided(path)),
+            );
         }
 
         Ok(Originals {
@@ -72,7 +76,7 @@ impl Originals {
         let is_in = |list: &Hashes| list.get(path).is_some_and(|hash| is_hash_of(hash, bytes));
         is_in(&self.baseline.hashes)
             || is_in(&self.last_release)
-            || self.earlier.has(path, &hash_of(bytes))
+            || self.earlier.contains(path, &hash_of(bytes))
     }
 
     /// Returns every path at which the workbook may have one of our files. There can be duplicates.
@@ -106,7 +110,7 @@ impl Originals {
     pub fn remove(&self, path: &str, old: &[u8]) -> Step {
         let step = Step::new(Action::Removed, None);
         let was_released =
-            self.last_release.contains_key(path) || self.earlier.has(path, &hash_of(old));
+            self.last_release.contains_key(path) || self.earlier.contains(path, &hash_of(old));
         match (self.is_unmodified(path, old), self.baseline.source) {
             // The remote may be a fork, to which the user has pushed this file.
             (true, Source::Upstream) if !was_released => {

@@ -8,7 +8,7 @@ use lab::error::Error;
 use lab::file_list;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{self, Lab};
-use lab_core::workbook::{LAB_PLACES, checksums};
+use lab_core::workbook::{LAB_PARENT_DIRS, checksums};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -100,7 +100,7 @@ impl OwnLabs {
 }
 
 fn is_in_lab(lab: &str, path: &str) -> bool {
-    LAB_PLACES
+    LAB_PARENT_DIRS
         .iter()
         .any(|parent| path.starts_with(&format!("{parent}/{lab}/")))
 }

@@ -61,7 +61,7 @@ impl Records {
         plan: &Plan,
         finish: impl FnOnce() -> Result<(), Error>,
     ) -> Result<PathBuf, Error> {
-        let record = backup::new_folder(&self.dir)?;
+        let record = backup::create_timestamped_dir(&self.dir)?;
         let changed = || plan.iter().filter(|(_, step)| step.action != Action::Kept);
         for (path, step) in changed() {
             if let Some(file) = self.read(&self.root, path)? {
@@ -142,7 +142,7 @@ impl Records {
 
     fn read(&self, dir: &Path, path: &str) -> Result<Option<File>, Error> {
         let path = dir.join(path);
-        match archive::file(&path) {
+        match archive::read_file(&path) {
             Ok(file) => Ok(Some(file)),
             Err(error) if is_missing(&error) => Ok(None),
             Err(error) => Err(Error::file("read", &path)(error)),
@@ -185,6 +185,6 @@ fn write(dir: &Path, path: &str, file: &File) -> Result<(), Error> {
         fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     }
     durable::replace(&target, &file.bytes)?;
-    file.allow_to_run(&target)
+    file.set_executable(&target)
         .map_err(Error::file("change", &target))
 }

@@ -138,7 +138,7 @@ fn recover() -> Bank {
     fn lab(bank: &str, recovery: &str) -> Files {
         let file = |text: &str| File {
             bytes: text.into(),
-            is_program: false,
+            is_executable: false,
         };
         Files::from([
             ("src/bank.rs".into(), file(bank)),

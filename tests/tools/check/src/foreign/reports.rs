@@ -7,7 +7,7 @@
 
 use super::probe::MARK;
 use lab::error::Error;
-use lab_core::run::regressions::most_telling;
+use lab_core::run::regressions::best_failure;
 use lab_core::run::testing::Settings;
 use lab_core::workbook::verdict::StageResult;
 use lab_debugger::format::{Event, Kind, Replay};
@@ -96,7 +96,7 @@ impl Reports {
             self.save(&format!("{id}.replay.txt"), &replay)?;
         }
 
-        if let Some((_, test)) = most_telling(slice::from_ref(&result)) {
+        if let Some((_, test)) = best_failure(slice::from_ref(&result)) {
             let screen = failure_screen(replayer.lab, replayer.stage, &result, test);
             self.save(&format!("{id}.window.txt"), &screen)?;
         }

@@ -125,14 +125,14 @@ fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     // Get the list from git, because the directory can also have files that git ignores.
     git::run(root, &["add", "--all"])?;
     let tree = git::run(root, &["write-tree"])?;
-    let files = git::files(root, &tree, archive::is_of_workbook)?;
-    checksums::write_list(root, &file_list::of(&files))?;
+    let files = git::files(root, &tree, archive::is_workbook_file)?;
+    checksums::write_list(root, &file_list::hashes(&files))?;
     let released = commit(root, &format!("release: make {version}"))?;
 
     let next = version.next_patch();
     write_version(workbook, &next)?;
     git::run(root, &["mv", "--force", LIST, LAST_RELEASE])?;
-    let earlier = checksums::read_if_there(&root.join(RELEASES))?;
+    let earlier = checksums::read_or_empty(&root.join(RELEASES))?;
     let releases = format!("{}\n{released} {version}\n", earlier.trim_end());
     durable::replace(&root.join(RELEASES), releases.trim_start().as_bytes())?;
     if !check_earlier_releases(workbook, true)? {
@@ -151,8 +151,8 @@ fn write_version(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     let path = workbook.root.join("Cargo.toml");
     let old = format!("\nversion = \"{}\"", workbook.version());
     let new = format!("\nversion = \"{version}\"");
-    let manifest = checksums::read_if_there(&path)?.replacen(&old, &new, 1);
-    if Version::of_manifest(manifest.as_bytes()).as_ref() != Some(version) {
+    let manifest = checksums::read_or_empty(&path)?.replacen(&old, &new, 1);
+    if Version::from_manifest(manifest.as_bytes()).as_ref() != Some(version) {
         return Err(Error::Environment(format!(
             "Cargo.toml needs the line `{}` in [workspace.package]",
             old.trim()
@@ -162,7 +162,7 @@ fn write_version(workbook: &Workbook, version: &Version) -> Result<(), Error> {
 
     lock_file::resolve(&workbook.root)?;
     for lab in &workbook.labs {
-        for file in generated::of_lab(workbook, lab)? {
+        for file in generated::for_lab(workbook, lab)? {
             generated::write(&workbook.root, &file)?;
         }
         lock_file::write(workbook, &lab.name)?;

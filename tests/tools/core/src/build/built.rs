@@ -13,7 +13,7 @@ pub struct Built {
     /// Hard links to those executables, which the next build won't overwrite.
     pub(super) pinned: BTreeMap<String, Arc<PinnedProgram>>,
     /// All the output of the compiler and cargo, without colors.
-    pub said: String,
+    pub output: String,
     pub(super) errors: Vec<CompileError>,
     /// The error of each independent stage that doesn't compile, by test target. The other programs
     /// were built with the skeleton in place of that stage.
@@ -36,7 +36,7 @@ impl Built {
 
     /// Explains why `target` wasn't built. We prefer the error of its independent stage, then the
     /// first error in its own file, and then the first error overall.
-    pub fn error_of(&self, target: &str) -> String {
+    pub fn error_for(&self, target: &str) -> String {
         let file = format!("{target}.rs:");
         let is_in_file = |error: &&CompileError| {
             error
@@ -58,7 +58,7 @@ impl Built {
     /// Returns the compiler's first error and its location. A second line may hold a hint.
     pub fn first_error(&self) -> String {
         let Some(error) = self.errors.first() else {
-            let last = self.said.lines().last().unwrap_or("nothing").trim();
+            let last = self.output.lines().last().unwrap_or("nothing").trim();
             return format!(
                 "cargo ended with {}. Its last line was: {last}",
                 self.exit_status
@@ -67,7 +67,7 @@ impl Built {
         self.with_hint(error.describe())
     }
 
-    /// Returns the compiler's full text for `reason`, which came from [`Built::error_of`].
+    /// Returns the compiler's full text for `reason`, which came from [`Built::error_for`].
     pub fn rendered_error(&self, reason: &str) -> Option<&str> {
         let error = self
             .errors
@@ -84,8 +84,8 @@ impl Built {
     }
 
     /// Returns all the compiler's output, followed by our hint if there is one.
-    pub fn explained(&self) -> String {
-        self.with_hint(self.said.clone())
+    pub fn output_with_hint(&self) -> String {
+        self.with_hint(self.output.clone())
     }
 
     /// Adds `text` to the build's output, and prints it unless `quiet` is set.
@@ -93,7 +93,7 @@ impl Built {
         if !quiet {
             eprint!("{text}");
         }
-        self.said.push_str(text);
+        self.output.push_str(text);
     }
 
     /// Returns the first line of each error, along with its location (`src/lib.rs:7:9`).

@@ -41,8 +41,8 @@ pub fn build_tests(
     targets: &[String],
     cancel: &AtomicBool,
 ) -> Result<Built, Error> {
-    temporary::has_room(temporary::FOR_A_BUILD)?;
-    let Some(dir) = &package.target else {
+    temporary::check_free_space(temporary::MIN_FREE_BYTES_FOR_BUILD)?;
+    let Some(dir) = &package.build_dir else {
         // This is the reference solution, which is built in cargo's default directory.
         return build(package, targets, None, cancel);
     };
@@ -52,7 +52,7 @@ pub fn build_tests(
 
         // If all stages were one program, a skipped stage would look like one that's still to do.
         let can_skip_stages =
-            !package.independent.is_empty() && !package.together && targets != [UNIT_TESTS];
+            !package.independent.is_empty() && !package.single_program && targets != [UNIT_TESTS];
         if can_skip_stages && !built.cancelled && !built.errors.is_empty() {
             let quiet = Package {
                 quiet: true,
@@ -86,13 +86,13 @@ pub fn with_lock<T>(
     let Some(_lock) = build_folder::lock(dir, cancel)? else {
         return Ok(Err(Built::cancelled()));
     };
-    build_folder::begin(dir, &package.root);
-    if let Err(reason) = freshness::before(dir, &package.workspace, &package.parts)? {
+    build_folder::claim(dir, &package.root);
+    if let Err(reason) = freshness::before_build(dir, &package.workspace, &package.parts)? {
         return Ok(Err(Built::rejected(reason)));
     }
 
     let built = build()?;
-    freshness::after(dir, &package.parts)?;
+    freshness::after_build(dir, &package.parts)?;
     Ok(Ok(built))
 }
 
@@ -138,18 +138,18 @@ fn build(
         command.arg(features.concat().join(","));
     }
 
-    if let Some(dir) = &package.target {
+    if let Some(dir) = &package.build_dir {
         build_in(&mut command, dir);
         own_traits::substitute_sources(&mut command, package, dir, copy)?;
     }
-    rustc_wrapper::install_wrapper(&mut command, Some(&package.compiler));
+    rustc_wrapper::install_wrapper(&mut command, Some(&package.compiler_limits));
 
     let mut built = run(&command, package.quiet, cancel)?;
     let is_missing = |target: &String| !built.programs.contains_key(target);
     if !built.cancelled && targets.iter().any(is_missing) {
-        let runner_dir = build_folder::of(&package.root);
-        let dir = package.target.as_ref().unwrap_or(&runner_dir);
-        environment::check(&built.errors, &built.said, dir, &package.compiler)?;
+        let runner_dir = build_folder::for_workbook(&package.root);
+        let dir = package.build_dir.as_ref().unwrap_or(&runner_dir);
+        environment::check(&built.errors, &built.output, dir, &package.compiler_limits)?;
         built.crates_hint = crates::hint(package, &built.errors)?;
     }
     Ok(built)
@@ -162,7 +162,7 @@ pub fn build_book(root: &Path) -> Command {
     const SETTINGS: &str = "profile.runner.inherits='book'";
     let mut command = cargo();
     command.args(["build", "--package", "lab-book", "--config", SETTINGS]);
-    build_in(&mut command, &build_folder::of_book(root));
+    build_in(&mut command, &build_folder::for_book(root));
     command
 }
 
@@ -185,7 +185,7 @@ pub fn executables(pipe: impl Read, kind: &str) -> BTreeMap<String, PathBuf> {
 /// Runs a cargo command until it finishes or `cancel` is set, and collects its output.
 fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Error> {
     // Run it under a guard so that we can stop it. An obsolete build would block the next one.
-    let mut command = launcher::child(command)?;
+    let mut command = launcher::guarded(command)?;
     command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -197,7 +197,7 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
 
     let stdout = child.stdout.take();
     let stderr = child.stderr.take();
-    let (messages, stderr) = launcher::while_wanted(&mut child, cancel, || {
+    let (messages, stderr) = launcher::with_cancellation(&mut child, cancel, || {
         thread::scope(|scope| {
             let stderr = scope.spawn(|| diagnostics::forward_stderr(stderr, quiet));
             let messages = Messages::read(stdout, quiet);
@@ -223,7 +223,7 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
     }
     Ok(Built {
         programs,
-        said: messages.output.clone() + &stderr.text,
+        output: messages.output.clone() + &stderr.text,
         errors: messages.errors,
         cancelled: cancel.load(Ordering::Relaxed),
         exit_status: status.to_string(),

@@ -69,7 +69,7 @@ pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> 
 
     let solution = read_table(&workbook.solution_folder(&lab.name).join("Cargo.toml"))?;
     let package =
-        manifests::Package::of_solution(lab, &workbook.graded_folder(&lab.name), &solution);
+        manifests::Package::from_solution(lab, &workbook.graded_folder(&lab.name), &solution);
     let original = dependencies(&manifest::parse(&file, &package.for_grading())?);
     let current = dependencies(&read_table(&file)?);
     let added: Vec<_> = current

@@ -41,7 +41,7 @@ pub fn build_remaining(
 ) -> Result<Built, Error> {
     let mut copy = PrunedSources {
         package,
-        sources: learner_sources::with_unused_texts(&package.folder),
+        sources: learner_sources::with_unused_texts(&package.dir),
         skeleton: skeleton::derive(&package.root.join("solutions").join(package.lab()))?,
         causes: BTreeMap::new(),
     };

@@ -66,7 +66,7 @@ pub fn substitute_sources(
     };
     let mut sources = copy
         .cloned()
-        .unwrap_or_else(|| learner_sources::with_unused_texts(&package.folder));
+        .unwrap_or_else(|| learner_sources::with_unused_texts(&package.dir));
 
     // In the file of an independent stage, the skeleton's types are only examples.
     for (file, text) in &mut reference {
@@ -89,7 +89,7 @@ pub fn substitute_sources(
             package.name
         );
         cargo.args(["--config", &setting]);
-        cargo.env(SOURCES_VAR, package.folder.join("src"));
+        cargo.env(SOURCES_VAR, package.dir.join("src"));
         cargo.env(COPY_VAR, copy_dir.join("src"));
     }
     Ok(())

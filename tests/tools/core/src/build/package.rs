@@ -16,18 +16,18 @@ pub struct Package {
     /// The root of the workbook.
     pub root: PathBuf,
     /// The directory that the tests treat as their package's.
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     /// The path of the workspace's `Cargo.toml`.
     pub workspace: PathBuf,
     /// The compiler's limits for one target of the package.
-    pub compiler: Limits,
+    pub compiler_limits: Limits,
     /// The runner's own build directory, or `None` to use cargo's default.
-    pub target: Option<PathBuf>,
+    pub build_dir: Option<PathBuf>,
     /// The sources whose contents decide whether cargo has to recompile.
     pub parts: Vec<Part>,
     /// Whether all stages are built as one program, with a module for each. That's faster when we
     /// need all of them. A learner has one program per stage, so that a save only builds one.
-    pub together: bool,
+    pub single_program: bool,
     /// Whether to hide the compiler's output.
     pub quiet: bool,
     /// Which modified copy to run, if the program contains several (see [`super::schemata`]).
@@ -51,7 +51,7 @@ impl Package {
     }
 
     /// Tells the test program that `command` starts which of its modified copies to run.
-    pub fn set_copy(&self, command: &mut Command) {
+    pub fn select_copy(&self, command: &mut Command) {
         if let Some(number) = self.planted {
             command.env("LAB_PLANTED", number.to_string());
         }

@@ -62,7 +62,7 @@ pub struct Copies<'a> {
     /// The numbers of the copies in the combined program, along with its package and build.
     combined: Option<(BTreeSet<u32>, Package, Built)>,
     /// The combined program's compile error, if we couldn't attribute it to a copy.
-    pub spoiled: Option<String>,
+    pub combined_error: Option<String>,
 }
 
 /// The location of one copy's body in the combined source.
@@ -87,17 +87,17 @@ impl<'a> Copies<'a> {
             let combinable: BTreeMap<u32, &Sources> = (1..)
                 .zip(&copies)
                 .filter_map(|(number, copy)| Some((number, copy.as_ref().ok()?)))
-                .filter(|(_, copy)| differs_in_bodies(reference, copy))
+                .filter(|(_, copy)| differs_only_in_bodies(reference, copy))
                 .collect();
             if combinable.len() < 2 {
                 break (None, None);
             }
 
             let (sources, locations) = weave(reference, &combinable, ENV_SELECTOR);
-            let package = scratch.lay(&sources)?;
+            let package = scratch.write_sources(&sources)?;
             let mut built = build(&package)?;
             if !built.programs.is_empty() {
-                preserve_programs(&mut built, &scratch.kept())?;
+                preserve_programs(&mut built, &scratch.programs_dir())?;
                 break (
                     Some((combinable.into_keys().collect(), package, built)),
                     None,
@@ -119,7 +119,7 @@ impl<'a> Copies<'a> {
             build,
             copies,
             combined,
-            spoiled,
+            combined_error: spoiled,
         })
     }
 
@@ -140,7 +140,7 @@ impl<'a> Copies<'a> {
             return Ok(Ok((package, built.clone())));
         }
 
-        let package = self.scratch.lay(copy)?;
+        let package = self.scratch.write_sources(copy)?;
         let built = (self.build)(&package)?;
         Ok(if built.programs.is_empty() {
             Err(built.first_error())
@@ -170,7 +170,7 @@ fn preserve_programs(built: &mut Built, dir: &Path) -> Result<(), Error> {
 }
 
 /// Returns true if `copy` only differs from `reference` in bodies that we can switch at run time.
-pub fn differs_in_bodies(reference: &Sources, copy: &Sources) -> bool {
+pub fn differs_only_in_bodies(reference: &Sources, copy: &Sources) -> bool {
     let same_files = reference.keys().eq(copy.keys());
     same_files
         && reference
@@ -339,7 +339,7 @@ mod tests {
         let alone = |from: &str, to: &str| {
             let copy = REFERENCE.replacen(from, to, 1);
             assert_ne!(copy, REFERENCE);
-            !differs_in_bodies(&library(REFERENCE), &library(&copy))
+            !differs_only_in_bodies(&library(REFERENCE), &library(&copy))
         };
         assert!(alone("A: u8 = 1", "A: u8 = 2"));
         assert!(alone("f() -> u8", "f(_: u8) -> u8"));

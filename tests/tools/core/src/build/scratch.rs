@@ -40,8 +40,8 @@ pub struct Scratch {
 impl Scratch {
     /// Sets up the workspace for `lab`, with its graded tests and the learner's own tests (as the
     /// target `mine`). Blocks while another process is using a scratch workspace.
-    pub fn of(workbook: &Workbook, lab: &str) -> Result<Scratch, Error> {
-        let target = build_folder::of(&workbook.root);
+    pub fn open(workbook: &Workbook, lab: &str) -> Result<Scratch, Error> {
+        let target = build_folder::for_workbook(&workbook.root);
         let lock = durable::lock_for_long(&target.join("mutants"))?;
         let solution = workbook.solution_folder(lab);
         let workspace = target.join("mutants").join(lab);
@@ -62,10 +62,10 @@ impl Scratch {
         let dir = &scratch.package;
         fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         let root_manifest = workspace_manifest(&workbook.root, lab)?;
-        write_if_new(&scratch.workspace.join("Cargo.toml"), &root_manifest)?;
+        write_if_changed(&scratch.workspace.join("Cargo.toml"), &root_manifest)?;
         let own_tests = workbook.lab_folder(lab).join("tests/mine.rs");
         let manifest = package_manifest(&solution, &workbook.graded_folder(lab), &own_tests)?;
-        write_if_new(&scratch.package.join("Cargo.toml"), &manifest)?;
+        write_if_changed(&scratch.package.join("Cargo.toml"), &manifest)?;
         copy_lock(&workbook.root, &scratch.workspace)?;
         Ok(scratch)
     }
@@ -80,7 +80,7 @@ impl Scratch {
     }
 
     /// Overlays `files` on the reference, so that another solution takes its place.
-    pub fn replacing(mut self, files: Sources) -> Scratch {
+    pub fn with_files(mut self, files: Sources) -> Scratch {
         self.sources.extend(files);
         self
     }
@@ -92,22 +92,22 @@ impl Scratch {
     }
 
     /// Returns a directory for programs that the next build must not overwrite.
-    pub fn kept(&self) -> PathBuf {
+    pub fn programs_dir(&self) -> PathBuf {
         self.workspace.join("kept")
     }
 
     /// Writes `sources` to the workspace, and returns the package to build.
-    pub fn lay(&self, sources: &Sources) -> Result<Package, Error> {
+    pub fn write_sources(&self, sources: &Sources) -> Result<Package, Error> {
         skeleton::lay(&self.package, sources)?;
         Ok(Package {
             name: self.name.clone(),
             root: self.root.clone(),
-            compiler: self.compiler,
-            folder: self.solution_dir.clone(),
+            compiler_limits: self.compiler,
+            dir: self.solution_dir.clone(),
             workspace: self.workspace.join("Cargo.toml"),
-            target: Some(self.target.clone()),
-            parts: Part::all_of(&self.root, &self.lab, &self.name, &self.package),
-            together: true,
+            build_dir: Some(self.target.clone()),
+            parts: Part::for_lab(&self.root, &self.lab, &self.name, &self.package),
+            single_program: true,
             quiet: true,
             planted: None,
             features: BTreeMap::new(),
@@ -118,7 +118,7 @@ impl Scratch {
 }
 
 /// Writes the file, unless it already has this content.
-pub fn write_if_new(path: &Path, text: &str) -> Result<(), Error> {
+pub fn write_if_changed(path: &Path, text: &str) -> Result<(), Error> {
     if fs::read(path).is_ok_and(|old| old == text.as_bytes()) {
         return Ok(());
     }

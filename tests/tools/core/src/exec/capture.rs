@@ -3,7 +3,7 @@
 use crate::exec::guard::Ended;
 use crate::exec::launcher;
 use crate::exec::process::{End, classify_exit, own_group};
-use crate::exec::temporary::{self, PrivateFolder};
+use crate::exec::temporary::{self, PrivateDir};
 use crate::limits::Limits;
 use lab::error::Error;
 use std::fs::{File, OpenOptions};
@@ -27,7 +27,7 @@ pub fn run(
     cancel: &AtomicBool,
     configure: impl FnOnce(&mut std::process::Command),
 ) -> Result<ProcessOutput, Error> {
-    let dir = PrivateFolder::new()?;
+    let dir = PrivateDir::new()?;
     let path = dir.join("output");
     // Both streams share a file, which keeps them in order. Unlike with a pipe, we don't have to
     // wait for a grandchild to close it. It's readable because the simulator reads and truncates it
@@ -50,7 +50,7 @@ pub fn run(
     let mut guard = command.spawn().map_err(Error::file("start", program))?;
 
     let mut stdout = guard.stdout.take();
-    let report = launcher::while_wanted(&mut guard, cancel, || {
+    let report = launcher::with_cancellation(&mut guard, cancel, || {
         let mut text = String::new();
         // A truncated report won't parse, so it's treated as missing below.
         let _ = stdout.as_mut().map(|pipe| pipe.read_to_string(&mut text));
@@ -70,7 +70,7 @@ pub fn run(
 
     // Don't blame the program if the disk was too full for it to write its results.
     if ended.end != End::Cancelled {
-        temporary::has_room(temporary::MIN_FREE_BYTES_FOR_TEST)?;
+        temporary::check_free_space(temporary::MIN_FREE_BYTES_FOR_TEST)?;
     }
     Ok(ProcessOutput {
         end: ended.end,

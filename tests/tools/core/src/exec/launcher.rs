@@ -35,7 +35,7 @@ pub const NOT_STARTED: u8 = 127;
 pub fn command(program: &Path, limits: &Limits, output: &Path) -> Result<Command, Error> {
     let limits = serde_json::to_string(limits)
         .map_err(|error| Error::Environment(format!("cannot write the limits: {error}")))?;
-    let mut command = Command::new(own_program()?);
+    let mut command = Command::new(current_exe()?);
     command.args([SUBCOMMAND, TEST_MODE, &limits]).arg(output);
     command
         .args(temporary::leftovers())
@@ -49,13 +49,13 @@ pub fn background(program: &Command) -> Result<Command, Error> {
     wrap(program, BACKGROUND_MODE)
 }
 
-/// Wraps `program` in a guard, so that [`while_wanted`] can stop it and its descendants.
-pub fn child(program: &Command) -> Result<Command, Error> {
+/// Wraps `program` in a guard, so that [`with_cancellation`] can stop it and its descendants.
+pub fn guarded(program: &Command) -> Result<Command, Error> {
     wrap(program, CHILD_MODE)
 }
 
 fn wrap(program: &Command, mode: &str) -> Result<Command, Error> {
-    let mut command = Command::new(own_program()?);
+    let mut command = Command::new(current_exe()?);
     command.args([SUBCOMMAND, mode]);
     if mode == CHILD_MODE {
         command.args(temporary::leftovers()).arg(SEPARATOR);
@@ -81,7 +81,7 @@ const SEPARATOR: &str = "--";
 
 /// Calls `work`, and meanwhile tells `guard` to stop its program as soon as `cancel` is set. The
 /// guard's standard input must be a pipe, and `work` must return when the guard exits.
-pub fn while_wanted<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce() -> T) -> T {
+pub fn with_cancellation<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce() -> T) -> T {
     let mut stdin = guard.stdin.take();
     let (working, is_done) = mpsc::channel::<()>();
     thread::scope(|scope| {
@@ -105,7 +105,7 @@ pub fn while_wanted<T>(guard: &mut Child, cancel: &AtomicBool, work: impl FnOnce
 
 /// Returns the path of this executable. On Linux that's the link in `/proc`, which still works
 /// after cargo has replaced the file.
-pub fn own_program() -> Result<OsString, Error> {
+pub fn current_exe() -> Result<OsString, Error> {
     if cfg!(target_os = "linux") {
         return Ok("/proc/self/exe".into());
     }

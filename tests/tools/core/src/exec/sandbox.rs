@@ -19,7 +19,7 @@ use std::process::{Command, Stdio};
 pub const VARIABLE: &str = "LAB_SANDBOX";
 
 /// The system paths that every program needs. Those that exist are mounted read-only.
-pub const SYSTEM: [&str; 13] = [
+pub const SYSTEM_PATHS: [&str; 13] = [
     "/usr",
     "/bin",
     "/sbin",
@@ -102,7 +102,7 @@ impl Sandbox {
     }
 
     /// Serializes the sandbox for [`VARIABLE`].
-    pub fn text(&self) -> Result<String, Error> {
+    pub fn to_json(&self) -> Result<String, Error> {
         serde_json::to_string(self).map_err(|error| {
             Error::Environment(format!(
                 "can't set up the sandbox ({error}): move the workbook to a directory whose path \
@@ -122,13 +122,13 @@ impl Sandbox {
             .map_err(|error| format!("{VARIABLE} cannot be read: {error}"))
     }
 
-    /// Returns a bubblewrap command that exposes the [`SYSTEM`] paths, but no network, other
+    /// Returns a bubblewrap command that exposes the [`SYSTEM_PATHS`] paths, but no network, other
     /// processes or environment variables.
     fn command(&self) -> Command {
         let mut command = Command::new(&self.bubblewrap);
         command.args(["--unshare-all", "--die-with-parent", "--new-session"]);
         command.args(["--cap-drop", "ALL"]);
-        for path in SYSTEM {
+        for path in SYSTEM_PATHS {
             command.args(["--ro-bind-try", path, path]);
         }
         command.args(["--proc", "/proc", "--dev", "/dev"]);
@@ -142,7 +142,7 @@ impl Sandbox {
         let mut paths = vec![
             self.workbook.join("solutions"),
             self.workbook.join(PROOFS),
-            build_folder::of(&self.workbook).join("mutants"),
+            build_folder::for_workbook(&self.workbook).join("mutants"),
             graded.join("bugs"),
         ];
         paths.extend(LAB_PROOFS.map(|name| graded.join(name)));

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 /// How many bytes have to be free for a build, and for a test.
-pub const FOR_A_BUILD: usize = 1 << 20;
+pub const MIN_FREE_BYTES_FOR_BUILD: usize = 1 << 20;
 pub const MIN_FREE_BYTES_FOR_TEST: usize = 1 << 16;
 
 /// Returns the system's temporary directory, or an error if it's relative or doesn't exist.
@@ -35,7 +35,7 @@ pub fn dir() -> Result<PathBuf, Error> {
 }
 
 /// Checks that we can write a file of this size to the temporary directory.
-pub fn has_room(bytes: usize) -> Result<(), Error> {
+pub fn check_free_space(bytes: usize) -> Result<(), Error> {
     let probe = unique_path(&dir()?);
     let written = fs::write(&probe, vec![1; bytes]);
     // Even a failed write can leave a partial file.
@@ -90,17 +90,17 @@ pub fn random_hex() -> String {
 }
 
 /// A temporary directory that only this user can access. It's removed on drop.
-pub struct PrivateFolder {
+pub struct PrivateDir {
     path: PathBuf,
 }
 
-impl PrivateFolder {
-    pub fn new() -> Result<PrivateFolder, Error> {
+impl PrivateDir {
+    pub fn new() -> Result<PrivateDir, Error> {
         let path = unique_path(&dir()?);
         private_dir_builder()
             .create(&path)
             .map_err(|error| write_error(&path, error))?;
-        Ok(PrivateFolder { path })
+        Ok(PrivateDir { path })
     }
 
     pub fn join(&self, name: &str) -> PathBuf {
@@ -108,7 +108,7 @@ impl PrivateFolder {
     }
 }
 
-impl Drop for PrivateFolder {
+impl Drop for PrivateDir {
     fn drop(&mut self) {
         // A leftover in the system's temporary directory is harmless.
         let _ = fs::remove_dir_all(&self.path);

@@ -20,8 +20,8 @@ const STAMP_FILE: &str = "given";
 /// Writes everything that's needed to build the hunt. `lab` comes from [`Lab::for_hunt`].
 pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     let root = &workbook.root;
-    let code_dir = root.join(hunt.code_folder());
-    let runs_dir = hunt.runs_folder(root);
+    let code_dir = root.join(hunt.code_dir());
+    let runs_dir = hunt.runs_dir(root);
     let _lock = durable::lock(&runs_dir)?;
 
     if !code_dir.join("src").exists() {
@@ -36,8 +36,8 @@ pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(),
 
 fn write_code(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
-    let code_dir = root.join(hunt.code_folder());
-    let runs_dir = hunt.runs_folder(root);
+    let code_dir = root.join(hunt.code_dir());
+    let runs_dir = hunt.runs_dir(root);
     let buggy = sources::with_bug(workbook, hunt)?;
     generated::write(&runs_dir, &stamp(&buggy))?;
 
@@ -54,19 +54,19 @@ pub fn reset(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
     let buggy = sources::with_bug(workbook, hunt)?;
     let stamp = stamp(&buggy);
-    let files = learner_sources::files(&sources::formatted(root, buggy)?);
+    let files = learner_sources::to_files(&sources::formatted(root, buggy)?);
 
-    let code_dir = root.join(hunt.code_folder());
-    backup::keep_and_tell(workbook, &hunt.name, &code_dir)?;
-    learner_sources::put(&code_dir, &files, true)?;
-    generated::write(&hunt.runs_folder(root), &stamp)
+    let code_dir = root.join(hunt.code_dir());
+    backup::create_and_report(workbook, &hunt.name, &code_dir)?;
+    learner_sources::write(&code_dir, &files, true)?;
+    generated::write(&hunt.runs_dir(root), &stamp)
 }
 
 /// Prints a note if an update has changed the hunt since the learner started it, because the new
 /// tests may not work with the old code.
 pub fn note_if_outdated(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let stamp = stamp(&sources::with_bug(workbook, hunt)?);
-    if !generated::is_current(&hunt.runs_folder(&workbook.root), &stamp) {
+    if !generated::is_current(&hunt.runs_dir(&workbook.root), &stamp) {
         notes::say(&format!(
             "an update changed this hunt: run `cargo lab reset {}` to get its new code",
             hunt.name
@@ -123,5 +123,5 @@ fn copy_regressions(root: &Path, hunt: &Hunt, lab: &Lab) -> Result<(), Error> {
     }
 
     let text = serde_json::to_string(&recorded).map_err(json_error)?;
-    generated::write(&hunt.runs_folder(root), &(path, text))
+    generated::write(&hunt.runs_dir(root), &(path, text))
 }

@@ -42,12 +42,12 @@ const NOTE_SOURCE: &str = r#"fn main() {
 /// Writes both packages, along with their lock files.
 pub fn write(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
-    let [(path, text), _] = generated::of_learner(workbook, workbook.lab(&hunt.lab)?)?;
+    let [(path, text), _] = generated::for_learner(workbook, workbook.lab(&hunt.lab)?)?;
     let mut lab_manifest: Table = manifest::parse(Path::new(&path), &text)?;
     set(&mut lab_manifest, &["package", "name"], hunt.package_name());
 
-    let code_dir = root.join(hunt.code_folder());
-    let package_dir = hunt.package_folder(root);
+    let code_dir = root.join(hunt.code_dir());
+    let package_dir = hunt.package_dir(root);
     write_with_header(
         &code_dir,
         "Cargo.toml",
@@ -118,7 +118,7 @@ fn for_runner(lab_manifest: &Table, hunt: &Hunt) -> Table {
 
     // A trace records the part of a path after the last `../`, and the replay page looks for that
     // under the workbook's root.
-    let library = format!("{TO_ROOT}{}/src/lib.rs", hunt.code_folder());
+    let library = format!("{TO_ROOT}{}/src/lib.rs", hunt.code_dir());
     set(&mut manifest, &["lib", "path"], library);
     set(&mut manifest, &["workspace", "members"], vec!["."]);
 

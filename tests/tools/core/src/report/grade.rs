@@ -3,7 +3,7 @@
 
 use crate::build::cargo::{Built, Package};
 use crate::limits::Enforced;
-use crate::report::readable::fit;
+use crate::report::readable::wrap_to_terminal;
 use crate::report::seed_key::SeedKey;
 use crate::report::{Release, Report, junit, learner_tests, screen};
 use crate::run::testing::{self, Settings, Side};
@@ -23,7 +23,7 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
 /// The environment variable in which `cargo lab course` names a test target that has all stages.
-pub const TOGETHER: &str = "LAB_TOGETHER";
+pub const ALL_STAGES_VAR: &str = "LAB_TOGETHER";
 
 /// The reason that we give for not grading a stage.
 const LENT_MESSAGE: &str =
@@ -51,7 +51,7 @@ impl Args {
 
         Ok(Args {
             lab: line.word(0),
-            format: Format::of(line)?,
+            format: Format::from_command_line(line)?,
             seed_key: line.path("seed-key"),
             stages,
         })
@@ -95,7 +95,7 @@ pub enum Format {
 
 impl Format {
     /// Parses the `--format` option.
-    pub fn of(line: &CommandLine) -> Result<Format, Error> {
+    pub fn from_command_line(line: &CommandLine) -> Result<Format, Error> {
         match line.text("format").as_deref() {
             None | Some("text") => Ok(Format::Text),
             Some("json") => Ok(Format::Json),
@@ -119,7 +119,7 @@ fn grade(
         labs.push(grade_lab(workbook, lab, stages, format, key)?);
     }
 
-    let baseline = Baseline::of(&workbook.root)?;
+    let baseline = Baseline::find(&workbook.root)?;
     let report = Report {
         version: 1,
         workbook: Release {
@@ -132,7 +132,7 @@ fn grade(
         max: labs.iter().map(|lab| lab.max).sum(),
         baseline: baseline.source,
         changed: checksums::changed_since(workbook, baseline)?,
-        limits: Enforced::here(),
+        limits: Enforced::on_this_system(),
         labs,
     };
 
@@ -168,7 +168,7 @@ fn grade_lab(
     let mut stages: Vec<&Stage> = lab
         .stages
         .iter()
-        .filter(|stage| chosen.has(stage.number()))
+        .filter(|stage| chosen.contains(stage.number()))
         .collect();
     let lent = short::lent(workbook, lab);
     let has_lent = |stage: &mut &Stage| stage.tasks.iter().any(|task| lent.contains(task));
@@ -192,9 +192,9 @@ fn grade_lab(
     }
 
     // Save now. Checking the learner's own tests takes minutes, and Ctrl-C shouldn't lose results.
-    results::keep(workbook, lab, None, &results)?;
+    results::record(workbook, lab, None, &results)?;
     learner_tests::grade(workbook, lab, &mut results)?;
-    let progress = results::keep(workbook, lab, None, &results)?;
+    let progress = results::record(workbook, lab, None, &results)?;
     for result in &mut results {
         let hints = progress.stage(&lab.name, result.stage).hints_used;
         result.hints_used = hints;
@@ -203,7 +203,7 @@ fn grade_lab(
 
     if format == Format::Text && !ungraded.is_empty() {
         let stages = style::count(ungraded.len(), "stage");
-        style::put(&fit(&format!(
+        style::put(&wrap_to_terminal(&format!(
             "  {}   {stages} not graded: {LENT_MESSAGE}\n",
             lab.name
         )));
@@ -216,7 +216,7 @@ fn grade_lab(
         points: results.iter().map(|stage| stage.points).sum(),
         max: results.iter().map(|stage| stage.max).sum(),
         stages: results,
-        real_clocks: real_clocks::places(workbook, lab, &stages),
+        real_clocks: real_clocks::locations(workbook, lab, &stages),
     })
 }
 
@@ -247,16 +247,16 @@ fn ungraded_result(stage: &Stage) -> StageResult {
 
 /// Builds the stages, and returns the package as it was configured for that build.
 ///
-/// If [`TOGETHER`] names a program with all stages, we try that first. If it doesn't compile, we
-/// build one program per stage, so that the stages that do compile still count.
+/// If [`ALL_STAGES_VAR`] names a program with all stages, we try that first. If it doesn't compile,
+/// we build one program per stage, so that the stages that do compile still count.
 fn build(
     package: Package,
     stages: &[&Stage],
     no_cancel: &AtomicBool,
 ) -> Result<(Package, Built), Error> {
-    if let Ok(target) = std::env::var(TOGETHER) {
+    if let Ok(target) = std::env::var(ALL_STAGES_VAR) {
         let together = Package {
-            together: true,
+            single_program: true,
             quiet: true,
             ..package.clone()
         };
@@ -264,7 +264,7 @@ fn build(
         if let Ok(built) = testing::build_together(&together, &target, stages, no_cancel)
             && !built.programs.is_empty()
         {
-            eprint!("{}", built.said);
+            eprint!("{}", built.output);
             return Ok((together, built));
         }
     }
@@ -322,7 +322,7 @@ fn text_report(report: &Report) -> String {
         );
     }
 
-    text.push_str(&screen::limits());
+    text.push_str(&screen::limits_note());
     text
 }
 
@@ -331,7 +331,7 @@ fn clock_notes(report: &Report) -> String {
         .labs
         .iter()
         .filter_map(|lab| real_clocks::advice(&lab.real_clocks))
-        .map(|advice| fit(&format!("  note: {advice}\n")))
+        .map(|advice| wrap_to_terminal(&format!("  note: {advice}\n")))
         .collect()
 }
 

@@ -10,7 +10,7 @@ pub fn report(report: &Report) -> String {
 
 /// Formats the report for one student in a course. GitLab displays a test's `classname` and the
 /// text of a failure element, so that's where the student's name and the message go.
-pub fn of_student(report: &Report, student: &str) -> String {
+pub fn student_report(report: &Report, student: &str) -> String {
     render(report, Some(student))
 }
 

@@ -40,7 +40,7 @@ pub fn grade(workbook: &Workbook, lab: &Lab, results: &mut [StageResult]) -> Res
         return Ok(());
     }
 
-    let scratch = Scratch::of(workbook, &lab.name)?;
+    let scratch = Scratch::open(workbook, &lab.name)?;
     let grader = Grader::new(workbook, lab, &scratch, &assigned)?;
     for stage in lab.stages.iter().filter(|stage| stage.own_tests) {
         let Some(result) = results
@@ -275,7 +275,7 @@ fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outco
         return Ok(Outcome::NotBuilt(built.first_error()));
     };
 
-    let names = testing::names(program, &package.folder, &NO_CANCEL)?;
+    let names = testing::test_names(program, &package.dir, &NO_CANCEL)?;
     let mut flaky = None;
     for test in &names {
         let run_one = || run_one(&package, program, test, has_bug);
@@ -333,13 +333,13 @@ fn run_one(
 ) -> Result<Option<(Verdict, Failure)>, Error> {
     let process = TestProcess {
         program,
-        folder: &package.folder,
+        package_dir: &package.dir,
         lab: "mine",
         path: test,
         test,
     };
     let evidence = process.run(&Limits::default(), &NO_CANCEL, |command| {
-        package.set_copy(command)
+        package.select_copy(command)
     })?;
     let (verdict, message) = evidence.own_verdict();
 
@@ -352,7 +352,7 @@ fn run_one(
     };
     let failure = Failure {
         message,
-        location: evidence.place().map(relative_to_root),
+        location: evidence.location().map(relative_to_root),
     };
 
     // A search that ran out of budget hasn't caught the bug.
@@ -383,10 +383,10 @@ pub fn command(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         })
         .collect();
     grade(workbook, lab, &mut results)?;
-    results::keep(workbook, lab, None, &results)?;
+    results::record(workbook, lab, None, &results)?;
 
     for result in &results {
         style::put(&screen::stage(&lab.name, result));
     }
-    Ok(results.iter().all(StageResult::is_green))
+    Ok(results.iter().all(StageResult::all_passed))
 }

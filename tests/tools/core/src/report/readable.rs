@@ -5,13 +5,13 @@ use crate::console;
 use lab::{style, wrap};
 
 /// Wraps `text` at word boundaries to fit the terminal.
-pub fn fit(text: &str) -> String {
+pub fn wrap_to_terminal(text: &str) -> String {
     wrap::lines(text, console::width())
 }
 
 /// Prints `text`, wrapped to fit the terminal.
-pub fn say(text: &str) {
-    style::put(&fit(text));
+pub fn print_wrapped(text: &str) {
+    style::put(&wrap_to_terminal(text));
 }
 
 /// The prefix that takes the place of a code for the rules that the simulator checks on every node.

@@ -6,7 +6,7 @@
 use crate::console;
 use crate::limits::Enforced;
 use crate::report::costs;
-use crate::report::readable::{fit, is_code, without_codes};
+use crate::report::readable::{is_code, without_codes, wrap_to_terminal};
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
 use lab::wrap::{self, indented};
@@ -47,7 +47,7 @@ pub fn heading(lab: &str, result: &StageResult) -> String {
 
 /// Returns the width of the name column, leaving room for the task number next to a to-do.
 fn name_width(result: &StageResult) -> usize {
-    let longest = result.all().map(|test| test.shown().len()).max();
+    let longest = result.all().map(|test| test.display_name().len()).max();
     longest.unwrap_or(0).min(max_name_width("task 1.1"))
 }
 
@@ -73,11 +73,13 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     let mut text = heading(lab, result) + "\n";
     if let [first, others @ ..] = &result.tests[..]
         && first.verdict == Verdict::NotBuilt
-        && others.iter().all(|test| test.is_unrun_like(first))
+        && others
+            .iter()
+            .all(|test| test.skipped_for_same_reason(first))
         && !first.is_own()
     {
         // The names of the tests would push the compiler's message off the screen.
-        return text + &fit(&indented("    ", &first.message));
+        return text + &wrap_to_terminal(&indented("    ", &first.message));
     }
 
     let width = name_width(result);
@@ -106,7 +108,7 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     let command = format!("cargo lab test {lab} {}", result.stage);
     if hidden_outputs > 0 {
         let tests = style::count(hidden_outputs, "more test");
-        text += &fit(&format!(
+        text += &wrap_to_terminal(&format!(
             "    {tests} also printed something: see `{command} NAME`\n"
         ));
     }
@@ -119,17 +121,19 @@ fn entry_without_repeats(tests: &[TestResult], index: usize, width: usize) -> St
     // If consecutive tests didn't run for the same reason, it's shown below the last of them.
     if tests
         .get(index + 1)
-        .is_some_and(|next| test.is_unrun_like(next))
+        .is_some_and(|next| test.skipped_for_same_reason(next))
     {
         return test_row(test, width, &side_note(test));
     }
 
     let same_failure = tests[..index].iter().find(|earlier| {
-        has_failed(earlier) && !earlier.is_unrun_like(test) && is_same_failure(earlier, test)
+        has_failed(earlier)
+            && !earlier.skipped_for_same_reason(test)
+            && is_same_failure(earlier, test)
     });
     match same_failure {
         Some(first) if test.explanation.is_none() => {
-            test_row(test, width, &format!("like {}", first.shown()))
+            test_row(test, width, &format!("like {}", first.display_name()))
         }
         _ => row_with_details(test, width),
     }
@@ -155,7 +159,7 @@ fn stars(result: &StageResult, width: usize) -> String {
         text += &failure_details(test);
     }
     if result.stars.iter().any(has_failed) {
-        text += &fit(
+        text += &wrap_to_terminal(
             "    Star tests go beyond what the chapter promises. Failing one doesn't cost \
                       any points.\n",
         );
@@ -164,10 +168,10 @@ fn stars(result: &StageResult, width: usize) -> String {
 }
 
 /// Prints a failure immediately, while the stage's other tests are still running.
-pub fn first_failure(test: &TestResult) {
-    let message = what_broke(test);
+pub fn print_first_failure(test: &TestResult) {
+    let message = failure_message(test);
     let line = message.lines().next().unwrap_or_default();
-    style::put(&fit(&format!("  found: {line}\n")));
+    style::put(&wrap_to_terminal(&format!("  found: {line}\n")));
 }
 
 pub fn has_failed(test: &TestResult) -> bool {
@@ -204,7 +208,7 @@ pub fn summary(result: &StageResult) -> String {
 }
 
 /// Formats a single test, without its stage.
-pub fn one(result: &TestResult) -> String {
+pub fn single_test(result: &TestResult) -> String {
     row_with_details(result, 0) + &costs::table(&result.costs, false)
 }
 
@@ -215,7 +219,7 @@ fn test_row(test: &TestResult, width: usize, note: &str) -> String {
         Verdict::Todo | Verdict::NotBuilt => Color::Yellow,
         _ => Color::Red,
     };
-    format_row(test, (color, test.word()), width, note)
+    format_row(test, (color, test.label()), width, note)
 }
 
 fn format_row(test: &TestResult, (color, word): (Color, &str), width: usize, note: &str) -> String {
@@ -223,12 +227,12 @@ fn format_row(test: &TestResult, (color, word): (Color, &str), width: usize, not
     let room = max_name_width(note);
     let name = match test.verdict {
         // Keep a to-do on one line, unless too little of the name would be left to recognize it.
-        Verdict::Todo if room >= MARGIN.len() => console::truncate(&test.shown(), room),
-        _ => test.shown(),
+        Verdict::Todo if room >= MARGIN.len() => console::truncate(&test.display_name(), room),
+        _ => test.display_name(),
     };
     let width = width.min(room);
     let line = format!("    {word}  {name:<width$}{GAP}{note}");
-    fit(&format!("{}\n", line.trim_end()))
+    wrap_to_terminal(&format!("{}\n", line.trim_end()))
 }
 
 fn side_note(test: &TestResult) -> String {
@@ -249,13 +253,13 @@ fn row_with_details(test: &TestResult, width: usize) -> String {
 fn failure_details(test: &TestResult) -> String {
     let mut text = String::new();
     if has_failed(test) {
-        text += &fit(&indented(MARGIN, &verdict(test)));
-        text += &fit(&indented(MARGIN, &backtrace(test)));
+        text += &wrap_to_terminal(&indented(MARGIN, &verdict(test)));
+        text += &wrap_to_terminal(&indented(MARGIN, &backtrace(test)));
         if let Some(explanation) = &test.explanation {
-            text += &fit(&indented(STEPS_MARGIN, &explanation.look_at));
-            text += &fit(&indented(STEPS_MARGIN, &explanation.context));
+            text += &wrap_to_terminal(&indented(STEPS_MARGIN, &explanation.look_at));
+            text += &wrap_to_terminal(&indented(STEPS_MARGIN, &explanation.context));
         }
-        text += &fit(&indented(MARGIN, &how_to_replay(test).unwrap_or_default()));
+        text += &wrap_to_terminal(&indented(MARGIN, &how_to_replay(test).unwrap_or_default()));
         text.push_str(&printed(test));
     }
     text
@@ -273,7 +277,7 @@ pub fn invariant(test: &TestResult) -> String {
 }
 
 /// Returns a failure's message, prefixed with the name of its invariant.
-pub fn what_broke(test: &TestResult) -> String {
+pub fn failure_message(test: &TestResult) -> String {
     if test.verdict != Verdict::Failed || test.untried {
         return without_codes(&test.message);
     }
@@ -289,9 +293,9 @@ pub fn what_broke(test: &TestResult) -> String {
     }
 }
 
-/// Like [`what_broke`], but without the lines that the debugger's explanation replaces.
+/// Like [`failure_message`], but without the lines that the debugger's explanation replaces.
 pub fn verdict(test: &TestResult) -> String {
-    let message = what_broke(test);
+    let message = failure_message(test);
     let message = match &test.explanation {
         Some(explanation) if test.seed.is_some() => message
             .lines()
@@ -334,7 +338,7 @@ fn how_to_replay(test: &TestResult) -> Option<String> {
 
     // Use the name that the reader sees in the row above. `replay` accepts both.
     if let Some(command) = &test.replay {
-        parts.push(command.replace(&test.name, &test.shown()));
+        parts.push(command.replace(&test.name, &test.display_name()));
     }
     (!parts.is_empty()).then(|| parts.join(" · "))
 }
@@ -401,9 +405,9 @@ pub fn quoted(margin: &str, line: &str, width: usize) -> String {
 }
 
 /// Returns a note about the limits that this system can't enforce, or an empty string.
-pub fn limits() -> String {
-    match Enforced::here().complaint() {
-        Some(warning) => fit(&format!("  note: {warning}\n")),
+pub fn limits_note() -> String {
+    match Enforced::on_this_system().warning() {
+        Some(warning) => wrap_to_terminal(&format!("  note: {warning}\n")),
         None => String::new(),
     }
 }

@@ -23,8 +23,8 @@ pub fn prepare(file: &Path, nonce: &str) -> Result<(), Error> {
 pub fn read(file: &Path, nonce: &str, test: &str) -> Option<Record> {
     let text = fs::read_to_string(file).ok()?;
     let mut record: Record = serde_json::from_str(text.lines().next()?).ok()?;
-    record.invariant = short(&record.invariant);
-    record.location = record.location.as_deref().map(short);
+    record.invariant = sanitize_message(&record.invariant);
+    record.location = record.location.as_deref().map(sanitize_message);
     (record.nonce == nonce && record.test == test).then_some(record)
 }
 
@@ -34,7 +34,7 @@ const MAX_MESSAGE_LINES: usize = 100;
 
 /// Makes a message from the code under test safe to display, by showing escape sequences as text
 /// and truncating it if it's long.
-pub fn short(message: &str) -> String {
+pub fn sanitize_message(message: &str) -> String {
     let last_newline = message.match_indices('\n').nth(MAX_MESSAGE_LINES - 1);
     let mut end = last_newline
         .map_or(message.len(), |(offset, _)| offset)
@@ -217,13 +217,13 @@ mod tests {
 
     #[test]
     fn a_long_message_is_cut_and_says_how_long_it_was() {
-        let cut = short(&"ä".repeat(5_000_000));
+        let cut = sanitize_message(&"ä".repeat(5_000_000));
         assert!(
             cut.len() < MAX_MESSAGE_BYTES + 50 && cut.ends_with("(truncated from 10000000 bytes)")
         );
-        let cut = short(&"line\n".repeat(101));
+        let cut = sanitize_message(&"line\n".repeat(101));
         assert_eq!(cut.lines().count(), MAX_MESSAGE_LINES);
-        assert_eq!(short("red \x1b[31m\n"), "red \\x1b[31m\n");
+        assert_eq!(sanitize_message("red \x1b[31m\n"), "red \\x1b[31m\n");
     }
 
     #[test]
@@ -242,7 +242,7 @@ mod tests {
 
     #[test]
     fn a_record_for_another_test_or_with_another_nonce_is_none() {
-        let dir = crate::exec::temporary::PrivateFolder::new().unwrap();
+        let dir = crate::exec::temporary::PrivateDir::new().unwrap();
         let file = dir.join("report");
         fs::write(&file, line("passed", 1)).unwrap();
         assert!(read(&file, "n", "t").is_some());

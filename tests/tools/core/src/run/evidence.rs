@@ -3,7 +3,7 @@
 
 use crate::exec::capture::{self, ProcessOutput};
 use crate::exec::process::End;
-use crate::exec::temporary::{self, PrivateFolder};
+use crate::exec::temporary::{self, PrivateDir};
 use crate::limits::Limits;
 use crate::protocol::Record;
 use crate::run::channel;
@@ -40,7 +40,7 @@ const HARNESS_VARS: [&str; 16] = [
 pub struct TestProcess<'a> {
     pub program: &'a Path,
     /// The directory of the test's package.
-    pub folder: &'a Path,
+    pub package_dir: &'a Path,
     pub lab: &'a str,
     /// The path of the test function, including its modules.
     pub path: &'a str,
@@ -50,7 +50,7 @@ pub struct TestProcess<'a> {
 
 /// Everything that we know about a finished test.
 pub struct Evidence {
-    pub ran: ProcessOutput,
+    pub process: ProcessOutput,
     /// What the test reported through the [`channel`], if anything.
     pub record: Option<Record>,
     /// The path of the test function, including its modules.
@@ -60,16 +60,16 @@ pub struct Evidence {
 }
 
 /// A temporary directory for one run of a program, so that runs can't see each other's files.
-pub struct TestFolder {
-    private: PrivateFolder,
+pub struct TestDir {
+    private: PrivateDir,
 }
 
-impl TestFolder {
-    pub fn new() -> Result<TestFolder, Error> {
-        let private = PrivateFolder::new()?;
+impl TestDir {
+    pub fn new() -> Result<TestDir, Error> {
+        let private = PrivateDir::new()?;
         let work = private.join("work");
         fs::create_dir(&work).map_err(Error::file("create", &work))?;
-        Ok(TestFolder { private })
+        Ok(TestDir { private })
     }
 
     /// Returns a path next to the program's working directory.
@@ -79,7 +79,7 @@ impl TestFolder {
 
     /// Sets the working and temporary directories of `command`, and tells the simulator where the
     /// package is.
-    pub fn give_to(&self, command: &mut Command, package: &Path) {
+    pub fn configure(&self, command: &mut Command, package: &Path) {
         let work = self.private.join("work");
         command.current_dir(&work).env("LAB_FOLDER", package);
         for name in ["TMPDIR", "TMP", "TEMP"] {
@@ -97,13 +97,13 @@ impl TestProcess<'_> {
         set_environment: impl FnOnce(&mut Command),
     ) -> Result<Evidence, Error> {
         let name = self.path.to_string();
-        let test_dir = TestFolder::new()?;
+        let test_dir = TestDir::new()?;
         let report = test_dir.join("report");
         let nonce = temporary::random_hex();
         channel::prepare(&report, &nonce)?;
 
         let ran = capture::run(self.program, limits, cancel, |command| {
-            test_dir.give_to(command, self.folder);
+            test_dir.configure(command, self.package_dir);
             command
                 .args(["--exact", &name, "--nocapture", "--test-threads=1"])
                 .env("LAB_REPORT", &report)
@@ -121,7 +121,7 @@ impl TestProcess<'_> {
 
         let record = channel::read(&report, &nonce, self.test);
         Ok(Evidence {
-            ran,
+            process: ran,
             record,
             name,
             lab: self.lab.to_string(),
@@ -135,7 +135,7 @@ impl Evidence {
     pub fn verdict(&self) -> (Verdict, String) {
         let max_bytes = self.limits.output_bytes;
         // The size limit applies to every file. If the output is below it, another file hit it.
-        if self.ran.end == End::OutputLimit && (self.ran.output.len() as u64) < max_bytes {
+        if self.process.end == End::OutputLimit && (self.process.output.len() as u64) < max_bytes {
             let message = format!(
                 "wrote a file of more than {} MiB, the limit for a test: is something writing in \
                  an infinite loop?",
@@ -144,26 +144,26 @@ impl Evidence {
             return (Verdict::Resource, message);
         }
 
-        let (verdict, message) = channel::judge(&self.ran, self.record.as_ref());
-        (verdict, channel::short(&message))
+        let (verdict, message) = channel::judge(&self.process, self.record.as_ref());
+        (verdict, channel::sanitize_message(&message))
     }
 
     /// Returns the verdict and message for one of the learner's own tests. A plain `#[test]`
     /// doesn't write a record, so its exit code decides.
     pub fn own_verdict(&self) -> (Verdict, String) {
-        match (self.ran.end, &self.record) {
+        match (self.process.end, &self.record) {
             (End::Exited(0), None) => (Verdict::Passed, String::new()),
             _ => self.verdict(),
         }
     }
 
     /// Returns the file and line of the failure, from the record or else from the panic message.
-    pub fn place(&self) -> Option<&str> {
+    pub fn location(&self) -> Option<&str> {
         if let Some(record) = &self.record {
             return record.location.as_deref();
         }
         let (_, location) = self
-            .ran
+            .process
             .output
             .lines()
             .find_map(|line| line.split_once(" panicked at "))?;
@@ -172,7 +172,7 @@ impl Evidence {
 
     /// Returns the process's output, made safe for a terminal and sorted by who wrote it.
     pub fn output(&self) -> Output {
-        Output::parse(&style::visible(&self.ran.output), &self.name, &self.lab)
+        Output::parse(&style::visible(&self.process.output), &self.name, &self.lab)
     }
 
     /// Returns only what the learner's code printed.

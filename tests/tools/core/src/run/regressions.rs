@@ -51,7 +51,7 @@ fn last_failure_path(workbook: &Workbook) -> PathBuf {
 
 /// Parses a JSON file, or returns `None` if it's missing. An error is a warning for the user.
 fn read<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Result<Option<T>, String> {
-    let shown = workbook.shown(path);
+    let shown = workbook.display_path(path);
     match fs::read(path) {
         Ok(bytes) => serde_json::from_slice(&bytes)
             .map_err(|error| format!("skipping {shown}, which is damaged ({error}): delete it")),
@@ -70,7 +70,7 @@ fn read_or_warn<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Option
 /// Returns the stored failures, or the reason why this version of the simulator can't use them.
 fn load(workbook: &Workbook, lab: &str, sim_version: u32) -> Result<Regressions, String> {
     let path = regressions_path(workbook, lab);
-    let shown = workbook.shown(&path);
+    let shown = workbook.display_path(&path);
     match read::<Regressions>(workbook, &path)? {
         None => Ok(Regressions {
             version: sim_version,
@@ -95,7 +95,7 @@ pub const MAX_EVENTS: usize = 15_000;
 
 /// Picks the best failure to replay, and returns it with its stage. We prefer a failed check or a
 /// panic, then a test that has a trace, then an earlier stage, and then a simpler run.
-pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
+pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     let tests = results
         .iter()
         .flat_map(|stage| stage.all().map(move |test| (stage.stage, test)));
@@ -127,12 +127,12 @@ fn complexity(test: &TestResult) -> (bool, bool, usize, Option<usize>) {
     // that faults are to blame.
     let events = test
         .events
-        .map(|events| if faults(test) == 0 { 0 } else { events });
-    (!test.costs.is_empty(), is_long, faults(test), events)
+        .map(|events| if fault_count(test) == 0 { 0 } else { events });
+    (!test.costs.is_empty(), is_long, fault_count(test), events)
 }
 
 /// Counts the faults that a failure needs, ignoring the keys that only select operations.
-pub fn faults(test: &TestResult) -> usize {
+pub fn fault_count(test: &TestResult) -> usize {
     test.kept
         .iter()
         .filter_map(|key| key.split(':').next())
@@ -148,7 +148,7 @@ pub fn record(
     results: &[StageResult],
     code: Option<u64>,
 ) -> Result<(), Error> {
-    let Some((stage, chosen)) = most_telling(results) else {
+    let Some((stage, chosen)) = best_failure(results) else {
         return Ok(());
     };
 
@@ -169,7 +169,7 @@ pub fn record(
         .flat_map(StageResult::all)
         .filter(|test| found_a_bug(test) && test.seed.is_some())
         .collect();
-    let Some(sim_version) = seeded.iter().find_map(|test| test.kit) else {
+    let Some(sim_version) = seeded.iter().find_map(|test| test.sim_version) else {
         return Ok(());
     };
     let mut stored = match load(workbook, lab, sim_version) {
@@ -199,7 +199,7 @@ fn add_seed(stored: &mut Vec<Regression>, test: &TestResult) {
     let new = Regression {
         test: test.name.clone(),
         seed,
-        keep: Some(keep_of(&test.kept)),
+        keep: Some(keep_option(&test.kept)),
         invariant: test.invariant.clone(),
         ..Regression::default()
     };
@@ -214,7 +214,7 @@ fn add_seed(stored: &mut Vec<Regression>, test: &TestResult) {
 
 /// Saves a path through an interactive run, unless it's already saved. The inner result is the
 /// path's name (`path-3`), or the reason why the file can't be used.
-pub fn keep_path(
+pub fn save_path(
     workbook: &Workbook,
     lab: &str,
     sim_version: u32,
@@ -250,7 +250,7 @@ pub fn keep_path(
 }
 
 /// Returns the names of the saved paths.
-pub fn paths(workbook: &Workbook, lab: &str) -> Vec<String> {
+pub fn saved_paths(workbook: &Workbook, lab: &str) -> Vec<String> {
     let stored: Regressions =
         read_or_warn(workbook, &regressions_path(workbook, lab)).unwrap_or_default();
     stored
@@ -262,7 +262,7 @@ pub fn paths(workbook: &Workbook, lab: &str) -> Vec<String> {
 }
 
 /// Formats fault keys as a value for `--keep`.
-pub fn keep_of(kept: &[String]) -> String {
+pub fn keep_option(kept: &[String]) -> String {
     if kept.is_empty() {
         "none".to_string()
     } else {
@@ -270,7 +270,7 @@ pub fn keep_of(kept: &[String]) -> String {
     }
 }
 
-pub fn last(workbook: &Workbook) -> Option<Failure> {
+pub fn last_failure(workbook: &Workbook) -> Option<Failure> {
     read_or_warn(workbook, &last_failure_path(workbook))
 }
 
@@ -327,7 +327,7 @@ mod tests {
                 hints_used: 0,
                 tests: tests.to_vec(),
             };
-            most_telling(&[stage]).map(|(stage, test)| (stage, test.name.clone()))
+            best_failure(&[stage]).map(|(stage, test)| (stage, test.name.clone()))
         };
         assert_eq!(last(&tests), None);
         for (name, verdict) in [("endless", Verdict::Timeout), ("wrong", Verdict::Failed)] {

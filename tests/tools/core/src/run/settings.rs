@@ -39,12 +39,12 @@ pub struct Settings {
     /// that hit a limit to find the handler that never returned.
     pub locates_fault: bool,
     /// Don't start any more of a stage's tests once one hasn't passed.
-    pub until_one_fails: bool,
+    pub fail_fast: bool,
     /// Run a test even if it has `#[ignore]`.
     pub includes_ignored: bool,
     /// Called right away with a judge's first failure, if other tests in the stage haven't
     /// finished.
-    pub first_failure: Option<fn(&TestResult)>,
+    pub on_first_failure: Option<fn(&TestResult)>,
     pub filter: Filter,
 }
 
@@ -75,7 +75,7 @@ pub enum Filter {
 }
 
 impl Filter {
-    pub fn takes(&self, test: &Test) -> bool {
+    pub fn matches(&self, test: &Test) -> bool {
         match self {
             Filter::All => true,
             Filter::Named(name) => test.name == *name,

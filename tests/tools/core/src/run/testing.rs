@@ -49,14 +49,14 @@ const ALL_STAGES_TARGET: &str = "stages";
 
 /// Builds the test programs of the stages.
 pub fn build(package: &Package, stages: &[&Stage], cancel: &AtomicBool) -> Result<Built, Error> {
-    if !package.together {
+    if !package.single_program {
         let targets: Vec<String> = stages.iter().map(|stage| stage.target()).collect();
         return cargo::build_tests(package, &targets, cancel);
     }
 
     // This one program has every stage, and in `cargo lab check` many copies of the lab too.
     let package = Package {
-        compiler: package.compiler.times(10),
+        compiler_limits: package.compiler_limits.times(10),
         ..package.clone()
     };
     build_together(&package, ALL_STAGES_TARGET, stages, cancel)
@@ -122,7 +122,7 @@ pub fn run_own(
             reason,
         )));
     };
-    if !names(program, &package.folder, &no_cancel)?.contains(name) {
+    if !test_names(program, &package.dir, &no_cancel)?.contains(name) {
         return Ok(None);
     }
 
@@ -156,9 +156,9 @@ pub fn run_unit_tests(
         cancel,
     };
 
-    let ignored = list_tests(program, &["--ignored"], &package.folder, cancel)?;
+    let ignored = list_tests(program, &["--ignored"], &package.dir, cancel)?;
     let mut results = Vec::new();
-    for name in names(program, &package.folder, cancel)?.difference(&ignored) {
+    for name in test_names(program, &package.dir, cancel)?.difference(&ignored) {
         let test = (&Test::own(name), Points::default());
         let mut result = runner.run_one(program, "", test, Evidence::own_verdict)?;
         // `cargo lab replay` can't find a library's unit tests.
@@ -191,7 +191,7 @@ impl StageRunner<'_> {
         };
         let process = TestProcess {
             program,
-            folder: &self.package.folder,
+            package_dir: &self.package.dir,
             lab: &self.lab.name,
             path: &format!("{module}{}", test.function()),
             test: &test.name,
@@ -220,7 +220,7 @@ impl StageRunner<'_> {
         }
 
         let mut result = blank_result(test, max, verdict, message);
-        result.seconds = (evidence.ran.seconds * 1000.0).round() / 1000.0;
+        result.seconds = (evidence.process.seconds * 1000.0).round() / 1000.0;
         result.output = evidence.output();
         if verdict == Verdict::Passed {
             result.points = max;
@@ -250,7 +250,7 @@ impl StageRunner<'_> {
 
     fn set_environment(&self, command: &mut std::process::Command) {
         let settings = self.settings;
-        self.package.set_copy(command);
+        self.package.select_copy(command);
         if let Some(seeds) = settings.seeds {
             command.env("LAB_SEEDS", seeds.to_string());
         }
@@ -296,7 +296,7 @@ impl StageRunner<'_> {
 
 /// Copies the details that a test reported into its result.
 fn copy_record(record: Record, result: &mut TestResult) {
-    result.kit = Some(record.kit);
+    result.sim_version = Some(record.kit);
     result.hits = record.hits.zip(record.runs);
     result.checks = record.checks;
     result.runs = record.judged;
@@ -323,7 +323,11 @@ fn blank_result(test: &Test, max: Points, verdict: Verdict, message: String) -> 
 }
 
 /// Asks a test program for the names of its tests.
-pub fn names(program: &Path, dir: &Path, cancel: &AtomicBool) -> Result<BTreeSet<String>, Error> {
+pub fn test_names(
+    program: &Path,
+    dir: &Path,
+    cancel: &AtomicBool,
+) -> Result<BTreeSet<String>, Error> {
     list_tests(program, &[], dir, cancel)
 }
 

@@ -9,7 +9,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Removes the trace of an earlier run, so that it can't be mistaken for the next run's.
-pub fn forget(trace: &Path) -> Result<(), Error> {
+pub fn remove_stale(trace: &Path) -> Result<(), Error> {
     match fs::remove_file(trace) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
             Err(Error::file("remove", trace)(error))
@@ -19,7 +19,7 @@ pub fn forget(trace: &Path) -> Result<(), Error> {
 }
 
 /// Creates and returns the directory for the traces of a lab's failed tests.
-pub fn folder_of_failures(workbook: &Workbook, lab: &str) -> Result<PathBuf, Error> {
+pub fn failures_dir(workbook: &Workbook, lab: &str) -> Result<PathBuf, Error> {
     let dir = workbook.own_folder().join("traces/failures").join(lab);
     fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
     Ok(dir)

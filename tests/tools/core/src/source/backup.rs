@@ -19,14 +19,14 @@ pub fn replace(
 ) -> Result<(), Error> {
     let package = workbook.lab_folder(lab);
     // Print the backup's location first. If the disk fills up, the backup is all that's left.
-    keep_and_tell(workbook, lab, &package)?;
-    learner_sources::put(&package, files, remove_others)
+    create_and_report(workbook, lab, &package)?;
+    learner_sources::write(&package, files, remove_others)
 }
 
 /// Backs up the package's `src` under `name`, and prints where the backup is.
-pub fn keep_and_tell(workbook: &Workbook, name: &str, package: &Path) -> Result<(), Error> {
+pub fn create_and_report(workbook: &Workbook, name: &str, package: &Path) -> Result<(), Error> {
     if let Some(backup) = create_backup(workbook, name, package)? {
-        let shown = workbook.shown(&backup);
+        let shown = workbook.display_path(&backup);
         style::put(&format!("your work is backed up in {shown}\n"));
     }
     Ok(())
@@ -34,7 +34,7 @@ pub fn keep_and_tell(workbook: &Workbook, name: &str, package: &Path) -> Result<
 
 /// Returns the new backup's directory, or `None` if there was nothing to copy.
 fn create_backup(workbook: &Workbook, lab: &str, package: &Path) -> Result<Option<PathBuf>, Error> {
-    let backup = new_folder(&workbook.own_folder().join("backup").join(lab))?;
+    let backup = create_timestamped_dir(&workbook.own_folder().join("backup").join(lab))?;
     let copied = learner_sources::copy(package, &backup);
     if !matches!(copied, Ok(true)) {
         // Remove the empty or partial backup. The original is still intact.
@@ -45,7 +45,7 @@ fn create_backup(workbook: &Workbook, lab: &str, package: &Path) -> Result<Optio
 
 /// Creates a directory in `backups` that's named after the current time in UTC. If that name is
 /// taken, it gets a suffix such as `-2`.
-pub fn new_folder(backups: &Path) -> Result<PathBuf, Error> {
+pub fn create_timestamped_dir(backups: &Path) -> Result<PathBuf, Error> {
     fs::create_dir_all(backups).map_err(Error::file("create", backups))?;
     let seconds = SystemTime::now()
         .duration_since(UNIX_EPOCH)

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 pub type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// Converts text sources to bytes.
-pub fn files(sources: &Sources) -> Files {
+pub fn to_files(sources: &Sources) -> Files {
     sources
         .iter()
         .map(|(path, text)| (path.clone(), text.clone().into_bytes()))
@@ -139,7 +139,7 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
 
 /// Writes `files` to the package. With `remove_others`, every other file in `src` is deleted.
 /// Unchanged files aren't touched, so that cargo doesn't recompile them.
-pub fn put(package: &Path, files: &Files, remove_others: bool) -> Result<(), Error> {
+pub fn write(package: &Path, files: &Files, remove_others: bool) -> Result<(), Error> {
     let src = package.join("src");
     ensure_real_dir(&src)?;
 

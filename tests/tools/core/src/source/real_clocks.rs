@@ -26,7 +26,7 @@ const TOKIO_CLOCK_READ: &str = "tokio::time::Instant::now";
 const MAX_LOCATIONS_SHOWN: usize = 3;
 
 /// Returns the clock reads that can affect `stages`, as locations like `labs/lock/src/table.rs:12`.
-pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> {
+pub fn locations(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> {
     let owns = |stage: &Stage, path: &Path| {
         stage.files.iter().any(|file| {
             path.with_extension("")
@@ -44,7 +44,7 @@ pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> 
     find_clock_reads(&sources)
         .into_iter()
         .filter(|(path, _)| !belongs_to_other_stage(path))
-        .map(|(path, line)| format!("{}/{}:{line}", workbook.shown(&dir), slashed(path)))
+        .map(|(path, line)| format!("{}/{}:{line}", workbook.display_path(&dir), slashed(path)))
         .collect()
 }
 

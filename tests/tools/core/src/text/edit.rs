@@ -2,7 +2,8 @@
 //! don't matter.
 //!
 //! For example, an edit that removes `send(a, b);` still applies after the call has been split
-//! across several lines. Find the matches with [`Edit::places`], and pass one to [`Edit::apply`].
+//! across several lines. Find the matches with [`Edit::find_matches`], and pass one to
+//! [`Edit::apply`].
 
 use lab::rust_text::{tokens, words};
 use std::ops::Range;
@@ -106,13 +107,13 @@ impl Edit {
     }
 
     /// Returns true if the edit has no code to search for, and so would match anywhere.
-    pub fn has_no_place(&self) -> bool {
+    pub fn matches_anywhere(&self) -> bool {
         self.old.is_empty()
     }
 
     /// Finds the edit's kept and removed code in the byte range `within`. Returns the index of the
     /// first token of each match.
-    pub fn places(&self, source: &Tokens<'_>, within: &Range<usize>) -> Vec<usize> {
+    pub fn find_matches(&self, source: &Tokens<'_>, within: &Range<usize>) -> Vec<usize> {
         // A string that continues on the next line may be indented differently.
         let is_same = |(found, old): (&Range<usize>, &String)| {
             let found = &source.text[found.clone()];
@@ -135,8 +136,8 @@ impl Edit {
             .collect()
     }
 
-    /// Applies the edit at `position`, which must come from [`Edit::places`], and returns the new
-    /// text.
+    /// Applies the edit at `position`, which must come from [`Edit::find_matches`], and returns the
+    /// new text.
     pub fn apply(&self, source: &Tokens<'_>, position: usize) -> String {
         let mut text = String::with_capacity(source.text.len());
         let mut copied_to = 0;
@@ -164,8 +165,8 @@ impl Edit {
     pub fn missing_line(&self, source: &Tokens<'_>, within: &[Range<usize>]) -> Option<&str> {
         let is_missing = |line: &&String| {
             let alone = Edit::new([(Mark::Kept, line.as_str())]);
-            let is_found_in = |part| !alone.places(source, part).is_empty();
-            !alone.has_no_place() && !within.iter().any(is_found_in)
+            let is_found_in = |part| !alone.find_matches(source, part).is_empty();
+            !alone.matches_anywhere() && !within.iter().any(is_found_in)
         };
         self.lines.iter().find(is_missing).map(|line| line.trim())
     }
@@ -187,7 +188,7 @@ pub struct Tokens<'s> {
 }
 
 impl<'s> Tokens<'s> {
-    pub fn of(text: &'s str) -> Tokens<'s> {
+    pub fn new(text: &'s str) -> Tokens<'s> {
         let ends = text.split_inclusive('\n').scan(0, |end, line| {
             *end += line.len();
             Some(*end)

@@ -3,7 +3,7 @@
 //! A bug's diff should keep working as the reference solution changes. We therefore find a hunk by
 //! its text, and only use its line number to choose among several matches. If the text isn't there,
 //! we ignore comments and formatting, and then the code has to match exactly once.
-//! [`Patch::is_true`] tells whether a diff still matches without that fallback.
+//! [`Patch::matches_exactly`] tells whether a diff still matches without that fallback.
 
 use crate::text::edit::{Edit, Mark, Tokens};
 use lab::skeleton::Sources;
@@ -94,7 +94,7 @@ impl Patch {
     }
 
     /// Returns true if every hunk matches `sources` exactly, including comments.
-    pub fn is_true(&self, sources: &Sources) -> bool {
+    pub fn matches_exactly(&self, sources: &Sources) -> bool {
         self.files.iter().all(|file| {
             let text = sources.get(&file.path).map_or("", String::as_str);
             let lines: Vec<&str> = text.lines().collect();
@@ -146,7 +146,7 @@ fn parse_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, St
     }
 
     let edit = Edit::new(marked.iter().copied());
-    if edit.has_no_place() {
+    if edit.matches_anywhere() {
         return Err((
             header + 1,
             "a hunk without context could match anywhere: add a line of code".into(),
@@ -205,9 +205,9 @@ impl Hunk {
 
     /// Applies the hunk by matching only its code, for when comments or formatting have changed.
     fn apply_by_tokens(&self, text: &str, path: &Path) -> Result<String, String> {
-        let source = Tokens::of(text);
+        let source = Tokens::new(text);
         let everywhere = 0..text.len();
-        match self.edit.places(&source, &everywhere)[..] {
+        match self.edit.find_matches(&source, &everywhere)[..] {
             [only] => Ok(self.edit.apply(&source, only)),
             [] => Err(match self.edit.missing_line(&source, &[everywhere]) {
                 Some(line) => format!("{} has no line `{line}`", path.display()),
@@ -269,7 +269,7 @@ mod tests {
             let sources = Sources::from([(PathBuf::from("src/lib.rs"), text.to_string())]);
             Patch::parse(DIFF, "solutions/toy")
                 .unwrap()
-                .is_true(&sources)
+                .matches_exactly(&sources)
         };
         assert!(is_true("0\n1\ntwo\nthree\nfour\n"));
         assert!(!is_true(text));

@@ -59,8 +59,8 @@ impl Assignments {
     }
 
     /// Returns the label to show next to a stage in the list of stages, if it needs one.
-    pub fn remark(&self, lab: &str, stage: u32) -> Option<&'static str> {
-        if self.current.get(lab)?.has(stage) {
+    pub fn label(&self, lab: &str, stage: u32) -> Option<&'static str> {
+        if self.current.get(lab)?.contains(stage) {
             return self
                 .due
                 .as_ref()
@@ -71,12 +71,12 @@ impl Assignments {
         let was_assigned = self
             .earlier
             .get(lab)
-            .is_some_and(|stages| stages.has(stage));
+            .is_some_and(|stages| stages.contains(stage));
         (!was_assigned).then_some("not assigned")
     }
 
     /// Returns a line such as "Due now: week-2, stages 1-4 of `lock`, by 16 October".
-    pub fn due_in_words(&self) -> Option<String> {
+    pub fn describe_due(&self) -> Option<String> {
         let Due { name, lab, date } = self.due.as_ref()?;
         let stages = self.current.get(lab)?;
 
@@ -84,7 +84,7 @@ impl Assignments {
         if !name.is_empty() {
             parts.push(name.clone());
         }
-        parts.push(format!("{} of `{lab}`", stages.in_words()));
+        parts.push(format!("{} of `{lab}`", stages.describe()));
         if !date.is_empty() {
             parts.push(format!("by {date}"));
         }

@@ -242,12 +242,12 @@ impl<'t> Page<'t> {
             ));
         };
         if let Some(second) = blocks.next() {
-            let line = line_of(self.text, second.place.start);
+            let line = line_of(self.text, second.range.start);
             return Err(self.error(line, "a second ```diff block: a page can only have one"));
         }
 
         self.diff = self.text[block.code].replace("\r\n", "\n");
-        self.diff_line = line_of(self.text, block.place.start);
+        self.diff_line = line_of(self.text, block.range.start);
         Ok(())
     }
 

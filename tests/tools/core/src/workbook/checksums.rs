@@ -52,11 +52,11 @@ fn affects_results(path: &str) -> bool {
     let in_labs = path.strip_prefix("labs/");
     let in_lab = in_labs.and_then(|path| Some(path.split_once('/')?.1));
     let mut names = [Some(path), in_labs, in_lab].into_iter().flatten();
-    is_given(path) || names.any(|name| CARGO_CONFIG_FILES.contains(&name))
+    is_provided(path) || names.any(|name| CARGO_CONFIG_FILES.contains(&name))
 }
 
 /// Returns true if the file is in a directory that a learner isn't asked to edit.
-pub fn is_given(path: &str) -> bool {
+pub fn is_provided(path: &str) -> bool {
     PROVIDED_DIRS
         .iter()
         .any(|dir| Path::new(path).starts_with(dir))
@@ -69,7 +69,7 @@ pub fn listed(root: &Path) -> Result<Hashes, Error> {
 
 /// Reads the list at `path`. A missing list counts as empty.
 pub fn read_list(path: &Path) -> Result<Hashes, Error> {
-    parse(path, &read_if_there(path)?)
+    parse(path, &read_or_empty(path)?)
 }
 
 /// Returns true if the `listed` hash matches `bytes`. Up to release 0.2.0, lists used [`hash_of`]
@@ -79,7 +79,7 @@ pub fn is_hash_of(listed: &str, bytes: &[u8]) -> bool {
 }
 
 /// Reads a text file, or returns an empty string if it doesn't exist.
-pub fn read_if_there(path: &Path) -> Result<String, Error> {
+pub fn read_or_empty(path: &Path) -> Result<String, Error> {
     if path.is_file() {
         fs::read_to_string(path).map_err(Error::file("read", path))
     } else {
@@ -90,7 +90,7 @@ pub fn read_if_there(path: &Path) -> Result<String, Error> {
 /// Returns the sorted paths that can affect a test result, and that we know the user has changed,
 /// added or removed.
 pub fn changed(workbook: &Workbook) -> Result<Vec<String>, Error> {
-    changed_since(workbook, Baseline::of(&workbook.root)?)
+    changed_since(workbook, Baseline::find(&workbook.root)?)
 }
 
 /// Like [`changed`], for a caller that already has the baseline.
@@ -123,9 +123,9 @@ fn differing(workbook: &Workbook, before: &Hashes, current: &Hashes) -> Result<V
     let earlier = Earlier::read(&workbook.root)?;
     // A lab's directory from an earlier release has a different manifest, or none at all.
     let is_old_lab_manifest = |path: &str| match path.split('/').collect::<Vec<_>>()[..] {
-        ["labs", lab, "Cargo.toml"] if workbook.lab(lab).is_ok() => {
-            current.get(path).is_none_or(|hash| earlier.has(path, hash))
-        }
+        ["labs", lab, "Cargo.toml"] if workbook.lab(lab).is_ok() => current
+            .get(path)
+            .is_none_or(|hash| earlier.contains(path, hash)),
         _ => false,
     };
     let is_same = |path: &str| match (before.get(path), current.get(path)) {
@@ -173,7 +173,7 @@ fn all_hashes(root: &Path) -> Result<Hashes, Error> {
     let mut others = archive::of_folder(root).map_err(Error::file("read", root))?;
     others.retain(|path, _| !affects_results(path));
     let mut all = hashes_affecting_results(root)?;
-    all.extend(file_list::of(&others));
+    all.extend(file_list::hashes(&others));
     Ok(all)
 }
 

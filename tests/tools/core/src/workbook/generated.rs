@@ -24,10 +24,10 @@ pub type Generated = (String, String);
 
 /// Generates all of a lab's files, except for its [`lock_file`] and its entries in the book's
 /// [`contents`].
-pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
+pub fn for_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
     let dir = workbook.graded_folder(&lab.name);
     let solution = read_table(&workbook.solution_folder(&lab.name).join("Cargo.toml"))?;
-    let graded = manifests::Package::of_solution(lab, &dir, &solution);
+    let graded = manifests::Package::from_solution(lab, &dir, &solution);
 
     let path = |file: &str| format!("tests/graded/{}/{file}", lab.name);
     let mut files = vec![
@@ -42,10 +42,10 @@ pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
 
 /// Generates the manifest and the README in `labs/<lab>`. This doesn't need the reference solution,
 /// so a handout can restore them too.
-pub fn of_learner(workbook: &Workbook, lab: &Lab) -> Result<[Generated; 2], Error> {
+pub fn for_learner(workbook: &Workbook, lab: &Lab) -> Result<[Generated; 2], Error> {
     let dir = workbook.graded_folder(&lab.name);
     let manifest = read_table(&dir.join("Cargo.toml"))?;
-    let graded = manifests::Package::of_graded(lab, &dir, &manifest);
+    let graded = manifests::Package::from_graded(lab, &dir, &manifest);
     learner_files(workbook, lab, &graded)
 }
 

@@ -14,7 +14,7 @@ pub struct HintRules {
 
 impl HintRules {
     /// Returns the default rules, under which hints only cost points in a handout.
-    pub fn usual(is_handout: bool) -> HintRules {
+    pub fn defaults(is_handout: bool) -> HintRules {
         HintRules {
             most: 3,
             free: !is_handout,
@@ -31,5 +31,5 @@ pub fn set_rules(rules: HintRules) {
 
 /// Returns the rules from [`set_rules`], or a handout's defaults if it hasn't been called.
 pub fn rules() -> HintRules {
-    RULES.get().copied().unwrap_or(HintRules::usual(true))
+    RULES.get().copied().unwrap_or(HintRules::defaults(true))
 }

@@ -29,20 +29,20 @@ pub struct Hunt {
 
 impl Hunt {
     /// Returns the directory that the learner edits, relative to the workbook's root.
-    pub fn code_folder(&self) -> String {
+    pub fn code_dir(&self) -> String {
         format!("{CODE}/{}", self.name)
     }
 
     /// Returns the directory that acts as the workbook's root while the hunt's tests run. The
     /// simulator looks for recorded failures relative to the package, so this directory has `labs`,
     /// `tests/graded` and `.lab` in their usual places.
-    pub fn runs_folder(&self, root: &Path) -> PathBuf {
+    pub fn runs_dir(&self, root: &Path) -> PathBuf {
         root.join(RUNS_DIR).join(&self.name)
     }
 
     /// Returns the directory of the package that combines the hunt's code with the graded tests.
-    pub(crate) fn package_folder(&self, root: &Path) -> PathBuf {
-        self.runs_folder(root).join("labs").join(&self.lab)
+    pub(crate) fn package_dir(&self, root: &Path) -> PathBuf {
+        self.runs_dir(root).join("labs").join(&self.lab)
     }
 
     /// Returns that package's name. As with all of a lab's packages, the part before the last

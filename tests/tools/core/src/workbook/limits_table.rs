@@ -29,7 +29,7 @@ impl LimitsTable {
 
     /// Returns the limits for compiling one target. For comparison, the largest target (a stage of
     /// Raft) was measured at 20 s of CPU time and 0.9 GiB of memory.
-    pub fn of_compiler(&self) -> Limits {
+    pub fn for_compiler(&self) -> Limits {
         let seconds = self.compiler_seconds.unwrap_or(180);
         Limits {
             wall: Duration::from_secs(seconds),

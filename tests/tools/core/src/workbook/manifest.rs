@@ -241,7 +241,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    pub fn word(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
             Kind::Unit => "unit",
             Kind::Scripted => "scripted",
@@ -276,7 +276,7 @@ impl Lab {
 
     /// Returns the compiler's limits for one target of the lab.
     pub fn compiler_limits(&self) -> Limits {
-        self.limits.of_compiler()
+        self.limits.for_compiler()
     }
 
     pub fn stage(&self, number: u32) -> Option<&Stage> {

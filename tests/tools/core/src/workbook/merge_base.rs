@@ -7,14 +7,14 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 /// Returns the directory relative to the workbook's root, with a trailing `/`.
-pub fn folder(lab: &str) -> String {
+pub fn dir(lab: &str) -> String {
     format!(".lab/merge-base/{lab}/")
 }
 
 /// Deletes the merge base. Call this when the lab starts over from the current skeleton or
 /// reference solution.
-pub fn forget(root: &Path, lab: &str) -> Result<(), Error> {
-    let base = root.join(folder(lab));
+pub fn remove(root: &Path, lab: &str) -> Result<(), Error> {
+    let base = root.join(dir(lab));
     match fs::remove_dir_all(&base) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             Err(Error::file("remove", &base)(error))

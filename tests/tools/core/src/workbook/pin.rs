@@ -29,7 +29,7 @@ impl Pin {
         let Some(file) = names.find(|name| root.join(name).is_file()) else {
             return Ok(None);
         };
-        let text = checksums::read_if_there(&root.join(file))?;
+        let text = checksums::read_or_empty(&root.join(file))?;
         Ok(Some(Pin::parse(file, &text)))
     }
 

@@ -27,7 +27,7 @@ impl Points {
     }
 
     /// Returns text such as `1 point` or `2.5 points`.
-    pub fn in_words(self) -> String {
+    pub fn describe(self) -> String {
         match self.0 {
             1000 => "1 point".to_string(),
             _ => format!("{self} points"),

@@ -154,7 +154,7 @@ impl Progress {
     }
 
     /// Returns true if the stage has a record, for example from a test run or a hint.
-    pub fn knows(&self, lab: &str, stage: u32) -> bool {
+    pub fn has_record(&self, lab: &str, stage: u32) -> bool {
         self.labs
             .get(lab)
             .is_some_and(|stages| stages.contains_key(&stage))
@@ -195,7 +195,7 @@ impl Progress {
                 .filter(|test| test.verdict == Verdict::Passed);
             stage
                 .honours
-                .extend(passed.map(|test| test.shown().replace('_', " ")));
+                .extend(passed.map(|test| test.display_name().replace('_', " ")));
         }
     }
 
@@ -215,7 +215,7 @@ impl Progress {
 
     /// Records whether the stage has our solution.
     pub fn set_taken(&mut self, lab: &str, stage: u32, taken: bool) {
-        if taken || self.knows(lab, stage) {
+        if taken || self.has_record(lab, stage) {
             let stages = self.labs.entry(lab.to_string()).or_default();
             stages.entry(stage).or_default().taken = taken;
         }
@@ -228,12 +228,12 @@ impl Progress {
     }
 
     /// Returns true if the stage is done, and its graded tests all passed in their last run.
-    pub fn is_green(&self, lab: &str, stage: &Stage) -> bool {
-        self.is_done(lab, stage) && self.red(lab, stage).is_empty()
+    pub fn is_passing(&self, lab: &str, stage: &Stage) -> bool {
+        self.is_done(lab, stage) && self.regressed_tests(lab, stage).is_empty()
     }
 
     /// Returns the graded tests that have passed before, but didn't in their last run.
-    pub fn red(&self, lab: &str, stage: &Stage) -> Vec<String> {
+    pub fn regressed_tests(&self, lab: &str, stage: &Stage) -> Vec<String> {
         let mut red = self.stage(lab, stage.number()).red;
         red.retain(|name| stage.tests().iter().any(|test| test.name == *name));
         red.into_iter().collect()
@@ -264,7 +264,7 @@ impl Progress {
 
     /// Returns the points that the learner's own tests can still earn. `bug_tests` are the names
     /// under which the stage's bugs appear in the results.
-    pub fn open_own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
+    pub fn remaining_own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let hints_used = self.stage(lab, stage.number()).hints_used;
         self.own_points(lab, stage, bug_tests, false)
             .percent(percent_after_hints(hints_used))

@@ -38,7 +38,7 @@ struct Results {
 
 /// Records `fresh` results in the learner's progress, and calls [`publish`] with them. Returns the
 /// updated progress.
-pub fn keep(
+pub fn record(
     workbook: &Workbook,
     lab: &Lab,
     stage: Option<&Stage>,
@@ -62,7 +62,7 @@ fn load(workbook: &Workbook) -> Option<Results> {
 }
 
 /// Returns the latest result of a stage.
-pub fn of_stage(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageResult> {
+pub fn latest(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageResult> {
     let lab = load(workbook)?
         .labs
         .into_iter()
@@ -130,7 +130,7 @@ pub fn publish(
 
 /// Discards all results. Call this when the learner joins or leaves the short course, because the
 /// results were for different code.
-pub fn start_again(
+pub fn reset(
     workbook: &Workbook,
     lab: &Lab,
     stage: &Stage,

@@ -42,7 +42,7 @@ impl StageSet {
     }
 
     /// Checks that `lab` has all of these stages, and returns the set unchanged.
-    pub fn within(self, lab: &Lab) -> Result<StageSet, Error> {
+    pub fn validate(self, lab: &Lab) -> Result<StageSet, Error> {
         match self.0.iter().find(|number| lab.stage(**number).is_none()) {
             Some(number) => Err(Error::Usage(format!(
                 "the lab `{}` has no stage {number}: its stages are {}{}",
@@ -54,7 +54,7 @@ impl StageSet {
         }
     }
 
-    pub fn has(&self, stage: u32) -> bool {
+    pub fn contains(&self, stage: u32) -> bool {
         self.0.contains(&stage)
     }
 
@@ -63,7 +63,7 @@ impl StageSet {
     }
 
     /// Returns text such as "stage 2" or "stages 1-3".
-    pub fn in_words(&self) -> String {
+    pub fn describe(&self) -> String {
         let plural = if self.0.len() == 1 { "" } else { "s" };
         format!("stage{plural} {self}")
     }

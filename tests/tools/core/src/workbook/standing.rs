@@ -40,7 +40,7 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
 
     let failing: Vec<String> = stages()
         .filter(|(lab, stage)| {
-            progress.is_done(&lab.name, stage) && !progress.is_green(&lab.name, stage)
+            progress.is_done(&lab.name, stage) && !progress.is_passing(&lab.name, stage)
         })
         .map(|(lab, stage)| format!("{} {}", lab.name, stage.number()))
         .collect();
@@ -259,7 +259,7 @@ mod tests {
         assert_eq!(Position::first(&root).unwrap().chapter(), page(lab, stage));
         for lab in &workbook.labs {
             for stage in &lab.stages {
-                let position = Position::of(&root, &lab.name, stage.number()).unwrap();
+                let position = Position::find(&root, &lab.name, stage.number()).unwrap();
                 assert_eq!(position.chapter(), page(lab, stage));
             }
         }

@@ -32,7 +32,7 @@ pub enum Verdict {
 
 impl Verdict {
     /// Returns the label to show in the terminal.
-    pub fn word(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
             Verdict::Passed => "ok",
             Verdict::Failed => "FAILED",
@@ -110,7 +110,7 @@ pub struct TestResult {
     pub hits: Option<(u64, u64)>,
     /// The version of the simulator that produced the seed.
     #[serde(skip)]
-    pub kit: Option<u32>,
+    pub sim_version: Option<u32>,
     /// Only set for a stage's simplest failure.
     #[serde(skip)]
     pub explanation: Option<Explanation>,
@@ -157,7 +157,7 @@ pub mod machine {
 
 impl TestResult {
     /// Returns the name to display, which commands also accept.
-    pub fn shown(&self) -> String {
+    pub fn display_name(&self) -> String {
         self.title
             .as_deref()
             .map_or_else(|| self.name.clone(), as_name)
@@ -175,13 +175,13 @@ impl TestResult {
 
     /// Returns true if the machine could be at fault, rather than the code. Any verdict but a pass
     /// qualifies, because a timeout in a learner's own test is reported as a failure.
-    pub fn may_be_the_machine(&self) -> bool {
+    pub fn may_be_machine_fault(&self) -> bool {
         let is_mentioned = |phrase: &&str| self.message.contains(phrase);
         self.verdict != Verdict::Passed && machine::PHRASES.iter().any(is_mentioned)
     }
 
     /// Returns true if neither test ran and both give the same reason, which we then print once.
-    pub fn is_unrun_like(&self, other: &TestResult) -> bool {
+    pub fn skipped_for_same_reason(&self, other: &TestResult) -> bool {
         self.did_not_run() && other.did_not_run() && self.message == other.message
     }
 
@@ -190,11 +190,11 @@ impl TestResult {
     }
 
     /// Returns the label to show in the terminal.
-    pub fn word(&self) -> &'static str {
+    pub fn label(&self) -> &'static str {
         if self.untried {
             "not tried"
         } else {
-            self.verdict.word()
+            self.verdict.label()
         }
     }
 }
@@ -253,7 +253,7 @@ impl TestResult {
             events: None,
             output: Output::default(),
             hits: None,
-            kit: None,
+            sim_version: None,
             explanation: None,
         }
     }
@@ -265,7 +265,7 @@ impl StageResult {
         self.tests.iter().chain(&self.stars)
     }
 
-    pub fn is_green(&self) -> bool {
+    pub fn all_passed(&self) -> bool {
         self.tests
             .iter()
             .all(|test| test.verdict == Verdict::Passed)
@@ -274,7 +274,7 @@ impl StageResult {
     /// Returns true if low costs can earn stars. An incorrect solution can be cheap, so it isn't
     /// enough to run only the budget's test.
     pub fn earns_stars(&self) -> bool {
-        self.is_green() && self.tests.len() > 1
+        self.all_passed() && self.tests.len() > 1
     }
 
     pub fn count(&self, verdict: Verdict) -> usize {

@@ -50,7 +50,7 @@ fn status(report: &Report, notes: &mut Vec<String>) -> Status {
     let all_tests = || stages.iter().flat_map(|stage| &stage.tests);
     let graded_tests: Vec<&TestResult> = all_tests().filter(|test| !test.is_own()).collect();
     let undecided =
-        all_tests().find(|test| test.verdict == Verdict::Unknown || test.may_be_the_machine());
+        all_tests().find(|test| test.verdict == Verdict::Unknown || test.may_be_machine_fault());
 
     if undecided.is_none() && graded_tests.iter().all(|test| !is_built(test)) {
         notes.extend(graded_tests.first().map(|test| test.message.clone()));
@@ -135,7 +135,7 @@ mod tests {
             });
         let report = json!({
             "version": 1, "workbook": { "version": "0.1.0", "commit": null }, "toolchain": "",
-            "seed_key_id": "", "points": 0, "max": 30, "changed": [], "limits": Enforced::here(),
+            "seed_key_id": "", "points": 0, "max": 30, "changed": [], "limits": Enforced::on_this_system(),
             "labs": [{ "lab": "toy", "points": 0, "max": 30, "stages": [stage] }]
         });
         let mut record = Record::new("toy", Vec::new(), Status::Graded, String::new());

@@ -54,7 +54,7 @@ const RELEASE_PATHS: [&str; 9] = [
 impl CleanCopy {
     /// Claims the first directory that no other grader is using.
     pub fn claim(workbook: &Workbook, lab: &str, stages: &StageSet) -> Result<CleanCopy, Error> {
-        let parent = build_folder::of(&workbook.root).join("course");
+        let parent = build_folder::for_workbook(&workbook.root).join("course");
         let new_copy = |name: String, claim| CleanCopy {
             dir: parent.join(name),
             is_writable: true,
@@ -132,7 +132,7 @@ impl CleanCopy {
             }
         }
 
-        Baseline::of(&workbook.root)?.write_into(&root)?;
+        Baseline::find(&workbook.root)?.write_into(&root)?;
         program::add(workbook.lab(&self.lab)?, &self.stages, hidden, &root)?;
         let temp = self.temp_dir();
         fs::create_dir_all(&temp).map_err(Error::file("create", &temp))

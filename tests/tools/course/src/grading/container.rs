@@ -6,7 +6,7 @@
 //! could tamper with its own report, but not with anyone else's.
 
 use lab::error::Error;
-use lab_core::exec::sandbox::{SYSTEM, sysroot};
+use lab_core::exec::sandbox::{SYSTEM_PATHS, sysroot};
 use std::env;
 use std::ffi::OsString;
 use std::io::Write;
@@ -71,7 +71,7 @@ impl Engine {
         command.args(["--pids-limit", "4096", "--tmpfs", "/tmp"]);
         #[cfg(unix)]
         self.inherit_limits_and_user(&mut command);
-        for path in SYSTEM.iter().filter(|path| Path::new(path).exists()) {
+        for path in SYSTEM_PATHS.iter().filter(|path| Path::new(path).exists()) {
             mount(&mut command, Path::new(path), "ro");
         }
         command

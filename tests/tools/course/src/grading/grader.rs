@@ -161,7 +161,7 @@ impl<'a> Grader<'a> {
         );
         let reference =
             lab::skeleton::read_sources(&self.workbook.solution_folder(&self.lab.name))?;
-        let mut files = learner_sources::files(&reference);
+        let mut files = learner_sources::to_files(&reference);
         if let Some(own_tests) = self.skeleton.files.get(Path::new(OWN_TESTS)) {
             files.insert(OWN_TESTS.into(), own_tests.clone());
         }
@@ -264,7 +264,7 @@ impl<'a> Grader<'a> {
         let start = Instant::now();
         let log_path = self.copy.log_path();
         let log = File::create(&log_path).map_err(Error::file("write", &log_path))?;
-        let mut command = launcher::child(&self.command()?)?;
+        let mut command = launcher::guarded(&self.command()?)?;
         if let Isolation::Container(engine) = &self.isolation {
             let files: Vec<&Path> = self.key.iter().map(|(path, _)| path.as_path()).collect();
             command = engine.wrap(&command, &self.copy.student_dir(), &files)?;
@@ -284,7 +284,7 @@ impl<'a> Grader<'a> {
 
         let mut report: Option<Report> = serde_json::from_str(&self.redact_key(&stdout)).ok();
         if let Some(report) = &mut report {
-            report.overlook(&self.patched_files);
+            report.ignore_changes(&self.patched_files);
         }
         Ok(ChildOutput {
             report,
@@ -295,7 +295,7 @@ impl<'a> Grader<'a> {
     }
 
     fn command(&self) -> Result<Command, Error> {
-        let mut command = Command::new(launcher::own_program()?);
+        let mut command = Command::new(launcher::current_exe()?);
         command.args(["grade", &self.lab.name, "--format", "json", "--plain"]);
         let stages = self.hidden.with_hidden_stage(self.lab, self.stages.clone());
         command.arg("--stages").arg(stages.to_string());
@@ -303,7 +303,7 @@ impl<'a> Grader<'a> {
             command.arg("--seed-key").arg(path);
         }
 
-        command.env(grade::TOGETHER, program::TARGET);
+        command.env(grade::ALL_STAGES_VAR, program::TARGET);
         // A backtrace takes longer than most tests, and has no line numbers without debug
         // information.
         command.env("RUST_BACKTRACE", "0");
@@ -317,7 +317,7 @@ impl<'a> Grader<'a> {
                 let mut sandbox = sandbox.clone();
                 sandbox.workbook = self.copy.workbook_dir();
                 sandbox.target = self.copy.target_dir();
-                command.env(sandbox::VARIABLE, sandbox.text()?)
+                command.env(sandbox::VARIABLE, sandbox.to_json()?)
             }
             _ => command.env_remove(sandbox::VARIABLE),
         };
@@ -349,7 +349,7 @@ fn read_stdout(child: &mut Child, time_limit: Duration) -> (String, bool) {
                 timed_out.store(true, Ordering::Relaxed);
             }
         });
-        let text = launcher::while_wanted(child, timed_out, || {
+        let text = launcher::with_cancellation(child, timed_out, || {
             let mut text = String::new();
             if let Some(pipe) = &mut stdout {
                 // The caller notices a truncated report when it fails to parse.
@@ -373,7 +373,7 @@ pub fn stage_points(
 ) -> Vec<StagePoints> {
     lab.stages
         .iter()
-        .filter(|stage| assigned.has(stage.number()))
+        .filter(|stage| assigned.contains(stage.number()))
         .map(|stage| {
             let public_points = if in_handout {
                 stage.points() - stage.own_points()

@@ -105,7 +105,7 @@ impl HiddenTests {
 
     /// Keeps only the tests whose points go to one of `stages`.
     pub fn for_stages(mut self, stages: &StageSet) -> HiddenTests {
-        self.tests.retain(|row| stages.has(row.stage));
+        self.tests.retain(|row| stages.contains(row.stage));
         self
     }
 
@@ -212,7 +212,7 @@ impl HiddenTests {
                 result.message
             );
 
-            let message = if result.may_be_the_machine() {
+            let message = if result.may_be_machine_fault() {
                 machine::CONCEALED
             } else {
                 ""

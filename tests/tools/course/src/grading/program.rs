@@ -32,8 +32,9 @@ pub fn add(lab: &Lab, assigned: &StageSet, hidden: &HiddenTests, root: &Path) ->
     let assigned = lab
         .stages
         .iter()
-        .filter(|stage| assigned.has(stage.number()));
-    let mut modules = programs::together(assigned.collect(), program.parent().unwrap_or(root), "");
+        .filter(|stage| assigned.contains(stage.number()));
+    let mut modules =
+        programs::combined_program(assigned.collect(), program.parent().unwrap_or(root), "");
     append(&cargo_toml, &test_target(TARGET, &format!("{TARGET}.rs")))?;
     if !hidden.is_empty() {
         let name = HiddenTests::target(lab);

@@ -36,7 +36,7 @@ pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments
         for name in &options.labs {
             let lab = workbook.lab(name)?;
             let stages = options.stages.clone().unwrap_or_else(|| StageSet::all(lab));
-            assignments.assign(&lab.name, stages.within(lab)?);
+            assignments.assign(&lab.name, stages.validate(lab)?);
         }
     }
 

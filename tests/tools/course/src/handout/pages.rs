@@ -93,13 +93,13 @@ fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> St
         first.is_some_and(|line| !has_line(path, line))
     };
 
-    let mut folds = markdown::folds(text);
+    let mut folds = markdown::collapsed_sections(text);
     folds.retain(|fold| includes(&text[fold.clone()]).into_iter().any(shows_nothing));
     // Remove the blank lines after each element too.
     for fold in &mut folds {
         fold.end = text.len() - text[fold.end..].trim_start_matches('\n').len();
     }
-    markdown::replaced(text, folds.into_iter().map(|fold| (fold, "")))
+    markdown::apply_edits(text, folds.into_iter().map(|fold| (fold, "")))
 }
 
 /// Turns each link to a missing page into plain text, and each directive with a missing file into a
@@ -111,13 +111,11 @@ fn without_dead_links(text: &str, exists: &dyn Fn(&str) -> bool) -> String {
     };
     let mut links = markdown::links(text);
     links.retain(|link| is_dead(&link.target));
-    let link_texts = links
-        .into_iter()
-        .map(|link| (link.place, &text[link.words]));
+    let link_texts = links.into_iter().map(|link| (link.range, &text[link.text]));
     let directives = lab::fences::lines(text)
         .filter(|(_, line)| markdown::directive_file(line).is_some_and(|file| !exists(file)))
         .map(|(line, _)| (line, "*This copy of the workbook leaves out this part.*\n"));
-    markdown::replaced(text, link_texts.chain(directives))
+    markdown::apply_edits(text, link_texts.chain(directives))
 }
 
 #[cfg(test)]

@@ -34,12 +34,12 @@ pub fn write_without_unused(root: &Path, mut manifest: DocumentMut) -> Result<()
 #[cfg(test)]
 mod tests {
     use super::*;
-    use lab_core::exec::temporary::PrivateFolder;
+    use lab_core::exec::temporary::PrivateDir;
     use lab_core::workbook::generated;
 
     #[test]
     fn settings_go_with_the_last_package_that_needs_the_crate() {
-        let dir = PrivateFolder::new().unwrap();
+        let dir = PrivateDir::new().unwrap();
         let root = dir.join("handout");
         for (name, dependency) in [
             ("server", "lua.path = '../lua'"),

@@ -16,14 +16,14 @@ pub fn text(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
     let stages = due.and_then(|due| assignments.current.get(&due.lab));
 
     let headline = assignments
-        .due_in_words()
+        .describe_due()
         .map_or(String::new(), |deadline| format!("**{deadline}**\n\n"));
     let rows: String = labs
         .iter()
         .map(|lab| format!("| `{}` | {} | {} |\n", lab.name, lab.title, lab.real))
         .collect();
     let assignment = stages.map_or(String::new(), |stages| {
-        let stage_list = stages.in_words();
+        let stage_list = stages.describe();
         let first_stage = stages.first();
         format!(
             "Your assignment is {stage_list} of the lab `{lab_name}`. Run `cargo lab goto \

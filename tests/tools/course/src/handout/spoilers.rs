@@ -49,7 +49,7 @@ pub fn remove(
         // We replace lines instead of deleting them, because pages include each other by line
         // number.
         let mut cleaned =
-            markdown::replaced(&text, quoted.iter().map(|range| (range.clone(), LEFT_OUT)));
+            markdown::apply_edits(&text, quoted.iter().map(|range| (range.clone(), LEFT_OUT)));
         for hint in &later_hints {
             cleaned = cleaned.replace(hint.trim(), "(a later hint)");
         }

@@ -49,17 +49,17 @@ pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<
 /// Removes the text that has the marker `name`. If it starts on its own line, `note` takes its
 /// place.
 fn without_marked(page: &str, name: &str, note: &str) -> String {
-    let edits = marks::marked(page, name).map(|range| {
+    let edits = marks::marked_ranges(page, name).map(|range| {
         let is_paragraph = page[..range.start].ends_with('\n');
         (range, if is_paragraph { note } else { "" })
     });
-    markdown::replaced(page, edits)
+    markdown::apply_edits(page, edits)
 }
 
 fn without_solution_folds(page: &str) -> String {
-    markdown::replaced(
+    markdown::apply_edits(
         page,
-        marks::solution_folds(page).map(|fold| (fold, LEFT_OUT)),
+        marks::solution_sections(page).map(|fold| (fold, LEFT_OUT)),
     )
 }
 

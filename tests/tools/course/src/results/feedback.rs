@@ -133,7 +133,7 @@ fn write_stage(page: &mut String, record: &Record, result: &StageResult) {
     let mut previous = None;
     for test in failures {
         // If several tests in a row didn't run for the same reason, only list the first.
-        if !previous.is_some_and(|previous| test.is_unrun_like(previous)) {
+        if !previous.is_some_and(|previous| test.skipped_for_same_reason(previous)) {
             write_failure(page, test);
         }
         previous = Some(test);
@@ -170,7 +170,7 @@ fn describe_unwritten(tests: &[&TestResult]) -> String {
 }
 
 fn write_failure(page: &mut String, test: &TestResult) {
-    let name = test.shown().replace('_', " ");
+    let name = test.display_name().replace('_', " ");
     let _ = write!(
         page,
         "<li><strong>{}</strong>: {}",

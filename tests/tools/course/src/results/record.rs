@@ -275,7 +275,7 @@ impl Record {
         write_in(&dir, "feedback.html", &feedback::page(self))?;
 
         let junit_xml = match &self.report {
-            Some(report) if self.has_points() => junit::of_student(report, &self.student),
+            Some(report) if self.has_points() => junit::student_report(report, &self.student),
             _ => {
                 let is_error = self.status == Status::NeedsALook;
                 let reason = format!("{}: {}", self.status.label(), self.note);

@@ -194,13 +194,13 @@ fn totals(records: &[Record]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use lab_core::exec::temporary::PrivateFolder;
+    use lab_core::exec::temporary::PrivateDir;
     use std::collections::BTreeSet;
     use std::{fs, io};
 
     #[test]
     fn only_the_instructor_learns_whose_code_is_identical() {
-        let temp = PrivateFolder::new().unwrap();
+        let temp = PrivateDir::new().unwrap();
         let output = Output {
             dir: temp.join("results"),
             is_dir_explicit: true,

@@ -12,7 +12,7 @@ use super::{
     Identity, Sender, Sequence, Student, Upload, decode_name, digest, download, gradescope, tree,
 };
 use lab::error::Error;
-use lab_core::exec::temporary::PrivateFolder;
+use lab_core::exec::temporary::PrivateDir;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -37,7 +37,7 @@ pub struct Inventory {
     pub skipped: Vec<Skipped>,
     /// The unpacked downloads, which are deleted on drop. The uploads point into them, so the
     /// inventory has to outlive `students`.
-    _unpacked: Vec<PrivateFolder>,
+    _unpacked: Vec<PrivateDir>,
 }
 
 /// Scans `source`, which is a directory or an archive. `instructor_files` are paths to skip, each
@@ -95,7 +95,7 @@ struct Scan<'a> {
     instructor_files: BTreeMap<PathBuf, String>,
     uploads: Vec<(Sender, Upload)>,
     skipped: Vec<Skipped>,
-    unpacked: Vec<PrivateFolder>,
+    unpacked: Vec<PrivateDir>,
 }
 
 impl Scan<'_> {
@@ -233,7 +233,7 @@ impl Scan<'_> {
 
     /// Unpacks a download into a temporary directory, and returns that directory.
     fn unpack(&mut self, path: &Path) -> Result<PathBuf, Error> {
-        let private = PrivateFolder::new()?;
+        let private = PrivateDir::new()?;
         let mut unpacker = Unpacker {
             dest: private.join("download"),
             bytes: 0,

@@ -56,7 +56,7 @@ pub struct Work {
 impl Skeleton {
     pub fn new(workbook: &Workbook, lab: &str) -> Result<Skeleton, Error> {
         let sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
-        let mut files = learner_sources::files(&sources);
+        let mut files = learner_sources::to_files(&sources);
         let starter_tests = workbook.graded_folder(lab).join("mine.rs");
         if starter_tests.is_file() {
             let bytes = fs::read(&starter_tests).map_err(Error::file("read", &starter_tests))?;
@@ -138,7 +138,7 @@ impl Skeleton {
         let is_earlier = |bytes: &Vec<u8>| {
             let workbook_path = format!("labs/{}/{}", self.lab, path.display()).replace('\\', "/");
             self.earlier_releases
-                .has(&workbook_path, &checksums::hash_of(bytes))
+                .contains(&workbook_path, &checksums::hash_of(bytes))
         };
         !is_same_file(&work.files, &self.files, path)
             && !work.files.get(path).is_some_and(is_earlier)

@@ -28,7 +28,7 @@ fn error_after(change: impl FnOnce(&mut Step)) -> String {
     change(step);
 
     let text = read_chapter(step);
-    course.marked(Path::new(page), &text).unwrap_err()
+    course.add_markup(Path::new(page), &text).unwrap_err()
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn each_chapter_has_what_its_step_names() {
     let course = course();
     for step in &course.steps {
         let marked = course
-            .marked(Path::new(&step.page), &read_chapter(step))
+            .add_markup(Path::new(&step.page), &read_chapter(step))
             .unwrap();
         let attempts = marked.matches("short-attempt").count();
         assert_eq!(attempts, step.obvious.len(), "{}", step.page);

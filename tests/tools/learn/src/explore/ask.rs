@@ -6,7 +6,7 @@ use lab::error::Error;
 use lab_core::exec::{capture, temporary};
 use lab_core::limits::Limits;
 use lab_core::run::channel;
-use lab_core::run::evidence::TestFolder;
+use lab_core::run::evidence::TestDir;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Output;
@@ -93,7 +93,7 @@ fn run_scene(
     request: &Request,
     trace: Option<PathBuf>,
 ) -> Result<Value, Error> {
-    let dir = TestFolder::new()?;
+    let dir = TestDir::new()?;
     let file = dir.join("question.json");
     let nonce = temporary::random_hex();
     let text = json!({
@@ -112,7 +112,7 @@ fn run_scene(
         ..lab_limits
     };
     let outcome = capture::run(program, &limits, &AtomicBool::new(false), |command| {
-        dir.give_to(command, &workbook.lab_folder(&lab.name));
+        dir.configure(command, &workbook.lab_folder(&lab.name));
         command
             .args(["--ignored", "--exact", TEST, "--nocapture"])
             .arg("--test-threads=1")
@@ -127,7 +127,7 @@ fn run_scene(
         .unwrap_or_else(|| {
             // The process ended before it could answer, so report how it ended.
             let (verdict, message) = channel::judge(&outcome, None);
-            json!({ "ended": { "verdict": verdict.word(), "message": message } })
+            json!({ "ended": { "verdict": verdict.label(), "message": message } })
         });
     response["output"] = tail(&output).into();
     Ok(response)

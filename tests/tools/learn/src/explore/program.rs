@@ -53,7 +53,7 @@ pub fn ensure_built(
     let _ = fs::remove_file(&cache_file);
     let built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
     let Some(executable) = built.programs.get(TARGET) else {
-        return Ok(Err(built.explained()));
+        return Ok(Err(built.output_with_hint()));
     };
     let left_out = lab
         .stages

@@ -34,7 +34,7 @@ pub fn save(workbook: &Workbook, lab: &Lab, response: &Value) -> Result<Value, E
     let steps = steps.iter().filter_map(Value::as_str).map(str::to_owned);
     let invariant = frame["broken"]["invariant"].as_str().unwrap_or_default();
     let sim_version = u32::try_from(sim_version).unwrap_or_default();
-    let saved = regressions::keep_path(
+    let saved = regressions::save_path(
         workbook,
         &lab.name,
         sim_version,
@@ -59,7 +59,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, 
         return Ok(None);
     };
     let lab = workbook.lab(lab)?;
-    if !regressions::paths(workbook, &lab.name)
+    if !regressions::saved_paths(workbook, &lab.name)
         .iter()
         .any(|path| path == name)
     {
@@ -81,7 +81,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, 
 
 /// Plays all of the lab's saved paths, and returns true unless one fails.
 pub fn test_saved_paths(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
-    let paths = regressions::paths(workbook, &lab.name);
+    let paths = regressions::saved_paths(workbook, &lab.name);
     if paths.is_empty() || !has_scenes(workbook, lab) {
         return Ok(true);
     }
@@ -109,7 +109,7 @@ impl Outcome {
             Verdict::Todo => Color::Yellow,
             _ => Color::Red,
         };
-        let word = paint(color, &format!("{:<7}", self.verdict.word()));
+        let word = paint(color, &format!("{:<7}", self.verdict.label()));
         let mut text = format!("    {word} {TEST}\n");
         for line in self.message.lines().chain(self.output.lines()) {
             text.push_str(&format!("            {line}\n"));
@@ -132,7 +132,7 @@ fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<O
 
     let test = TestProcess {
         program: &program.file,
-        folder: &workbook.lab_folder(&lab.name),
+        package_dir: &workbook.lab_folder(&lab.name),
         lab: &lab.name,
         path: TEST,
         test: TEST,

@@ -85,7 +85,7 @@ pub fn trace(workbook: &Workbook, lab: &Lab, from: &str) -> Result<Result<PathBu
 
 /// Reruns the test that failed last, to record its trace.
 fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String>, Error> {
-    let last = regressions::last(workbook).filter(|last| last.lab == lab.name);
+    let last = regressions::last_failure(workbook).filter(|last| last.lab == lab.name);
     let Some(last) = last else {
         return Ok(Err(format!(
             "no failure has been recorded: run `cargo lab test {}` first",
@@ -96,10 +96,10 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
     let dir = workbook.own_folder().join("traces");
     fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
     let path = dir.join("explored.json");
-    trace::forget(&path)?;
+    trace::remove_stale(&path)?;
     let settings = Settings {
         seed: last.seed,
-        keep: last.seed.map(|_| regressions::keep_of(&last.keep)),
+        keep: last.seed.map(|_| regressions::keep_option(&last.keep)),
         trace: Some(path.clone()),
         filter: Filter::Named(last.test.clone()),
         ..Settings::default()
@@ -112,7 +112,7 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
     let (_, built) = testing::run_stages(&package, lab, &[stage], &settings, &never, |_| ())?;
 
     if built.program(&stage.target()).is_none() {
-        let error = built.error_of(&stage.target());
+        let error = built.error_for(&stage.target());
         return Ok(Err(format!(
             "the last test that failed, `{}`, doesn't compile: {error}",
             last.test

@@ -4,7 +4,7 @@
 use lab::error::Error;
 use lab::style::{self, Color, paint};
 use lab_core::hunt::{self, Hunt};
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
@@ -27,14 +27,16 @@ pub fn print(workbook: &Workbook, labs: &[Lab]) -> Result<(), Error> {
     style::put(&lines);
 
     if !lines.is_empty() {
-        say("\nStart one with `cargo lab hunt NAME`. It gives away our solution to its stages.\n");
+        print_wrapped(
+            "\nStart one with `cargo lab hunt NAME`. It gives away our solution to its stages.\n",
+        );
     } else if lab::root::is_handed_out(&workbook.root) {
-        say(
+        print_wrapped(
             "Hunts give away the reference solution, and your instructor hasn't released any \
              here.\n",
         );
     } else {
-        say("There are no hunts here.\n");
+        print_wrapped("There are no hunts here.\n");
     }
     Ok(())
 }

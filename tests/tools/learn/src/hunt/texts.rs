@@ -14,7 +14,7 @@ pub fn report(hunt: &Hunt) -> String {
 
 /// Returns the header line that says where the hunt's code is, and which stages it covers.
 pub fn code_line(hunt: &Hunt) -> String {
-    format!("  code      {} · {}\n", hunt.code_folder(), hunt.scope())
+    format!("  code      {} · {}\n", hunt.code_dir(), hunt.scope())
 }
 
 pub fn instructions(hunt: &Hunt) -> String {
@@ -22,7 +22,7 @@ pub fn instructions(hunt: &Hunt) -> String {
         "\n  Open {} in your editor. The code there has one bug. The doc comments are correct, and \
          your fix has to keep them true. Any `todo!` belongs to a later stage. Save a file to test \
          your fix.\n",
-        hunt.code_folder()
+        hunt.code_dir()
     )
 }
 
@@ -70,6 +70,6 @@ pub fn story_with_sources(workbook: &Workbook, hunt: &Hunt) -> String {
         text += &format!("    http{url_rest}\n");
     }
 
-    let file = workbook.shown(&hunt.bug.file);
+    let file = workbook.display_path(&hunt.bug.file);
     text + &format!("\n  The changed lines are in {file}.\n")
 }

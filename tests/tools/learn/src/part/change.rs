@@ -9,7 +9,7 @@ use lab::portable::slashed;
 use lab::rust_text::words;
 use lab::skeleton::Sources;
 use lab_core::build::cargo;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::run::testing::{self, Side};
 use lab_core::source::backup;
 use lab_core::source::learner_sources::{self, Files};
@@ -110,7 +110,7 @@ impl<'p> Change<'p> {
         if file.exists() && !self.originals.contains_key(path) {
             return Err(Error::Usage(format!(
                 "can't back up and replace {}, because it's unreadable or in a symlinked directory",
-                self.workbook.shown(&file)
+                self.workbook.display_path(&file)
             )));
         }
 
@@ -130,7 +130,7 @@ impl<'p> Change<'p> {
             .map(StageSet::only)
             .reduce(StageSet::union);
         if let Some(others) = other_stages {
-            self.summary += &format!(", including any work on {}", others.in_words());
+            self.summary += &format!(", including any work on {}", others.describe());
             self.touches_other_stages = true;
         }
         self.summary += "\n";
@@ -150,7 +150,7 @@ impl<'p> Change<'p> {
             return Ok(());
         }
 
-        say("checking that the lab compiles\n");
+        print_wrapped("checking that the lab compiles\n");
         let Some(error) = self.compile_error().transpose() else {
             return Ok(());
         };
@@ -165,8 +165,8 @@ impl<'p> Change<'p> {
             )));
         }
 
-        learner_sources::put(&self.dir, &files, false)?;
-        say(&format!(
+        learner_sources::write(&self.dir, &files, false)?;
+        print_wrapped(&format!(
             "your lab didn't compile before this change, and it still doesn't:\n  {error}\n"
         ));
         Ok(())
@@ -186,7 +186,7 @@ impl<'p> Change<'p> {
     fn restore(&self) -> Result<(), Error> {
         let mut old = self.originals.clone();
         old.retain(|path, _| self.changed.contains(path));
-        learner_sources::put(&self.dir, &old, false)?;
+        learner_sources::write(&self.dir, &old, false)?;
         for added in self.changed.iter().filter(|path| !old.contains_key(*path)) {
             let file = self.dir.join(added);
             fs::remove_file(&file).map_err(Error::file("remove", &file))?;

@@ -9,7 +9,7 @@ use crate::{args, last_run, own_tests};
 use lab::error::Error;
 use lab::style::{self, Color, paint};
 use lab_core::build::cargo::Package;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Settings, Side};
@@ -168,16 +168,16 @@ fn print(
                 .iter()
                 .map(|choice| format!("{choice},"))
                 .collect();
-            say(&format!("\n  Continue with --choose {earlier}NUMBER\n"));
+            print_wrapped(&format!("\n  Continue with --choose {earlier}NUMBER\n"));
             return Ok(());
         }
         Some(head) if head.violation.is_some() && result.verdict != Verdict::Todo => {
             style::put(&screen::printed(result));
             let help = format!("  `{}` {OPTIONS_HELP}", super::command_for(lab));
-            say(&format!("\n{}", paint(Color::Dim, &help)));
+            print_wrapped(&format!("\n{}", paint(Color::Dim, &help)));
             return Ok(());
         }
-        _ => style::put(&screen::one(result)),
+        _ => style::put(&screen::single_test(result)),
     }
 
     let success_message = match (args.without, head.as_ref().and_then(|head| head.seed)) {
@@ -190,7 +190,7 @@ fn print(
         _ => "  the failure is gone: this run passes now\n".into(),
     };
     match result.verdict {
-        Verdict::Passed => say(&paint(Color::Green, &success_message)),
+        Verdict::Passed => print_wrapped(&paint(Color::Green, &success_message)),
         _ if head.is_none() => style::put(NO_TRACE),
         _ => {}
     }
@@ -199,7 +199,7 @@ fn print(
 
 /// Makes `settings` repeat the run in `trace`, with only the `kept` faults.
 fn pin_run(trace: &Trace, kept: &[String], settings: &mut Settings) {
-    settings.keep = trace.seed.map(|_| regressions::keep_of(kept));
+    settings.keep = trace.seed.map(|_| regressions::keep_option(kept));
     settings.seed = trace.seed;
     settings.part = Some(trace.part);
 }

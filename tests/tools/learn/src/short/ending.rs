@@ -5,7 +5,7 @@
 use super::texts;
 use lab::style::{Color, paint};
 use lab::wrap;
-use lab_core::report::readable::fit;
+use lab_core::report::readable::wrap_to_terminal;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
 
@@ -44,7 +44,7 @@ pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
     for (name, _) in FUNCTIONS_BY_LAB {
         let steps: Vec<_> = (1..)
             .zip(standing::short_course_stages(workbook))
-            .filter(|(_, (lab, stage))| lab.name == name && !progress.is_green(name, stage))
+            .filter(|(_, (lab, stage))| lab.name == name && !progress.is_passing(name, stage))
             .collect();
         lines += &match steps[..] {
             [] => continue,
@@ -79,7 +79,7 @@ pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
     for (name, calls) in FUNCTIONS_BY_LAB {
         let failing_step = steps
             .iter()
-            .position(|(lab, stage)| lab.name == name && !progress.is_green(name, stage));
+            .position(|(lab, stage)| lab.name == name && !progress.is_passing(name, stage));
         let text = match failing_step {
             Some(index) => format!("Using our server, because step {} doesn't pass.", index + 1),
             None => {
@@ -100,11 +100,11 @@ pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
         .iter()
         .all(|(lab, stage)| progress.is_done(&lab.name, stage));
 
-    arguments.extend(["--greeting".into(), fit(&greeting)]);
+    arguments.extend(["--greeting".into(), wrap_to_terminal(&greeting)]);
     arguments.extend(["--functions".into(), functions]);
     arguments.extend([
         "--farewell".into(),
-        fit(&texts::after_the_shop(is_finished)),
+        wrap_to_terminal(&texts::after_the_shop(is_finished)),
     ]);
     arguments
 }

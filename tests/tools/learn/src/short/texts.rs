@@ -26,7 +26,7 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
             current_lab.name == lab.name && current_stage.slug == stage.slug
         });
         let is_done = progress.is_done(&lab.name, stage);
-        let state = if is_done && progress.is_green(&lab.name, stage) {
+        let state = if is_done && progress.is_passing(&lab.name, stage) {
             paint(Color::Green, "done   ")
         } else if is_done {
             paint(Color::Red, "failing")

@@ -15,8 +15,8 @@ const ROWS: usize = 24;
 
 /// Adds the failure's message, the evidence for it, and advice on how to see more.
 pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
-    let status = paint(Color::Red, test.word());
-    layout.add_prose(Part::Top, &format!("  {status} {}\n", test.shown()));
+    let status = paint(Color::Red, test.label());
+    layout.add_prose(Part::Top, &format!("  {status} {}\n", test.display_name()));
 
     let verdict = screen::verdict(test);
     // The lines after the first are a drawing, such as a history. In a panic or a failure without

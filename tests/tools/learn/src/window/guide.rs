@@ -9,7 +9,7 @@ use lab::error::Error;
 use lab::skeleton::Sources;
 use lab::style::{self, Color, paint};
 use lab_core::console;
-use lab_core::report::readable::{self, say};
+use lab_core::report::readable::{self, print_wrapped};
 use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::points::Points;
@@ -103,9 +103,9 @@ impl Window<'_> {
         {
             style::put(&task.render_within(task_width(), rows));
         } else {
-            say(&format!("\n  {title}\n"));
+            print_wrapped(&format!("\n  {title}\n"));
         }
-        say(&self.outlook(&task));
+        print_wrapped(&self.outlook(&task));
         self.task_on_screen = Some(task.title);
         Ok(())
     }
@@ -123,7 +123,7 @@ impl Window<'_> {
         };
         if tasks.is_empty() {
             let page = standing::page(self.lab, self.stage);
-            say(&format!("  the tasks are in {page}\n"));
+            print_wrapped(&format!("  the tasks are in {page}\n"));
         }
         for task in &tasks {
             style::put(&task.render(task_width()));
@@ -161,7 +161,7 @@ impl Window<'_> {
         let mut text = String::new();
         // A stage can be done while the points for the learner's own tests are still open.
         let own_tests = bugs::assigned_names(self.workbook, lab, stage);
-        let remaining = progress.open_own_points(&lab.name, stage, &own_tests);
+        let remaining = progress.remaining_own_points(&lab.name, stage, &own_tests);
         if remaining > Points::default() {
             let command = format!("`cargo lab test {} --mine`", lab.name);
             text += &format!(
@@ -272,7 +272,7 @@ pub(super) fn task_within(task: &Task, rows: usize) -> Option<String> {
 /// Renders only the heading of `task`, with the key that shows the rest.
 pub(super) fn task_heading(task: &Task) -> String {
     let title = paint(Color::Bold, &task.title);
-    readable::fit(&format!("\n  {title} (press i to read it)\n"))
+    readable::wrap_to_terminal(&format!("\n  {title} (press i to read it)\n"))
 }
 
 fn task_width() -> usize {

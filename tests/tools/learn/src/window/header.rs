@@ -9,7 +9,7 @@ use lab::browser;
 use lab::error::Error;
 use lab::notes;
 use lab::style::{self, Color, paint};
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::standing;
 
@@ -64,7 +64,7 @@ impl Window<'_> {
         if style::interactive() {
             style::put("\x1b[K");
         }
-        say(&format!("  book      {}\n", self.book_line()));
+        print_wrapped(&format!("  book      {}\n", self.book_line()));
     }
 
     fn waiting_address(&self) -> Option<&String> {
@@ -121,7 +121,7 @@ impl Window<'_> {
         let totals = standing::totals(self.workbook, &standing::load(self.workbook)?);
         if totals != self.totals && self.workbook.hunt.is_none() {
             self.totals = totals;
-            say(&self.title());
+            print_wrapped(&self.title());
         }
         Ok(())
     }
@@ -130,7 +130,7 @@ impl Window<'_> {
     pub(super) fn show_header(&mut self) -> Result<(), Error> {
         let header = self.new_screen()?;
         let page = standing::page(self.lab, self.stage);
-        say(&match &self.workbook.hunt {
+        print_wrapped(&match &self.workbook.hunt {
             Some(hunt) => header + &texts::instructions(hunt),
             None => {
                 format!("{header}  read      {page}\n  watching  save a file to run the tests\n")
@@ -171,7 +171,7 @@ impl Window<'_> {
     pub(super) fn show_keys(&self) {
         if self.keys.is_some() {
             let keys = self.workbook.hunt.as_ref().map_or(KEYS, |_| on_call::KEYS);
-            say(&format!("\n  {}\n", paint(Color::Dim, keys)));
+            print_wrapped(&format!("\n  {}\n", paint(Color::Dim, keys)));
         }
     }
 }

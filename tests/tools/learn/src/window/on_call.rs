@@ -7,7 +7,7 @@ use super::question::Action;
 use crate::hunt::{overview, texts};
 use lab::error::Error;
 use lab_core::hunt::Hunt;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::{Workbook, standing};
 
 pub(super) const KEYS: &str = "p picture  r replay  i info  h hint  b book  l list  q quit";
@@ -17,11 +17,13 @@ impl Window<'_> {
     /// hunts.
     pub(super) fn on_key_in_hunt(&mut self, hunt: &Hunt, key: u8) -> Result<(), Error> {
         let root = &self.workbook.root;
-        say("\n");
+        print_wrapped("\n");
         match key {
             b'h' => self.offer_hint_in_hunt(hunt)?,
-            b'i' if hunt.is_solved(root) => say(&texts::story_with_sources(self.workbook, hunt)),
-            b'i' => say(&(texts::report(hunt) + &texts::instructions(hunt))),
+            b'i' if hunt.is_solved(root) => {
+                print_wrapped(&texts::story_with_sources(self.workbook, hunt))
+            }
+            b'i' => print_wrapped(&(texts::report(hunt) + &texts::instructions(hunt))),
             _ => {
                 // Our own workbook only contains this hunt.
                 let full_workbook = Workbook::at(root.clone())?;
@@ -48,7 +50,7 @@ impl Window<'_> {
 
     pub(super) fn show_hint_in_hunt(&self) -> Result<(), Error> {
         if let Some(hunt) = &self.workbook.hunt {
-            say(&texts::next_hint(self.workbook, hunt)?);
+            print_wrapped(&texts::next_hint(self.workbook, hunt)?);
         }
         Ok(())
     }

@@ -13,7 +13,7 @@ use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::Built;
 use lab_core::console;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::workbook::standing;
@@ -32,7 +32,7 @@ pub(super) struct Outcome {
 impl Outcome {
     /// Returns the failure that the window explains and replays.
     pub(super) fn failure(&self) -> Option<&TestResult> {
-        regressions::most_telling(slice::from_ref(&self.result)).map(|(_, test)| test)
+        regressions::best_failure(slice::from_ref(&self.result)).map(|(_, test)| test)
     }
 
     fn is_all_todo(&self) -> bool {
@@ -50,12 +50,12 @@ impl Window<'_> {
     pub(super) fn print_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
         self.show_changed_points()?;
         if let Some(advice) = self.untested.advice(&standing::load(self.workbook)?) {
-            say(&advice);
+            print_wrapped(&advice);
         }
-        say(&self.hints(outcome));
+        print_wrapped(&self.hints(outcome));
 
-        if outcome.result.is_green() {
-            say(&match &self.workbook.hunt {
+        if outcome.result.all_passed() {
+            print_wrapped(&match &self.workbook.hunt {
                 Some(hunt) => texts::solved() + &texts::story_with_sources(self.workbook, hunt),
                 None => self.recap() + &self.next_steps()?,
             });
@@ -71,7 +71,7 @@ impl Window<'_> {
         let mut layout = Layout::new(console::width());
         layout.add_header(&self.new_screen()?);
         match &self.workbook.hunt {
-            Some(hunt) if outcome.result.is_green() => on_call::add_solved(&mut layout, hunt),
+            Some(hunt) if outcome.result.all_passed() => on_call::add_solved(&mut layout, hunt),
             _ => self.add_outcome(&mut layout, outcome, room)?,
         }
 
@@ -96,7 +96,7 @@ impl Window<'_> {
 
         if !outcome.is_built() {
             add_compile_error(layout, outcome);
-        } else if outcome.result.is_green() {
+        } else if outcome.result.all_passed() {
             add_tests(layout, &outcome.result);
             layout.add_prose(Part::Verdict, &self.recap());
             layout.add_prose(Part::Next, &self.next_steps()?);
@@ -130,7 +130,7 @@ impl Window<'_> {
             &progress,
         );
         let is_warning = |line: &&str| line.starts_with("warning") && !line.contains(" generated ");
-        let warnings = match built.said.lines().filter(is_warning).count() {
+        let warnings = match built.output.lines().filter(is_warning).count() {
             0 => String::new(),
             count => format!(" · {} above", style::count(count, "compiler warning")),
         };
@@ -195,7 +195,7 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
     listed
         .tests
         .sort_by_key(|test| (test.verdict == Verdict::Passed, test.costs.is_empty()));
-    if !result.is_green() {
+    if !result.all_passed() {
         let passed = result.count(Verdict::Passed);
         listed.tests.rotate_right(passed.min(MAX_PASSED_ON_TOP));
     }

@@ -9,7 +9,7 @@ use crate::book::State;
 use crate::replay;
 use lab::browser;
 use lab::error::Error;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
@@ -17,9 +17,9 @@ impl<'w> Window<'w> {
     /// Handles the `p` key. If the book isn't being served, the run is printed as text.
     pub(super) fn show_diagram(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         if self.running.is_some() {
-            say("  the tests are still running; press p when they're done\n");
+            print_wrapped("  the tests are still running; press p when they're done\n");
         } else if !self.has_diagram {
-            say("  there's no diagram to show, because no simulated run has failed\n");
+            print_wrapped("  there's no diagram to show, because no simulated run has failed\n");
         } else {
             self.awaits_diagram = true;
             let is_serving = matches!(self.book, Some(State::Serving(_)));
@@ -37,7 +37,7 @@ impl<'w> Window<'w> {
             } else {
                 "open it in a browser"
             };
-            say(&format!("  diagram   {address}   ({status})\n"));
+            print_wrapped(&format!("  diagram   {address}   ({status})\n"));
             self.awaits_diagram = false;
         }
     }
@@ -62,7 +62,7 @@ impl<'w> Window<'w> {
     /// only updates the replay page.
     pub(super) fn replay(&mut self, scope: Scope<'_, 'w>, is_quiet: bool) {
         if self.running.is_some() {
-            return say("  the tests are still running; press r when they're done\n");
+            return print_wrapped("  the tests are still running; press r when they're done\n");
         }
 
         let cancel = Arc::new(AtomicBool::new(false));
@@ -86,13 +86,13 @@ impl<'w> Window<'w> {
         }
 
         if let Err(error) = result {
-            say(&format!("  {error}\n"));
+            print_wrapped(&format!("  {error}\n"));
             self.awaits_diagram = false;
         } else if self.awaits_diagram {
             self.open_diagram();
         }
         if self.awaits_diagram {
-            say(&format!("\n  {}\n", self.text_fallback_notice()));
+            print_wrapped(&format!("\n  {}\n", self.text_fallback_notice()));
         }
         self.show_keys();
         Ok(())

@@ -9,7 +9,7 @@ use crate::hint;
 use crate::terminal::{Input, Keys};
 use lab::error::Error;
 use lab::style;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::workbook::standing;
 
 const ERASE_ROW: &str = "\r\x1b[K";
@@ -62,7 +62,7 @@ impl<'w> Window<'w> {
     pub(super) fn on_input(&mut self, scope: Scope<'_, 'w>, input: Input) -> Result<(), Error> {
         let Input::Key(key) = input else {
             self.question = None;
-            say("  ignored pasted text or a burst of keys; press one key at a time\n");
+            print_wrapped("  ignored pasted text or a burst of keys; press one key at a time\n");
             return Ok(());
         };
         let Some(mut question) = self.question.take() else {
@@ -82,7 +82,7 @@ impl<'w> Window<'w> {
         }
 
         if !matches!(question.answer.to_lowercase().as_str(), "y" | "yes") {
-            say("  canceled\n");
+            print_wrapped("  canceled\n");
             return Ok(());
         }
         self.outcome_on_screen = None;

@@ -12,7 +12,7 @@ use crate::untested::Untested;
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::notes;
-use lab_core::report::readable::say;
+use lab_core::report::readable::print_wrapped;
 use lab_core::short;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;
@@ -57,7 +57,7 @@ impl<'w> Window<'w> {
                 }
             }
             Err(error) => {
-                say(&format!("  {error}\n"));
+                print_wrapped(&format!("  {error}\n"));
                 return Ok(());
             }
         }

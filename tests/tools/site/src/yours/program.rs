@@ -12,7 +12,7 @@ use lab::build_folder;
 use lab::error::Error;
 use lab::skeleton::Sources;
 use lab_core::build::cargo::{self, Package};
-use lab_core::build::scratch::write_if_new;
+use lab_core::build::scratch::write_if_changed;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -77,12 +77,12 @@ pub fn build(
 
     // `cargo lab` builds the tests in a different directory, so they never wait for this build's
     // lock.
-    let target = build_folder::of_book(&workbook.root);
+    let target = build_folder::for_book(&workbook.root);
     let dir = target.join("yours").join(&lab.name).join(content.stem());
     let package = Package {
         name: write_workspace(workbook, lab, content, &copy, &dir)?,
         workspace: dir.join("Cargo.toml"),
-        target: Some(target),
+        build_dir: Some(target),
         // A changed file in the copy is always freshly written, so cargo can't miss the change.
         parts: Vec::new(),
         independent: Vec::new(),
@@ -146,7 +146,7 @@ fn write_workspace(
          let lab = live::Lab {{ about: {about:?}, plant: drop, {fields} }};\n    \
          live::yours::main(lab, lab_calls::running, lab_calls::watch)\n}}\n"
     );
-    write_if_new(&dir.join(&member).join("main.rs"), &main)?;
+    write_if_changed(&dir.join(&member).join("main.rs"), &main)?;
 
     // Both packages are recompiled after every save, and a `debug_assert!` has to fail like it does
     // in the tests.
@@ -164,5 +164,5 @@ fn write_library(dir: &Path, name: &str, root: &Path, dependencies: Table) -> Re
     let mut manifest = workspace::package(name, name, dependencies);
     manifest.extend(toml! { lib.path = (root.display().to_string()) });
     fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
-    write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())
+    write_if_changed(&dir.join("Cargo.toml"), &manifest.to_string())
 }

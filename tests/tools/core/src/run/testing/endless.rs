@@ -5,7 +5,7 @@
 //! file names the culprit. This only improves the message, and never changes a verdict.
 
 use super::StageRunner;
-use crate::exec::temporary::PrivateFolder;
+use crate::exec::temporary::PrivateDir;
 use crate::limits::Limits;
 use crate::run::channel;
 use crate::run::evidence::TestProcess;
@@ -42,7 +42,7 @@ impl StageRunner<'_> {
             return Ok(None);
         }
 
-        let dir = PrivateFolder::new()?;
+        let dir = PrivateDir::new()?;
         let file = &dir.join("handler");
         let stop = &AtomicBool::new(false);
         let (sender, rerun) = mpsc::channel();
@@ -62,7 +62,9 @@ impl StageRunner<'_> {
         })?;
 
         let handler = last.as_deref().and_then(|text| text.lines().next());
-        Ok(handler.filter(|line| !line.is_empty()).map(channel::short))
+        Ok(handler
+            .filter(|line| !line.is_empty())
+            .map(channel::sanitize_message))
     }
 
     /// Polls `file`, and returns its contents if the test gets stuck or dies with the `original`

@@ -25,15 +25,15 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
 
     let name = format!("{}-{suffix}", lab.name);
     let package = Package {
-        parts: Part::all_of(&workbook.root, &lab.name, &name, &folder),
+        parts: Part::for_lab(&workbook.root, &lab.name, &name, &folder),
         name,
-        compiler: lab.compiler_limits(),
+        compiler_limits: lab.compiler_limits(),
         root: workbook.root.clone(),
-        folder,
+        dir: folder,
         workspace: workbook.root.join("Cargo.toml"),
         // The reference uses the same directory as a plain `cargo test`, and shares its crates.
-        target: (side == Side::Learner).then(|| build_folder::of(&workbook.root)),
-        together: side == Side::Reference,
+        build_dir: (side == Side::Learner).then(|| build_folder::for_workbook(&workbook.root)),
+        single_program: side == Side::Reference,
         quiet: false,
         planted: None,
         features: features(lab),
@@ -50,14 +50,14 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
 /// Adapts the learner's package for a hunt, which is built the same way but in its own workspace.
 fn for_hunt(hunt: &Hunt, base: Package) -> Package {
     let name = hunt.package_name();
-    let folder = hunt.package_folder(&base.root);
-    let mut parts = Part::all_of(&base.root, &hunt.lab, &name, &base.folder);
+    let folder = hunt.package_dir(&base.root);
+    let mut parts = Part::for_lab(&base.root, &hunt.lab, &name, &base.dir);
     parts.retain(|part| !part.is_own_tests);
     Package {
         name,
         parts,
         workspace: folder.join("Cargo.toml"),
-        folder,
+        dir: folder,
         ..base
     }
 }
@@ -78,7 +78,7 @@ fn features(lab: &Lab) -> BTreeMap<String, Vec<String>> {
 pub fn proofs(workbook: &Workbook, lab: &Lab) -> Package {
     Package {
         name: "lab-proofs".into(),
-        compiler: lab.compiler_limits().times(10),
+        compiler_limits: lab.compiler_limits().times(10),
         features: BTreeMap::new(),
         // Optimize, because `cargo lab check` runs the long tests that `cargo proofs` skips.
         settings: vec!["profile.dev.package.lab-proofs.opt-level=1"],

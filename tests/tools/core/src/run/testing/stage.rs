@@ -1,6 +1,6 @@
 //! Runs the tests of one stage in parallel, with one worker thread per CPU.
 
-use super::{Settings, StageRunner, blank_result, names};
+use super::{Settings, StageRunner, blank_result, test_names};
 use crate::build::cargo::{self, Built};
 use crate::workbook::manifest::{Extra, Kind, Stage, Test};
 use crate::workbook::points::Points;
@@ -23,7 +23,7 @@ impl StageRunner<'_> {
         let points = stage.test_points().into_iter().map(Some);
         let rows = stage.all_tests().zip(points.chain(std::iter::repeat(None)));
         let (extra, rows): (Vec<Row<'_>>, Vec<Row<'_>>) = rows
-            .filter(|(test, _)| self.settings.filter.takes(test))
+            .filter(|(test, _)| self.settings.filter.matches(test))
             .partition(|(test, _)| test.extra.is_some());
 
         let mut tests = self.run_rows(&stage.target(), built, &rows)?;
@@ -92,7 +92,7 @@ impl StageRunner<'_> {
             return self.run_in_parallel(target, program, rows);
         }
 
-        let reason = built.error_of(target);
+        let reason = built.error_for(target);
         let not_built = |(test, max): &Row<'_>| {
             blank_result(
                 test,
@@ -105,14 +105,14 @@ impl StageRunner<'_> {
     }
 
     /// Returns the results in the order of `rows`. Once a regular test hasn't passed, we don't
-    /// start any more star tests, or any tests at all with [`Settings::until_one_fails`].
+    /// start any more star tests, or any tests at all with [`Settings::fail_fast`].
     fn run_in_parallel(
         &self,
         target: &str,
         program: &Path,
         rows: &[Row<'_>],
     ) -> Result<Vec<TestResult>, Error> {
-        let present = names(program, &self.package.folder, self.cancel)?;
+        let present = test_names(program, &self.package.dir, self.cancel)?;
         let run = |test: &Test, max: Points| match module_prefix(&present, target, test.function())
         {
             Some(module) => self.run_graded(program, module, (test, max)),
@@ -129,7 +129,7 @@ impl StageRunner<'_> {
         let run_next = || {
             let index = next_index.fetch_add(1, Ordering::Relaxed);
             let (test, max) = rows.get(index)?;
-            let skip_after_failure = self.settings.until_one_fails || max.is_none();
+            let skip_after_failure = self.settings.fail_fast || max.is_none();
             if skip_after_failure && failed.load(Ordering::Relaxed) {
                 return None;
             }
@@ -141,7 +141,7 @@ impl StageRunner<'_> {
 
         let (sender, results) = mpsc::channel();
         let mut done = Vec::new();
-        let mut announce = self.settings.first_failure;
+        let mut announce = self.settings.on_first_failure;
         let workers = thread::available_parallelism().map_or(1, usize::from);
         thread::scope(|scope| {
             for sender in vec![sender; workers] {

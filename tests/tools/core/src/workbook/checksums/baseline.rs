@@ -32,7 +32,7 @@ pub struct Baseline {
 }
 
 impl Baseline {
-    pub fn of(root: &Path) -> Result<Baseline, Error> {
+    pub fn find(root: &Path) -> Result<Baseline, Error> {
         let (source, hashes) = match (root.join(LIST).is_file(), upstream(root)) {
             (true, None) => (Source::List, super::listed(root)?),
             (true, Some(upstream)) => (Source::List, listed_or_pulled(root, &upstream)?),
@@ -69,7 +69,7 @@ fn upstream(root: &Path) -> Option<Hashes> {
 /// Returns the hashes of a commit's files, or `None` if the commit could be the user's. We
 /// recognize ours because, between releases, they have no list and their labs are untouched.
 fn hashes_if_ours(root: &Path, commit: &str) -> Option<Hashes> {
-    let files = git::files(root, commit, archive::is_of_workbook).ok()?;
+    let files = git::files(root, commit, archive::is_workbook_file).ok()?;
     if files.contains_key(LIST) {
         return None;
     }
@@ -80,7 +80,7 @@ fn hashes_if_ours(root: &Path, commit: &str) -> Option<Hashes> {
             archive::with_unix_line_ends(&file.bytes) == archive::with_unix_line_ends(&fresh.bytes)
         })
     });
-    (is_untouched && !fresh.labs.is_empty()).then(|| file_list::of(&files))
+    (is_untouched && !fresh.labs.is_empty()).then(|| file_list::hashes(&files))
 }
 
 /// Returns a clone's list, updated with the changes that were pulled after it was written.

@@ -38,11 +38,11 @@ impl Earlier {
     }
 
     pub fn read_file(path: &Path) -> Result<Earlier, Error> {
-        Earlier::parse(path, &super::read_if_there(path)?)
+        Earlier::parse(path, &super::read_or_empty(path)?)
     }
 
     /// Reads [`FILE`] from the files of a release.
-    pub fn of(release: &Files) -> Result<Earlier, Error> {
+    pub fn from_release(release: &Files) -> Result<Earlier, Error> {
         let bytes = release.get(FILE).map_or(&[][..], |file| &file.bytes);
         Earlier::parse(Path::new(FILE), &String::from_utf8_lossy(bytes))
     }
@@ -92,7 +92,7 @@ impl Earlier {
     }
 
     /// Returns true if an earlier release had a file with this hash at this path.
-    pub fn has(&self, path: &str, hash: &str) -> bool {
+    pub fn contains(&self, path: &str, hash: &str) -> bool {
         self.0.contains(&entry(path, hash))
     }
 

@@ -34,7 +34,7 @@ impl Version {
     }
 
     /// Parses the version in a workbook's root `Cargo.toml`.
-    pub fn of_manifest(bytes: &[u8]) -> Option<Version> {
+    pub fn from_manifest(bytes: &[u8]) -> Option<Version> {
         Version::parse(&as_written(bytes)?)
     }
 }

@@ -15,7 +15,7 @@ const WARM_UP_HEADING: &str = "# The warm-up\n";
 const WARM_UP_LAB: &str = "rpc";
 
 /// Returns the table of contents, updated for the workbook's labs.
-pub fn of(workbook: &Workbook) -> Result<Generated, Error> {
+pub fn generate(workbook: &Workbook) -> Result<Generated, Error> {
     let read = |path: &str| fs::read_to_string(workbook.root.join(path)).ok();
     let text = with_labs(&workbook.labs, &read)?;
     Ok((FILE.to_string(), text))

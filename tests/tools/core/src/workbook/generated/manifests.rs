@@ -44,7 +44,7 @@ pub struct Package<'l> {
 impl<'l> Package<'l> {
     /// Derives the package from the solution's manifest. `graded` is the directory of the lab's
     /// graded tests.
-    pub fn of_solution(lab: &'l Lab, graded: &Path, solution: &Table) -> Self {
+    pub fn from_solution(lab: &'l Lab, graded: &Path, solution: &Table) -> Self {
         let mut package =
             Package::from_manifest(lab, graded, solution, &format!("solutions/{}", lab.name));
         for bin in &mut package.bins {
@@ -60,7 +60,7 @@ impl<'l> Package<'l> {
     }
 
     /// Reads the package back from a manifest that [`Self::for_grading`] generated.
-    pub fn of_graded(lab: &'l Lab, graded: &Path, manifest: &Table) -> Self {
+    pub fn from_graded(lab: &'l Lab, graded: &Path, manifest: &Table) -> Self {
         Package::from_manifest(lab, graded, manifest, &format!("tests/graded/{}", lab.name))
     }
 
@@ -371,7 +371,7 @@ mod tests {
     #[test]
     fn both_manifests_follow_from_the_solution_and_the_stages() {
         let lab: Lab = toml::from_str(LAB).unwrap();
-        let package = Package::of_solution(&lab, Path::new(""), &SOLUTION.parse().unwrap());
+        let package = Package::from_solution(&lab, Path::new(""), &SOLUTION.parse().unwrap());
         let graded: Table = package.for_grading().parse().unwrap();
         let text = |value: &Value| value.to_string();
         assert_eq!(text(&graded["bin"][0]["name"]), "\"a-server-lab\"");
@@ -383,7 +383,7 @@ mod tests {
 
         let root = "workspace.dependencies = { sim.path = \"tests/sim\", unused = \"1\" }";
         let learner = package.for_learner(&root.parse().unwrap());
-        let restored = Package::of_graded(&lab, Path::new(""), &graded);
+        let restored = Package::from_graded(&lab, Path::new(""), &graded);
         assert_eq!(restored.for_learner(&root.parse().unwrap()), learner);
         let learner: Table = learner.parse().unwrap();
         assert_eq!(text(&learner["features"]), r#"{ net = ["dep:tokio"] }"#);

@@ -54,7 +54,7 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
         .collect();
     let header = "//! All stages as one program, so that the reference and its changed copies \
                   compile the simulator once.";
-    let modules = together(lab.stages.iter().collect(), graded, &others);
+    let modules = combined_program(lab.stages.iter().collect(), graded, &others);
     files.push((
         "stages.rs".into(),
         format!("{header}\n{GENERATED_NOTICE}\n\n{modules}"),
@@ -64,7 +64,7 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
 
 /// Returns the declarations for a single program with all these `stages`. `others` holds any
 /// additional declarations.
-pub fn together(mut stages: Vec<&Stage>, graded: &Path, others: &str) -> String {
+pub fn combined_program(mut stages: Vec<&Stage>, graded: &Path, others: &str) -> String {
     // rustfmt puts `s10` before `s1_`.
     stages.sort_by_key(|stage| stage.target());
 
