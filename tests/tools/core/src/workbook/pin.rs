@@ -56,7 +56,7 @@ fn channel_in(text: &str) -> Option<String> {
     Some(table.get("toolchain")?.get("channel")?.as_str()?.into())
 }
 
-/// Each entry that we look at costs a call to git.
+/// The entries that we look at have to fit on a Windows command line.
 const MAX_REFLOG_ENTRIES: usize = 200;
 
 /// Returns the version in the last pin that this clone had checked out. The history can't tell us
@@ -67,10 +67,20 @@ pub fn version_in_reflog(root: &Path) -> Option<Version> {
     }
 
     let entries = git::run(root, &["reflog"]).ok()?.lines().count();
-    // `HEAD@{entries}` is the commit before the oldest entry, which matters once git has expired
-    // the entries before a pull.
-    let text = (0..=entries.min(MAX_REFLOG_ENTRIES))
-        .find_map(|age| git::run(root, &["show", &format!("HEAD@{{{age}}}:{PIN}")]).ok())?;
+    let entries = entries.min(MAX_REFLOG_ENTRIES);
+    let pin_at = |age: usize| format!("HEAD@{{{age}}}:{PIN}");
+
+    // This prints the hashes of the pins that exist, in the order of the arguments.
+    let pins: Vec<String> = (0..entries).map(pin_at).collect();
+    let mut args = vec!["rev-list", "--objects", "--ignore-missing"];
+    args.extend(pins.iter().map(String::as_str));
+    let found = git::run(root, &args).unwrap_or_default();
+
+    // Fall back to the commit before the oldest entry, which matters once git has expired the
+    // entries before a pull. It can't be in the list, because git fails if there's no such commit.
+    let oldest = pin_at(entries);
+    let newest = found.split_whitespace().next().unwrap_or(&oldest);
+    let text = git::run(root, &["show", newest]).ok()?;
     Pin::parse(PIN, &text).version()
 }
 
