@@ -7,7 +7,7 @@ use crate::build::diagnostics::CompileError;
 use crate::build::package::Package;
 use crate::workbook::generated::manifests;
 use crate::workbook::manifest::{self, Lab};
-use crate::workbook::tables::{read_table, table};
+use crate::workbook::tables::read_table;
 use crate::workbook::{Workbook, checksums};
 use lab::error::Error;
 use std::collections::BTreeSet;
@@ -87,18 +87,8 @@ pub fn warning(workbook: &Workbook, lab: &Lab) -> Result<Option<String>, Error> 
 
 /// Returns the section and name of each dependency, including platform-specific ones.
 fn dependencies(manifest: &Table) -> BTreeSet<(&'static str, String)> {
-    let mut all = BTreeSet::new();
-    for section in ["dependencies", "dev-dependencies", "build-dependencies"] {
-        all.extend(
-            table(manifest, section)
-                .into_iter()
-                .map(|(name, _)| (section, name)),
-        );
-    }
-
-    let platforms = table(manifest, "target");
-    for platform in platforms.keys() {
-        all.extend(dependencies(&table(&platforms, platform)));
-    }
-    all
+    manifests::all_dependencies(manifest)
+        .into_iter()
+        .map(|(section, name, _)| (section, name))
+        .collect()
 }

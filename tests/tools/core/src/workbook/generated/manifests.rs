@@ -298,17 +298,26 @@ fn feature_items(feature: &Value) -> impl Iterator<Item = &str> {
 /// Returns the dependencies that a package inherits from `[workspace.dependencies]`. Cargo warns
 /// about an entry there that no member uses.
 pub fn inherited_dependencies(manifest: &Table) -> BTreeSet<String> {
-    let mut names: BTreeSet<String> = ["dependencies", "dev-dependencies", "build-dependencies"]
+    all_dependencies(manifest)
         .into_iter()
-        .flat_map(|section| table(manifest, section))
-        .filter(|(_, dependency)| dependency.get("workspace").is_some())
-        .map(|(name, _)| name)
-        .collect();
+        .filter(|(_, _, entry)| entry.get("workspace").is_some())
+        .map(|(_, name, _)| name)
+        .collect()
+}
+
+/// Returns the section, name and entry of each dependency, including platform-specific ones.
+pub fn all_dependencies(manifest: &Table) -> Vec<(&'static str, String, Value)> {
+    let mut all = Vec::new();
+    for section in ["dependencies", "dev-dependencies", "build-dependencies"] {
+        for (name, entry) in table(manifest, section) {
+            all.push((section, name, entry));
+        }
+    }
     let platforms = table(manifest, "target");
     for platform in platforms.values().filter_map(Value::as_table) {
-        names.extend(inherited_dependencies(platform));
+        all.extend(all_dependencies(platform));
     }
-    names
+    all
 }
 
 /// Writes `table` with one line per key, starting with `name`. An empty table is skipped.
