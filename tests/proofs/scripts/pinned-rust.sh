@@ -8,6 +8,10 @@ cd "$(dirname "$0")/../../.."
 mode=${1-} commits=("${@:2}")
 [ ${#commits[@]} -gt 0 ] || mapfile -t commits < <(grep -o '^[0-9a-f]\+' tests/releases.txt)
 
+is_installed() {
+  rustup run "$1" cargo fmt --version && rustup run "$1" cargo clippy --version
+}
+
 # A commit may not have a pin. If a shallow clone lacks the commit itself, the job that needs it says so.
 versions=$(
   printf '%s:rust-toolchain.toml\n' "${commits[@]}" | git cat-file --batch |
@@ -17,11 +21,12 @@ versions=$(
 [ "$mode" = --list ] || versions+=" $(rustc --version | cut -d ' ' -f 2)"
 for version in $versions; do
   case $mode in
-    "")
-      rustup run "$version" cargo fmt --version
-      rustup run "$version" cargo clippy --version
+    "") is_installed "$version" ;;
+    --install)
+      # Rustup may reinstall a version that's already there, which breaks any build that's using it.
+      is_installed "$version" >/dev/null 2>&1 ||
+        rustup toolchain install "$version" --no-self-update --profile minimal --component rustfmt,clippy
       ;;
-    --install) rustup toolchain install "$version" --no-self-update --profile minimal --component rustfmt,clippy ;;
     --list) echo "$version" ;;
     *) echo "usage: pinned-rust.sh [--install | --list [COMMIT…]]" >&2; exit 2 ;;
   esac
