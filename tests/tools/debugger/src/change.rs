@@ -2,7 +2,7 @@
 
 use crate::format::Change;
 use crate::parts::{entry, parts};
-use crate::words::{has_local_time, is_address, outer_variant, pair, values_of};
+use crate::words::{has_local_time, is_address, outer_variant, parse_pair, values_of};
 
 impl Change {
     /// The old and the new value, as far as they exist.
@@ -44,7 +44,7 @@ impl Change {
     }
 
     /// Whether one variant of an enum becomes another, such as a role or a phase.
-    pub(crate) fn is_of_variant(&self) -> bool {
+    pub(crate) fn switches_variant(&self) -> bool {
         let is_variant =
             |name: &&str| name.starts_with(char::is_uppercase) && !matches!(*name, "Some" | "None");
         let names = Vec::from_iter(self.values().map(outer_variant).filter(is_variant));
@@ -52,7 +52,7 @@ impl Change {
     }
 
     /// By how much a number gets smaller, if it does.
-    pub(crate) fn fall(&self) -> Option<u64> {
+    pub(crate) fn decrease(&self) -> Option<u64> {
         let number = |value: &Option<String>| value.as_ref()?.parse::<u64>().ok();
         let fall = number(&self.was)?.checked_sub(number(&self.now)?)?;
         (fall > 0).then_some(fall)
@@ -61,25 +61,27 @@ impl Change {
     /// Whether a value that begins with a [`pair`] gets a lower one.
     pub(crate) fn lowers_pair(&self) -> bool {
         let leading = |value: &str| {
-            std::iter::successors(Some(value), |it| values_of(it).next()).find_map(pair)
+            std::iter::successors(Some(value), |it| values_of(it).next()).find_map(parse_pair)
         };
         matches!(Vec::from_iter(self.values().filter_map(leading))[..], [was, now] if now < was)
     }
 
     /// Whether a number gets smaller, or a value is removed.
     pub(crate) fn goes_back(&self) -> bool {
-        self.fall().is_some() || self.lowers_pair() || self.now.as_deref().is_none_or(is_nothing)
+        self.decrease().is_some()
+            || self.lowers_pair()
+            || self.now.as_deref().is_none_or(is_empty_value)
     }
 
     /// The fields and entries that differ. The simulator records a short value whole.
-    pub(crate) fn refined(&self) -> Vec<Change> {
+    pub(crate) fn split(&self) -> Vec<Change> {
         self.of_parts().unwrap_or_else(|| vec![self.clone()])
     }
 
     fn of_parts(&self) -> Option<Vec<Change>> {
         let (old, new) = (parts(self.was.as_ref()?)?, parts(self.now.as_ref()?)?);
         let is_of_node = self.path.is_empty() || self.keys().any(is_address);
-        let is_pair = !is_of_node && self.values().all(|it| pair(it).is_some());
+        let is_pair = !is_of_node && self.values().all(|it| parse_pair(it).is_some());
         if is_pair || (old.name, old.open) != (new.name, b'{') || new.items.is_empty() {
             return None;
         }
@@ -90,12 +92,12 @@ impl Change {
         };
         let removed = was.iter().filter(|(key, _)| value(&now, key).is_none());
         let changes = now.iter().chain(removed).map(|(key, _)| Change {
-            path: below(&self.path, old.name, key),
+            path: child_path(&self.path, old.name, key),
             was: value(&was, key),
             now: value(&now, key),
         });
         let differing = changes.filter(|change| change.was != change.now);
-        Some(differing.flat_map(|change| change.refined()).collect())
+        Some(differing.flat_map(|change| change.split()).collect())
     }
 }
 
@@ -111,7 +113,7 @@ pub(crate) fn entries<'t>(items: &[&'t str]) -> Option<Vec<(&'t str, &'t str)>> 
 }
 
 /// The path of a field of the struct `name`, or of an entry of a map, which has no name.
-pub(crate) fn below(path: &str, name: &str, key: &str) -> String {
+pub(crate) fn child_path(path: &str, name: &str, key: &str) -> String {
     match (path, name) {
         (_, "") => format!("{path}[{key}]"),
         ("", _) => key.to_string(),
@@ -119,7 +121,7 @@ pub(crate) fn below(path: &str, name: &str, key: &str) -> String {
     }
 }
 
-pub(crate) fn is_nothing(value: &str) -> bool {
+pub(crate) fn is_empty_value(value: &str) -> bool {
     matches!(value, "None" | "null" | "[]" | "{}")
 }
 

@@ -32,8 +32,8 @@ pub struct Series {
 }
 
 impl Chart {
-    pub(crate) fn of(run: &Run) -> Chart {
-        let periods = Periods::of(run);
+    pub(crate) fn new(run: &Run) -> Chart {
+        let periods = Periods::new(run);
         let mut series = vec![calls_in_flight(run, periods)];
         for group in [
             Group::Answers,
@@ -60,7 +60,7 @@ enum Group {
 }
 
 impl Group {
-    fn of(event: &Event) -> Option<Group> {
+    fn new(event: &Event) -> Option<Group> {
         match event.kind() {
             Kind::Ret => Some(Group::Answers),
             Kind::Send if event.is_refusal() => Some(Group::Refusals),
@@ -90,7 +90,7 @@ struct Periods {
 }
 
 impl Periods {
-    fn of(run: &Run) -> Periods {
+    fn new(run: &Run) -> Periods {
         let events = &run.trace().events;
         let last_call = events
             .iter()
@@ -152,12 +152,12 @@ fn calls_in_flight(run: &Run, periods: Periods) -> Series {
 fn counts(run: &Run, periods: Periods, group: Group) -> Vec<Series> {
     let mut counts: BTreeMap<String, Vec<u64>> = BTreeMap::new();
     for (event, period) in periods.events(run) {
-        if Group::of(event) != Some(group) {
+        if Group::new(event) != Some(group) {
             continue;
         }
         let name = match group {
             Group::Syncs => run.name(event.node()).to_string(),
-            _ => run.kind_of(event.label()),
+            _ => run.label_kind(event.label()),
         };
         let values = counts.entry(name).or_insert_with(|| vec![0; periods.count]);
         values[period] += 1;

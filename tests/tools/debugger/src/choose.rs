@@ -71,8 +71,9 @@ fn always_shown(run: &Run, focus: &Focus) -> BTreeSet<usize> {
             .take(MAX_UNLISTED),
     );
     if run.trace().seed.is_none() {
-        let is_fault = |step: &usize| run.is_fault(*step) && run.head(*step).kind() != Kind::Up;
-        steps.extend(backwards().filter(is_fault).take(MAX_UNLISTED));
+        let is_fault_or_start =
+            |step: &usize| run.is_fault_or_start(*step) && run.head(*step).kind() != Kind::Up;
+        steps.extend(backwards().filter(is_fault_or_start).take(MAX_UNLISTED));
     }
     steps
 }

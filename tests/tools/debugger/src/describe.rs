@@ -7,7 +7,7 @@ mod writes;
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 use crate::subject::Subject;
-use crate::words::{abridged, change_text, count, has_phrase, terse, time, with_names};
+use crate::words::{abridge, change_text, format_time, has_phrase, pluralize, terse, with_names};
 use serde::Serialize;
 use std::collections::HashMap;
 
@@ -47,7 +47,7 @@ impl Description {
     /// The step with this number, with whole values; `None` if the run has no such step.
     pub fn whole(run: &Run, number: usize) -> Option<Description> {
         let step = run.step_with_number(number)?;
-        Some(Describer::whole(run, &Subject::default()).step(step))
+        Some(Describer::verbose(run, &Subject::default()).step(step))
     }
 }
 
@@ -96,15 +96,15 @@ pub(crate) struct Describer<'r> {
     /// Decides which parts of a long value or step stay.
     pub(crate) subject: &'r Subject,
     /// If set, nothing is left out of a step.
-    pub(crate) is_whole: bool,
+    pub(crate) is_verbose: bool,
 }
 
 impl<'r> Describer<'r> {
-    pub(crate) fn whole(run: &'r Run, subject: &'r Subject) -> Self {
+    pub(crate) fn verbose(run: &'r Run, subject: &'r Subject) -> Self {
         Describer {
             run,
             subject,
-            is_whole: true,
+            is_verbose: true,
         }
     }
 
@@ -113,7 +113,7 @@ impl<'r> Describer<'r> {
         let head = run.head(step);
         let mut changes = self.changes(step);
         let mut lines = self.effects(step);
-        if !self.is_whole {
+        if !self.is_verbose {
             self.limit_changes(&mut changes);
             self.limit_lines(&mut lines);
         }
@@ -143,20 +143,20 @@ impl<'r> Describer<'r> {
         if let Some(file) = run.torn_file(step) {
             texts.push(format!("a torn record is still at the end of {file:?}"));
         }
-        if !run.is_fault(step)
+        if !run.is_fault_or_start(step)
             && !run.has(step, Kind::Write)
             && let Some(change) = run.changes(step).iter().find(|it| run.is_ever_saved(it))
             && run.is_complete(step)
         {
             texts.push(format!(
                 "{} is not saved in this step",
-                self.named(&change.path)
+                self.with_names(&change.path)
             ));
         }
         for call in &run.file().facts.held_calls {
             // A call without a label is the test's own.
             if !call.label.is_empty() && run.pause_of(call) == Some(step) {
-                let (label, id, at) = (self.short(&call.label), call.id, time(call.time));
+                let (label, id, at) = (self.abridge(&call.label), call.id, format_time(call.time));
                 texts.push(format!(
                     "at {at}, {label} (call#{id}) arrives, and waits for this node"
                 ));
@@ -168,11 +168,11 @@ impl<'r> Describer<'r> {
     /// The changes of the node's fields, or of its view if the trace does not have the fields.
     fn changes(&self, step: usize) -> Vec<String> {
         let head = self.run.head(step);
-        let refined = head.changes().iter().flat_map(Change::refined);
+        let refined = head.changes().iter().flat_map(Change::split);
         let mut changes: Vec<String> = refined.map(|change| self.change(&change)).collect();
         if !self.run.nodes_with_fields.contains(&head.node()) {
             for (field, value) in head.view_changes() {
-                changes.push(format!("{field} = {}", self.short(&value.to_string())));
+                changes.push(format!("{field} = {}", self.abridge(&value.to_string())));
             }
         }
         changes
@@ -216,25 +216,25 @@ impl<'r> Describer<'r> {
         };
         let hidden = lines.extract_if(middle, is_hidden).count();
         if hidden > 0 {
-            let text = format!("… and {} like these", count(hidden, "more effect"));
+            let text = format!("… and {} like these", pluralize(hidden, "more effect"));
             lines.push(Line::plain(Kind::Note, text));
         }
     }
 
     /// The text with the names of nodes in the place of their addresses.
-    pub(crate) fn named(&self, text: &str) -> String {
+    pub(crate) fn with_names(&self, text: &str) -> String {
         with_names(text, &self.run.trace().nodes)
     }
 
     /// A value as it stands in a line.
-    pub(crate) fn short(&self, value: &str) -> String {
-        self.within(WIDTH, value)
+    pub(crate) fn abridge(&self, value: &str) -> String {
+        self.abridge_to(WIDTH, value)
     }
 
-    pub(crate) fn within(&self, width: usize, value: &str) -> String {
-        let width = if self.is_whole { WHOLE_WIDTH } else { width };
+    pub(crate) fn abridge_to(&self, width: usize, value: &str) -> String {
+        let width = if self.is_verbose { WHOLE_WIDTH } else { width };
         let matters = |item: &str| self.subject.may_be_in(item);
-        self.named(&abridged(value, width, &matters))
+        self.with_names(&abridge(value, width, &matters))
     }
 
     /// A value as it stands in a sentence. The id that begins the verdict says more than its other numbers.
@@ -247,16 +247,16 @@ impl<'r> Describer<'r> {
             Some(id) => has_phrase(item, id),
             None => self.subject.may_be_in(item),
         };
-        self.named(&terse(value, width, &matters))
+        self.with_names(&terse(value, width, &matters))
     }
 
     /// Such as `trips[7].phase: Held → Booked`.
     pub(crate) fn change(&self, change: &Change) -> String {
-        let what = change_text(change, &|value| self.short(value));
+        let what = change_text(change, &|value| self.abridge(value));
         if change.path.is_empty() {
             what
         } else {
-            format!("{}: {what}", self.named(&change.path))
+            format!("{}: {what}", self.with_names(&change.path))
         }
     }
 
@@ -267,7 +267,7 @@ impl<'r> Describer<'r> {
             _ => "",
         };
         Line {
-            whole: self.named(value),
+            whole: self.with_names(value),
             at: event.details().at.clone(),
             is_unusual: matches!(kind, Kind::Crash | Kind::Loss | Kind::Pause | Kind::Part),
             ..Line::plain(kind, text)
@@ -276,7 +276,7 @@ impl<'r> Describer<'r> {
 
     /// A line that has the event's message, operation, answer or timer between `lead` and `rest`.
     fn value_line(&self, event: &Event, lead: &str, rest: &str) -> Line {
-        let value = self.short(self.run.source(event).label());
+        let value = self.abridge(self.run.source(event).label());
         let text = format!("{lead}{value}{rest}");
         Line {
             value,
@@ -293,7 +293,7 @@ impl<'r> Describer<'r> {
     /// What a call asks, and which call it is: `Read (call#8, try 2)`. It is empty if the trace does not have the call.
     fn request(&self, call: Option<u64>) -> String {
         match self.run.request(call) {
-            Some(request) => self.short(request.label()) + &self.call_suffix(call),
+            Some(request) => self.abridge(request.label()) + &self.call_suffix(call),
             None => String::new(),
         }
     }

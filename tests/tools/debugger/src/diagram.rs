@@ -43,7 +43,7 @@ pub struct Stop {
 }
 
 impl Diagram {
-    pub(crate) fn of(run: &Run, shown: &BTreeSet<usize>) -> Diagram {
+    pub(crate) fn new(run: &Run, shown: &BTreeSet<usize>) -> Diagram {
         let events = shown.iter().flat_map(|step| run.events(*step));
         Diagram {
             arrows: events.filter_map(|event| arrow(run, event)).collect(),
@@ -63,7 +63,7 @@ fn arrow(run: &Run, event: &Event) -> Option<Arrow> {
         nodes: (sent.node(), sent.to.unwrap_or(sent.node())),
         sent: message.sent_in + 1,
         received: message.received_in.map(|step| step + 1),
-        kind: run.kind_of(sent.label()),
+        kind: run.label_kind(sent.label()),
         is_unusual: message.is_late_or_copy(),
     })
 }

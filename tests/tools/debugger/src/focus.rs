@@ -40,7 +40,7 @@ impl<'r> Operation<'r> {
 
     /// The answer to its last try, if that has reached the client.
     pub(crate) fn answer(&self, run: &'r Run) -> Option<&'r Event> {
-        let answer = run.event(*self.last.answers.last()?);
+        let answer = run.event(*self.last.responses.last()?);
         (answer.remark().is_none() && self.last.nth == self.tries(run)).then_some(answer)
     }
 
@@ -50,7 +50,7 @@ impl<'r> Operation<'r> {
             |call: &&Call| call.first_try == self.last.first_try && call.nth < self.last.nth;
         let earlier = run.calls.values().filter(is_earlier);
         let mut retried = earlier
-            .flat_map(|call| &call.answers)
+            .flat_map(|call| &call.responses)
             .map(|it| run.event(*it));
         self.answer(run).is_none_or(|last| {
             retried.any(|it| it.remark().is_none() && it.label() == last.label())
@@ -60,19 +60,19 @@ impl<'r> Operation<'r> {
 
 impl Focus {
     /// Finds the verdict's operations and subject. If `run` has passed, the verdict is that of the `earlier` run.
-    pub(crate) fn of(run: &Run, earlier: Option<&Run>) -> Focus {
+    pub(crate) fn new(run: &Run, earlier: Option<&Run>) -> Focus {
         let earlier = earlier.filter(|_| run.violation().is_none());
         let call_ids = match earlier {
             Some(failed) => calls_like_those_of(failed, run),
             None => {
-                let operations = verdict_operations(run);
+                let operations = violation_operations(run);
                 calls_where(run, |call| operations.contains(&call.first_try))
             }
         };
-        let mut subject = verdict_subject(earlier.unwrap_or(run));
+        let mut subject = violation_subject(earlier.unwrap_or(run));
         for call in call_ids.iter().map(|id| &run.calls[id]) {
             subject.add_operation(run.head(call.asked_in).full_text());
-            for index in &call.answers {
+            for index in &call.responses {
                 let answer = run.event(*index).full_text();
                 if answer.len() <= MAX_ANSWER_BYTES {
                     subject.add_value(answer);
@@ -133,25 +133,27 @@ impl Focus {
 }
 
 fn contents_of(run: &Run) -> Vec<Content> {
-    run.all_steps().map(|step| Content::of(run, step)).collect()
+    run.all_steps()
+        .map(|step| Content::new(run, step))
+        .collect()
 }
 
 /// The numbers in a verdict on load are measurements, so they are no subject.
-pub(crate) fn verdict_subject(failed: &Run) -> Subject {
+pub(crate) fn violation_subject(failed: &Run) -> Subject {
     let mut subject = Subject::default();
     if let Some(violation) = failed.violation()
         && !violation.is_about_load
     {
         subject.add_sentence(failed, &violation.message);
     }
-    if let Some(claim) = Claim::of(failed) {
+    if let Some(claim) = Claim::new(failed) {
         subject.add_node(failed, claim.about);
     }
     subject
 }
 
 /// The first try of each operation that the verdict names. A verdict on load that names none is about the slowest.
-fn verdict_operations(failed: &Run) -> Vec<u64> {
+fn violation_operations(failed: &Run) -> Vec<u64> {
     let Some(violation) = failed.violation() else {
         return Vec::new();
     };
@@ -189,7 +191,7 @@ fn calls_like_those_of(failed: &Run, run: &Run) -> Vec<u64> {
         let request = run.request(Some(call))?;
         Some((request.client(), request.full_text()))
     }
-    let operations = verdict_operations(failed).into_iter();
+    let operations = violation_operations(failed).into_iter();
     let wanted: Vec<_> = operations.map(|id| client_and_text(failed, id)).collect();
     calls_where(run, |call| {
         wanted.contains(&client_and_text(run, call.first_try))

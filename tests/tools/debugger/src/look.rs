@@ -29,15 +29,15 @@ mod stale;
 mod tasks;
 mod transfer;
 mod value;
-mod verdict;
+mod violation;
 mod wait;
 
 pub(crate) use news::Claim;
 
-use crate::focus::{Focus, verdict_subject};
+use crate::focus::{Focus, violation_subject};
 use crate::format::{Change, Kind};
+use crate::prior_state::PriorState;
 use crate::run::Run;
-use crate::standing::Standing;
 use crate::subject::Subject;
 
 /// How much a finding says.
@@ -69,7 +69,7 @@ pub(crate) struct Finding {
     /// Whether the fields that the step leaves alone matter too.
     pub(crate) is_decision: bool,
     /// Whether it is only the step of the wrong answer, which the verdict has told.
-    pub(crate) is_told: bool,
+    pub(crate) is_plain_response: bool,
 }
 
 impl Rank {
@@ -83,7 +83,7 @@ impl Rank {
             times: 1,
             lost: None,
             is_decision: false,
-            is_told: false,
+            is_plain_response: false,
         }
     }
 }
@@ -94,12 +94,12 @@ impl Finding {
         self
     }
 
-    fn deciding(mut self) -> Finding {
+    fn mark_decision(mut self) -> Finding {
         self.is_decision = true;
         self
     }
 
-    fn noting(mut self, note: impl Into<String>) -> Finding {
+    fn with_note(mut self, note: impl Into<String>) -> Finding {
         self.note = Some(note.into());
         self
     }
@@ -108,11 +108,11 @@ impl Finding {
 type Rule = fn(&Case<'_>) -> Vec<Finding>;
 
 const RULES: [Rule; 15] = [
-    verdict::named_steps,
+    violation::named_steps,
     news::last_news,
     budget::over_budget,
     restart::lost_in_restart,
-    verdict::shortcut,
+    violation::shortcut,
     transfer::kept_state,
     stale::stale_message,
     value::rollback,
@@ -120,14 +120,14 @@ const RULES: [Rule; 15] = [
     value::last_decision,
     wait::unanswered_operation,
     wait::missing_value,
-    verdict::answers,
+    violation::responses,
     value::first_news,
     value::last_change,
 ];
 
 /// What all rules find, the best first, with one finding for each step.
 pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
-    let Some(case) = Case::of(run, focus) else {
+    let Some(case) = Case::new(run, focus) else {
         return Vec::new();
     };
     let mut all = tasks::tasks(&case);
@@ -138,7 +138,7 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
         all.extend(RULES.iter().flat_map(|rule| rule(&case)));
         named_key::follow(&case, &mut all);
     }
-    all.extend(verdict::history(&case));
+    all.extend(violation::history(&case));
     for finding in &mut all {
         if finding.rank == Rank::Support && case.is_about_other_key(finding.step) {
             finding.rank = Rank::Context;
@@ -159,7 +159,7 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
             None => merged.push(finding),
         }
     }
-    verdict::include_answer(&case, &mut merged);
+    violation::include_answer(&case, &mut merged);
     own_step::include(&case, &mut merged);
     merged
 }
@@ -168,7 +168,7 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
 /// because scripts and timers both like round times.
 fn is_idle_timer(run: &Run, step: usize) -> bool {
     let head = run.head(step);
-    let has_effect = run.reaction(step).is_some() || run.has(step, Kind::Unset);
+    let has_effect = run.first_output(step).is_some() || run.has(step, Kind::Unset);
     let is_verdict = run
         .violation()
         .is_some_and(|it| it.t == head.time() && it.nodes.contains(&head.node()));
@@ -184,7 +184,7 @@ struct Case<'r> {
     /// The steps that a rule may find, in order: those that the lab has chosen, or else all.
     steps: Vec<usize>,
     /// For each operation of the verdict, the step of its answer or of its last try, in order.
-    answers: Vec<usize>,
+    responses: Vec<usize>,
     /// The last of these. Without one, it is the last step but for idle timers, or the last that matters of the node that a later verdict blames.
     end: usize,
     /// Whether the verdict is about an answer that has not come in time.
@@ -195,37 +195,37 @@ struct Case<'r> {
 
 impl<'r> Case<'r> {
     /// `None` for a run without steps.
-    fn of(run: &'r Run, focus: &'r Focus) -> Option<Self> {
+    fn new(run: &'r Run, focus: &'r Focus) -> Option<Self> {
         let mut steps = Vec::from_iter(run.all_steps().filter(|step| run.is_chosen_by_lab(*step)));
         if steps.is_empty() {
             steps.extend(run.all_steps());
         }
         let operations = focus.operations(run);
-        let mut answers = Vec::from_iter(operations.iter().map(|it| it.last_step()));
-        answers.sort_unstable();
+        let mut responses = Vec::from_iter(operations.iter().map(|it| it.last_step()));
+        responses.sort_unstable();
         let last_busy = steps.iter().rfind(|step| !is_idle_timer(run, **step));
-        let end = *answers.last().or(last_busy).or(steps.last())?;
+        let end = *responses.last().or(last_busy).or(steps.last())?;
         let is_seen_later = run
             .violation()
             .is_some_and(|it| it.t > run.head(end).time());
         let mut case = Case {
             run,
             focus,
-            stated: verdict_subject(run),
+            stated: violation_subject(run),
             steps,
-            answers,
+            responses,
             end,
             is_stuck: is_seen_later && !run.is_about_load(),
             is_waiting: is_seen_later && operations.iter().any(|it| it.is_open(run)),
         };
         if case.is_stuck_without_operation() {
-            case.end = verdict::last_step_of_blamed(&case).unwrap_or(end);
+            case.end = violation::last_step_of_blamed(&case).unwrap_or(end);
         }
         Some(case)
     }
 
     fn is_stuck_without_operation(&self) -> bool {
-        self.is_stuck && self.answers.is_empty()
+        self.is_stuck && self.responses.is_empty()
     }
 
     fn backwards(&self) -> impl Iterator<Item = usize> {
@@ -251,26 +251,30 @@ impl<'r> Case<'r> {
     }
 
     /// Whether the step names a value of the verdict.
-    fn concerns(&self, step: usize) -> bool {
+    fn mentions_subject(&self, step: usize) -> bool {
         self.focus.subject.is_in(&self.focus.contents[step])
     }
 
     fn is_about_other_key(&self, step: usize) -> bool {
-        !self.run.is_fault(step) && self.focus.subject.is_other_in(&self.focus.contents[step])
+        !self.run.is_fault_or_start(step)
+            && self
+                .focus
+                .subject
+                .has_other_key_in(&self.focus.contents[step])
     }
 
     /// Whether the step changes more than times and the list of waiting clients.
-    fn advances(&self, step: usize) -> bool {
+    fn makes_progress(&self, step: usize) -> bool {
         let mut changes = self.run.changes(step).iter();
         changes.any(|it| !it.is_about_calls() && !it.is_about_time())
     }
 
-    fn standing(&self, step: usize) -> Standing<'r> {
-        Standing::before(self.run, step, self.focus.subject.key())
+    fn prior_state(&self, step: usize) -> PriorState<'r> {
+        PriorState::before(self.run, step, self.focus.subject.key())
     }
 
     /// Whether the step names an id of the verdict's sentence, which says more than a small number.
-    fn names_id(&self, step: usize) -> bool {
+    fn mentions_id(&self, step: usize) -> bool {
         self.stated.has_id_in(&self.focus.contents[step])
     }
 
@@ -295,7 +299,7 @@ impl<'r> Case<'r> {
     fn is_ignored(&self, step: usize) -> bool {
         let run = self.run;
         self.is(step, Kind::Recv)
-            && run.shows_state(step)
+            && run.has_fields(step)
             && !run.changes_state(step)
             && !run.has(step, Kind::Ret)
     }

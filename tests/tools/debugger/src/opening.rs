@@ -14,8 +14,8 @@ use crate::format::{Kind, Violation};
 use crate::look::{Finding, Rank, findings};
 use crate::run::Run;
 use crate::story::name_of;
-use crate::words::time;
-use lines::Lines;
+use crate::words::format_time;
+use lines::LineLayout;
 use serde::Serialize;
 
 /// The most steps to look at.
@@ -63,19 +63,23 @@ pub struct ListedFault {
 impl Opening {
     /// The opening alone. A [`Story`](crate::Story) has it too.
     pub fn of(run: &Run) -> Opening {
-        let focus = Focus::of(run, None);
+        let focus = Focus::new(run, None);
         Opening::with(run, &focus, &findings(run, &focus))
     }
 
     pub(crate) fn with(run: &Run, focus: &Focus, findings: &[Finding]) -> Opening {
-        let describer = Describer::whole(run, &focus.subject);
+        let describer = Describer::verbose(run, &focus.subject);
         let operations = focus.operations(run);
         let listed = &operations[operations.len().saturating_sub(MAX_OPERATIONS)..];
         let faults = (1..).zip(&run.trace().faults).map(|(number, fault)| {
             let step = run.steps.iter().position(|it| it.faults.contains(&number));
             ListedFault {
                 step: step.map(|step| step + 1),
-                text: format!("at {}, {}", time(fault.t), describer.named(&fault.text)),
+                text: format!(
+                    "at {}, {}",
+                    format_time(fault.t),
+                    describer.with_names(&fault.text)
+                ),
             }
         });
         // The times in a verdict on progress are only its deadline.
@@ -96,7 +100,7 @@ impl Opening {
         if self.look_at.is_empty() {
             return String::new();
         }
-        let lines = Lines::for_numbers(self.look_at.iter().map(|it| it.number));
+        let lines = LineLayout::for_numbers(self.look_at.iter().map(|it| it.number));
         let steps: String = self.look_at.iter().map(|it| lines.text(it)).collect();
         format!("Look at\n{steps}")
     }
@@ -131,7 +135,7 @@ fn pointers(describer: Describer<'_>, findings: &[Finding], shows_times: bool) -
     }
     let mut best = Vec::from_iter(findings.iter().take(shown_count(findings)).cloned());
     best.sort_by_key(|it| it.step);
-    let lines = Lines::for_numbers(best.iter().map(|it| it.step + 1));
+    let lines = LineLayout::for_numbers(best.iter().map(|it| it.step + 1));
     (0..best.len())
         .map(|nth| sentence::pointer(describer, &best[nth], &best[..nth], shows_times, lines))
         .collect()

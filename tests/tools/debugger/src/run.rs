@@ -90,7 +90,7 @@ pub(crate) struct Call {
     /// The step that receives it.
     pub(crate) asked_in: usize,
     /// The indices of the events that answer it.
-    pub(crate) answers: Vec<usize>,
+    pub(crate) responses: Vec<usize>,
     /// The step of the last answer.
     pub(crate) answered_in: Option<usize>,
 }
@@ -194,7 +194,7 @@ impl Run {
     }
 
     /// Whether the step is a fault of a machine or of the links, the end of such a fault, or a first start.
-    pub(crate) fn is_fault(&self, step: usize) -> bool {
+    pub(crate) fn is_fault_or_start(&self, step: usize) -> bool {
         use Kind::{Clock, Crash, Heal, Part, Pause, Resume, Up};
         let kind = self.head(step).kind();
         matches!(kind, Crash | Up | Pause | Resume | Part | Heal | Clock)
@@ -242,7 +242,7 @@ impl Run {
     }
 
     /// Whether the node has effects, and all come from a folder `given`. A learner cannot change such a node.
-    pub(crate) fn is_given(&self, node: u32) -> bool {
+    pub(crate) fn is_provided_node(&self, node: u32) -> bool {
         let own = self.trace().events.iter().filter(|it| it.node() == node);
         let mut places = own
             .map(|it| &it.details().at)
@@ -282,7 +282,7 @@ impl Run {
     }
 
     /// The kind of a message, an operation, an answer or a timer, without its values: `Prepare`, `Reply Booked`, `not swapped`.
-    pub(crate) fn kind_of(&self, text: &str) -> String {
+    pub(crate) fn label_kind(&self, text: &str) -> String {
         if !text.starts_with(char::is_uppercase) {
             return first_words(text);
         }

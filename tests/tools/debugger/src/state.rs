@@ -5,7 +5,7 @@ use crate::format::{Change, Event, Kind, Splice};
 use crate::parts::{entry, parts};
 use crate::run::Run;
 use crate::subject::Subject;
-use crate::words::time;
+use crate::words::format_time;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -64,8 +64,8 @@ pub struct Field {
 pub fn states(run: &Run, number: usize) -> Option<Vec<NodeState>> {
     let step = run.step_with_number(number)?;
     let subject = Subject::default();
-    let describer = Describer::whole(run, &subject);
-    let mut nodes = states_after(describer, step, &|value| describer.named(value));
+    let describer = Describer::verbose(run, &subject);
+    let mut nodes = states_after(describer, step, &|value| describer.with_names(value));
     for node in &mut nodes {
         add_changes(describer, step, node);
     }
@@ -78,7 +78,7 @@ pub(crate) fn final_states(describer: Describer<'_>) -> Vec<NodeState> {
         return Vec::new();
     };
     let mut nodes = states_after(describer, last, &|value| {
-        describer.within(FIELD_WIDTH, value)
+        describer.abridge_to(FIELD_WIDTH, value)
     });
     for node in &mut nodes {
         limit_fields(&mut node.fields, describer.subject);
@@ -116,9 +116,9 @@ fn states_after(describer: Describer<'_>, step: usize, show: Show<'_>) -> Vec<No
             .fields()
             .into_iter()
             .filter(|(_, value)| !value.starts_with("PhantomData"))
-            .map(|(name, value)| field(name, value, describer.is_whole, show));
+            .map(|(name, value)| field(name, value, describer.is_verbose, show));
         let timers = node.timers.values().map(|timer| {
-            let duration = time(timer.duration);
+            let duration = format_time(timer.duration);
             format!(
                 "{}, set to {duration} in #{}",
                 show(timer.label),

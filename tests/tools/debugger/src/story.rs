@@ -62,7 +62,7 @@ pub struct Verdict {
 impl Story {
     /// Tells `run`. `beside` is an earlier, failed run to compare with. If `run` passes, the story is about the earlier verdict.
     pub fn of(run: &Run, beside: Option<&Run>, selection: &Selection) -> Story {
-        let mut focus = Focus::of(run, beside);
+        let mut focus = Focus::new(run, beside);
         let findings = findings(run, &focus);
         let opening = Opening::with(run, &focus, &findings);
         if let Some(filter) = selection.filter() {
@@ -71,28 +71,28 @@ impl Story {
         let describer = Describer {
             run,
             subject: &focus.subject,
-            is_whole: selection.whole,
+            is_verbose: selection.whole,
         };
         let parting = beside.and_then(|other| Parting::find(describer, other));
         let parting_step = parting.as_ref().map(|parting| parting.number - 1);
         let shown = selection.steps(describer, &focus, &findings, parting_step);
         Story {
             head: head(describer),
-            diagram: Diagram::of(run, &shown),
-            verdict: Verdict::of(run, &focus),
+            diagram: Diagram::new(run, &shown),
+            verdict: Verdict::new(run, &focus),
             opening,
             is_brief: !selection.whole && selection.filter().is_none(),
             length: run.length(),
             rows: rows::rows(describer, &shown),
             parting,
-            chart: run.is_about_load().then(|| Chart::of(run)),
+            chart: run.is_about_load().then(|| Chart::new(run)),
             end: final_states(describer),
         }
     }
 }
 
 impl Verdict {
-    fn of(run: &Run, focus: &Focus) -> Option<Verdict> {
+    fn new(run: &Run, focus: &Focus) -> Option<Verdict> {
         let violation = run.violation()?;
         Some(Verdict {
             t: violation.t,
@@ -124,10 +124,10 @@ pub fn name_of(invariant: &str) -> &str {
 fn head(describer: Describer<'_>) -> Trace {
     let mut head = describer.run.trace().head();
     for fault in &mut head.faults {
-        fault.text = describer.named(&fault.text);
+        fault.text = describer.with_names(&fault.text);
     }
     for offer in head.offers.iter_mut().chain(&mut head.chosen) {
-        offer.subject = describer.short(&offer.subject);
+        offer.subject = describer.abridge(&offer.subject);
     }
     head
 }

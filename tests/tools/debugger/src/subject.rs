@@ -59,7 +59,7 @@ impl Subject {
     }
 
     /// Whether a step names other keys, and not that of the subject.
-    pub(crate) fn is_other_in(&self, content: &Content) -> bool {
+    pub(crate) fn has_other_key_in(&self, content: &Content) -> bool {
         self.key.as_ref().is_some_and(|key| {
             !content.mentions.contains(key) && content.mentions.iter().any(|it| it.word == key.word)
         })

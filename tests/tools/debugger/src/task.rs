@@ -5,7 +5,7 @@
 
 use crate::format::{Event, Kind};
 use crate::run::Run;
-use crate::words::is_letter;
+use crate::words::is_ident_char;
 use std::collections::HashSet;
 
 /// The calls of one task up to a step.
@@ -34,7 +34,7 @@ pub(crate) struct ServiceCall<'r> {
 impl<'r> Task<'r> {
     /// The task that acts in a step; `None` unless the step runs async code that has called a service.
     pub(crate) fn at(run: &'r Run, step: usize) -> Option<Task<'r>> {
-        if run.shows_state(step) || !run.has_chosen_steps() {
+        if run.has_fields(step) || !run.has_chosen_steps() {
             return None;
         }
         let name_in = |step| {
@@ -45,9 +45,8 @@ impl<'r> Task<'r> {
             name_in(step).or_else(|| Some(split(run.source(run.head(run.cause(step)?)))?.1))?;
         let (mut calls, mut is_request) = (Vec::new(), false);
         for earlier in std::iter::once(step).chain(run.earlier_steps(step)) {
-            let sendings = run.events_of_kind(earlier, Kind::Send);
-            let own =
-                Vec::from_iter(sendings.filter_map(|it| ServiceCall::of(run, it, name, step)));
+            let sends = run.events_of_kind(earlier, Kind::Send);
+            let own = Vec::from_iter(sends.filter_map(|it| ServiceCall::new(run, it, name, step)));
             is_request = run.head(earlier).kind() == Kind::Op && !own.is_empty();
             calls.extend(own.into_iter().rev());
             if is_request || run.head(earlier).kind() == Kind::Up {
@@ -56,7 +55,7 @@ impl<'r> Task<'r> {
         }
         calls.reverse();
         if !is_request {
-            let words = verdict_words(run);
+            let words = violation_words(run);
             if !calls.last()?.names_any(&words) {
                 return None;
             }
@@ -75,9 +74,9 @@ impl<'r> Task<'r> {
 
 impl<'r> ServiceCall<'r> {
     /// `None` for a call of another task.
-    fn of(run: &'r Run, sending: &'r Event, task: &str, until: usize) -> Option<Self> {
-        let (label, _) = split(sending).filter(|(_, name)| *name == task)?;
-        let message = run.message(sending)?;
+    fn new(run: &'r Run, send: &'r Event, task: &str, until: usize) -> Option<Self> {
+        let (label, _) = split(send).filter(|(_, name)| *name == task)?;
+        let message = run.message(send)?;
         let reply = message
             .received_in
             .and_then(|step| run.events_of_kind(step, Kind::Send).next());
@@ -111,7 +110,7 @@ impl<'r> ServiceCall<'r> {
 }
 
 /// The words of the verdict and of its requests.
-fn verdict_words(run: &Run) -> HashSet<&str> {
+fn violation_words(run: &Run) -> HashSet<&str> {
     let Some(violation) = run.violation() else {
         return HashSet::new();
     };
@@ -122,11 +121,11 @@ fn verdict_words(run: &Run) -> HashSet<&str> {
     let texts = requests
         .map(Event::label)
         .chain([violation.message.as_str()]);
-    let words = texts.flat_map(|text| text.split(|it| !is_letter(it) && it != '-'));
+    let words = texts.flat_map(|text| text.split(|it| !is_ident_char(it) && it != '-'));
     words.filter(|word| !word.is_empty()).collect()
 }
 
 /// A call's own label, and the name of its task.
-fn split(sending: &Event) -> Option<(&str, &str)> {
-    sending.label().strip_suffix(')')?.rsplit_once(" (")
+fn split(send: &Event) -> Option<(&str, &str)> {
+    send.label().strip_suffix(')')?.rsplit_once(" (")
 }

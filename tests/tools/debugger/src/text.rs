@@ -6,7 +6,7 @@ use crate::format::{Kind, Offer};
 use crate::run::Run;
 use crate::state::{NodeState, Status};
 use crate::story::{Row, Story, Verdict};
-use crate::words::{has_phrase, short_place, time, wrapped};
+use crate::words::{format_time, has_phrase, short_location, wrap};
 
 /// Where the lines below a step begin.
 const MARGIN: &str = "          ";
@@ -51,7 +51,7 @@ impl Story {
         }
         // A reader who asks for all steps, or for those of one value, may search them line by line.
         if self.is_brief {
-            wrapped(&text, columns.min(COLUMNS))
+            wrap(&text, columns.min(COLUMNS))
         } else {
             text
         }
@@ -66,7 +66,7 @@ impl Story {
             ..
         }) = &self.verdict
         {
-            text += &format!("BROKEN at {}: {invariant}: {message}\n", time(*t));
+            text += &format!("BROKEN at {}: {invariant}: {message}\n", format_time(*t));
         }
         text += &self.opening.look_at_text();
         text += &self.opening.context_text();
@@ -132,7 +132,7 @@ impl Story {
 
 /// The number of a step's lines in a brief story.
 pub(crate) fn height(step: &Description) -> usize {
-    wrapped(&description_text(step, false), COLUMNS)
+    wrap(&description_text(step, false), COLUMNS)
         .lines()
         .count()
 }
@@ -144,7 +144,7 @@ pub fn step_text(run: &Run, number: usize) -> String {
 
 fn description_text(step: &Description, has_timers: bool) -> String {
     let head = line_text(&step.head);
-    let mut text = format!("  #{:<4} {}  {head}\n", step.number, time(step.t));
+    let mut text = format!("  #{:<4} {}  {head}\n", step.number, format_time(step.t));
     for change in &step.changes {
         text += &format!("{MARGIN}{change}\n");
     }
@@ -160,7 +160,7 @@ fn line_text(line: &Line) -> String {
     if line.at.is_empty() {
         line.text.clone()
     } else {
-        format!("{}  [{}]", line.text, short_place(&line.at))
+        format!("{}  [{}]", line.text, short_location(&line.at))
     }
 }
 

@@ -3,7 +3,7 @@
 mod abridge;
 mod terse;
 
-pub(crate) use abridge::{abridged, change_text, fall_text};
+pub(crate) use abridge::{abridge, change_text, decrease_note};
 pub(crate) use terse::{terse, without_newtype};
 
 use crate::format::Lane;
@@ -17,22 +17,22 @@ const KIND_WORDS: usize = 2;
 const FILLERS: [&str; 8] = ["the", "a", "an", "of", "to", "for", "by", "is"];
 
 /// Formats microseconds as milliseconds: `402.500 ms`.
-pub(crate) fn time(micros: u64) -> String {
+pub(crate) fn format_time(micros: u64) -> String {
     format!("{}.{:03} ms", micros / 1000, micros % 1000)
 }
 
 /// The same in whole milliseconds: `402 ms`.
-pub(crate) fn short_time(micros: u64) -> String {
+pub(crate) fn format_millis(micros: u64) -> String {
     format!("{} ms", micros / 1000)
 }
 
 /// A `file:line` from its crate's `src` on.
-pub(crate) fn short_place(place: &str) -> &str {
+pub(crate) fn short_location(place: &str) -> &str {
     place.rsplit_once("src/").map_or(place, |(_, rest)| rest)
 }
 
 /// Breaks each line between words at `width` characters. A step continues below its text, and any other line a little indented.
-pub(crate) fn wrapped(text: &str, width: usize) -> String {
+pub(crate) fn wrap(text: &str, width: usize) -> String {
     let mut broken = String::new();
     for line in text.lines() {
         let start = line.trim_start();
@@ -42,8 +42,8 @@ pub(crate) fn wrapped(text: &str, width: usize) -> String {
         };
         let indent = indent.min(width / 2);
         let (mut rest, mut room) = (line, width.max(1));
-        while let Some((end, letter)) = rest.char_indices().nth(room) {
-            let gap = rest[..end + letter.len_utf8()].rfind(' ');
+        while let Some((end, ch)) = rest.char_indices().nth(room) {
+            let gap = rest[..end + ch.len_utf8()].rfind(' ');
             let end = gap
                 .filter(|gap| !rest[..*gap].trim().is_empty())
                 .unwrap_or(end);
@@ -90,27 +90,27 @@ pub(crate) fn leading_words(text: &str, width: usize) -> String {
 }
 
 /// A number with its noun in the singular or plural: `1 step`, `2 steps`.
-pub(crate) fn count(number: usize, noun: &str) -> String {
+pub(crate) fn pluralize(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// Whether it can be a part of an identifier.
-pub(crate) fn is_letter(letter: char) -> bool {
-    letter.is_alphanumeric() || letter == '_'
+pub(crate) fn is_ident_char(ch: char) -> bool {
+    ch.is_alphanumeric() || ch == '_'
 }
 
 /// Whether `text` has `phrase` as whole words, in any letter case.
 pub(crate) fn has_phrase(text: &str, phrase: &str) -> bool {
     let text = text.to_lowercase();
     let phrase = phrase.to_lowercase();
-    whole_matches(&text, &phrase).next().is_some()
+    phrase_offsets(&text, &phrase).next().is_some()
 }
 
 /// Removes `phrase` wherever it stands as whole words.
 pub(crate) fn without_phrase(text: &str, phrase: &str) -> String {
     let mut rest = String::new();
     let mut copied = 0;
-    for start in whole_matches(text, phrase) {
+    for start in phrase_offsets(text, phrase) {
         rest += &text[copied..start];
         copied = start + phrase.len();
     }
@@ -118,13 +118,13 @@ pub(crate) fn without_phrase(text: &str, phrase: &str) -> String {
 }
 
 /// The places of `phrase` as whole words. So `server 1` is not in `server 12`, and `8` is not in `call#8`.
-pub(crate) fn whole_matches(text: &str, phrase: &str) -> impl Iterator<Item = usize> {
-    let joins = |letter| is_letter(letter) || letter == '#';
+pub(crate) fn phrase_offsets(text: &str, phrase: &str) -> impl Iterator<Item = usize> {
+    let joins = |ch| is_ident_char(ch) || ch == '#';
     let starts = text.match_indices(phrase).map(|(start, _)| start);
     starts.filter(move |&start| {
         let end = start + phrase.len();
-        let begins_in_word = phrase.starts_with(is_letter) && text[..start].ends_with(joins);
-        let ends_in_word = phrase.ends_with(is_letter) && text[end..].starts_with(joins);
+        let begins_in_word = phrase.starts_with(is_ident_char) && text[..start].ends_with(joins);
+        let ends_in_word = phrase.ends_with(is_ident_char) && text[end..].starts_with(joins);
         !begins_in_word && !ends_in_word
     })
 }
@@ -144,7 +144,7 @@ pub(crate) fn values_of(value: &str) -> impl DoubleEndedIterator<Item = &str> {
 
 /// The first word of a value: `Reply` for `Reply(7, Booked)`.
 pub(crate) fn outer_variant(value: &str) -> &str {
-    let end = value.find(|letter| !is_letter(letter));
+    let end = value.find(|ch| !is_ident_char(ch));
     &value[..end.unwrap_or(value.len())]
 }
 
@@ -195,7 +195,7 @@ pub(crate) fn is_address(text: &str) -> bool {
 }
 
 /// The numbers of a named pair such as `Ballot(2, n1)`, which is compared as a whole.
-pub(crate) fn pair(value: &str) -> Option<[u64; 2]> {
+pub(crate) fn parse_pair(value: &str) -> Option<[u64; 2]> {
     let numbers = values_of(value).map(|it| it.trim_start_matches('n').parse().ok());
     let numbers: Vec<u64> = numbers.collect::<Option<_>>()?;
     numbers
@@ -226,7 +226,7 @@ pub(crate) fn with_names(text: &str, nodes: &[Lane]) -> String {
 fn split_token(text: &str) -> Option<(&str, &str)> {
     let end = match text.chars().next()? {
         '"' => (end_of_string(text.as_bytes(), 0) + 1).min(text.len()),
-        first if is_letter(first) => text.find(|letter| !is_letter(letter)).unwrap_or(text.len()),
+        first if is_ident_char(first) => text.find(|ch| !is_ident_char(ch)).unwrap_or(text.len()),
         first => first.len_utf8(),
     };
     Some(text.split_at(end))

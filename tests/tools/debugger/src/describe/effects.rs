@@ -3,7 +3,7 @@
 use super::{Describer, Line, WIDTH};
 use crate::format::{Event, Kind};
 use crate::run::Message;
-use crate::words::{abridged, time};
+use crate::words::{abridge, format_time};
 
 /// The bytes of what a crash has destroyed, and of what a restart finds.
 const CRASH_WIDTH: usize = 2 * WIDTH;
@@ -11,7 +11,7 @@ const CRASH_WIDTH: usize = 2 * WIDTH;
 impl Describer<'_> {
     pub(super) fn effects(&self, step: usize) -> Vec<Line> {
         let run = self.run;
-        let only_chosen = !self.is_whole && run.is_chosen_by_lab(step);
+        let only_chosen = !self.is_verbose && run.is_chosen_by_lab(step);
         let mut effects = run.steps[step].events.clone();
         effects.retain(|index| {
             let event = run.event(*index);
@@ -65,12 +65,12 @@ impl Describer<'_> {
         handlers.find(|it| run.head(*it).time() == asked_at)
     }
 
-    fn send_line(&self, sendings: &[&Event]) -> Line {
+    fn send_line(&self, sends: &[&Event]) -> Line {
         let mut receivers = Vec::new();
         let mut is_unusual = false;
-        for sending in sendings {
-            if let Some(message) = self.run.message(sending) {
-                let receiver = self.run.name(sending.to.unwrap_or_default());
+        for send in sends {
+            if let Some(message) = self.run.message(send) {
+                let receiver = self.run.name(send.to.unwrap_or_default());
                 receivers.push(format!("{receiver} ({})", self.delivery_text(message)));
                 is_unusual |= message.is_lost() || message.is_late || !message.copies.is_empty();
             }
@@ -78,7 +78,7 @@ impl Describer<'_> {
         let to = format!(" to {}", receivers.join(", "));
         Line {
             is_unusual,
-            ..self.value_line(sendings[0], "sends ", &to)
+            ..self.value_line(sends[0], "sends ", &to)
         }
     }
 
@@ -88,7 +88,7 @@ impl Describer<'_> {
             (Some(step), _) if message.is_late => format!("late, #{}", step + 1),
             (Some(step), _) => format!("#{}", step + 1),
             (None, Some(loss)) => {
-                let crash = self.run.crash_on_the_way(message);
+                let crash = self.run.crash_in_flight(message);
                 let when = crash.map_or(String::new(), |step| format!(" after #{}", step + 1));
                 match self.run.event(loss).remark() {
                     Some(why) => format!("lost{when}: {why}"),
@@ -114,7 +114,7 @@ impl Describer<'_> {
                 self.value_line(event, "answers ", &to)
             }
             Kind::Set => {
-                let duration = time(event.details().time.unwrap_or_default());
+                let duration = format_time(event.details().time.unwrap_or_default());
                 self.value_line(event, "sets the timer ", &format!(" to {duration}"))
             }
             _ => self.line(event, self.effect_text(event)),
@@ -127,19 +127,19 @@ impl Describer<'_> {
     }
 
     fn effect_text(&self, event: &Event) -> String {
-        let label = self.short(event.label());
+        let label = self.abridge(event.label());
         let file = event.file().unwrap_or_default();
         match event.kind() {
             Kind::Sync => format!("syncs {file:?}"),
             Kind::Unset => format!("cancels the timer {label}"),
             Kind::Found => {
-                let value = self.within(CRASH_WIDTH, event.label());
+                let value = self.abridge_to(CRASH_WIDTH, event.label());
                 format!("its file {file:?} holds {value}")
             }
             Kind::Print => format!("prints: {}", event.label()),
             Kind::Loss => {
-                let loss = abridged(event.label(), CRASH_WIDTH, &|_| false);
-                format!("the crash {}", self.named(&loss))
+                let loss = abridge(event.label(), CRASH_WIDTH, &|_| false);
+                format!("the crash {}", self.with_names(&loss))
             }
             _ => format!("notes: {label}"),
         }

@@ -3,7 +3,7 @@
 use super::{Describer, Line};
 use crate::format::{Event, Kind};
 use crate::links::links_text;
-use crate::words::{has_local_time, time};
+use crate::words::{format_time, has_local_time};
 
 impl Describer<'_> {
     pub(super) fn head(&self, step: usize) -> Line {
@@ -23,11 +23,11 @@ impl Describer<'_> {
                 (false, false) => "",
             };
         }
-        if let Some((_, start)) = run.start_of_timer(step) {
+        if let Some((_, start)) = run.timer_origin(step) {
             line.at = start.details().at.clone();
         }
         if let Some(local) = self.relevant_local_time(event) {
-            line.text += &format!("; its own clock shows {}", time(local));
+            line.text += &format!("; its own clock shows {}", format_time(local));
         }
         for number in &run.steps[step].faults {
             line.text += &format!(" (fault {number})");
@@ -51,7 +51,7 @@ impl Describer<'_> {
             let text = format!("{client} stops waiting for {node} to answer {request}");
             return Some(line(text));
         }
-        let label = self.short(event.label());
+        let label = self.abridge(event.label());
         let tail = if label.is_empty() {
             String::new()
         } else {
@@ -95,7 +95,7 @@ impl Describer<'_> {
             return self.line(event, format!("{node} receives a message"));
         };
         let sent = run.event(message.send_event);
-        let delay = time(event.time().saturating_sub(sent.time()));
+        let delay = format_time(event.time().saturating_sub(sent.time()));
         let number = message.sent_in + 1;
         let how = if message.is_copy {
             format!("a copy, {delay} after #{number}")
@@ -117,7 +117,7 @@ impl Describer<'_> {
         let node = self.run.name(start.node());
         let is_restart = self.run.is_restart(step);
         let aside = match start.initial_fields() {
-            Some(fields) if !is_restart => format!(" as {}", self.short(fields)),
+            Some(fields) if !is_restart => format!(" as {}", self.abridge(fields)),
             _ => String::new(),
         };
         let text = if !is_restart {

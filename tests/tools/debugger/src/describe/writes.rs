@@ -2,7 +2,7 @@
 
 use super::{Describer, Line, MAX_CHANGES};
 use crate::format::{Change, Event, Kind};
-use crate::words::count;
+use crate::words::pluralize;
 
 impl Describer<'_> {
     /// The line of the write with this index. `sync` is the sync of its file, if that follows directly.
@@ -37,11 +37,11 @@ impl Describer<'_> {
         let write = self.run.event(index);
         let file = write.file().unwrap_or_default();
         if let Some(record) = appended_record(write) {
-            format!("appends {} to {file:?}", self.short(record))
+            format!("appends {} to {file:?}", self.abridge(record))
         } else if write.details().is_save || !write.changes().is_empty() {
             self.save_text(file, write.changes(), self.run.head(step).changes())
         } else if let Some(truncation) = self.run.truncation(index) {
-            let size = count(truncation.length as usize, "byte");
+            let size = pluralize(truncation.length as usize, "byte");
             format!("truncates the file {} to {size}", truncation.file)
         } else {
             format!("writes {}", write.label())
@@ -62,7 +62,7 @@ impl Describer<'_> {
             && let Some(value) = first_value(change)
             && !is_shown(change)
         {
-            return format!("saves {file:?} with {}", self.short(value));
+            return format!("saves {file:?} with {}", self.abridge(value));
         }
         if changes.len() == fields.len() && changes.iter().all(is_shown) {
             return format!("saves {file:?} with these changes");
@@ -70,7 +70,7 @@ impl Describer<'_> {
         let mut texts = Vec::new();
         for change in changes.iter().take(MAX_CHANGES) {
             if is_shown(change) && !change.path.is_empty() {
-                texts.push(self.named(&change.path));
+                texts.push(self.with_names(&change.path));
             } else {
                 texts.push(self.change(change));
             }
@@ -84,10 +84,12 @@ impl Describer<'_> {
 
     /// All changes of a write, one on each line. It is empty for a record that its line shows whole.
     fn written_in_full(&self, write: &Event) -> String {
-        if appended_record(write).is_some_and(|record| self.short(record) == self.named(record)) {
+        if appended_record(write)
+            .is_some_and(|record| self.abridge(record) == self.with_names(record))
+        {
             return String::new();
         }
-        let describer = Describer::whole(self.run, self.subject);
+        let describer = Describer::verbose(self.run, self.subject);
         let changes: Vec<String> = write
             .changes()
             .iter()

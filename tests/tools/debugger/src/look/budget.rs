@@ -27,7 +27,7 @@ fn slow_operation(case: &Case<'_>) -> Vec<Finding> {
     let waited = |step: usize| {
         let time = duration_text(run.head(step).time() - run.head(asked).time());
         Lead.at(step)
-            .noting(format!("That is {time} after #{}", asked + 1))
+            .with_note(format!("That is {time} after #{}", asked + 1))
     };
     let causes = std::iter::successors(Some(case.end), |step| run.cause(*step));
     let chain: Vec<usize> = causes.take_while(|step| *step > asked).collect();
@@ -42,7 +42,7 @@ fn slow_operation(case: &Case<'_>) -> Vec<Finding> {
             .iter()
             .any(|later| run.input(*later) == run.input(step))
     };
-    let best = ignored.min_by_key(|&step| (!is_sent_again(step), !case.names_id(step)));
+    let best = ignored.min_by_key(|&step| (!is_sent_again(step), !case.mentions_id(step)));
     findings.extend(best.map(|step| Lead.at(step)));
     findings.extend(chain.iter().map(|step| Support.at(*step)));
     findings
@@ -53,7 +53,7 @@ fn most_frequent_message(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let mut by_kind: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for step in case.backwards().filter(|step| case.is(*step, Kind::Recv)) {
-        let kind = run.kind_of(run.source(run.head(step)).label());
+        let kind = run.label_kind(run.source(run.head(step)).label());
         by_kind.entry(kind).or_default().push(step);
     }
     let mut kinds = Vec::from_iter(by_kind.into_values());
@@ -62,14 +62,14 @@ fn most_frequent_message(case: &Case<'_>) -> Vec<Finding> {
     for receipts in kinds.iter().rev().take(2) {
         let step = receipts[receipts.len() / 2];
         let all = receipts.len();
-        let note = if run.trace().folded == 0 && receipts.iter().all(|it| run.shows_state(*it)) {
+        let note = if run.trace().folded == 0 && receipts.iter().all(|it| run.has_fields(*it)) {
             let idle = receipts.iter().filter(|it| !run.changes_state(**it));
             format!("Of {all} such messages, {} change no state", idle.count())
         } else {
             format!("At least {all} such messages arrive")
         };
-        findings.push(Lead.at(step).noting(note));
-        findings.extend(run.cause(step).map(|sending| Lead.at(sending)));
+        findings.push(Lead.at(step).with_note(note));
+        findings.extend(run.cause(step).map(|send| Lead.at(send)));
     }
     findings
 }

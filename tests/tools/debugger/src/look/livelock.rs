@@ -22,7 +22,7 @@ pub(super) fn livelock(case: &Case<'_>) -> Option<Vec<Finding>> {
         .iter()
         .max_by_key(|(step, change)| (case.has_id(change), *step))?;
     let note = format!("The field is undone at least {} times", undoings.len());
-    let mut findings = vec![Lead.at(step).about(change).noting(note)];
+    let mut findings = vec![Lead.at(step).about(change).with_note(note)];
     let round = [step].into_iter().chain(case.setter(step, change));
     findings.extend(round.map(|it| Lead.at(run.cause(it).unwrap_or(it))));
     Some(findings)

@@ -3,13 +3,13 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Change;
-use crate::words::{has_phrase, is_address, is_letter};
+use crate::words::{has_phrase, is_address, is_ident_char};
 use std::collections::BTreeSet;
 
 /// Puts the last changes of the verdict's key first, and the findings about other keys last.
 pub(super) fn follow(case: &Case<'_>, findings: &mut Vec<Finding>) {
     let run = case.run;
-    let Some(violation) = run.violation().filter(|_| case.answers.is_empty()) else {
+    let Some(violation) = run.violation().filter(|_| case.responses.is_empty()) else {
         return;
     };
     let (own, others): (Vec<_>, Vec<_>) = word_keys(case)
@@ -45,7 +45,7 @@ pub(super) fn follow(case: &Case<'_>, findings: &mut Vec<Finding>) {
 /// The words under which the nodes keep entries. A single letter could be an article in the verdict.
 fn word_keys<'r>(case: &Case<'r>) -> BTreeSet<&'r str> {
     let is_word = |key: &&str| {
-        key.len() > 1 && key.starts_with(char::is_lowercase) && key.chars().all(is_letter)
+        key.len() > 1 && key.starts_with(char::is_lowercase) && key.chars().all(is_ident_char)
     };
     let changes = case.backwards().flat_map(|step| case.run.changes(step));
     changes

@@ -7,7 +7,7 @@ use super::{Case, Finding};
 use crate::format::{Change, Kind};
 use crate::run::Run;
 use crate::subject::differing_items;
-use crate::words::{address, has_phrase, short_time};
+use crate::words::{address, format_millis, has_phrase};
 use std::collections::BTreeSet;
 
 /// The two nodes of a verdict that [is about news](crate::format::Violation::is_about_news).
@@ -20,7 +20,7 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    pub(crate) fn of(run: &Run) -> Option<Claim> {
+    pub(crate) fn new(run: &Run) -> Option<Claim> {
         let violation = run.violation()?;
         match violation.nodes[..] {
             [observer, about] if violation.is_about_news => Some(Claim { observer, about }),
@@ -32,7 +32,7 @@ impl Claim {
 /// The observer's last changes of a field that names the other node, the news that it has ignored since, and their last restart.
 pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let Some(Claim { observer, about }) = Claim::of(run) else {
+    let Some(Claim { observer, about }) = Claim::new(run) else {
         return Vec::new();
     };
     let address = address(about);
@@ -49,18 +49,18 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
     let mut since = 0;
     if let Some((step, change)) = changes.next() {
         since = step;
-        let time = short_time(
+        let time = format_millis(
             run.head(case.end)
                 .time()
                 .saturating_sub(run.head(step).time()),
         );
         let note = recent_receivers(run, step, about)
             .unwrap_or(format!("No such change follows for {time}"));
-        findings.push(Lead.at(step).about(change).noting(note));
+        findings.push(Lead.at(step).about(change).with_note(note));
     } else if let Some(start) = steps_of(observer).find(|step| case.is(*step, Kind::Up)) {
         let note = recent_receivers(run, start, about)
             .unwrap_or(format!("No later change mentions {}", run.name(about)));
-        findings.push(Lead.at(start).noting(note));
+        findings.push(Lead.at(start).with_note(note));
     }
     let is_down = |step: &usize| case.is(*step, Kind::Crash);
     findings.extend(
@@ -84,8 +84,8 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
         .find(brings_news)
     {
         let note = format!("It changes nothing about {}", run.name(about));
-        findings.push(Lead.at(step).noting(note));
-        findings.extend(run.cause(step).map(|sending| Context.at(sending)));
+        findings.push(Lead.at(step).with_note(note));
+        findings.extend(run.cause(step).map(|send| Context.at(send)));
     }
     for (step, change) in changes.take(2) {
         let rank = if change.goes_back() { Lead } else { Support };
@@ -110,8 +110,8 @@ fn recent_receivers(run: &Run, step: usize, about: u32) -> Option<String> {
     const MIN_STEPS: usize = 100;
     let later =
         (step.midpoint(run.length())..run.length()).filter(|it| run.node(*it) == run.node(step));
-    let sendings = later.flat_map(|it| run.events_of_kind(it, Kind::Send));
-    let receivers = BTreeSet::from_iter(sendings.filter_map(|it| it.to));
+    let sends = later.flat_map(|it| run.events_of_kind(it, Kind::Send));
+    let receivers = BTreeSet::from_iter(sends.filter_map(|it| it.to));
     if receivers.len() > MAX_NAMES || receivers.contains(&about) || run.length() < step + MIN_STEPS
     {
         return None;
@@ -142,8 +142,8 @@ mod tests {
     }
 
     fn found(run: &Run) -> Vec<usize> {
-        let focus = Focus::of(run, None);
-        let findings = last_news(&Case::of(run, &focus).unwrap());
+        let focus = Focus::new(run, None);
+        let findings = last_news(&Case::new(run, &focus).unwrap());
         findings.iter().map(|it| it.step).collect()
     }
 
@@ -167,8 +167,8 @@ mod tests {
                 json!({"k": "timer", "t": 0, "n": 1, "m": "Tick", "d": details})
             });
             let run = run(&events, true);
-            let focus = Focus::of(&run, None);
-            let findings = last_news(&Case::of(&run, &focus).unwrap());
+            let focus = Focus::new(&run, None);
+            let findings = last_news(&Case::new(&run, &focus).unwrap());
             assert_eq!(findings[0].note.is_some(), has_note);
         }
     }
@@ -184,7 +184,7 @@ mod tests {
         });
         let run = run(events.as_flattened(), true);
         assert_eq!(found(&run), [3, 2]);
-        let subject = Focus::of(&run, None).subject;
+        let subject = Focus::new(&run, None).subject;
         assert!(subject.may_be_in("n2: Beat") && !subject.may_be_in("n20: Beat"));
     }
 }

@@ -11,9 +11,14 @@ pub(super) fn include(case: &Case<'_>, findings: &mut [Finding]) {
         return;
     }
     let is_relevant =
-        |step| run.runs_task(step) && case.advances(step) && !case.is_about_other_key(step);
+        |step| run.runs_task(step) && case.makes_progress(step) && !case.is_about_other_key(step);
     let candidates = (shown..findings.len()).filter(|it| is_relevant(findings[*it].step));
-    let best = candidates.max_by_key(|it| (case.concerns(findings[*it].step), findings[*it].step));
+    let best = candidates.max_by_key(|it| {
+        (
+            case.mentions_subject(findings[*it].step),
+            findings[*it].step,
+        )
+    });
     let Some(best) = best else {
         return;
     };

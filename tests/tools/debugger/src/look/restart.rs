@@ -23,13 +23,18 @@ fn lost_write(case: &Case<'_>) -> Vec<Finding> {
         return findings;
     }
     let has_lost =
-        |restart: &usize| !case.run.shows_state(*restart) || !case.run.changes(*restart).is_empty();
+        |restart: &usize| !case.run.has_fields(*restart) || !case.run.changes(*restart).is_empty();
     let losses = restarts().filter(has_lost).flat_map(|restart| {
         let writes = announced_writes(case, restart).into_iter();
         writes.map(move |write| (write, restart))
     });
-    let best =
-        losses.max_by_key(|(write, _)| (case.names_id(*write), case.concerns(*write), *write));
+    let best = losses.max_by_key(|(write, _)| {
+        (
+            case.mentions_id(*write),
+            case.mentions_subject(*write),
+            *write,
+        )
+    });
     let Some((write, restart)) = best else {
         return Vec::new();
     };
@@ -71,7 +76,7 @@ fn behind_torn_record(case: &Case<'_>, restart: usize) -> Option<Vec<Finding>> {
         .before(next)
         .filter(|step| *step >= first)
         .filter(is_write);
-    let write = writes.max_by_key(|step| (case.concerns(*step), *step))?;
+    let write = writes.max_by_key(|step| (case.mentions_subject(*step), *step))?;
     Some(vec![Lead.at(restart), Lead.at(write), Lead.at(next)])
 }
 
@@ -116,7 +121,8 @@ fn damaged_steps(case: &Case<'_>, restart: usize, damage: &Damage) -> Vec<usize>
 fn lost_field(case: &Case<'_>, rank: Rank) -> Vec<Finding> {
     let run = case.run;
     // What a given node forgets is a part of the problem.
-    let is_own = |step: &usize| run.is_restart(*step) && !run.is_given(run.head(*step).node());
+    let is_own =
+        |step: &usize| run.is_restart(*step) && !run.is_provided_node(run.head(*step).node());
     let restarts = || case.backwards().filter(is_own);
     let losses =
         restarts().flat_map(|step| run.changes(step).iter().rev().map(move |it| (step, it)));
@@ -140,9 +146,9 @@ fn lost_field(case: &Case<'_>, rank: Rank) -> Vec<Finding> {
             let mut finding = rank.max(best).at(setter).about(change);
             let mut until_crash = case.before(restart).take_while(|step| *step >= setter);
             if run.is_complete(setter) && !run.has(setter, Kind::Write) {
-                finding = finding.noting("It writes nothing to its disk");
+                finding = finding.with_note("It writes nothing to its disk");
             } else if until_crash.all(|step| !run.has(step, Kind::Write)) {
-                finding = finding.noting("No write begins before the crash");
+                finding = finding.with_note("No write begins before the crash");
             }
             findings.push(finding);
         }
@@ -162,7 +168,7 @@ fn lost_field(case: &Case<'_>, rank: Rank) -> Vec<Finding> {
     } else {
         Context
     };
-    findings.extend(restarts().next().map(|step| rank.at(step).deciding()));
+    findings.extend(restarts().next().map(|step| rank.at(step).mark_decision()));
     // One fault may strike hundreds of times.
     findings.extend(restarts().take(2).map(|step| Context.at(step)));
     findings
@@ -176,7 +182,7 @@ fn is_routine(case: &Case<'_>, restart: usize, change: &Change) -> bool {
         .any(|it| it.path == change.path && it.now != change.was);
     let is_relearnt = change.forgets_node() && !is_replaced;
     let has_epoch = case.run.events(restart).any(|it| it.details().is_save);
-    (change.is_of_variant() || is_relearnt || (change.fall().is_some() && has_epoch))
+    (change.switches_variant() || is_relearnt || (change.decrease().is_some() && has_epoch))
         && change.keys().next().is_none()
         && !case.run.is_ever_saved(change)
 }
@@ -197,7 +203,7 @@ fn weight(case: &Case<'_>, restart: usize, change: &Change) -> impl Ord + use<> 
         change.goes_back() && case.run.is_ever_saved(change),
         case.run.node(restart) == case.run.node(case.end),
         case.focus.subject.is_changed_by(change),
-        change.is_of_variant(),
+        change.switches_variant(),
         change.goes_back(),
         case.setter(restart, change).is_some_and(has_told),
     )

@@ -37,15 +37,15 @@ pub(super) fn stale_message(case: &Case<'_>) -> Vec<Finding> {
             !has_effect(step),
             !outdated.contains(&step),
             !is_listed(step),
-            !case.names_id(step),
-            !case.concerns(step),
+            !case.mentions_id(step),
+            !case.mentions_subject(step),
             !is_late(step),
         )
     });
     let mut findings = Vec::new();
     for (step, rank) in receipts.into_iter().zip([Lead, Support, Context]) {
         let faults = run.trace().faults.len();
-        let is_about = case.concerns(step) || run.node(step) == run.node(case.end);
+        let is_about = case.mentions_subject(step) || run.node(step) == run.node(case.end);
         let best = if is_listed(step) || (is_late(step) && faults == 0) {
             if has_effect(step) && (is_about || outdated.contains(&step) || faults <= FEW_FAULTS) {
                 Lead
@@ -53,10 +53,10 @@ pub(super) fn stale_message(case: &Case<'_>) -> Vec<Finding> {
                 Support
             }
         } else if outdated.contains(&step)
-            || (faults == 0 && case.names_id(step) && !case.is_waiting && !run.is_about_load())
+            || (faults == 0 && case.mentions_id(step) && !case.is_waiting && !run.is_about_load())
         {
             Lead
-        } else if is_late(step) && case.concerns(step) {
+        } else if is_late(step) && case.mentions_subject(step) {
             Support
         } else {
             Context
@@ -73,12 +73,12 @@ pub(super) fn stale_message(case: &Case<'_>) -> Vec<Finding> {
             .filter_map(|it| run.message(it)?.received_in);
         findings.extend(
             replies
-                .filter(|it| case.names_id(*it) && case.advances(*it))
+                .filter(|it| case.mentions_id(*it) && case.makes_progress(*it))
                 .take(1)
                 .map(|it| rank.at(it)),
         );
         // The receipt says when the message was sent.
-        findings.extend(run.cause(step).map(|sending| Context.at(sending)));
+        findings.extend(run.cause(step).map(|send| Context.at(send)));
     }
     findings
 }
@@ -91,12 +91,18 @@ fn outdated_messages(case: &Case<'_>) -> Vec<usize> {
     }
     let is_taken = |step: &usize| {
         case.is(*step, Kind::Recv)
-            && (case.advances(*step) || (run.changes_state(*step) && case.concerns(*step)))
+            && (case.makes_progress(*step)
+                || (run.changes_state(*step) && case.mentions_subject(*step)))
             && !case.is_about_other_key(*step)
     };
     let mut receipts = Vec::from_iter(case.backwards().filter(is_taken));
-    receipts.sort_by_key(|step| (run.steps[*step].faults.is_empty(), !case.concerns(*step)));
+    receipts.sort_by_key(|step| {
+        (
+            run.steps[*step].faults.is_empty(),
+            !case.mentions_subject(*step),
+        )
+    });
     receipts.truncate(COMPARED);
-    receipts.retain(|step| case.standing(*step).ahead().is_some());
+    receipts.retain(|step| case.prior_state(*step).ahead().is_some());
     receipts
 }

@@ -4,7 +4,7 @@ use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::{Change, Kind};
 use crate::task::Task;
-use crate::words::{has_phrase, is_letter};
+use crate::words::{has_phrase, is_ident_char};
 use std::collections::HashSet;
 
 /// The most tasks that are followed.
@@ -25,7 +25,7 @@ pub(super) fn tasks(case: &Case<'_>) -> Vec<Finding> {
     let remover = removal.and_then(|step| run.cause(step));
     let mut tasks = candidates(case, remover);
     let is_named = |step, task: &Task<'_>| {
-        case.answers.contains(&step)
+        case.responses.contains(&step)
             || Some(step) == remover
             || task
                 .name
@@ -60,7 +60,7 @@ pub(super) fn tasks(case: &Case<'_>) -> Vec<Finding> {
     };
     let mut findings = Vec::from_iter(tasks.iter().map(finding));
     if !tasks.is_empty() {
-        findings.extend(case.answers.last().map(|step| Support.at(*step)));
+        findings.extend(case.responses.last().map(|step| Support.at(*step)));
         findings.extend(removal.map(|step| Context.at(step)));
     }
     for back in 0..LAST_CALLS {
@@ -79,15 +79,15 @@ fn candidates<'r>(case: &Case<'r>, remover: Option<usize>) -> Vec<(usize, Task<'
         .backwards()
         .filter(|it| run.changes_state(*it))
         .filter_map(|it| run.cause(it));
-    let answers = case.backwards().filter(|it| run.has(*it, Kind::Ret));
-    let mut ends = Vec::from_iter(answers.chain(writes).chain(remover));
+    let responses = case.backwards().filter(|it| run.has(*it, Kind::Ret));
+    let mut ends = Vec::from_iter(responses.chain(writes).chain(remover));
     ends.sort_by_key(|&step| {
-        std::cmp::Reverse((case.answers.contains(&step), Some(step) == remover, step))
+        std::cmp::Reverse((case.responses.contains(&step), Some(step) == remover, step))
     });
     ends.truncate(MAX_ENDS);
     let callers = case
         .backwards()
-        .filter(|it| !run.shows_state(*it) && run.has(*it, Kind::Send));
+        .filter(|it| !run.has_fields(*it) && run.has(*it, Kind::Send));
     let mut seen = HashSet::new();
     ends.into_iter()
         .chain(callers.take(MAX_ENDS))
@@ -98,7 +98,7 @@ fn candidates<'r>(case: &Case<'r>, remover: Option<usize>) -> Vec<(usize, Task<'
 
 /// The last step in which a service loses a value with an id of the verdict, such as `ann-1`.
 fn last_removal(case: &Case<'_>, verdict: &str) -> Option<usize> {
-    let words = verdict.split(|it| !is_letter(it) && it != '-');
+    let words = verdict.split(|it| !is_ident_char(it) && it != '-');
     let ids = Vec::from_iter(words.filter(|word| word.trim_matches('-').contains('-')));
     let has = |value: &Option<String>, id| value.as_ref().is_some_and(|it| has_phrase(it, id));
     let removes = |it: &Change| ids.iter().any(|id| has(&it.was, id) && !has(&it.now, id));

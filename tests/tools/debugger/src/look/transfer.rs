@@ -14,7 +14,9 @@ const VALUE_WIDTH: usize = 36;
 pub(super) fn kept_state(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let mut receipts = Vec::from_iter(case.backwards());
-    receipts.retain(|it| case.is(*it, Kind::Recv) && case.advances(*it) && !run.omits_changes(*it));
+    receipts.retain(|it| {
+        case.is(*it, Kind::Recv) && case.makes_progress(*it) && !run.omits_changes(*it)
+    });
     receipts.sort_by_key(|it| run.node(*it) != run.node(case.end));
     let offers = receipts
         .into_iter()
@@ -26,14 +28,14 @@ pub(super) fn kept_state(case: &Case<'_>) -> Vec<Finding> {
     );
     let offers = offers.filter(|(_, value)| first_fields.contains(outer_variant(value)));
     let kept = offers.take(COMPARED).find_map(|(step, offered)| {
-        let own = case.standing(step).field_like(offered)?;
+        let own = case.prior_state(step).field_like(offered)?;
         let mut stored = run.head(step).changes().iter().flat_map(|it| &it.now);
         let is_stored = own.value == offered || stored.any(|it| it.contains(offered));
         let is_kept = !is_stored && !case.touches(step, &own.path);
         let value = terse(&own.value, VALUE_WIDTH, &|_| false);
         is_kept.then(|| {
             Lead.at(step)
-                .noting(format!("It keeps {} = {value}", own.path))
+                .with_note(format!("It keeps {} = {value}", own.path))
         })
     });
     Vec::from_iter(kept)

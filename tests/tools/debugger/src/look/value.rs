@@ -2,7 +2,7 @@
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
-use crate::change::is_nothing;
+use crate::change::is_empty_value;
 use crate::format::{Change, Event, Kind};
 use crate::subject::values_in;
 use crate::words::is_address;
@@ -17,9 +17,9 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     if case.is_waiting || run.is_about_load() || run.is_about_news() {
         return Vec::new();
     }
-    let mut answers = run.events_of_kind(case.end, Kind::Ret);
-    let answer = answers
-        .find(|it| case.answers.is_empty() || it.id.is_some_and(|id| case.focus.has_call(id)));
+    let mut responses = run.events_of_kind(case.end, Kind::Ret);
+    let answer = responses
+        .find(|it| case.responses.is_empty() || it.id.is_some_and(|id| case.focus.has_call(id)));
     let answered = answer.map_or(Vec::new(), |it| values_in(it.full_text()));
     let holds = |value: &Option<String>| {
         let held = values_in(value.as_deref().unwrap_or_default());
@@ -43,7 +43,7 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     let Some((step, change)) = last else {
         return Vec::new();
     };
-    let rank = if is_about(change) || case.answers.is_empty() {
+    let rank = if is_about(change) || case.responses.is_empty() {
         Lead
     } else {
         Support
@@ -51,13 +51,13 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
     let last = rank.at(step).about(change);
     let creates =
-        |it: &Change| it.touches(&change.path) && it.was.as_deref().is_none_or(is_nothing);
+        |it: &Change| it.touches(&change.path) && it.was.as_deref().is_none_or(is_empty_value);
     let receipts = case
         .before(step)
         .filter(|it| case.is(*it, Kind::Recv) && !run.has(*it, Kind::Ret));
     let handed_over = first_change(case, receipts, creates).filter(|_| !creates(change));
     // An answer that is wrong by itself points to the state, and not to the order of the operations.
-    let rank = if case.answers.len() == 1 {
+    let rank = if case.responses.len() == 1 {
         rank
     } else {
         Support
@@ -74,7 +74,7 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     let first = first_change(case, on_topic, |it| is_source(it) || has_id(it));
     findings.extend(first.map(|(step, change)| Support.at(step).about(change)));
     let receipt = handed_over.map_or(step, |(step, _)| step);
-    findings.extend(run.cause(receipt).map(|sending| Support.at(sending)));
+    findings.extend(run.cause(receipt).map(|send| Support.at(send)));
     findings.extend(last_report(case, !answered.is_empty()));
     findings
 }
@@ -85,16 +85,18 @@ fn last_report(case: &Case<'_>, has_value: bool) -> Option<Finding> {
     let news = [case.end]
         .into_iter()
         .chain(case.before(case.end))
-        .find(|it| case.is(*it, Kind::Recv) && case.advances(*it) && !case.is_about_other_key(*it));
+        .find(|it| {
+            case.is(*it, Kind::Recv) && case.makes_progress(*it) && !case.is_about_other_key(*it)
+        });
     let report = news
         .and_then(|it| run.cause(it))
         .filter(|_| case.focus.subject.key().is_none());
-    let rank = if case.answers.len() == 1 && !has_value {
+    let rank = if case.responses.len() == 1 && !has_value {
         Lead
     } else {
         Support
     };
-    report.map(|it| rank.at(it).deciding())
+    report.map(|it| rank.at(it).mark_decision())
 }
 
 /// The step that has computed the answer, which another node may only have passed on.
@@ -102,7 +104,7 @@ fn answer_source(case: &Case<'_>) -> usize {
     let run = case.run;
     let is_in_input = |answer: &Event| run.input(case.end).2.contains(answer.label());
     let is_passed_on =
-        !case.advances(case.end) && run.events_of_kind(case.end, Kind::Ret).any(is_in_input);
+        !case.makes_progress(case.end) && run.events_of_kind(case.end, Kind::Ret).any(is_in_input);
     run.cause(case.end)
         .filter(|_| is_passed_on)
         .unwrap_or(case.end)
@@ -116,7 +118,7 @@ pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
         .backwards()
         .filter(|it| is_own(*it) && (*it < case.end || case.is_stuck) && !case.is(*it, Kind::Up));
     let is_decision = |it: &Change| {
-        it.is_of_variant() && (!it.path.contains('[') || case.focus.subject.is_changed_by(it))
+        it.switches_variant() && (!it.path.contains('[') || case.focus.subject.is_changed_by(it))
     };
     // A node that steps down sends at most a reply.
     let steps =
@@ -125,7 +127,7 @@ pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
     if let Some((step, change)) = first_change(case, steps, is_decision) {
         let is_role = !change.path.contains('[');
         // The first election, and one before the answer that is contradicted, have overlooked nothing.
-        let earlier = case.answers.iter().rev().nth(1);
+        let earlier = case.responses.iter().rev().nth(1);
         let is_after_fault = (0..step).any(|it| !run.steps[it].faults.is_empty());
         let rank = match earlier {
             Some(earlier) if is_role && step < *earlier => Context,
@@ -140,7 +142,7 @@ pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
         } else {
             (rank, Context)
         };
-        findings.extend(run.cause(step).map(|it| vote.at(it).deciding()));
+        findings.extend(run.cause(step).map(|it| vote.at(it).mark_decision()));
         findings.push(counting.at(step).about(change));
     }
     findings
@@ -151,7 +153,7 @@ pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let source = answer_source(case);
     let Some(&earlier) = case
-        .answers
+        .responses
         .iter()
         .rfind(|it| run.node(**it) != run.node(source))
     else {
@@ -160,7 +162,7 @@ pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
     let since = case.before(source).take_while(|it| *it > earlier);
     let Some(step) = since
         .filter(|it| {
-            case.is(*it, Kind::Recv) && case.advances(*it) && !case.is_about_other_key(*it)
+            case.is(*it, Kind::Recv) && case.makes_progress(*it) && !case.is_about_other_key(*it)
         })
         .last()
     else {
@@ -183,7 +185,7 @@ pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
     } else {
         Lead
     };
-    let mut findings = Vec::from_iter(reply.map(|it| rank.at(it).deciding()));
+    let mut findings = Vec::from_iter(reply.map(|it| rank.at(it).mark_decision()));
     findings.push(Support.at(step));
     findings
 }
@@ -221,7 +223,7 @@ pub(super) fn rollback(case: &Case<'_>) -> Vec<Finding> {
     let rollbacks = by_field.into_values().flat_map(|changes| {
         let (back, mut ahead): (Vec<_>, Vec<_>) = changes
             .into_iter()
-            .partition(|(_, it)| it.fall().is_some() || it.lowers_pair() || it.now.is_none());
+            .partition(|(_, it)| it.decrease().is_some() || it.lowers_pair() || it.now.is_none());
         ahead.dedup_by_key(|(step, _)| *step);
         let is_rare = ahead.len() > ADVANCES_PER_ROLLBACK * back.len();
         back.into_iter()
@@ -249,6 +251,6 @@ pub(super) fn rollback(case: &Case<'_>) -> Vec<Finding> {
     };
     let mut findings = vec![rank.at(step).about(change)];
     let setter = case.setter(step, change).filter(|_| change.lowers_pair());
-    findings.extend(setter.map(|it| rank.at(it).about(change).deciding()));
+    findings.extend(setter.map(|it| rank.at(it).about(change).mark_decision()));
     findings
 }

@@ -26,19 +26,20 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
         .filter(|step| is_last_timer(step) && !case.is_about_other_key(*step))
         .find(|step| run.changes_state(*step) || run.node(*step) == run.node(case.end));
     findings.extend(stopped.map(|step| {
-        let rank = if run.changes_state(step) || run.is_restart(step) || case.concerns(step) {
+        let rank = if run.changes_state(step) || run.is_restart(step) || case.mentions_subject(step)
+        {
             Lead
         } else {
             Context
         };
-        rank.at(step).noting("It has no timer left")
+        rank.at(step).with_note("It has no timer left")
     }));
 
     findings.extend(ignored_messages(case, asked));
     findings.extend(dropped_message(case));
 
     // A change that is made again and again is no progress.
-    let changes = groups(case, case.backwards().filter(|it| case.advances(*it)));
+    let changes = groups(case, case.backwards().filter(|it| case.makes_progress(*it)));
     let last = changes
         .iter()
         .filter(|all| all.len() <= 2)
@@ -51,7 +52,7 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
 
 /// If a stuck run has no operation: the messages about the verdict's id that are ignored again and again.
 fn ignored_at_the_end(case: &Case<'_>) -> Vec<Finding> {
-    let is_wanted = |it: &usize| case.is_stuck_without_operation() && case.names_id(*it);
+    let is_wanted = |it: &usize| case.is_stuck_without_operation() && case.mentions_id(*it);
     let ignored = case
         .backwards()
         .filter(|it| is_wanted(it) && case.is_ignored(*it));
@@ -69,7 +70,7 @@ fn ignored_at_the_end(case: &Case<'_>) -> Vec<Finding> {
 fn switched_off(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let holds_key = |step| {
-        case.standing(step)
+        case.prior_state(step)
             .entries()
             .iter()
             .any(|it| it.value.ends_with(['}', ')']))
@@ -80,11 +81,11 @@ fn switched_off(case: &Case<'_>) -> Vec<Finding> {
         return Vec::new();
     };
     let answer = (0..step).rfind(|it| run.has(*it, Kind::Ret));
-    let mut findings = vec![Lead.at(step).deciding()];
-    let answers = answer
+    let mut findings = vec![Lead.at(step).mark_decision()];
+    let responses = answer
         .into_iter()
         .flat_map(|it| run.events_of_kind(it, Kind::Ret));
-    let request = answers
+    let request = responses
         .filter_map(|it| run.calls.get(&it.id?))
         .map(|it| it.asked_in)
         .next();
@@ -101,7 +102,7 @@ fn ignored_messages(case: &Case<'_>, asked: usize) -> Vec<Finding> {
     let ignored = groups(case, since().filter(|step| case.is_ignored(*step)));
     let mut ignored = Vec::from_iter(ignored.iter());
     // A chain of messages ends at one that gets no reply, above all if its kind has had replies.
-    let kind = |step: usize| run.kind_of(run.input(step).2);
+    let kind = |step: usize| run.label_kind(run.input(step).2);
     let replying = case
         .backwards()
         .filter(|it| case.is(*it, Kind::Recv) && run.has(*it, Kind::Send));
@@ -111,7 +112,7 @@ fn ignored_messages(case: &Case<'_>, asked: usize) -> Vec<Finding> {
         Reverse((
             all.len() > 2,
             is_end && replied.contains(&kind(all[0])),
-            case.names_id(all[0]),
+            case.mentions_id(all[0]),
             is_end,
             all.len(),
             all[0],
@@ -131,15 +132,12 @@ fn ignored_messages(case: &Case<'_>, asked: usize) -> Vec<Finding> {
         };
         let alike = all
             .iter()
-            .filter(|it| run.reaction(**it) == run.reaction(all[0]));
+            .filter(|it| run.first_output(**it) == run.first_output(all[0]));
         findings.push(Finding {
             times: alike.count(),
             ..rank.at(all[0])
         });
-        findings.extend(
-            run.cause(all[0])
-                .map(|sending| rank.max(Support).at(sending)),
-        );
+        findings.extend(run.cause(all[0]).map(|send| rank.max(Support).at(send)));
     }
     findings
 }
@@ -158,7 +156,7 @@ pub(super) fn missing_value(case: &Case<'_>) -> Vec<Finding> {
     );
     let offered = case
         .before(case.end)
-        .find(|it| case.is(*it, Kind::Recv) && case.names_id(*it));
+        .find(|it| case.is(*it, Kind::Recv) && case.mentions_id(*it));
     let is_asked = |step: &usize| {
         run.cause(*step)
             .is_some_and(|it| case.is(it, Kind::Timer) && run.node(it) == run.node(case.end))
@@ -189,12 +187,12 @@ fn origin_of_missing_value(case: &Case<'_>) -> Option<usize> {
         .all(|it| !stores_id(case, it))
         .then_some(origin)
         .filter(|_| {
-            !case.is_waiting && case.focus.subject.key().is_none() && case.run.shows_state(case.end)
+            !case.is_waiting && case.focus.subject.key().is_none() && case.run.has_fields(case.end)
         })
 }
 
 fn stores_id(case: &Case<'_>, step: usize) -> bool {
-    case.names_id(step)
+    case.mentions_id(step)
         && case
             .run
             .changes(step)
@@ -213,7 +211,7 @@ fn dropped_message(case: &Case<'_>) -> Vec<Finding> {
             .filter(|it| case.is(*it, Kind::Recv)),
     ) {
         by_kind
-            .entry(case.run.kind_of(case.run.input(same[0]).2))
+            .entry(case.run.label_kind(case.run.input(same[0]).2))
             .or_default()
             .push(same);
     }
@@ -261,7 +259,7 @@ fn postponed_timer(case: &Case<'_>) -> Vec<Finding> {
     let findings = postponed.map(|((timer, _), steps)| {
         let times = steps.len();
         let note = format!("Its timer {timer} is set {times} times, and never fires");
-        Lead.at(steps[steps.len() - 1]).noting(note)
+        Lead.at(steps[steps.len() - 1]).with_note(note)
     });
     findings.collect()
 }

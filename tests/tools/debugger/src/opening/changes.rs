@@ -1,10 +1,11 @@
 //! What a sentence says about its node's fields.
 
 use super::sentence::Sentence;
-use crate::change::{is_nothing, without_range};
+use crate::change::{is_empty_value, without_range};
 use crate::format::{Change, Kind};
 use crate::words::{
-    fall_text, has_local_time, has_phrase, is_letter, outer_variant, pair, terse, without_newtype,
+    decrease_note, has_local_time, has_phrase, is_ident_char, outer_variant, parse_pair, terse,
+    without_newtype,
 };
 
 impl Sentence<'_> {
@@ -18,7 +19,7 @@ impl Sentence<'_> {
             .iter()
             .filter(|it| !is_gossip || is_about(it));
         // A node that takes on a role also fills the tables of that role, which says less.
-        let is_role = |it: &Change| it.is_of_variant() && !it.path.contains('[');
+        let is_role = |it: &Change| it.switches_variant() && !it.path.contains('[');
         let changes_role = run.changes(step).iter().any(is_role);
         changes.min_by_key(|it| {
             (
@@ -26,9 +27,9 @@ impl Sentence<'_> {
                     || (changes_role && it.was.is_none() && it.path.ends_with(']')),
                 it.path == "…",
                 it.forgets_node(),
-                !it.is_of_variant(),
+                !it.switches_variant(),
                 it.is_about_calls(),
-                it.fall().is_none() && (it.now.is_some() || it.keys().next().is_some()),
+                it.decrease().is_none() && (it.now.is_some() || it.keys().next().is_some()),
                 it.now.is_none(),
                 !is_about(it),
                 // Counters move in most steps.
@@ -44,7 +45,7 @@ impl Sentence<'_> {
         let is_restart = self.describer.run.is_restart(self.finding.step);
         let verb = if is_restart { "has lost" } else { "removes" };
         Some(match (change.was.as_deref(), change.now.as_deref()) {
-            (Some(was), Some(now)) if is_restart && is_nothing(now) => {
+            (Some(was), Some(now)) if is_restart && is_empty_value(now) => {
                 format!("it has lost {path} = {}", self.value(was))
             }
             (Some(was), Some(now)) => {
@@ -53,7 +54,7 @@ impl Sentence<'_> {
                 if old == new {
                     format!("it changes {path}")
                 } else {
-                    format!("{path} {old} → {new}{}", fall_text(change))
+                    format!("{path} {old} → {new}{}", decrease_note(change))
                 }
             }
             (Some(was), None) if is_entry => format!("it {verb} {path} = {}", self.value(was)),
@@ -65,14 +66,14 @@ impl Sentence<'_> {
 
     /// The parts that the `other` value lacks stay longest. Two ballots need no name.
     fn difference(&self, path: &str, value: &str, other: &str) -> String {
-        let value = match (pair(value), pair(other)) {
+        let value = match (parse_pair(value), parse_pair(other)) {
             (Some(_), Some(_)) if outer_variant(value) == outer_variant(other) => {
-                value.trim_start_matches(is_letter)
+                value.trim_start_matches(is_ident_char)
             }
             _ => without_newtype(path, value),
         };
         let text = terse(value, self.brevity.value, &|item| !has_phrase(other, item));
-        self.describer.named(&text)
+        self.describer.with_names(&text)
     }
 
     /// Several items of a collection have no brackets around them.
@@ -84,7 +85,7 @@ impl Sentence<'_> {
     pub(super) fn idleness(&self) -> Option<String> {
         let (run, step) = (self.describer.run, self.finding.step);
         let is_input = matches!(run.head(step).kind(), Kind::Recv | Kind::Op | Kind::Timer);
-        let is_unchanged = is_input && run.shows_state(step) && !run.changes_state(step);
+        let is_unchanged = is_input && run.has_fields(step) && !run.changes_state(step);
         let has_timers = run.has(step, Kind::Set) || run.has(step, Kind::Unset);
         let text = match (is_unchanged, run.is_complete(step)) {
             (true, true) if has_timers => "it changes only timers",
@@ -100,16 +101,16 @@ impl Sentence<'_> {
     }
 
     /// The field that the node could have decided by, unless the deed shows it.
-    pub(super) fn standing(&self) -> Option<String> {
+    pub(super) fn prior_state(&self) -> Option<String> {
         let field = self.field?;
-        if !self.tells_output() && self.best_change().is_some_and(|it| it.path == field.path) {
+        if !self.describes_output() && self.best_change().is_some_and(|it| it.path == field.path) {
             return None;
         }
         let value = without_newtype(&field.path, &field.value);
         // Of a list, the end matters.
         let value = self
             .describer
-            .named(&terse(value, self.brevity.value, &|_| false));
+            .with_names(&terse(value, self.brevity.value, &|_| false));
         Some(format!("It had {} = {value}", self.path(&field.path)))
     }
 
@@ -123,7 +124,7 @@ impl Sentence<'_> {
             "" => "its state".into(),
             _ => self
                 .describer
-                .named(path)
+                .with_names(path)
                 .replace(" { ", "{")
                 .replace(" }", "}"),
         }

@@ -57,7 +57,7 @@ impl Sentence<'_> {
         let is_reply = receivers == run.name(sender);
         Some(if is_repeated {
             format!("sends {} again", self.label(0, output))
-        } else if self.has_several_peers() && (self.brevity.has_circumstances || !is_reply) {
+        } else if self.has_several_peers() && (self.brevity.has_context || !is_reply) {
             format!("sends {value} to {receivers}")
         } else {
             format!("sends {value}")
@@ -65,19 +65,17 @@ impl Sentence<'_> {
     }
 
     /// All sendings of this message in the step.
-    fn broadcast(&self, sending: &Event) -> Vec<&Event> {
-        let sendings = self
+    fn broadcast(&self, send: &Event) -> Vec<&Event> {
+        let sends = self
             .describer
             .run
             .events_of_kind(self.finding.step, Kind::Send);
-        sendings
-            .filter(|it| it.label() == sending.label())
-            .collect()
+        sends.filter(|it| it.label() == send.label()).collect()
     }
 
     /// The name of the only one, or their number.
-    fn receivers(&self, sendings: &[&Event]) -> String {
-        let nodes = BTreeSet::from_iter(sendings.iter().filter_map(|it| it.to));
+    fn receivers(&self, sends: &[&Event]) -> String {
+        let nodes = BTreeSet::from_iter(sends.iter().filter_map(|it| it.to));
         match Vec::from_iter(nodes)[..] {
             [only] => self.describer.run.name(only).to_string(),
             ref all => format!("{} nodes", all.len()),
@@ -100,7 +98,7 @@ impl Sentence<'_> {
         } else {
             return None;
         };
-        let name = match run.kind_of(first.label()).split_once(' ') {
+        let name = match run.label_kind(first.label()).split_once(' ') {
             Some((wrapper, kind)) if wrapper.starts_with(char::is_uppercase) => {
                 format!("{wrapper}({kind})")
             }
@@ -108,7 +106,7 @@ impl Sentence<'_> {
         };
         Some(if missing.len() < all {
             format!("Its {name} to {} is {fate}", self.receivers(&missing))
-        } else if self.tells_output() {
+        } else if self.describes_output() {
             format!("Its message is {fate}")
         } else {
             format!("Its {name} is {fate}")
@@ -121,12 +119,12 @@ impl Sentence<'_> {
         let Some(found) = lost.iter().find(|it| it.id == self.finding.lost) else {
             return "";
         };
-        let kind = run.kind_of(found.label());
+        let kind = run.label_kind(found.label());
         let later = run
             .later_steps(self.finding.step)
             .flat_map(|it| run.events_of_kind(it, Kind::Send));
         let is_alike = |it: &&Event| {
-            lost.iter().any(|lost| lost.to == it.to) && run.kind_of(it.label()) == kind
+            lost.iter().any(|lost| lost.to == it.to) && run.label_kind(it.label()) == kind
         };
         let alike = Vec::from_iter(later.filter(is_alike));
         let is_resent = alike.iter().any(|it| it.label() == found.label());
@@ -146,7 +144,7 @@ impl Sentence<'_> {
             .events_of_kind(self.finding.step, Kind::Set);
         let timer = timers
             .next()
-            .filter(|_| self.shows_times && self.brevity.has_circumstances)?;
+            .filter(|_| self.shows_times && self.brevity.has_context)?;
         let duration = duration_text(timer.details().time?);
         Some(format!(
             "It sets the timer {} to {duration}",
@@ -166,10 +164,12 @@ impl Sentence<'_> {
             None if run.prevented_effects(step).next().is_some() => "halfway",
             None => return None,
         };
-        Some(match self.best_output().filter(|_| !self.tells_output()) {
-            Some(output) => format!("It sends {}, and crashes {moment}", self.label(0, output)),
-            None => format!("It crashes {moment}"),
-        })
+        Some(
+            match self.best_output().filter(|_| !self.describes_output()) {
+                Some(output) => format!("It sends {}, and crashes {moment}", self.label(0, output)),
+                None => format!("It crashes {moment}"),
+            },
+        )
     }
 
     /// What a restart finds on its disk.

@@ -3,32 +3,32 @@
 use crate::describe::Describer;
 use crate::format::Kind;
 use crate::look::Finding;
-use crate::standing::{Part, Standing};
+use crate::prior_state::{Part, PriorState};
 
 /// What the node could have decided by. A step that goes as usual has none.
 pub(super) fn field(describer: Describer<'_>, finding: &Finding) -> Option<Part> {
     let (run, step) = (describer.run, finding.step);
-    if !run.shows_state(step) || finding.is_told || run.is_given(run.node(step)?) {
+    if !run.has_fields(step) || finding.is_plain_response || run.is_provided_node(run.node(step)?) {
         return None;
     }
-    let standing = Standing::before(run, step, describer.subject.key());
+    let prior_state = PriorState::before(run, step, describer.subject.key());
     let changes = run.changes(step);
     let is_resend = run.head(step).kind() == Kind::Timer && run.has(step, Kind::Send);
     if is_resend && !finding.is_decision {
         return None;
     }
-    let is_idle = !run.is_fault(step) && !run.changes_state(step);
+    let is_idle = !run.is_fault_or_start(step) && !run.changes_state(step);
     let is_repeated = run.head(step).of.is_some() && run.has(step, Kind::Ret);
     let mut fields = if run.is_about_news() {
-        let mut entries = standing.entries();
+        let mut entries = prior_state.entries();
         entries.retain(|_| run.has(step, Kind::Ret));
         entries
-    } else if let Some(ahead) = standing.ahead() {
+    } else if let Some(ahead) = prior_state.ahead() {
         return Some(ahead);
-    } else if run.is_fault(step) && finding.is_decision {
-        standing.entries()
+    } else if run.is_fault_or_start(step) && finding.is_decision {
+        prior_state.entries()
     } else if is_idle || finding.is_decision || is_repeated {
-        standing.telling()
+        prior_state.telling()
     } else {
         Vec::new()
     };
@@ -49,6 +49,6 @@ pub(super) fn field(describer: Describer<'_>, finding: &Finding) -> Option<Part>
     fields.sort_by_key(|it| is_list(it) != is_vote);
     let found = finding.path.as_ref().filter(|_| is_idle);
     found
-        .and_then(|it| standing.at(it))
+        .and_then(|it| prior_state.at(it))
         .or(fields.into_iter().next())
 }

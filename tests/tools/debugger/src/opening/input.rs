@@ -3,7 +3,7 @@
 use super::sentence::Sentence;
 use crate::duration::duration_text;
 use crate::format::Kind;
-use crate::words::short_time;
+use crate::words::format_millis;
 
 impl Sentence<'_> {
     pub(super) fn input(&self) -> String {
@@ -45,7 +45,7 @@ impl Sentence<'_> {
     fn sender(&self) -> String {
         let run = self.describer.run;
         let (_, sender, _) = run.input(self.finding.step);
-        if self.brevity.has_circumstances && self.has_several_peers() {
+        if self.brevity.has_context && self.has_several_peers() {
             format!(" from {}", run.name(sender))
         } else {
             String::new()
@@ -64,7 +64,10 @@ impl Sentence<'_> {
             .earlier
             .iter()
             .any(|it| run.input(it.step) == run.input(step));
-        match run.overtaker(step).filter(|_| !self.finding.is_told) {
+        match run
+            .overtaker(step)
+            .filter(|_| !self.finding.is_plain_response)
+        {
             _ if self.finding.times > 1 => format!(" ({} times)", self.finding.times),
             _ if run.has_outlived_restart(step) => " (sent before the restart)".into(),
             _ if message.is_copy => format!(" (a copy, {age} old)"),
@@ -78,11 +81,11 @@ impl Sentence<'_> {
     /// The time of the step, if the verdict or the step is about times. A time in a field can be compared only with the node's own clock.
     fn moment(&self) -> String {
         let (run, step) = (self.describer.run, self.finding.step);
-        if !(self.shows_times || self.names_local_time()) || !self.brevity.has_circumstances {
+        if !(self.shows_times || self.names_local_time()) || !self.brevity.has_context {
             return String::new();
         }
-        let time = short_time(run.head(step).time());
-        match run.head(step).details().time.map(short_time) {
+        let time = format_millis(run.head(step).time());
+        match run.head(step).details().time.map(format_millis) {
             Some(local) if local != time && self.names_local_time() => {
                 format!("at {local} (own clock), ")
             }

@@ -12,15 +12,15 @@ const JOINTS: [&str; 2] = [". ", "; "];
 
 /// The layout of one list of steps.
 #[derive(Clone, Copy)]
-pub(super) struct Lines {
+pub(super) struct LineLayout {
     /// Those of the highest number.
     digits: usize,
 }
 
-impl Lines {
-    pub(super) fn for_numbers(numbers: impl Iterator<Item = usize>) -> Lines {
+impl LineLayout {
+    pub(super) fn for_numbers(numbers: impl Iterator<Item = usize>) -> LineLayout {
         let digits = numbers.max().unwrap_or(0).to_string().len();
-        Lines { digits }
+        LineLayout { digits }
     }
 
     /// The columns of a line after the number.

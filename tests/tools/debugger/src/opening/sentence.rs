@@ -4,11 +4,11 @@
 
 use super::Pointer;
 use super::fields::field;
-use super::lines::Lines;
+use super::lines::LineLayout;
 use crate::describe::Describer;
 use crate::format::{Event, Kind};
 use crate::look::Finding;
-use crate::standing::Part;
+use crate::prior_state::Part;
 use crate::task::Task;
 use crate::words::{leading_words, outside_brackets};
 use std::collections::BTreeSet;
@@ -21,14 +21,14 @@ pub(super) struct Brevity {
     /// The columns of any other value.
     pub(super) value: usize,
     /// Whether it names the sender and the time.
-    pub(super) has_circumstances: bool,
+    pub(super) has_context: bool,
 }
 
-const fn brevity(input: usize, value: usize, has_circumstances: bool) -> Brevity {
+const fn brevity(input: usize, value: usize, has_context: bool) -> Brevity {
     Brevity {
         input,
         value,
-        has_circumstances,
+        has_context,
     }
 }
 
@@ -71,7 +71,7 @@ pub(super) fn pointer(
     finding: &Finding,
     earlier: &[Finding],
     shows_times: bool,
-    lines: Lines,
+    lines: LineLayout,
 ) -> Pointer {
     let field = field(describer, finding);
     let forms = BREVITIES.map(|brevity| Sentence {
@@ -124,7 +124,7 @@ impl Sentence<'_> {
         if has_panicked && step + 1 == run.length() {
             return Some("it panics".into());
         }
-        if self.tells_output() {
+        if self.describes_output() {
             self.output().map(|it| format!("it {it}"))
         } else {
             self.change().or_else(|| self.idleness())
@@ -132,12 +132,12 @@ impl Sentence<'_> {
     }
 
     /// Whether what the step sends or answers says more than what it changes.
-    pub(super) fn tells_output(&self) -> bool {
+    pub(super) fn describes_output(&self) -> bool {
         let finding = self.finding;
         let Some(output) = self.best_output() else {
             return false;
         };
-        let Some(change) = self.best_change().filter(|_| !finding.is_told) else {
+        let Some(change) = self.best_change().filter(|_| !finding.is_plain_response) else {
             return true;
         };
         // A new entry is often only the note that a message is on its way.
@@ -152,17 +152,17 @@ impl Sentence<'_> {
         self.damage()
             .or_else(|| self.unfinished_write())
             .or_else(|| Some(format!("It writes {:?}", self.finding.file.as_ref()?)))
-            .or_else(|| note.map(|it| self.describer.named(it)))
+            .or_else(|| note.map(|it| self.describer.with_names(it)))
             .or_else(|| self.finding.lost.and_then(|_| self.loss()))
     }
 
     /// A remark that is left out if it would displace the values.
     fn background(&self) -> Option<String> {
         let has_answer = self.describer.run.has(self.finding.step, Kind::Ret);
-        if has_answer && !self.tells_output() {
+        if has_answer && !self.describes_output() {
             return self.output().map(|it| format!("It {it}"));
         }
-        self.standing()
+        self.prior_state()
             .or_else(|| self.loss())
             .or_else(|| self.timer())
     }
@@ -224,8 +224,8 @@ impl Sentence<'_> {
         let run = self.describer.run;
         let is_there =
             |it: &&Event| it.kind() == Kind::Send && it.details().at == effect.details().at;
-        let sendings = run.trace().events.iter().filter(is_there);
-        let kinds = BTreeSet::from_iter(sendings.map(|it| run.kind_of(it.label())));
+        let sends = run.trace().events.iter().filter(is_there);
+        let kinds = BTreeSet::from_iter(sends.map(|it| run.label_kind(it.label())));
         (kinds.len() > MAX_KINDS_OF_A_LINE || run.is_provided(effect)) && !run.has_chosen_steps()
     }
 }

@@ -111,7 +111,7 @@ impl Builder {
             Kind::Op => self.add_call(id, original, step),
             Kind::Ret => {
                 if let Some(call) = self.calls.get_mut(&id) {
-                    call.answers.push(index);
+                    call.responses.push(index);
                     call.answered_in = Some(step);
                 }
             }
@@ -138,7 +138,7 @@ impl Builder {
             first_try,
             nth: 0,
             asked_in: step,
-            answers: Vec::new(),
+            responses: Vec::new(),
             answered_in: None,
         };
         self.calls.insert(id, call);

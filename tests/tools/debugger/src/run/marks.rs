@@ -29,8 +29,8 @@ impl Run {
         let events = &self.file.trace.events;
         let delay = |message: &Message| {
             let receipt = &events[self.steps[message.received_in?].events[0]];
-            let sending = &events[message.send_event];
-            Some(receipt.time().saturating_sub(sending.time()))
+            let send = &events[message.send_event];
+            Some(receipt.time().saturating_sub(send.time()))
         };
         let mut delays: Vec<u64> = self.messages.values().filter_map(delay).collect();
         delays.sort_unstable();

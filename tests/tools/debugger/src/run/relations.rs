@@ -13,7 +13,7 @@ impl Run {
         self.steps[step].changes.get_or_init(|| {
             let head = self.head(step);
             if self.nodes_with_fields.contains(&head.node()) || head.view_changes().is_empty() {
-                return head.changes().iter().flat_map(Change::refined).collect();
+                return head.changes().iter().flat_map(Change::split).collect();
             }
             let changes = head.view_changes().iter().filter_map(|(field, now)| {
                 let mut earlier = self.earlier_steps(step);
@@ -24,7 +24,7 @@ impl Run {
                     now: Some(now.to_string()),
                 })
             });
-            changes.flat_map(|change| change.refined()).collect()
+            changes.flat_map(|change| change.split()).collect()
         })
     }
 
@@ -34,7 +34,7 @@ impl Run {
     }
 
     /// Whether the trace would show any change of the step's node.
-    pub(crate) fn shows_state(&self, step: usize) -> bool {
+    pub(crate) fn has_fields(&self, step: usize) -> bool {
         self.nodes_with_fields.contains(&self.head(step).node())
     }
 
@@ -53,7 +53,7 @@ impl Run {
             .events_of_kind(step, Kind::Write)
             .flat_map(Event::changes);
         let mut fields = Vec::new();
-        for saved in written.flat_map(Change::refined) {
+        for saved in written.flat_map(Change::split) {
             // The saved value may be the node, or one of its fields.
             let is_same =
                 |it: &&Change| it.now == saved.now && it.field().ends_with(&saved.field());
@@ -96,7 +96,7 @@ impl Run {
     }
 
     /// The label of the step's first message or answer.
-    pub(crate) fn reaction(&self, step: usize) -> Option<&str> {
+    pub(crate) fn first_output(&self, step: usize) -> Option<&str> {
         let output = self
             .events(step)
             .find(|it| matches!(it.kind(), Kind::Send | Kind::Ret))?;
@@ -104,15 +104,15 @@ impl Run {
     }
 
     /// Whether the message of this sending, or a copy of it, is received.
-    pub(crate) fn arrives(&self, sending: &Event) -> bool {
-        self.message(sending).is_some_and(|message| {
+    pub(crate) fn arrives(&self, send: &Event) -> bool {
+        self.message(send).is_some_and(|message| {
             let copies = message.copies.iter().map(|id| &self.messages[id]);
             copies.chain([message]).any(|it| it.received_in.is_some())
         })
     }
 
     /// The crash of the receiver between the sending of a message and its loss.
-    pub(crate) fn crash_on_the_way(&self, message: &Message) -> Option<usize> {
+    pub(crate) fn crash_in_flight(&self, message: &Message) -> Option<usize> {
         let (receiver, loss) = (self.event(message.send_event).to, message.drop_event?);
         (message.sent_in..self.length())
             .take_while(|step| self.steps[*step].events[0] < loss)
@@ -121,7 +121,7 @@ impl Run {
 
     /// Whether a test or a reader fires a timer in this step before it is due.
     pub(crate) fn is_forced_timer(&self, step: usize) -> bool {
-        let Some((set_in, start)) = self.start_of_timer(step) else {
+        let Some((set_in, start)) = self.timer_origin(step) else {
             return false;
         };
         let times = [self.head(set_in), start, self.head(step)].map(|it| it.details().time);
@@ -132,7 +132,7 @@ impl Run {
     }
 
     /// If a timer fires in this step, the step and the event that have set it.
-    pub(crate) fn start_of_timer(&self, step: usize) -> Option<(usize, &Event)> {
+    pub(crate) fn timer_origin(&self, step: usize) -> Option<(usize, &Event)> {
         let timer = self.head(step);
         if timer.kind() != Kind::Timer {
             return None;

@@ -31,7 +31,7 @@ impl Parting {
 
 fn first_difference(run: &Run, other: &Run) -> Option<usize> {
     let common = run.length().min(other.length());
-    if let Some(step) = (0..common).find(|&step| behaviour(run, step).ne(behaviour(other, step))) {
+    if let Some(step) = (0..common).find(|&step| behavior(run, step).ne(behavior(other, step))) {
         return Some(step);
     }
     // A run that waits for the reader's next choice has not ended.
@@ -56,7 +56,7 @@ struct Observed<'r> {
     is_lost: bool,
 }
 
-fn behaviour(run: &Run, step: usize) -> impl Iterator<Item = Observed<'_>> {
+fn behavior(run: &Run, step: usize) -> impl Iterator<Item = Observed<'_>> {
     use Kind::{Found, Loss, Note, Print};
     run.events(step)
         .filter(|event| !matches!(event.kind(), Print | Note | Loss | Found))

@@ -3,7 +3,7 @@
 use crate::describe::{Describer, Description};
 use crate::format::Kind;
 use crate::run::Run;
-use crate::words::count;
+use crate::words::pluralize;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,15 +65,15 @@ fn fold(run: &Run, steps: Range<usize>) -> Row {
     Row::Fold {
         from: steps.start + 1,
         to: steps.end,
-        text: format!("{}: {}", count(steps.len(), "step"), texts.join(", ")),
+        text: format!("{}: {}", pluralize(steps.len(), "step"), texts.join(", ")),
     }
 }
 
 fn kind_text(run: &Run, step: usize) -> String {
     let head = run.head(step);
     match head.kind() {
-        Kind::Recv | Kind::Op | Kind::Send => run.kind_of(run.source(head).label()),
-        Kind::Timer => format!("timer {}", run.kind_of(head.label())),
+        Kind::Recv | Kind::Op | Kind::Send => run.label_kind(run.source(head).label()),
+        Kind::Timer => format!("timer {}", run.label_kind(head.label())),
         Kind::Crash if run.is_retirement(step) => "switch-off".into(),
         Kind::Up => "start".into(),
         Kind::Part | Kind::Heal => "change of the links".into(),

@@ -4,7 +4,7 @@ use super::mention::{Mention, mentions, mentions_after};
 use crate::format::{Change, Event, Kind};
 use crate::parts::parts;
 use crate::run::Run;
-use crate::words::{has_phrase, is_letter};
+use crate::words::{has_phrase, is_ident_char};
 use std::collections::HashSet;
 
 /// All that a step receives, changes and sends. Of a change, only the part that differs counts.
@@ -17,7 +17,7 @@ pub(crate) struct Content {
 }
 
 impl Content {
-    pub(crate) fn of(run: &Run, step: usize) -> Content {
+    pub(crate) fn new(run: &Run, step: usize) -> Content {
         let mut content = Content::default();
         for event in run.events(step) {
             if has_text_of_design(event) {
@@ -43,7 +43,7 @@ impl Content {
 
     /// The letter case counts here, because the key `row` is not the variant `Row`.
     pub(crate) fn has_key(&self, keys: &[&str]) -> bool {
-        let mut words = self.text.split(|letter| !is_letter(letter));
+        let mut words = self.text.split(|ch| !is_ident_char(ch));
         words.any(|word| keys.contains(&word))
     }
 
@@ -54,7 +54,7 @@ impl Content {
 
     /// Adds the values that a change adds or removes, and the keys on its path.
     fn add_change(&mut self, change: &Change) {
-        let mut words = change.path.rsplit(|letter| !is_letter(letter));
+        let mut words = change.path.rsplit(|ch| !is_ident_char(ch));
         let field = words
             .find(|word| word.starts_with(char::is_alphabetic))
             .unwrap_or_default();

@@ -1,6 +1,6 @@
 //! [`Mention`]: finds the numbers and the quoted texts in a sentence or in the `Debug` text of a value.
 
-use crate::words::is_letter;
+use crate::words::is_ident_char;
 
 /// From here on, a number is taken for an id. So is one with a dot, such as transaction 1.3.
 const MIN_ID: u64 = 100;
@@ -45,7 +45,7 @@ pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
     let mut rest = text;
     while let Some((token, after)) = next_token(rest) {
         let is_quoted = token.starts_with(is_quote) && token.len() > 1;
-        let unit = after.split(|it| !is_letter(it)).nth(1);
+        let unit = after.split(|it| !is_ident_char(it)).nth(1);
         let is_number = token.split('.').all(|it| it.parse::<u64>().is_ok())
             && !matches!(unit, Some("ms" | "s"));
         // A request's id looks like `c3#1`.
@@ -65,7 +65,7 @@ pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
 
 /// The first word, number or quoted text, and all that follows it.
 fn next_token(text: &str) -> Option<(&str, &str)> {
-    let start = text.find(|letter| is_letter(letter) || is_quote(letter))?;
+    let start = text.find(|ch| is_ident_char(ch) || is_quote(ch))?;
     let text = &text[start..];
     let first = text.chars().next()?;
     let length = if is_quote(first) {
@@ -73,8 +73,8 @@ fn next_token(text: &str) -> Option<(&str, &str)> {
     } else {
         // `call#8` and `1.5` are one token each.
         let is_number = first.is_ascii_digit();
-        let belongs = |letter| is_letter(letter) || letter == '#' || (letter == '.' && is_number);
-        text.find(|letter| !belongs(letter)).unwrap_or(text.len())
+        let belongs = |ch| is_ident_char(ch) || ch == '#' || (ch == '.' && is_number);
+        text.find(|ch| !belongs(ch)).unwrap_or(text.len())
     };
     let (token, after) = text.split_at(length);
     Some((token.trim_end_matches('.'), after))
@@ -88,13 +88,13 @@ fn quoted_length(text: &str, quote: char) -> usize {
     }
 }
 
-fn is_quote(letter: char) -> bool {
-    matches!(letter, '"' | '\'')
+fn is_quote(ch: char) -> bool {
+    matches!(ch, '"' | '\'')
 }
 
 /// In `holder: Some(4)`, the word of 4 is `holder`.
 fn is_word(token: &str) -> bool {
-    let is_alphabetic = |letter: char| letter.is_alphabetic() || letter == '_';
+    let is_alphabetic = |ch: char| ch.is_alphabetic() || ch == '_';
     token != "Some" && token.chars().all(is_alphabetic)
 }
 

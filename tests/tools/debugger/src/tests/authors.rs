@@ -1,6 +1,6 @@
 //! "Look at" prefers the learner's steps and lines, and leaves out what says nothing.
 
-use super::sketch::{Sketch, assert_omits, assert_says};
+use super::sketch::{Sketch, assert_contains, assert_omits};
 use serde_json::json;
 
 const TASK: &str = "labs/toy/src/task.rs:7";
@@ -26,9 +26,9 @@ fn the_last_step_in_a_task_is_added_or_replaces_the_weakest() {
         run.step(2, "timer", "Tock").change("count", "4", "5");
         run.step(2, "op", "Read").answer("Value(5)");
         let text = run.look_at("");
-        assert_says(&text, "commit 1 → 2");
+        assert_contains(&text, "commit 1 → 2");
         assert_omits(&text, "commit 0 → 1");
-        assert_says(&text, "answers Value(5)");
+        assert_contains(&text, "answers Value(5)");
         run.facts = json!({});
         assert_omits(&run.look_at(""), "commit");
     }
@@ -43,7 +43,7 @@ fn a_line_in_a_task_comes_first_and_a_provided_one_never_shows() {
         run.look_at("")
     };
     let earlier_stage = "labs/toy/src/earlier.rs:9";
-    assert_says(&look_at(TASK, earlier_stage), "[task.rs:7]");
+    assert_contains(&look_at(TASK, earlier_stage), "[task.rs:7]");
     for provided in [
         "labs/toy/src/log.rs:1",
         "labs/toy/src/given/ideal.rs:1",
@@ -51,8 +51,8 @@ fn a_line_in_a_task_comes_first_and_a_provided_one_never_shows() {
         "solutions/raft/src/task.rs:1",
         "tests/graded/toy/support.rs:1",
     ] {
-        assert_says(&look_at(earlier_stage, provided), "[earlier.rs:9]");
-        assert_says(&look_at(provided, provided), "[on_op]");
+        assert_contains(&look_at(earlier_stage, provided), "[earlier.rs:9]");
+        assert_contains(&look_at(provided, provided), "[on_op]");
     }
 }
 
@@ -62,7 +62,7 @@ fn an_idle_timer_is_not_shown_for_firing_as_the_script_ends() {
     run.step(1, "timer", "Work").change("count", "0", "1");
     run.step(3, "timer", "Repeat").effect("set", "Repeat");
     let text = run.look_at("the count is wrong");
-    assert_says(&text, "count 0 → 1");
+    assert_contains(&text, "count 0 → 1");
     assert_omits(&text, "Repeat");
 }
 
@@ -73,7 +73,7 @@ fn a_new_role_says_more_than_the_entries_that_come_with_it() {
     run.step(1, "timer", "Count")
         .detail("changes", json!([entry]));
     run.change("role", "Candidate", "Leader");
-    assert_says(&run.look_at(""), "role Candidate → Leader");
+    assert_contains(&run.look_at(""), "role Candidate → Leader");
 }
 
 #[test]
@@ -83,5 +83,5 @@ fn a_lost_message_is_named_by_more_than_its_wrapper() {
         .send(1, "Raft(Vote { term: 1 })");
     run.deliver().change("count", "0", "1");
     run.send(2, "Raft(Append { term: 1 })").lose();
-    assert_says(&run.look_at(""), "Its Raft(Append) is lost");
+    assert_contains(&run.look_at(""), "Its Raft(Append) is lost");
 }

@@ -1,6 +1,6 @@
 //! Each rule finds its step, although later steps are nearer to the verdict.
 
-use super::sketch::{Sketch, assert_omits, assert_says};
+use super::sketch::{Sketch, assert_contains, assert_omits};
 use crate::{Selection, Story};
 use serde_json::json;
 
@@ -23,7 +23,7 @@ fn the_vote_for_the_answering_node_is_shown() {
         run.deliver().send(2, "Vote");
         run.deliver().change("role", "Candidate", "Leader");
     });
-    assert_says(&text, "S3 gets Elect from S2");
+    assert_contains(&text, "S3 gets Elect from S2");
 }
 
 #[test]
@@ -33,7 +33,7 @@ fn the_reply_to_the_first_view_after_the_other_answer_is_shown() {
         run.deliver().change("view", "1", "2");
         run.step(2, "timer", "Report").send(3, "Ready(2)");
     });
-    assert_says(&text, "sends Ready(2) to S3");
+    assert_contains(&text, "sends Ready(2) to S3");
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn the_steps_for_another_key_than_the_operations_are_left_out() {
         run.deliver().change(&format!("values[{key}]"), "0", "700");
     }
     run.step(1, "op", "Get { key: 5 }").answer("Value(700)");
-    assert_says(&run.look_at(""), "values[5] 0 → 700");
+    assert_contains(&run.look_at(""), "values[5] 0 → 700");
     assert_omits(&run.look_at(""), "key: 6");
 }
 
@@ -87,7 +87,7 @@ fn a_key_that_the_verdict_names_by_a_word_is_followed() {
         .change("copies[row]", "None", "v1");
     run.now += 1;
     let text = run.look_at("the copy of price is missing");
-    assert_says(&text, "copies[price] v0 → None");
+    assert_contains(&text, "copies[price] v0 → None");
     assert_omits(&text, "copies[row]");
 }
 
@@ -114,9 +114,9 @@ fn the_task_that_removes_the_verdicts_order_is_shown_with_its_calls_in_order() {
         &Selection::default(),
     );
     let text = run.look_at("ann-1 has no seat in hall");
-    assert_says(&text, "void plan/hall → ok; get plan/hall → ok; swap");
-    assert_says(&text, "ann-1 → swapped");
-    assert_says(&story.text(), "seat: ann-1 → null");
+    assert_contains(&text, "void plan/hall → ok; get plan/hall → ok; swap");
+    assert_contains(&text, "ann-1 → swapped");
+    assert_contains(&story.text(), "seat: ann-1 → null");
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn a_step_that_the_verdict_names_is_told_from_others_at_its_time() {
     run.step(1, "op", "Read").answer("Value(0)");
     for node in ["S2", "n2"] {
         let text = run.look_at(&format!("it is gone (Unlock sent by {node} at 4.000 ms)"));
-        assert_says(&text, "sends Unlock to S3");
+        assert_contains(&text, "sends Unlock to S3");
         assert_omits(&text, "sends P");
     }
     assert_omits(&run.look_at("Unlock sent by S3 at 4.000 ms"), "Unlock");
@@ -154,9 +154,9 @@ fn a_lock_that_is_undone_more_often_than_clients_ask_is_a_livelock() {
         run.look_at("Pay(4000) has no answer")
     };
     let text = look_at(0);
-    assert_says(&text, "sends Lock(4000) to S3");
-    assert_says(&text, "sends Unlock to S3");
-    assert_says(&text, "is undone at least 16 times");
+    assert_contains(&text, "sends Lock(4000) to S3");
+    assert_contains(&text, "sends Unlock to S3");
+    assert_contains(&text, "is undone at least 16 times");
     assert_omits(&look_at(1), "is undone");
 }
 
@@ -168,7 +168,7 @@ fn the_timer_that_stops_is_that_of_the_waiting_key() {
         run.step(1, "timer", timer).effect("set", timer);
         run.step(1, "timer", timer).change("sum", "0", "1");
     }
-    assert_says(
+    assert_contains(
         &run.look_at(""),
         "5} fires; sum 0 → 1. It has no timer left",
     );
@@ -197,7 +197,7 @@ fn the_default_replay_folds_repeated_restarts_and_shows_a_cancelled_timer() {
     }
     run.step(1, "op", "Read").answer("0");
     let text = Story::of(&run.run(""), None, &Selection::default()).text();
-    assert_says(&text, "it sends nothing, and sets no timer");
-    assert_says(&text, "cancels the timer Retry");
+    assert_contains(&text, "it sends nothing, and sets no timer");
+    assert_contains(&text, "cancels the timer Retry");
     assert_eq!(text.matches("ms  S1 restarts").count(), 2, "{text}");
 }

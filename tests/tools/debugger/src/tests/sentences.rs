@@ -1,6 +1,6 @@
 //! Runs in which a careless sentence would be false.
 
-use super::sketch::{Sketch, assert_omits, assert_says};
+use super::sketch::{Sketch, assert_contains, assert_omits};
 use serde_json::json;
 
 fn counters() -> Sketch {
@@ -19,7 +19,7 @@ fn a_later_message_of_the_same_kind_may_be_a_resend() {
         run.send(2, "Append([1])").lose();
         run.send(3, "Append([1])").lose();
         run.step(1, "timer", "Tick").send(2, later).lose();
-        assert_says(&run.look_at(""), &format!("Its Append is {fate}"));
+        assert_contains(&run.look_at(""), &format!("Its Append is {fate}"));
     }
 }
 
@@ -32,8 +32,8 @@ fn a_message_whose_copy_arrives_is_not_lost_and_its_age_is_rounded_as_in_its_fau
     run.step(2, "recv", "")
         .set("id", copy)
         .change("count", "0", "1");
-    assert_says(&run.look_at(""), "sends Add to S2 [");
-    assert_says(&run.look_at(""), "118 ms old");
+    assert_contains(&run.look_at(""), "sends Add to S2 [");
+    assert_contains(&run.look_at(""), "118 ms old");
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn no_printed_line_is_left_out_of_a_long_step() {
         run.effect("print", &format!("field_{number},"));
     }
     for number in 0..40 {
-        assert_says(&run.replay(), &format!("prints: field_{number},"));
+        assert_contains(&run.replay(), &format!("prints: field_{number},"));
     }
 }
 
@@ -55,7 +55,7 @@ fn a_message_is_lost_only_after_its_receiver_has_crashed() {
     run.step(2, "crash", "")
         .lose()
         .detail("remark", "it is down");
-    assert_says(&run.replay(), "S2 (lost after #5: it is down)");
+    assert_contains(&run.replay(), "S2 (lost after #5: it is down)");
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn a_call_that_arrives_at_the_end_of_a_pause_waits_in_that_pause() {
     run.step(1, "pause", "").step(1, "resume", "");
     let id = run.step(1, "op", "Read").last("op");
     run.facts = json!({"held_calls": [{"time": run.now, "node": 1, "id": id, "label": "Read"}]});
-    assert_says(&run.replay(), "S1 is paused\n          at 6.000 ms, Read");
+    assert_contains(&run.replay(), "S1 is paused\n          at 6.000 ms, Read");
 }
 
 #[test]
@@ -75,11 +75,11 @@ fn a_handler_behind_a_slow_sync_is_not_said_to_write_or_send_nothing() {
         .detail("name", "log");
     run.step(1, "op", "Add").change("count", "0", "1");
     run.step(1, "timer", "Tick");
-    assert_says(&run.look_at(""), "Add; count 0 → 1");
+    assert_contains(&run.look_at(""), "Add; count 0 → 1");
     assert_omits(&run.look_at(""), "nothing");
     run.step(1, "crash", "").effect("loss", "prevents a write");
     run.step(1, "up", "").change("count", "1", "0");
-    assert_says(&run.look_at(""), "No write begins before the crash");
+    assert_contains(&run.look_at(""), "No write begins before the crash");
     assert_omits(&run.look_at(""), "writes nothing");
 }
 
@@ -94,7 +94,7 @@ fn a_truncation_among_the_lost_writes_is_named() {
     run.step(3, "crash", "")
         .effect("loss", "loses 2 writes")
         .detail("name", "log");
-    assert_says(&run.replay(), "2 writes (the truncation in #3 counts");
+    assert_contains(&run.replay(), "2 writes (the truncation in #3 counts");
 }
 
 #[test]
@@ -104,7 +104,7 @@ fn a_node_does_not_restart_with_a_value_that_it_has_lost() {
     run.step(1, "up", "")
         .change("trips[7].phase", "Booked", "Open");
     run.step(1, "op", "Get { trip: 7 }").answer("Open");
-    assert_says(
+    assert_contains(
         &run.look_at(""),
         "S1 restarts; trips[7].phase Booked → Open",
     );
@@ -114,7 +114,7 @@ fn a_node_does_not_restart_with_a_value_that_it_has_lost() {
 fn a_handler_that_cancels_a_timer_changes_something() {
     let mut run = counters();
     run.step(1, "op", "Stop").effect("unset", "Retry");
-    assert_says(&run.look_at(""), "Stop; it changes only timers");
+    assert_contains(&run.look_at(""), "Stop; it changes only timers");
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn the_truncation_of_a_start_is_no_lost_write() {
     run.step(3, "crash", "");
     run.facts["damages"] = json!([{"time": run.now, "node": 3, "file": "log", "lost_writes": 1}]);
     run.step(3, "up", "").change("count", "1", "0");
-    assert_says(&run.look_at(""), "S3 restarts; count 1 → 0 [boot]");
+    assert_contains(&run.look_at(""), "S3 restarts; count 1 → 0 [boot]");
 }
 
 #[test]
@@ -140,5 +140,5 @@ fn long_values_and_a_long_verdict_displace_no_step() {
     let verdict = "S1 at 4.000 ms, S2 at 5.000 ms, S3 at 6.000 ms, S1 at 7.000 ms. ";
     let text = run.look_at(&verdict.repeat(9));
     assert_eq!(text.matches("count 0 → 1").count(), 3, "{text}");
-    assert_says(&text, "S1 is asked Put{…, key: 7}");
+    assert_contains(&text, "S1 is asked Put{…, key: 7}");
 }

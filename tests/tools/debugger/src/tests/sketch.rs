@@ -125,7 +125,7 @@ impl Sketch {
 }
 
 #[track_caller]
-pub(super) fn assert_says(text: &str, words: &str) {
+pub(super) fn assert_contains(text: &str, words: &str) {
     assert!(text.contains(words), "{words:?} is not in\n{text}");
 }
 

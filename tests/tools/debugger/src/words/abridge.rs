@@ -18,14 +18,14 @@ const SEPARATOR: &str = ", ";
 type Matters<'f> = &'f dyn Fn(&str) -> bool;
 
 /// Cuts a value down to about `width`. Of a collection, each item that `matters` stays, then the last and the first ones.
-pub(crate) fn abridged(text: &str, width: usize, matters: Matters<'_>) -> String {
+pub(crate) fn abridge(text: &str, width: usize, matters: Matters<'_>) -> String {
     if text.len() <= width {
         return text.to_string();
     }
     if let Some((key, value)) = entry(text)
         && key.len() < width / 2
     {
-        return format!("{key}: {}", abridged(value, width - key.len(), matters));
+        return format!("{key}: {}", abridge(value, width - key.len(), matters));
     }
     let value = match parts(text) {
         Some(value) if !value.items.is_empty() && width > NARROWEST => value,
@@ -66,7 +66,7 @@ fn all_fields(fields: &[&str], width: usize, matters: Matters<'_>) -> String {
     let field_width = share.max(MIN_FIELD_WIDTH.min(width));
     let fields: Vec<String> = fields
         .iter()
-        .map(|field| abridged(field, field_width, matters))
+        .map(|field| abridge(field, field_width, matters))
         .collect();
     fields.join(SEPARATOR)
 }
@@ -83,7 +83,7 @@ fn some_items(items: &[&str], width: usize, matters: Matters<'_>) -> String {
         if shown[index].is_some() {
             continue;
         }
-        let item = abridged(items[index], width, matters);
+        let item = abridge(items[index], width, matters);
         if may_hide && used > 0 && used + item.len() > width {
             break;
         }
@@ -104,7 +104,12 @@ fn some_items(items: &[&str], width: usize, matters: Matters<'_>) -> String {
 pub(crate) fn change_text(change: &Change, shorten: &dyn Fn(&str) -> String) -> String {
     match (change.was.as_deref(), change.now.as_deref()) {
         (Some(was), Some(now)) => {
-            format!("{} → {}{}", shorten(was), shorten(now), fall_text(change))
+            format!(
+                "{} → {}{}",
+                shorten(was),
+                shorten(now),
+                decrease_note(change)
+            )
         }
         (Some(was), None) => format!("removes {}", items_text(was, shorten)),
         (None, now) => format!("adds {}", items_text(now.unwrap_or_default(), shorten)),
@@ -112,10 +117,10 @@ pub(crate) fn change_text(change: &Change, shorten: &dyn Fn(&str) -> String) -> 
 }
 
 /// Says that a number has got smaller, if it has too many digits for a reader to notice.
-pub(crate) fn fall_text(change: &Change) -> String {
+pub(crate) fn decrease_note(change: &Change) -> String {
     const MAX_READABLE_DIGITS: usize = 4;
     let is_long = change.values().all(|it| it.len() > MAX_READABLE_DIGITS);
-    let fall = change.fall().filter(|_| is_long);
+    let fall = change.decrease().filter(|_| is_long);
     fall.map_or(String::new(), |fall| format!(" (down by {fall})"))
 }
 

@@ -1,7 +1,8 @@
 //! Writes a value in few columns, for a sentence. It leaves out whole fields and items, and never a part of one.
 
 use super::{
-    LOCAL_TIME_SUFFIX, columns, leading_words, outer_variant, outside_brackets, pair, values_of,
+    LOCAL_TIME_SUFFIX, columns, leading_words, outer_variant, outside_brackets, parse_pair,
+    values_of,
 };
 use crate::parts::{Parts, entry, parts};
 
@@ -38,7 +39,7 @@ fn within(text: &str, width: usize, matters: Matters<'_>) -> Option<String> {
     let text = unwrapped(text);
     let short = match (parts(text), entry(text)) {
         // Half a ballot says nothing.
-        (Some(value), _) if pair(text).is_some() && columns(text) > width => {
+        (Some(value), _) if parse_pair(text).is_some() && columns(text) > width => {
             bracketed(&value, &Vec::from_iter(values_of(text)).join(", "))
         }
         (Some(value), _) => {

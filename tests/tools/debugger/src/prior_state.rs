@@ -1,11 +1,11 @@
 //! The fields that a node could have decided by, such as its own term.
 
-use crate::change::{below, entries, is_nothing, is_within, keys_of};
+use crate::change::{child_path, entries, is_empty_value, is_within, keys_of};
 use crate::format::Kind;
 use crate::parts::parts;
 use crate::run::Run;
 use crate::state::fields_after;
-use crate::words::{address, has_local_time, has_phrase, is_address, outer_variant, pair};
+use crate::words::{address, has_local_time, has_phrase, is_address, outer_variant, parse_pair};
 
 /// A map with more bytes says little unless one of its entries is meant.
 const SMALL: usize = 40;
@@ -33,7 +33,7 @@ impl Part {
 
     /// Whether both are numbers of one name, or pairs of one type such as `Ballot`.
     fn is_like(&self, sent: &Part) -> bool {
-        match (pair(&self.value), pair(&sent.value)) {
+        match (parse_pair(&self.value), parse_pair(&sent.value)) {
             (None, None) if sent.path.is_empty() || sent.is_generation() => self.is_generation(),
             (None, None) => {
                 self.name() == sent.name()
@@ -46,7 +46,7 @@ impl Part {
     fn order(&self) -> Option<[u64; 2]> {
         // A term may print as `t3`, and an index as `#3`.
         let number = self.value.trim_start_matches(['t', '#']);
-        pair(&self.value).or_else(|| Some([number.parse().ok()?, 0]))
+        parse_pair(&self.value).or_else(|| Some([number.parse().ok()?, 0]))
     }
 
     /// Its numbers and pairs, outside of collections.
@@ -71,7 +71,7 @@ impl Part {
         match entries(&whole.items) {
             Some(all) => all
                 .iter()
-                .map(|(key, it)| part(below(&self.path, whole.name, key), it))
+                .map(|(key, it)| part(child_path(&self.path, whole.name, key), it))
                 .collect(),
             None => whole
                 .items
@@ -83,7 +83,7 @@ impl Part {
 }
 
 /// The fields of a node before a step, and the numbers in the step's input.
-pub(crate) struct Standing<'r> {
+pub(crate) struct PriorState<'r> {
     run: &'r Run,
     step: usize,
     /// Whether the verdict has a key, so that the entries of other keys do not matter.
@@ -94,7 +94,7 @@ pub(crate) struct Standing<'r> {
     own: Vec<Part>,
 }
 
-impl<'r> Standing<'r> {
+impl<'r> PriorState<'r> {
     /// `key` is that of the verdict.
     pub(crate) fn before(run: &'r Run, step: usize, key: Option<&str>) -> Self {
         let whole = |value: &str| Part {
@@ -110,7 +110,7 @@ impl<'r> Standing<'r> {
         ));
         // An unnamed first number is the key, as in `Prepare(4, …)`, unless the design has generations.
         let names = |key: &&str| match sent.first() {
-            _ if run.is_fault(step) || run.is_about_news() => true,
+            _ if run.is_fault_or_start(step) || run.is_about_news() => true,
             Some(first) if first.path.is_empty() => {
                 first.value == *key && !node.numbers().iter().any(Part::is_generation)
             }
@@ -120,7 +120,7 @@ impl<'r> Standing<'r> {
         };
         let mut keys = Vec::from_iter(key.filter(names).map(String::from));
         keys.extend(run.cause(step).map(|_| address(source.node())));
-        let mut standing = Standing {
+        let mut prior_state = PriorState {
             run,
             step,
             has_key: key.is_some(),
@@ -128,8 +128,8 @@ impl<'r> Standing<'r> {
             sent,
             own: Vec::new(),
         };
-        standing.add(node, &keys);
-        standing
+        prior_state.add(node, &keys);
+        prior_state
     }
 
     fn add(&mut self, part: Part, keys: &[String]) {
@@ -155,7 +155,7 @@ impl<'r> Standing<'r> {
             .run
             .earlier_steps(self.step)
             .flat_map(|it| self.run.changes(it));
-        changes.any(|it| it.path == part.path && it.is_of_variant())
+        changes.any(|it| it.path == part.path && it.switches_variant())
     }
 
     /// The field that is ahead of the message's first number with a like. Unless the message is old, no such field may agree with it.
@@ -180,7 +180,7 @@ impl<'r> Standing<'r> {
                 .is_some_and(|it| it.parse::<u64>().is_ok())
         });
         let mut named = sent.filter(|(nth, it)| {
-            (*nth == 0 && is_leading) || !it.path.is_empty() || pair(&it.value).is_some()
+            (*nth == 0 && is_leading) || !it.path.is_empty() || parse_pair(&it.value).is_some()
         });
         // A reply to an earlier request is not outdated.
         let (_, sent) = named
@@ -233,7 +233,9 @@ impl<'r> Standing<'r> {
                 || counts_requests
                 || is_bulk
                 || is_routine
-                || (last_change.is_none() && !is_entry && !(is_reported && is_nothing(&part.value)))
+                || (last_change.is_none()
+                    && !is_entry
+                    && !(is_reported && is_empty_value(&part.value)))
             {
                 continue;
             }

@@ -4,7 +4,7 @@ use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
 use crate::opening::MAX_POINTERS;
-use crate::words::{address, has_phrase, is_letter, time, whole_matches, with_names};
+use crate::words::{address, format_time, has_phrase, is_ident_char, phrase_offsets, with_names};
 use std::collections::HashMap;
 
 /// The most messages that are followed backwards from an answer.
@@ -30,14 +30,17 @@ fn step_at_end_of(case: &Case<'_>, clause: &str) -> Option<usize> {
     let (before, moment) = clause.rsplit_once(" at ")?;
     let mut nodes = run.trace().nodes.iter();
     let (node, what) = nodes.find_map(|it| Some((it.id, before.strip_suffix(&it.name)?)))?;
-    let words = Vec::from_iter(what.split(|it| !is_letter(it)).filter(|it| !it.is_empty()));
+    let words = Vec::from_iter(
+        what.split(|it| !is_ident_char(it))
+            .filter(|it| !it.is_empty()),
+    );
     let likeness = |step: &usize| {
         let labels = run.events(*step).map(|it| run.source(it).label());
         let shared = |label| words.iter().filter(|it| has_phrase(label, it)).count();
         labels.map(shared).sum::<usize>()
     };
     case.backwards()
-        .filter(|it| run.node(*it) == Some(node) && time(run.head(*it).time()) == moment)
+        .filter(|it| run.node(*it) == Some(node) && format_time(run.head(*it).time()) == moment)
         .max_by_key(likeness)
 }
 
@@ -45,7 +48,7 @@ fn step_at_end_of(case: &Case<'_>, clause: &str) -> Option<usize> {
 pub(super) fn last_step_of_blamed(case: &Case<'_>) -> Option<usize> {
     let (run, violation) = (case.run, case.run.violation()?);
     let named = run.trace().nodes.iter().map(|it| it.id);
-    let place = |node| whole_matches(&violation.message, &address(node)).next();
+    let place = |node| phrase_offsets(&violation.message, &address(node)).next();
     let named = named.filter_map(|it| Some((place(it)?, it)));
     let blamed = violation
         .nodes
@@ -53,18 +56,18 @@ pub(super) fn last_step_of_blamed(case: &Case<'_>) -> Option<usize> {
         .copied()
         .or(named.min().map(|it| it.1))?;
     let steps = case.backwards().filter(|it| run.node(*it) == Some(blamed));
-    steps.max_by_key(|it| (case.names_id(*it), case.advances(*it), *it))
+    steps.max_by_key(|it| (case.mentions_id(*it), case.makes_progress(*it), *it))
 }
 
 /// The wrong answer, and the answers that it contradicts.
-pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
+pub(super) fn responses(case: &Case<'_>) -> Vec<Finding> {
     if case.is_waiting {
         return vec![Context.at(case.end)];
     }
     let run = case.run;
     let mut findings = Vec::new();
     let earlier = case
-        .answers
+        .responses
         .iter()
         .rev()
         .skip(1)
@@ -86,7 +89,7 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
                 .filter(|it| is_earlier_receipt && loses(it))
                 .max_by_key(|it| it.step),
         );
-        let timer = run.start_of_timer(*step);
+        let timer = run.timer_origin(*step);
         let has_stale = run.trace().faults.iter().any(|it| !it.messages.is_empty());
         let rank = if has_stale && *step != case.end {
             rank.max(Support)
@@ -95,7 +98,7 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
         };
         findings.extend(timer.map(|(set_in, _)| rank.at(set_in)));
     }
-    if case.answers.is_empty() {
+    if case.responses.is_empty() {
         let causes = std::iter::successors(run.cause(case.end), |step| run.cause(*step));
         findings.extend(causes.take(2).map(|step| Support.at(step)));
         // A script names no operation, and has usually checked the last answers.
@@ -113,9 +116,13 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
 pub(super) fn shortcut(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let is_shortcut = |&step: &usize| match run.has(step, Kind::Ret) {
-        true => run.head(step).of.is_some() && run.shows_state(step) && !run.changes_state(step),
+        true => run.head(step).of.is_some() && run.has_fields(step) && !run.changes_state(step),
         false => {
-            run.is_complete(step) && case.answers.iter().all(|it| *it == case.end || *it < step)
+            run.is_complete(step)
+                && case
+                    .responses
+                    .iter()
+                    .all(|it| *it == case.end || *it < step)
         }
     };
     let operations = case.focus.operations(run);
@@ -138,9 +145,9 @@ pub(super) fn include_answer(case: &Case<'_>, findings: &mut Vec<Finding>) {
     let is_routine = run
         .message(run.head(case.end))
         .is_some_and(|it| !it.is_late_or_copy());
-    answer.is_told = is_routine
+    answer.is_plain_response = is_routine
         && place > 0
-        && (case.answers.len() > 1 || (answer.path.is_none() && !case.answers.is_empty()));
+        && (case.responses.len() > 1 || (answer.path.is_none() && !case.responses.is_empty()));
     findings.insert(place.min(MAX_POINTERS - 1), answer);
 }
 
@@ -148,14 +155,17 @@ pub(super) fn include_answer(case: &Case<'_>, findings: &mut Vec<Finding>) {
 pub(super) fn history(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let mut steps = Vec::new();
-    for &answer in [case.end].iter().chain(case.answers.iter().rev().nth(1)) {
+    for &answer in [case.end].iter().chain(case.responses.iter().rev().nth(1)) {
         let causes = std::iter::successors(run.cause(answer), |step| run.cause(*step));
         steps.extend(causes.take(CHAIN));
     }
     for operation in case.focus.operations(run).iter().rev() {
         steps.push(operation.last.asked_in);
     }
-    let mut others = Vec::from_iter(case.backwards().filter(|step| !run.is_fault(*step)));
+    let mut others = Vec::from_iter(
+        case.backwards()
+            .filter(|step| !run.is_fault_or_start(*step)),
+    );
     // Of rounds that repeat each other, the last two are enough.
     let mut rounds = HashMap::new();
     others.retain(|step| {
@@ -165,12 +175,21 @@ pub(super) fn history(case: &Case<'_>) -> Vec<Finding> {
             .or_insert(1)
             <= 2
     });
-    if others.iter().filter(|step| case.names_id(**step)).count() >= OWN_STORY {
-        others.retain(|step| case.concerns(*step));
+    if others
+        .iter()
+        .filter(|step| case.mentions_id(**step))
+        .count()
+        >= OWN_STORY
+    {
+        others.retain(|step| case.mentions_subject(*step));
     }
     others.sort_by_cached_key(|&step| {
-        let is_idle = run.shows_state(step) && !run.changes_state(step);
-        (!case.names_id(step), is_idle, !case.concerns(step))
+        let is_idle = run.has_fields(step) && !run.changes_state(step);
+        (
+            !case.mentions_id(step),
+            is_idle,
+            !case.mentions_subject(step),
+        )
     });
     steps.extend(others.into_iter().take(HISTORY));
     steps.into_iter().map(|step| Context.at(step)).collect()
