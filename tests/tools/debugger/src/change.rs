@@ -2,7 +2,9 @@
 
 use crate::format::Change;
 use crate::parts::{entry, parts};
-use crate::words::{has_local_time, is_address, outer_variant, parse_pair, values_of};
+use crate::words::{
+    has_local_time, is_address, is_variant_name, outer_variant, parse_pair, values_of,
+};
 
 impl Change {
     /// The old and the new value, as far as they exist.
@@ -10,7 +12,17 @@ impl Change {
         self.was.iter().chain(&self.now).map(String::as_str)
     }
 
-    /// The path without its keys: `trips.phase` for `trips[7].phase`.
+    /// Returns the old and the new value, with an empty string in place of a missing one.
+    pub(crate) fn old_and_new(&self) -> [&str; 2] {
+        [&self.was, &self.now].map(|value| value.as_deref().unwrap_or_default())
+    }
+
+    /// Iterates over the values and the path.
+    pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
+        self.values().chain([self.path.as_str()])
+    }
+
+    /// Returns the path without its keys: `trips.phase` for `trips[7].phase`.
     pub(crate) fn field(&self) -> String {
         // Every second piece stands in brackets.
         self.path.split(['[', ']']).step_by(2).collect()
@@ -22,89 +34,130 @@ impl Change {
 
     /// Whether it changes the place `path`, a part of it, or the value around it.
     pub(crate) fn touches(&self, path: &str) -> bool {
-        let (own, other) = (without_range(&self.path), without_range(path));
-        is_within(own, other) || is_within(other, own)
+        let changed = without_range(&self.path);
+        let other = without_range(path);
+        is_within(changed, other) || is_within(other, changed)
     }
 
-    /// Whether it notes which clients wait.
+    /// Returns true for the placeholder that ends a list of changes that the simulator cut short.
+    pub(crate) fn is_ellipsis(&self) -> bool {
+        self.path == "…"
+    }
+
+    /// Returns true if this involves an `OpId`, which nodes store to track waiting clients.
     pub(crate) fn is_about_calls(&self) -> bool {
-        let mut texts = self.values().chain([self.path.as_str()]);
-        texts.any(|text| text.contains("call#"))
+        self.texts().any(|text| text.contains("call#"))
     }
 
-    /// Whether it holds a time of its node's clock.
+    /// Returns true if either value contains a timestamp from the node's clock.
     pub(crate) fn is_about_time(&self) -> bool {
         self.values().any(has_local_time)
     }
 
-    /// Whether a field that has held one node, such as the known leader, holds none.
+    pub(crate) fn is_bookkeeping(&self) -> bool {
+        self.is_about_calls() || self.is_about_time()
+    }
+
+    /// Returns true for a change like `leader: Some(n2) → None`.
     pub(crate) fn forgets_node(&self) -> bool {
-        let mut old = self.was.iter().flat_map(|it| values_of(it));
-        self.now.as_deref() == Some("None") && old.any(is_address)
+        let [old, new] = self.old_and_new();
+        new == "None" && values_of(old).any(is_address)
     }
 
-    /// Whether one variant of an enum becomes another, such as a role or a phase.
+    /// Returns true if an enum other than `Option` changes its variant, as in `Held → Booked`.
     pub(crate) fn switches_variant(&self) -> bool {
-        let is_variant =
-            |name: &&str| name.starts_with(char::is_uppercase) && !matches!(*name, "Some" | "None");
-        let names = Vec::from_iter(self.values().map(outer_variant).filter(is_variant));
-        matches!(names[..], [was, now] if was != now)
+        let [old, new] = self.old_and_new().map(outer_variant);
+        is_variant_name(old) && is_variant_name(new) && old != new
     }
 
-    /// By how much a number gets smaller, if it does.
+    /// Returns true if a variant changes outside any collection, which we take to be the node's
+    /// role.
+    pub(crate) fn switches_role(&self) -> bool {
+        self.switches_variant() && !self.path.contains('[')
+    }
+
+    /// If the value is a number that got smaller, returns by how much.
     pub(crate) fn decrease(&self) -> Option<u64> {
-        let number = |value: &Option<String>| value.as_ref()?.parse::<u64>().ok();
-        let fall = number(&self.was)?.checked_sub(number(&self.now)?)?;
-        (fall > 0).then_some(fall)
+        let [old, new] = self.old_and_new().map(|value| value.parse::<u64>().ok());
+        old?.checked_sub(new?).filter(|&amount| amount > 0)
     }
 
-    /// Whether a value that begins with a [`pair`] gets a lower one.
+    /// Returns true if both values start with a [pair](parse_pair) and the new one is lower, as in
+    /// `Some(Ballot(3, n1)) → Some(Ballot(2, n2))`.
     pub(crate) fn lowers_pair(&self) -> bool {
-        let leading = |value: &str| {
-            std::iter::successors(Some(value), |it| values_of(it).next()).find_map(parse_pair)
-        };
-        matches!(Vec::from_iter(self.values().filter_map(leading))[..], [was, now] if now < was)
+        let pairs = self.old_and_new().map(|value| {
+            std::iter::successors(Some(value), |outer| values_of(outer).next()).find_map(parse_pair)
+        });
+        matches!(pairs, [Some(old), Some(new)] if new < old)
     }
 
-    /// Whether a number gets smaller, or a value is removed.
+    /// Returns true if the value gets smaller, is emptied, or is removed.
     pub(crate) fn goes_back(&self) -> bool {
         self.decrease().is_some()
             || self.lowers_pair()
             || self.now.as_deref().is_none_or(is_empty_value)
     }
 
-    /// The fields and entries that differ. The simulator records a short value whole.
-    pub(crate) fn split(&self) -> Vec<Change> {
-        self.of_parts().unwrap_or_else(|| vec![self.clone()])
+    /// Returns the items that were removed from or added to a collection. For any other type,
+    /// returns the old and the new value.
+    pub(crate) fn differing_items(&self) -> Vec<&str> {
+        match self.old_and_new().map(parts) {
+            [Some(old), Some(new)] if old.name.is_empty() && old.open == new.open => {
+                let removed = old.items.iter().filter(|item| !new.items.contains(item));
+                let added = new.items.iter().filter(|item| !old.items.contains(item));
+                removed.chain(added).copied().collect()
+            }
+            _ => self.old_and_new().into(),
+        }
     }
 
-    fn of_parts(&self) -> Option<Vec<Change>> {
-        let (old, new) = (parts(self.was.as_ref()?)?, parts(self.now.as_ref()?)?);
-        let is_of_node = self.path.is_empty() || self.keys().any(is_address);
-        let is_pair = !is_of_node && self.values().all(|it| parse_pair(it).is_some());
-        if is_pair || (old.name, old.open) != (new.name, b'{') || new.items.is_empty() {
+    /// Splits this into one change for each field or map entry that differs. The simulator records
+    /// a short value as a whole, so `votes: {1: No} → {1: Yes}` becomes `votes[1]: No → Yes` here.
+    pub(crate) fn split(&self) -> Vec<Change> {
+        self.try_split().unwrap_or_else(|| vec![self.clone()])
+    }
+
+    fn try_split(&self) -> Option<Vec<Change>> {
+        let old = parts(self.was.as_ref()?)?;
+        let new = parts(self.now.as_ref()?)?;
+
+        // A pair such as a ballot stays in one piece, unless it's a whole node or a peer's entry.
+        let describes_node = self.path.is_empty() || self.keys().any(is_address);
+        let is_pair = !describes_node && self.values().all(|value| parse_pair(value).is_some());
+        if is_pair || old.name != new.name || old.open != b'{' || new.items.is_empty() {
             return None;
         }
-        let (was, now) = (entries(&old.items)?, entries(&new.items)?);
-        let value = |all: &[(&str, &str)], key: &str| {
-            let found = all.iter().find(|(other, _)| *other == key);
-            found.map(|(_, value)| value.to_string())
+
+        let old_entries = entries(&old.items)?;
+        let new_entries = entries(&new.items)?;
+        let lookup = |entries: &[(&str, &str)], key: &str| {
+            let (_, value) = entries.iter().find(|(other, _)| *other == key)?;
+            Some(value.to_string())
         };
-        let removed = was.iter().filter(|(key, _)| value(&now, key).is_none());
-        let changes = now.iter().chain(removed).map(|(key, _)| Change {
-            path: child_path(&self.path, old.name, key),
-            was: value(&was, key),
-            now: value(&now, key),
-        });
-        let differing = changes.filter(|change| change.was != change.now);
-        Some(differing.flat_map(|change| change.split()).collect())
+        let removed = old_entries
+            .iter()
+            .filter(|(key, _)| lookup(&new_entries, key).is_none());
+
+        let changes = new_entries
+            .iter()
+            .chain(removed)
+            .map(|(key, _)| Change {
+                path: child_path(&self.path, old.name, key),
+                was: lookup(&old_entries, key),
+                now: lookup(&new_entries, key),
+            })
+            .filter(|change| change.was != change.now)
+            .flat_map(|change| change.split());
+        Some(changes.collect())
     }
 }
 
 /// The keys on a path, without ranges: `7` for `trips[7].legs[2..]`.
 pub(crate) fn keys_of(path: &str) -> impl Iterator<Item = &str> {
-    let keys = path.split(['[', ']']).skip(1).step_by(2);
-    keys.filter(|key| !key.ends_with(".."))
+    path.split(['[', ']'])
+        .skip(1)
+        .step_by(2)
+        .filter(|key| !key.ends_with(".."))
 }
 
 /// The keys and values of a struct or a map; `None` for the items of anything else.
@@ -112,9 +165,9 @@ pub(crate) fn entries<'t>(items: &[&'t str]) -> Option<Vec<(&'t str, &'t str)>> 
     items.iter().map(|item| entry(item)).collect()
 }
 
-/// The path of a field of the struct `name`, or of an entry of a map, which has no name.
-pub(crate) fn child_path(path: &str, name: &str, key: &str) -> String {
-    match (path, name) {
+/// Extends `path` with a struct's field or, if `type_name` is empty, with a map's key.
+pub(crate) fn child_path(path: &str, type_name: &str, key: &str) -> String {
+    match (path, type_name) {
         (_, "") => format!("{path}[{key}]"),
         ("", _) => key.to_string(),
         _ => format!("{path}.{key}"),
@@ -131,6 +184,7 @@ pub(crate) fn without_range(path: &str) -> &str {
     &path[..start.unwrap_or(path.len())]
 }
 
+/// Returns true if the path `inner` is `outer` or lies inside it. An empty path is the whole node.
 pub(crate) fn is_within(inner: &str, outer: &str) -> bool {
     let rest = inner.strip_prefix(outer);
     outer.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))

@@ -36,12 +36,12 @@ impl Chart {
         let periods = Periods::new(run);
         let mut series = vec![calls_in_flight(run, periods)];
         for group in [
-            Group::Answers,
+            Group::Responses,
             Group::Refusals,
             Group::Messages,
             Group::Syncs,
         ] {
-            series.extend(most_frequent(counts(run, periods, group)));
+            series.extend(merge_rare_series(count_by_kind(run, periods, group)));
         }
         Chart {
             period_ms: periods.length_ms,
@@ -53,16 +53,16 @@ impl Chart {
 /// The events that a chart counts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Group {
-    Answers,
+    Responses,
     Refusals,
     Messages,
     Syncs,
 }
 
 impl Group {
-    fn new(event: &Event) -> Option<Group> {
+    fn for_event(event: &Event) -> Option<Group> {
         match event.kind() {
-            Kind::Ret => Some(Group::Answers),
+            Kind::Ret => Some(Group::Responses),
             Kind::Send if event.is_refusal() => Some(Group::Refusals),
             Kind::Send => Some(Group::Messages),
             Kind::Sync => Some(Group::Syncs),
@@ -72,7 +72,7 @@ impl Group {
 
     fn title(self) -> &'static str {
         match self {
-            Group::Answers => "answers",
+            Group::Responses => "answers",
             Group::Refusals => "refusals",
             Group::Messages => "messages",
             Group::Syncs => "syncs",
@@ -96,12 +96,14 @@ impl Periods {
             .iter()
             .rfind(|event| matches!(event.kind(), Kind::Op | Kind::Ret));
         let end_ms = last_call.or(events.last()).map_or(0, millis) + 1;
-        let shortest = end_ms.div_ceil(MAX_PERIODS);
-        let power = 10_u64.pow(shortest.ilog10());
+
+        let min_length_ms = end_ms.div_ceil(MAX_PERIODS);
+        let power = 10_u64.pow(min_length_ms.ilog10());
         let length_ms = [power, 2 * power, 5 * power]
             .into_iter()
-            .find(|length| *length >= shortest)
+            .find(|length| *length >= min_length_ms)
             .unwrap_or(10 * power);
+
         Periods {
             length_ms,
             count: end_ms.div_ceil(length_ms) as usize,
@@ -110,8 +112,9 @@ impl Periods {
 
     /// The events within the axis, each with the index of its period.
     fn events(self, run: &Run) -> impl Iterator<Item = (&Event, usize)> {
-        let events = run.trace().events.iter();
-        events
+        run.trace()
+            .events
+            .iter()
             .map(move |event| (event, (millis(event) / self.length_ms) as usize))
             .filter(move |(_, period)| *period < self.count)
     }
@@ -121,6 +124,8 @@ fn millis(event: &Event) -> u64 {
     event.time() / 1000
 }
 
+/// Returns the peak number of open calls in each period. A call is open until it's answered, its
+/// client gives up, or its node crashes.
 fn calls_in_flight(run: &Run, periods: Periods) -> Series {
     let mut open = HashSet::new();
     let mut peaks = vec![0; periods.count];
@@ -137,10 +142,11 @@ fn calls_in_flight(run: &Run, periods: Periods) -> Series {
             Kind::Note if event.begins_step() => {
                 open.remove(&(node, event.abandoned_call()));
             }
-            Kind::Crash => open.retain(|(asked, _)| *asked != node),
+            Kind::Crash => open.retain(|(call_node, _)| *call_node != node),
             _ => {}
         }
     }
+
     Series {
         group: "calls in flight",
         name: "at most".into(),
@@ -148,11 +154,11 @@ fn calls_in_flight(run: &Run, periods: Periods) -> Series {
     }
 }
 
-/// One series for each kind of answer or message, or for each node that syncs.
-fn counts(run: &Run, periods: Periods, group: Group) -> Vec<Series> {
+/// Returns one row for each kind of response or message in `group`, or for each node that syncs.
+fn count_by_kind(run: &Run, periods: Periods, group: Group) -> Vec<Series> {
     let mut counts: BTreeMap<String, Vec<u64>> = BTreeMap::new();
     for (event, period) in periods.events(run) {
-        if Group::new(event) != Some(group) {
+        if Group::for_event(event) != Some(group) {
             continue;
         }
         let name = match group {
@@ -162,20 +168,24 @@ fn counts(run: &Run, periods: Periods, group: Group) -> Vec<Series> {
         let values = counts.entry(name).or_insert_with(|| vec![0; periods.count]);
         values[period] += 1;
     }
-    let series = |(name, values)| Series {
-        group: group.title(),
-        name,
-        values,
-    };
-    counts.into_iter().map(series).collect()
+
+    counts
+        .into_iter()
+        .map(|(name, values)| Series {
+            group: group.title(),
+            name,
+            values,
+        })
+        .collect()
 }
 
-/// The most frequent kinds keep their series, and the others share the last one.
-fn most_frequent(mut all: Vec<Series>) -> Vec<Series> {
-    all.sort_by_key(|series| Reverse(series.values.iter().sum::<u64>()));
-    if all.len() > MAX_SERIES {
-        let rare = all.split_off(MAX_SERIES);
-        let others = &mut all[MAX_SERIES - 1];
+/// Sorts the rows by their totals. If there are too many, adds up the rarest in a row named
+/// "others".
+fn merge_rare_series(mut rows: Vec<Series>) -> Vec<Series> {
+    rows.sort_by_key(|series| Reverse(series.values.iter().sum::<u64>()));
+    if rows.len() > MAX_SERIES {
+        let rare = rows.split_off(MAX_SERIES);
+        let others = &mut rows[MAX_SERIES - 1];
         others.name = "others".into();
         for series in rare {
             for (sum, value) in others.values.iter_mut().zip(series.values) {
@@ -183,5 +193,5 @@ fn most_frequent(mut all: Vec<Series>) -> Vec<Series> {
             }
         }
     }
-    all
+    rows
 }

@@ -6,48 +6,45 @@
 use crate::describe::Describer;
 use crate::focus::Focus;
 use crate::format::Kind;
-use crate::look::Finding;
-use crate::opening::MAX_POINTERS;
+use crate::look::{Finding, MAX_POINTERS};
 use crate::run::Run;
-use crate::text::height;
 use std::collections::BTreeSet;
 
-/// The lines that the steps of a story aim at.
-const LINES: usize = 50;
-/// The same for a verdict on load, whose chart says more.
-const LINES_BESIDE_CHART: usize = 40;
-/// This number of findings is shown even if the faults have taken all room.
+/// We stop adding steps once they take up this many lines.
+const TARGET_LINES: usize = 50;
+/// A failure under load gets fewer lines, because its chart is more useful than its steps.
+const TARGET_LINES_WITH_CHART: usize = 40;
+/// This many findings are shown even if the faults have used up all the lines.
 const MIN_FINDINGS: usize = 2 * MAX_POINTERS;
-/// The number of the last steps that are shown because they print, and of a script's last faults, which are in no list.
-const MAX_UNLISTED: usize = 6;
+/// How many of the last steps that print, and of a script's last faults, are always shown.
+const MAX_EXTRA_STEPS: usize = 6;
 
+/// Returns the steps to show. `findings` must be ordered best first.
 pub(crate) fn choose(
     describer: Describer<'_>,
     focus: &Focus,
     findings: &[Finding],
 ) -> BTreeSet<usize> {
     let run = describer.run;
-    let mut chosen = always_shown(run, focus);
-    let room = if run.is_about_load() {
-        LINES_BESIDE_CHART
+    let target_lines = if run.is_about_load() {
+        TARGET_LINES_WITH_CHART
     } else {
-        LINES
+        TARGET_LINES
     };
-    let mut used: usize = chosen
-        .iter()
-        .map(|step| height(&describer.step(*step)))
-        .sum();
-    for (nth, finding) in findings.iter().enumerate() {
-        if used >= room && nth >= MIN_FINDINGS {
+    let height = |step| describer.step(step).height();
+
+    let mut chosen = always_shown(run, focus);
+    let mut lines: usize = chosen.iter().copied().map(height).sum();
+    for (index, finding) in findings.iter().enumerate() {
+        if lines >= target_lines && index >= MIN_FINDINGS {
             break;
         }
-        for step in run
-            .crash_before(finding.step)
-            .into_iter()
-            .chain([finding.step])
-        {
+
+        // A restart is shown together with its crash.
+        let crash = run.crash_before(finding.step);
+        for step in crash.into_iter().chain([finding.step]) {
             if chosen.insert(step) {
-                used += height(&describer.step(step));
+                lines += height(step);
             }
         }
     }
@@ -55,25 +52,29 @@ pub(crate) fn choose(
 }
 
 fn always_shown(run: &Run, focus: &Focus) -> BTreeSet<usize> {
-    let backwards = || run.all_steps().rev();
-    let mut steps =
-        BTreeSet::from_iter(backwards().filter(|step| !run.steps[*step].faults.is_empty()));
+    let mut steps: BTreeSet<usize> = run
+        .all_steps()
+        .filter(|&step| run.has_listed_fault(step))
+        .collect();
+
     for operation in focus.operations(run) {
         steps.extend([operation.first.asked_in, operation.last_step()]);
+        // A try that's still waiting at a paused node has no step, so show the pause.
         let unhandled = run
             .unhandled_calls()
-            .filter(|it| it.first_try == operation.first.first_try);
+            .filter(|call| call.first_try == operation.first.first_try);
         steps.extend(unhandled.filter_map(|call| run.pause_of(call)));
     }
-    steps.extend(
-        backwards()
-            .filter(|step| run.has(*step, Kind::Print))
-            .take(MAX_UNLISTED),
-    );
-    if run.trace().seed.is_none() {
-        let is_fault_or_start =
-            |step: &usize| run.is_fault_or_start(*step) && run.head(*step).kind() != Kind::Up;
-        steps.extend(backwards().filter(is_fault_or_start).take(MAX_UNLISTED));
+
+    let prints = run.all_steps().filter(|&step| run.has(step, Kind::Print));
+    steps.extend(prints.rev().take(MAX_EXTRA_STEPS));
+
+    // The trace doesn't list a script's faults.
+    if run.is_scripted() {
+        let faults = run
+            .all_steps()
+            .filter(|&step| run.is_fault_or_start(step) && run.kind(step) != Kind::Up);
+        steps.extend(faults.rev().take(MAX_EXTRA_STEPS));
     }
     steps
 }

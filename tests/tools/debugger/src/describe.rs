@@ -2,7 +2,10 @@
 
 mod effects;
 mod head;
+mod terminal;
 mod writes;
+
+pub(crate) use terminal::{MARGIN, MAX_COLUMNS};
 
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
@@ -11,18 +14,18 @@ use crate::words::{abridge, change_text, format_time, has_phrase, pluralize, ter
 use serde::Serialize;
 use std::collections::HashMap;
 
-/// The bytes of one value in a line.
-const WIDTH: usize = 100;
-/// The bytes of one value if the reader wants everything.
-const WHOLE_WIDTH: usize = 30_000;
-/// The number of changes that remain of a step with too many.
+/// The approximate length that a value is shortened to.
+const VALUE_BYTES: usize = 100;
+/// The length limit for a value when the reader asks to see everything.
+const VERBOSE_VALUE_BYTES: usize = 30_000;
+/// How many changes are kept when a step has too many.
 const MAX_CHANGES: usize = 5;
 /// A step with more lines than this keeps only its first and last ones, and those about the subject.
 const MAX_LINES: usize = 15;
 const FIRST_LINES: usize = 7;
 const LAST_LINES: usize = 3;
-/// From this number of lines on, those about the subject are left out too.
-const FAR_TOO_MANY_LINES: usize = 50;
+/// In a step with at least this many lines, even the ones about the subject are dropped.
+const HARD_LINE_LIMIT: usize = 50;
 
 /// One step for a reader.
 #[derive(Serialize)]
@@ -91,7 +94,6 @@ impl Line {
 /// Puts steps and values into words.
 #[derive(Clone, Copy)]
 pub(crate) struct Describer<'r> {
-    /// The run that has the steps.
     pub(crate) run: &'r Run,
     /// Decides which parts of a long value or step stay.
     pub(crate) subject: &'r Subject,
@@ -117,6 +119,7 @@ impl<'r> Describer<'r> {
             self.limit_changes(&mut changes);
             self.limit_lines(&mut lines);
         }
+
         if run.steps[step].ends_timers {
             lines.push(Line::plain(Kind::Unset, "no timer is pending now".into()));
         }
@@ -125,6 +128,7 @@ impl<'r> Describer<'r> {
                 .into_iter()
                 .map(|text| Line::plain(Kind::Note, text)),
         );
+
         Description {
             number: step + 1,
             t: head.time(),
@@ -143,9 +147,13 @@ impl<'r> Describer<'r> {
         if let Some(file) = run.torn_file(step) {
             texts.push(format!("a torn record is still at the end of {file:?}"));
         }
+
         if !run.is_fault_or_start(step)
             && !run.has(step, Kind::Write)
-            && let Some(change) = run.changes(step).iter().find(|it| run.is_ever_saved(it))
+            && let Some(change) = run
+                .changes(step)
+                .iter()
+                .find(|change| run.is_ever_saved(change))
             && run.is_complete(step)
         {
             texts.push(format!(
@@ -153,10 +161,13 @@ impl<'r> Describer<'r> {
                 self.with_names(&change.path)
             ));
         }
+
         for call in &run.file().facts.held_calls {
             // A call without a label is the test's own.
             if !call.label.is_empty() && run.pause_of(call) == Some(step) {
-                let (label, id, at) = (self.abridge(&call.label), call.id, format_time(call.time));
+                let label = self.abridge(&call.label);
+                let id = call.id;
+                let at = format_time(call.time);
                 texts.push(format!(
                     "at {at}, {label} (call#{id}) arrives, and waits for this node"
                 ));
@@ -168,9 +179,13 @@ impl<'r> Describer<'r> {
     /// The changes of the node's fields, or of its view if the trace does not have the fields.
     fn changes(&self, step: usize) -> Vec<String> {
         let head = self.run.head(step);
-        let refined = head.changes().iter().flat_map(Change::split);
-        let mut changes: Vec<String> = refined.map(|change| self.change(&change)).collect();
-        if !self.run.nodes_with_fields.contains(&head.node()) {
+        let mut changes: Vec<String> = head
+            .changes()
+            .iter()
+            .flat_map(Change::split)
+            .map(|change| self.change(&change))
+            .collect();
+        if !self.run.has_fields(step) {
             for (field, value) in head.view_changes() {
                 changes.push(format!("{field} = {}", self.abridge(&value.to_string())));
             }
@@ -184,35 +199,41 @@ impl<'r> Describer<'r> {
         if changes.len() <= MAX_CHANGES + 1 {
             return;
         }
+
+        // A field's first change has rank 1, its second has rank 2, and so on. A change about the
+        // subject has rank 2 at worst.
         let mut counts: HashMap<String, usize> = HashMap::new();
         let mut ranked = Vec::new();
         for change in changes.drain(..) {
             let field = change.split(['[', ':']).next().unwrap_or_default();
-            let nth = counts.entry(field.to_string()).or_default();
-            *nth += 1;
+            let count = counts.entry(field.to_string()).or_default();
+            *count += 1;
             let rank = if self.subject.may_be_in(&change) {
-                usize::min(*nth, 2)
+                usize::min(*count, 2)
             } else {
-                *nth
+                *count
             };
             ranked.push((rank, change));
         }
         ranked.sort_by_key(|(rank, _)| *rank);
+
         let hidden = ranked.len() - MAX_CHANGES;
         ranked.truncate(MAX_CHANGES);
         changes.extend(ranked.into_iter().map(|(_, change)| change));
         changes.push(format!("… and {hidden} more changes"));
     }
 
+    /// Replaces the middle of a long list of effects with a count at the end.
     fn limit_lines(&self, lines: &mut Vec<Line>) {
         let total = lines.len();
         if total <= MAX_LINES {
             return;
         }
+
         let middle = FIRST_LINES..total - LAST_LINES;
         let is_hidden = |line: &mut Line| {
             line.kind != Kind::Print
-                && (total >= FAR_TOO_MANY_LINES || !self.subject.may_be_in(&line.text))
+                && (total >= HARD_LINE_LIMIT || !self.subject.may_be_in(&line.text))
         };
         let hidden = lines.extract_if(middle, is_hidden).count();
         if hidden > 0 {
@@ -228,17 +249,23 @@ impl<'r> Describer<'r> {
 
     /// A value as it stands in a line.
     pub(crate) fn abridge(&self, value: &str) -> String {
-        self.abridge_to(WIDTH, value)
+        self.abridge_to(VALUE_BYTES, value)
     }
 
+    /// Shortens a value to about `width` bytes. A verbose describer ignores `width`.
     pub(crate) fn abridge_to(&self, width: usize, value: &str) -> String {
-        let width = if self.is_verbose { WHOLE_WIDTH } else { width };
+        let width = if self.is_verbose {
+            VERBOSE_VALUE_BYTES
+        } else {
+            width
+        };
         let matters = |item: &str| self.subject.may_be_in(item);
         self.with_names(&abridge(value, width, &matters))
     }
 
     /// A value as it stands in a sentence. The id that begins the verdict says more than its other numbers.
     pub(crate) fn terse(&self, width: usize, value: &str) -> String {
+        // If the value has the ID that the failure is about, that beats the subject's other values.
         let id = self
             .subject
             .key()
@@ -252,14 +279,15 @@ impl<'r> Describer<'r> {
 
     /// Such as `trips[7].phase: Held → Booked`.
     pub(crate) fn change(&self, change: &Change) -> String {
-        let what = change_text(change, &|value| self.abridge(value));
+        let text = change_text(change, &|value| self.abridge(value));
         if change.path.is_empty() {
-            what
+            text
         } else {
-            format!("{}: {what}", self.with_names(&change.path))
+            format!("{}: {text}", self.with_names(&change.path))
         }
     }
 
+    /// Creates a line for `event`, with its source location and its full value.
     fn line(&self, event: &Event, text: String) -> Line {
         let kind = event.kind();
         let value = match kind {
@@ -268,7 +296,7 @@ impl<'r> Describer<'r> {
         };
         Line {
             whole: self.with_names(value),
-            at: event.details().at.clone(),
+            at: event.location().into(),
             is_unusual: matches!(kind, Kind::Crash | Kind::Loss | Kind::Pause | Kind::Part),
             ..Line::plain(kind, text)
         }
@@ -300,7 +328,9 @@ impl<'r> Describer<'r> {
 
     fn call_suffix(&self, call: Option<u64>) -> String {
         match call.and_then(|id| self.run.calls.get_key_value(&id)) {
-            Some((id, call)) if call.nth > 1 => format!(" (call#{id}, try {})", call.nth),
+            Some((id, call)) if call.try_number > 1 => {
+                format!(" (call#{id}, try {})", call.try_number)
+            }
             Some((id, _)) => format!(" (call#{id})"),
             None => String::new(),
         }

@@ -58,6 +58,7 @@ fn arrow(run: &Run, event: &Event) -> Option<Arrow> {
     if event.kind() == Kind::Send && !message.is_lost() {
         return None;
     }
+
     let sent = run.source(event);
     Some(Arrow {
         nodes: (sent.node(), sent.to.unwrap_or(sent.node())),
@@ -72,10 +73,11 @@ fn stops(run: &Run) -> Vec<Stop> {
     let mut stops: Vec<Stop> = Vec::new();
     for step in run.all_steps() {
         let node = run.head(step).node();
-        let kind = run.head(step).kind();
+        let kind = run.kind(step);
         let begins_stop = matches!(kind, Kind::Crash | Kind::Pause);
         // A crash ends a pause.
         let ends_stop = begins_stop || matches!(kind, Kind::Up | Kind::Resume);
+
         if ends_stop && let Some(last) = stops.iter_mut().rfind(|stop| stop.node == node) {
             last.to.get_or_insert(step + 1);
         }

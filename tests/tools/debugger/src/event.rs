@@ -15,6 +15,21 @@ impl Event {
         self.t
     }
 
+    /// For the first event of a handler, returns the time on the node's clock, in microseconds.
+    pub(crate) fn local_time(&self) -> Option<u64> {
+        self.details().time
+    }
+
+    /// For the first event of a step, returns true if it ran a handler and the trace is detailed.
+    pub(crate) fn calls_handler(&self) -> bool {
+        self.local_time().is_some()
+    }
+
+    /// For a [`Kind::Set`], returns the timer's duration in microseconds.
+    pub(crate) fn timer_duration(&self) -> Option<u64> {
+        self.details().time
+    }
+
     pub(crate) fn node(&self) -> u32 {
         self.n
     }
@@ -29,6 +44,21 @@ impl Event {
         non_empty(&self.details().whole).unwrap_or(self.label())
     }
 
+    /// Returns the `file:line` that requested this effect, or an empty string if it's unknown.
+    pub(crate) fn location(&self) -> &str {
+        &self.details().at
+    }
+
+    /// Returns true if this event sends a message or responds to a client.
+    pub(crate) fn is_output(&self) -> bool {
+        matches!(self.kind(), Kind::Send | Kind::Ret)
+    }
+
+    /// For a [`Kind::Op`], returns true if the client has tried the same operation before.
+    pub(crate) fn is_retry(&self) -> bool {
+        self.of.is_some()
+    }
+
     pub(crate) fn is_refusal(&self) -> bool {
         self.c == Some(Class::Refusal)
     }
@@ -40,8 +70,8 @@ impl Event {
 
     /// They are empty in a plain trace.
     pub(crate) fn details(&self) -> &Detail {
-        static NONE: LazyLock<Detail> = LazyLock::new(Detail::default);
-        self.d.as_deref().unwrap_or(&NONE)
+        static EMPTY: LazyLock<Detail> = LazyLock::new(Detail::default);
+        self.d.as_deref().unwrap_or(&EMPTY)
     }
 
     /// The changes of the node's fields. Of a write: those of the saved value.
@@ -88,6 +118,15 @@ impl Event {
     /// Whether a crash has met writes that were not synced. Any other loss is an effect that the crash has prevented.
     pub(crate) fn is_unsynced_loss(&self) -> bool {
         self.kind() == Kind::Loss && self.file().is_some()
+    }
+
+    /// Returns true if this event stands for an effect that a crash kept from happening.
+    pub(crate) fn is_prevented_effect(&self) -> bool {
+        self.kind() == Kind::Loss && self.file().is_none()
+    }
+
+    pub(crate) fn changes_timer(&self) -> bool {
+        matches!(self.kind(), Kind::Set | Kind::Unset)
     }
 
     pub(crate) fn changes_link(&self) -> bool {

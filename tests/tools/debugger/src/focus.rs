@@ -1,15 +1,13 @@
 //! [`Focus`]: the operations and the values that a story is about.
 
 use crate::format::Event;
-use crate::look::Claim;
 use crate::run::{Call, Run};
 use crate::subject::{Content, Subject};
 use std::collections::BTreeMap;
 
-/// An answer with more bytes names too much to be a subject.
-const MAX_ANSWER_BYTES: usize = 60;
+/// A longer response mentions too many values for them to be part of the subject.
+const MAX_RESPONSE_BYTES: usize = 60;
 
-/// What a story is about.
 pub(crate) struct Focus {
     /// The values that the verdict and its operations name.
     pub(crate) subject: Subject,
@@ -34,27 +32,32 @@ impl<'r> Operation<'r> {
     /// With those that still wait at a paused node.
     pub(crate) fn tries(&self, run: &Run) -> usize {
         let handled = run.calls.values().map(|call| call.first_try);
-        let all = handled.chain(run.unhandled_calls().map(|call| call.first_try));
-        all.filter(|first| *first == self.first.first_try).count()
+        let unhandled = run.unhandled_calls().map(|call| call.first_try);
+        handled
+            .chain(unhandled)
+            .filter(|&id| id == self.first.first_try)
+            .count()
     }
 
-    /// The answer to its last try, if that has reached the client.
-    pub(crate) fn answer(&self, run: &'r Run) -> Option<&'r Event> {
-        let answer = run.event(*self.last.responses.last()?);
-        (answer.remark().is_none() && self.last.nth == self.tries(run)).then_some(answer)
+    /// Returns the response to the final try, if it reached the client.
+    pub(crate) fn response(&self, run: &'r Run) -> Option<&'r Event> {
+        let response = run.event(*self.last.responses.last()?);
+        let reached_client = response.remark().is_none();
+        (reached_client && self.last.try_number == self.tries(run)).then_some(response)
     }
 
     /// Whether it has no answer, or only one after which its client has retried before.
     pub(crate) fn is_open(&self, run: &'r Run) -> bool {
-        let is_earlier =
-            |call: &&Call| call.first_try == self.last.first_try && call.nth < self.last.nth;
-        let earlier = run.calls.values().filter(is_earlier);
-        let mut retried = earlier
+        let Some(response) = self.response(run) else {
+            return true;
+        };
+        run.calls
+            .values()
+            .filter(|call| call.first_try == self.last.first_try)
+            .filter(|call| call.try_number < self.last.try_number)
             .flat_map(|call| &call.responses)
-            .map(|it| run.event(*it));
-        self.answer(run).is_none_or(|last| {
-            retried.any(|it| it.remark().is_none() && it.label() == last.label())
-        })
+            .map(|&index| run.event(index))
+            .any(|earlier| earlier.remark().is_none() && earlier.label() == response.label())
     }
 }
 
@@ -63,29 +66,33 @@ impl Focus {
     pub(crate) fn new(run: &Run, earlier: Option<&Run>) -> Focus {
         let earlier = earlier.filter(|_| run.violation().is_none());
         let call_ids = match earlier {
-            Some(failed) => calls_like_those_of(failed, run),
+            Some(failed) => matching_calls(failed, run),
             None => {
                 let operations = violation_operations(run);
                 calls_where(run, |call| operations.contains(&call.first_try))
             }
         };
+
         let mut subject = violation_subject(earlier.unwrap_or(run));
         for call in call_ids.iter().map(|id| &run.calls[id]) {
             subject.add_operation(run.head(call.asked_in).full_text());
             for index in &call.responses {
-                let answer = run.event(*index).full_text();
-                if answer.len() <= MAX_ANSWER_BYTES {
-                    subject.add_value(answer);
+                let response = run.event(*index).full_text();
+                if response.len() <= MAX_RESPONSE_BYTES {
+                    subject.add_value(response);
                 }
             }
         }
-        // Gossip and the contents of services are long, and their rules do not ask what a step names.
+
+        // Gossip and the contents of services are large, and the rules for those runs don't ask
+        // what a step mentions.
         let contents = if run.is_about_news() || run.has_chosen_steps() {
             run.all_steps().map(|_| Content::default()).collect()
         } else {
             contents_of(run)
         };
         subject.learn_words(&contents);
+
         Focus {
             subject,
             call_ids,
@@ -103,21 +110,21 @@ impl Focus {
 
     /// The verdict's operations, in the order of their first tries.
     pub(crate) fn operations<'r>(&self, run: &'r Run) -> Vec<Operation<'r>> {
-        let named = run.violation().map_or(&[][..], |it| &it.calls);
+        let named = run.violation_calls();
         let mut operations = BTreeMap::new();
         for id in &self.call_ids {
             let call = &run.calls[id];
-            let only = Operation {
+            let operation = operations.entry(call.first_try).or_insert(Operation {
                 first: call,
                 last: call,
-            };
-            let operation = operations.entry(call.first_try).or_insert(only);
+            });
             operation.last = call;
             // A checker that names only a retry takes it for an operation of its own.
             if named.contains(id) && !named.contains(&call.first_try) {
                 operation.first = call;
             }
         }
+
         for operation in operations.values_mut() {
             // A paused node can handle the first try after another node has answered the last.
             if operation.first.asked_in > operation.last_step() {
@@ -141,67 +148,74 @@ fn contents_of(run: &Run) -> Vec<Content> {
 /// The numbers in a verdict on load are measurements, so they are no subject.
 pub(crate) fn violation_subject(failed: &Run) -> Subject {
     let mut subject = Subject::default();
+    // The numbers in a violation about load are measurements, not IDs.
     if let Some(violation) = failed.violation()
         && !violation.is_about_load
     {
         subject.add_sentence(failed, &violation.message);
     }
-    if let Some(claim) = Claim::new(failed) {
-        subject.add_node(failed, claim.about);
+    if let Some(claim) = failed.claim() {
+        subject.add_node(failed, claim.target);
     }
     subject
 }
 
 /// The first try of each operation that the verdict names. A verdict on load that names none is about the slowest.
 fn violation_operations(failed: &Run) -> Vec<u64> {
-    let Some(violation) = failed.violation() else {
-        return Vec::new();
+    let first_try = |id: &u64| match failed.calls.get(id) {
+        Some(call) => Some(call.first_try),
+        None => failed
+            .unhandled_calls()
+            .find(|call| call.id == *id)
+            .map(|call| call.first_try),
     };
-    let first_try = |id: &u64| {
-        let handled = failed.calls.get(id).map(|call| call.first_try);
-        handled.or_else(|| {
-            Some(
-                failed
-                    .unhandled_calls()
-                    .find(|call| call.id == *id)?
-                    .first_try,
-            )
-        })
-    };
-    let first_tries: Vec<u64> = violation.calls.iter().filter_map(first_try).collect();
-    if first_tries.is_empty() && violation.is_about_load {
-        return Vec::from_iter(slowest_operation(failed));
+
+    let mut ids: Vec<u64> = failed
+        .violation_calls()
+        .iter()
+        .filter_map(first_try)
+        .collect();
+    if ids.is_empty() && failed.is_about_load() {
+        ids.extend(slowest_operation(failed));
     }
-    first_tries
+    ids
 }
 
 /// The first try of the operation that has waited longest for an answer.
 fn slowest_operation(run: &Run) -> Option<u64> {
     let latencies = run.calls.values().filter_map(|call| {
         let asked_at = run.request(Some(call.first_try))?.time();
-        let answered_at = run.head(call.answered_in?).time();
+        let answered_at = run.time(call.answered_in?);
         Some((answered_at.saturating_sub(asked_at), call.first_try))
     });
     latencies.max().map(|(_, first_try)| first_try)
 }
 
-/// The calls of `run` that repeat an operation of the verdict of `failed`. Ids differ between runs, so clients and texts are compared.
-fn calls_like_those_of(failed: &Run, run: &Run) -> Vec<u64> {
+/// Returns the calls in `run` that correspond to the violation's operations in `failed`. Call IDs
+/// differ between runs, so this compares the client and the request instead.
+fn matching_calls(failed: &Run, run: &Run) -> Vec<u64> {
     fn client_and_text(run: &Run, call: u64) -> Option<(Option<&str>, &str)> {
         let request = run.request(Some(call))?;
         Some((request.client(), request.full_text()))
     }
-    let operations = violation_operations(failed).into_iter();
-    let wanted: Vec<_> = operations.map(|id| client_and_text(failed, id)).collect();
+
+    let wanted: Vec<_> = violation_operations(failed)
+        .into_iter()
+        .map(|id| client_and_text(failed, id))
+        .collect();
     calls_where(run, |call| {
         wanted.contains(&client_and_text(run, call.first_try))
     })
 }
 
-/// Their ids, in ascending order.
-fn calls_where(run: &Run, holds: impl Fn(&Call) -> bool) -> Vec<u64> {
-    let calls = run.calls.iter().filter(|(_, call)| holds(call));
-    let mut ids: Vec<u64> = calls.map(|(id, _)| *id).collect();
+/// Returns the IDs of the matching calls, in ascending order.
+fn calls_where(run: &Run, predicate: impl Fn(&Call) -> bool) -> Vec<u64> {
+    let mut ids: Vec<u64> = run
+        .calls
+        .iter()
+        .filter(|(_, call)| predicate(call))
+        .map(|(id, _)| *id)
+        .collect();
     ids.sort_unstable();
     ids
 }

@@ -6,9 +6,13 @@ use crate::facts::{EventId, Facts, FaultImpact, Truncation};
 use crate::format::{Fault, Kind, Lane, Trace};
 use crate::words::has_phrase;
 
+/// Recovers the faults' impacts and the truncations. The other facts keep their defaults.
 pub(crate) fn facts_of(trace: &Trace) -> Facts {
-    let impacts = trace.faults.iter().map(|fault| impact(fault, &trace.nodes));
-    let truncations = (0..trace.events.len()).filter_map(|index| truncation(trace, index));
+    let impacts = trace
+        .faults
+        .iter()
+        .map(|fault| parse_fault(fault, &trace.nodes));
+    let truncations = (0..trace.events.len()).filter_map(|index| parse_truncation(trace, index));
     Facts {
         faults: impacts.collect(),
         truncations: truncations.collect(),
@@ -16,14 +20,15 @@ pub(crate) fn facts_of(trace: &Trace) -> Facts {
     }
 }
 
-/// Reads a text such as `server 1, server 2 crash; all links are cut`.
-fn impact(fault: &Fault, nodes: &[Lane]) -> FaultImpact {
+/// Parses a description like `server 1, server 2 crash; all links are cut`.
+fn parse_fault(fault: &Fault, nodes: &[Lane]) -> FaultImpact {
     let mut impact = FaultImpact {
         key: fault.key.clone(),
         time: fault.t,
         ..FaultImpact::default()
     };
-    // The text of a message can have any words.
+
+    // A fault that targets a message quotes that message, which could contain any of these words.
     if fault.messages.is_empty() {
         impact.crashed = nodes_before(" crash", &fault.text, nodes);
         impact.paused = nodes_before(" paused", &fault.text, nodes);
@@ -37,16 +42,20 @@ fn nodes_before(verb: &str, text: &str, nodes: &[Lane]) -> Vec<u32> {
     let Some((names, _)) = text.split("; ").find_map(|clause| clause.rsplit_once(verb)) else {
         return Vec::new();
     };
-    let named = nodes.iter().filter(|node| has_phrase(names, &node.name));
-    named.map(|node| node.id).collect()
+    nodes
+        .iter()
+        .filter(|node| has_phrase(names, &node.name))
+        .map(|node| node.id)
+        .collect()
 }
 
-/// Reads a write such as `the file log cut down to 16 bytes`.
-fn truncation(trace: &Trace, index: usize) -> Option<Truncation> {
+/// Parses the event at `index`, if it's a write like `the file log cut down to 16 bytes`.
+fn parse_truncation(trace: &Trace, index: usize) -> Option<Truncation> {
     let event = &trace.events[index];
     if event.kind() != Kind::Write {
         return None;
     }
+
     let text = event.label().strip_prefix("the file ")?;
     let (file, size) = text.split_once(" cut down to ")?;
     let (length, _unit) = size.split_once(' ')?;

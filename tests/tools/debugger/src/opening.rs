@@ -10,22 +10,19 @@ mod transcript;
 
 use crate::describe::Describer;
 use crate::focus::{Focus, Operation};
-use crate::format::{Kind, Violation};
-use crate::look::{Finding, Rank, findings};
-use crate::run::Run;
-use crate::story::name_of;
+use crate::format::Kind;
+use crate::look::{Finding, findings, shown_count};
+use crate::run::{Run, name_of};
 use crate::words::format_time;
 use lines::LineLayout;
 use serde::Serialize;
 
-/// The most steps to look at.
-pub(crate) const MAX_POINTERS: usize = 4;
-/// Up to this number, steps that only belong to the story are added.
-const MIN_POINTERS: usize = 2;
-/// The most operations that are listed: the last ones.
+/// These invariants compare several runs, so no step of a single run can show the mistake.
+const CROSS_RUN_INVARIANTS: [&str; 2] = ["determinism", "independent clones"];
+/// If the violation names more operations than this, only the last ones are listed.
 const MAX_OPERATIONS: usize = 6;
-/// The characters of an operation or an answer in that list.
-const VALUE_WIDTH: usize = 50;
+/// The width of a request or a response in the list of operations.
+const VALUE_COLUMNS: usize = 50;
 
 /// Where to begin with a failed run.
 #[derive(Serialize)]
@@ -64,33 +61,23 @@ impl Opening {
     /// The opening alone. A [`Story`](crate::Story) has it too.
     pub fn of(run: &Run) -> Opening {
         let focus = Focus::new(run, None);
-        Opening::with(run, &focus, &findings(run, &focus))
+        Opening::from_findings(run, &focus, &findings(run, &focus))
     }
 
-    pub(crate) fn with(run: &Run, focus: &Focus, findings: &[Finding]) -> Opening {
+    pub(crate) fn from_findings(run: &Run, focus: &Focus, findings: &[Finding]) -> Opening {
         let describer = Describer::verbose(run, &focus.subject);
         let operations = focus.operations(run);
         let listed = &operations[operations.len().saturating_sub(MAX_OPERATIONS)..];
-        let faults = (1..).zip(&run.trace().faults).map(|(number, fault)| {
-            let step = run.steps.iter().position(|it| it.faults.contains(&number));
-            ListedFault {
-                step: step.map(|step| step + 1),
-                text: format!(
-                    "at {}, {}",
-                    format_time(fault.t),
-                    describer.with_names(&fault.text)
-                ),
-            }
-        });
-        // The times in a verdict on progress are only its deadline.
-        let shows_times = run.is_about_time() && !operations.iter().any(|it| it.is_open(run));
+
+        // If an operation never finished, the times in the violation are only its deadline.
+        let shows_times = run.is_about_time() && !operations.iter().any(|op| op.is_open(run));
         Opening {
             look_at: pointers(describer, findings, shows_times),
             operations: listed
                 .iter()
-                .map(|it| operation_text(describer, it))
+                .map(|operation| operation_text(describer, operation))
                 .collect(),
-            faults: faults.collect(),
+            faults: listed_faults(describer),
             advice: advice(run),
         }
     }
@@ -100,14 +87,19 @@ impl Opening {
         if self.look_at.is_empty() {
             return String::new();
         }
-        let lines = LineLayout::for_numbers(self.look_at.iter().map(|it| it.number));
-        let steps: String = self.look_at.iter().map(|it| lines.text(it)).collect();
+        let layout = LineLayout::for_numbers(self.look_at.iter().map(|pointer| pointer.number));
+        let steps: String = self
+            .look_at
+            .iter()
+            .map(|pointer| layout.text(pointer))
+            .collect();
         format!("Look at\n{steps}")
     }
 
     /// The advice, the operations and the faults, with one line for each.
     pub fn context_text(&self) -> String {
-        let mut lines = Vec::from_iter(self.advice.map(String::from));
+        let mut lines = Vec::new();
+        lines.extend(self.advice.map(String::from));
         lines.extend(self.operations.iter().cloned());
         for (number, fault) in (1..).zip(&self.faults) {
             let step = fault
@@ -119,55 +111,73 @@ impl Opening {
     }
 }
 
-/// How many of the first findings become steps to look at, if there are that many.
-pub(crate) fn shown_count(findings: &[Finding]) -> usize {
-    let telling = findings.iter().take_while(|it| it.rank < Rank::Context);
-    telling.count().clamp(MIN_POINTERS, MAX_POINTERS)
-}
-
-/// The best findings, in the order of the run.
+/// Describes the best findings, in chronological order.
 fn pointers(describer: Describer<'_>, findings: &[Finding], shows_times: bool) -> Vec<Pointer> {
-    // These verdicts are about several runs, so no step of this one shows them.
-    let is_about_steps =
-        |it: &&Violation| !["determinism", "independent clones"].contains(&name_of(&it.invariant));
-    if describer.run.violation().filter(is_about_steps).is_none() {
+    let Some(violation) = describer.run.violation() else {
+        return Vec::new();
+    };
+    if CROSS_RUN_INVARIANTS.contains(&name_of(&violation.invariant)) {
         return Vec::new();
     }
-    let mut best = Vec::from_iter(findings.iter().take(shown_count(findings)).cloned());
-    best.sort_by_key(|it| it.step);
-    let lines = LineLayout::for_numbers(best.iter().map(|it| it.step + 1));
-    (0..best.len())
-        .map(|nth| sentence::pointer(describer, &best[nth], &best[..nth], shows_times, lines))
+
+    let mut shown = findings[..shown_count(findings)].to_vec();
+    shown.sort_by_key(|finding| finding.step);
+    let layout = LineLayout::for_numbers(shown.iter().map(|finding| finding.step + 1));
+    (0..shown.len())
+        .map(|i| sentence::pointer(describer, &shown[i], &shown[..i], shows_times, layout))
         .collect()
 }
 
-/// Such as `client 1: Read (#3) → Value(4) (#9), 2 tries`.
+fn listed_faults(describer: Describer<'_>) -> Vec<ListedFault> {
+    let run = describer.run;
+    (1..)
+        .zip(&run.trace().faults)
+        .map(|(number, fault)| {
+            let step = run
+                .steps
+                .iter()
+                .position(|step| step.faults.contains(&number));
+            let description = describer.with_names(&fault.text);
+            ListedFault {
+                step: step.map(|step| step + 1),
+                text: format!("at {}, {description}", format_time(fault.t)),
+            }
+        })
+        .collect()
+}
+
+/// Describes an operation, as in `client 1: Read (#3) → Value(4) (#9), 2 tries`.
 fn operation_text(describer: Describer<'_>, operation: &Operation<'_>) -> String {
     let run = describer.run;
     let request = run.head(operation.first.asked_in);
     let client = request.client().unwrap_or("the caller");
-    let asked = describer.terse(VALUE_WIDTH, request.label());
-    let mut text = format!("{client}: {asked} (#{}) → ", operation.first.asked_in + 1);
-    match operation.answer(run) {
-        Some(answer) => {
-            let answer = describer.terse(VALUE_WIDTH, answer.label());
-            text += &format!("{answer} (#{})", operation.last_step() + 1);
+    let label = describer.terse(VALUE_COLUMNS, request.label());
+    let mut text = format!("{client}: {label} (#{}) → ", operation.first.asked_in + 1);
+
+    match operation.response(run) {
+        Some(response) => {
+            let label = describer.terse(VALUE_COLUMNS, response.label());
+            text += &format!("{label} (#{})", operation.last_step() + 1);
         }
         None => text += "no answer",
     }
-    match operation.tries(run) {
-        _ if operation.first.nth > 1 => text + ", a retry",
-        1 => text,
-        tries => text + &format!(", {tries} tries"),
+
+    let tries = operation.tries(run);
+    if operation.first.try_number > 1 {
+        text += ", a retry";
+    } else if tries > 1 {
+        text += &format!(", {tries} tries");
     }
+    text
 }
 
+/// Returns a tip if the trace is detailed, but still shows nothing of the nodes' state.
 fn advice(run: &Run) -> Option<&'static str> {
     let events = &run.trace().events;
     let is_detailed = events
         .iter()
-        .any(|it| it.kind() == Kind::Up && it.details().time.is_some());
-    let has_views = events.iter().any(|it| !it.view_changes().is_empty());
+        .any(|event| event.kind() == Kind::Up && event.calls_handler());
+    let has_views = events.iter().any(|event| !event.view_changes().is_empty());
     (is_detailed && !has_views && run.nodes_with_fields.is_empty())
         .then_some("To see your node's fields here, put #[derive(Debug)] on its type.")
 }

@@ -1,49 +1,65 @@
 //! The fields that a node could have decided by, such as its own term.
 
 use crate::change::{child_path, entries, is_empty_value, is_within, keys_of};
-use crate::format::Kind;
+use crate::format::{Change, Kind};
 use crate::parts::parts;
 use crate::run::Run;
 use crate::state::fields_after;
 use crate::words::{address, has_local_time, has_phrase, is_address, outer_variant, parse_pair};
+use std::iter::successors;
 
-/// A map with more bytes says little unless one of its entries is meant.
-const SMALL: usize = 40;
+/// A map with more text than this isn't worth showing as a whole.
+const MAX_MAP_BYTES: usize = 40;
 
-/// What the field calls the number with which a design wraps all its messages, as in `Msg(3, Vote)`.
-const GENERATIONS: [&str; 5] = ["term", "current_term", "epoch", "view", "view.number"];
+/// The usual names for a *generation*: a number that a protocol attaches to all of its messages,
+/// like the 3 in `Msg(3, Vote)`.
+const GENERATION_NAMES: [&str; 5] = ["term", "current_term", "epoch", "view", "view.number"];
 
 /// A part of a node or of a message.
 #[derive(Clone)]
 pub(crate) struct Part {
+    /// Its location, such as `slots[4].promised`. An item of a tuple or a list has its parent's
+    /// path, so the path is empty if no named field leads to the value.
     pub(crate) path: String,
+    /// Its `Debug` text.
     pub(crate) value: String,
 }
 
 impl Part {
+    fn new(path: impl Into<String>, value: impl Into<String>) -> Part {
+        Part {
+            path: path.into(),
+            value: value.into(),
+        }
+    }
+
     fn name(&self) -> &str {
         self.path.rsplit('.').next().unwrap_or_default()
     }
 
-    fn is_generation(&self) -> bool {
-        GENERATIONS
-            .iter()
-            .any(|it| self.name() == *it || self.path == *it)
+    fn is_entry(&self) -> bool {
+        keys_of(&self.path).next().is_some()
     }
 
-    /// Whether both are numbers of one name, or pairs of one type such as `Ballot`.
-    fn is_like(&self, sent: &Part) -> bool {
-        match (parse_pair(&self.value), parse_pair(&sent.value)) {
-            (None, None) if sent.path.is_empty() || sent.is_generation() => self.is_generation(),
-            (None, None) => {
-                self.name() == sent.name()
-                    || self.path.ends_with(&format!("{}.number", sent.name()))
-            }
-            _ => outer_variant(&self.value) == outer_variant(&sent.value),
+    fn is_generation(&self) -> bool {
+        GENERATION_NAMES.contains(&self.name()) || GENERATION_NAMES.contains(&self.path.as_str())
+    }
+
+    /// Returns true if this field and a value in a message measure the same thing: they're pairs of
+    /// the same type (such as `Ballot`), generations, or numbers with the same name.
+    fn corresponds_to(&self, received: &Part) -> bool {
+        if parse_pair(&self.value).is_some() || parse_pair(&received.value).is_some() {
+            outer_variant(&self.value) == outer_variant(&received.value)
+        } else if received.path.is_empty() || received.is_generation() {
+            self.is_generation()
+        } else {
+            let name = received.name();
+            self.name() == name || self.path.ends_with(&format!("{name}.number"))
         }
     }
 
-    fn order(&self) -> Option<[u64; 2]> {
+    /// Parses a number or a pair into a form that can be compared.
+    fn ordinal(&self) -> Option<[u64; 2]> {
         // A term may print as `t3`, and an index as `#3`.
         let number = self.value.trim_start_matches(['t', '#']);
         parse_pair(&self.value).or_else(|| Some([number.parse().ok()?, 0]))
@@ -51,32 +67,30 @@ impl Part {
 
     /// Its numbers and pairs, outside of collections.
     fn numbers(&self) -> Vec<Part> {
-        let mut numbers = Vec::from_iter(self.order().map(|_| self.clone()));
-        let is_record = parts(&self.value).is_some_and(|it| it.open == b'(' || !it.name.is_empty());
-        if is_record {
-            numbers.extend(self.parts().iter().flat_map(Part::numbers));
+        let mut numbers = Vec::new();
+        if self.ordinal().is_some() {
+            numbers.push(self.clone());
+        }
+        if parts(&self.value).is_some_and(|value| value.open == b'(' || !value.name.is_empty()) {
+            numbers.extend(self.children().iter().flat_map(Part::numbers));
         }
         numbers
     }
 
-    /// Its fields, entries or items.
-    fn parts(&self) -> Vec<Part> {
-        let Some(whole) = parts(&self.value) else {
+    /// Returns the fields, entries or items directly inside this value.
+    fn children(&self) -> Vec<Part> {
+        let Some(parsed) = parts(&self.value) else {
             return Vec::new();
         };
-        let part = |path, value: &str| Part {
-            path,
-            value: value.into(),
-        };
-        match entries(&whole.items) {
-            Some(all) => all
-                .iter()
-                .map(|(key, it)| part(child_path(&self.path, whole.name, key), it))
+        match entries(&parsed.items) {
+            Some(entries) => entries
+                .into_iter()
+                .map(|(key, value)| Part::new(child_path(&self.path, parsed.name, key), value))
                 .collect(),
-            None => whole
+            None => parsed
                 .items
-                .iter()
-                .map(|it| part(self.path.clone(), it))
+                .into_iter()
+                .map(|item| Part::new(&self.path, item))
                 .collect(),
         }
     }
@@ -88,187 +102,218 @@ pub(crate) struct PriorState<'r> {
     step: usize,
     /// Whether the verdict has a key, so that the entries of other keys do not matter.
     has_key: bool,
+    /// The whole node.
     node: Part,
-    sent: Vec<Part>,
-    /// Of a map, only the entry for the step's key or sender, if it has one.
-    own: Vec<Part>,
+    /// The numbers and pairs in the step's input.
+    received: Vec<Part>,
+    /// The node's fields, with nested structs flattened. If a map has an entry for the step's key
+    /// or sender, that entry takes the map's place.
+    fields: Vec<Part>,
 }
 
 impl<'r> PriorState<'r> {
     /// `key` is that of the verdict.
     pub(crate) fn before(run: &'r Run, step: usize, key: Option<&str>) -> Self {
-        let whole = |value: &str| Part {
-            path: String::new(),
-            value: value.into(),
-        };
-        let source = run.source(run.head(step));
-        let sent = whole(source.full_text()).numbers();
-        let node = whole(&fields_after(
-            run,
-            run.head(step).node(),
-            step.saturating_sub(1),
-        ));
-        // An unnamed first number is the key, as in `Prepare(4, …)`, unless the design has generations.
-        let names = |key: &&str| match sent.first() {
-            _ if run.is_fault_or_start(step) || run.is_about_news() => true,
-            Some(first) if first.path.is_empty() => {
-                first.value == *key && !node.numbers().iter().any(Part::is_generation)
-            }
-            _ => sent
-                .iter()
-                .any(|it| it.value == *key && !it.is_generation()),
-        };
-        let mut keys = Vec::from_iter(key.filter(names).map(String::from));
-        keys.extend(run.cause(step).map(|_| address(source.node())));
-        let mut prior_state = PriorState {
+        let head = run.head(step);
+        let input = run.source(head);
+        let mut state = PriorState {
             run,
             step,
             has_key: key.is_some(),
-            node: node.clone(),
-            sent,
-            own: Vec::new(),
+            node: Part::new("", fields_after(run, head.node(), step.saturating_sub(1))),
+            received: Part::new("", input.full_text()).numbers(),
+            fields: Vec::new(),
         };
-        prior_state.add(node, &keys);
-        prior_state
+
+        let mut keys = Vec::new();
+        keys.extend(key.filter(|key| state.is_about_key(key)).map(String::from));
+        if run.cause(step).is_some() {
+            keys.push(address(input.node()));
+        }
+        state.add_fields(state.node.clone(), &keys);
+        state
     }
 
-    fn add(&mut self, part: Part, keys: &[String]) {
-        let has_key = |it: &&Part| {
-            keys.iter()
-                .any(|key| it.path.ends_with(&format!("[{key}]")))
-        };
-        let inner = part.parts();
-        if part.value.starts_with('{') {
-            let entry = inner.iter().find(has_key);
-            self.own.push(entry.cloned().unwrap_or(part));
-        } else if part.path.is_empty()
-            || (part.value.ends_with('}') && part.order().is_none() && !self.is_role(&part))
-        {
-            inner.into_iter().for_each(|it| self.add(it, keys));
-        } else {
-            self.own.push(part);
+    fn is_about_key(&self, key: &str) -> bool {
+        if self.run.is_fault_or_start(self.step) || self.run.is_about_news() {
+            return true;
+        }
+        match self.received.first() {
+            // An unnamed first number, as in `Prepare(4, …)`, is a key unless it's a generation.
+            Some(first) if first.path.is_empty() => {
+                first.value == key && !self.node.numbers().iter().any(Part::is_generation)
+            }
+            _ => self
+                .received
+                .iter()
+                .any(|number| number.value == key && !number.is_generation()),
         }
     }
 
-    fn is_role(&self, part: &Part) -> bool {
-        let mut changes = self
-            .run
-            .earlier_steps(self.step)
-            .flat_map(|it| self.run.changes(it));
-        changes.any(|it| it.path == part.path && it.switches_variant())
-    }
-
-    /// The field that is ahead of the message's first number with a like. Unless the message is old, no such field may agree with it.
-    pub(crate) fn ahead(&self) -> Option<Part> {
-        let message = self.run.message(self.run.head(self.step))?;
-        // A node in two roles has an entry for each.
-        let changes = self.run.changes(self.step);
-        let is_used = |part: &&Part| {
-            !part.path.ends_with(']') || changes.iter().any(|it| it.touches(&part.path))
+    /// Flattens `part` into `self.fields`, narrowing each map to its entry for one of `keys`.
+    fn add_fields(&mut self, part: Part, keys: &[String]) {
+        let has_key = |entry: &Part| {
+            keys.iter()
+                .any(|key| entry.path.ends_with(&format!("[{key}]")))
         };
-        let mut own = Vec::from_iter(self.own.iter().filter(is_used).flat_map(Part::numbers));
-        // Both ends of a link have counters with the same names.
-        own.retain(|part| {
-            !keys_of(&part.path).any(is_address) || changes.iter().any(|it| it.touches(&part.path))
-        });
-        let sent = self.sent.iter().enumerate();
-        // Only a number that begins the message can be told without a name.
-        let text = self.run.input(self.step).2;
-        let is_leading = text.split(',').next().is_some_and(|it| {
-            it.rsplit('(')
-                .next()
-                .is_some_and(|it| it.parse::<u64>().is_ok())
-        });
-        let mut named = sent.filter(|(nth, it)| {
-            (*nth == 0 && is_leading) || !it.path.is_empty() || parse_pair(&it.value).is_some()
-        });
-        // A reply to an earlier request is not outdated.
-        let (_, sent) = named
-            .find(|(_, sent)| sent.name() != "request" && own.iter().any(|it| it.is_like(sent)))?;
-        let likes = || own.iter().filter(|it| it.is_like(sent));
-        let ahead = likes().rfind(|it| it.order() > sent.order());
-        ahead
-            .filter(|_| message.is_late_or_copy() || likes().all(|it| it.order() != sent.order()))
-            .cloned()
+        let is_plain_struct =
+            || part.value.ends_with('}') && part.ordinal().is_none() && !self.is_role(&part);
+
+        if part.value.starts_with('{') {
+            let entry = part.children().into_iter().find(has_key);
+            self.fields.push(entry.unwrap_or(part));
+        } else if part.path.is_empty() || is_plain_struct() {
+            for child in part.children() {
+                self.add_fields(child, keys);
+            }
+        } else {
+            self.fields.push(part);
+        }
     }
 
-    /// The entries for the step's key or sender.
+    /// Returns true if `field` is an enum that has changed its variant before.
+    fn is_role(&self, field: &Part) -> bool {
+        self.run
+            .earlier_steps(self.step)
+            .flat_map(|step| self.run.changes(step))
+            .any(|change| change.path == field.path && change.switches_variant())
+    }
+
+    /// Finds a field that shows the step's message to be outdated, such as a higher term. Only the
+    /// first number in the message that has a corresponding field is compared.
+    pub(crate) fn newer_than_message(&self) -> Option<Part> {
+        let message = self.run.message(self.run.head(self.step))?;
+        let mut ours = self.comparable_numbers();
+        let theirs = self
+            .identifiable_numbers()
+            // A reply to an earlier request isn't outdated.
+            .filter(|number| number.name() != "request")
+            .find(|number| ours.iter().any(|field| field.corresponds_to(number)))?;
+        ours.retain(|field| field.corresponds_to(theirs));
+
+        // A message that arrived on time is current if it agrees with any of these fields.
+        let agrees = ours.iter().any(|field| field.ordinal() == theirs.ordinal());
+        if agrees && !message.is_late_or_copy() {
+            return None;
+        }
+        ours.into_iter()
+            .rfind(|field| field.ordinal() > theirs.ordinal())
+    }
+
+    /// Returns the node's numbers that it makes sense to compare the message with.
+    fn comparable_numbers(&self) -> Vec<Part> {
+        let is_changed = |part: &Part| self.run.touches(self.step, &part.path);
+        self.fields
+            .iter()
+            // A node that plays two roles has an entry for each, so only take the one in use.
+            .filter(|field| !field.path.ends_with(']') || is_changed(field))
+            .flat_map(Part::numbers)
+            // Both ends of a link have counters with the same names.
+            .filter(|number| !keys_of(&number.path).any(is_address) || is_changed(number))
+            .collect()
+    }
+
+    /// Returns the message's numbers whose meaning we can guess: named fields, pairs, and a number
+    /// at the very start, as in `Msg(3, Vote)`.
+    fn identifiable_numbers(&self) -> impl Iterator<Item = &Part> {
+        let label = self.run.input(self.step).label;
+        let before_comma = label.split(',').next().unwrap_or_default();
+        let first_argument = before_comma.rsplit('(').next().unwrap_or_default();
+        let starts_with_number = first_argument.parse::<u64>().is_ok();
+
+        self.received
+            .iter()
+            .enumerate()
+            .filter(move |&(index, number)| {
+                (index == 0 && starts_with_number)
+                    || !number.path.is_empty()
+                    || parse_pair(&number.value).is_some()
+            })
+            .map(|(_, number)| number)
+    }
+
+    /// Returns the map entries for the step's key or sender, best first.
     pub(crate) fn entries(&self) -> Vec<Part> {
-        let mut entries = self.telling();
-        entries.retain(|it| keys_of(&it.path).next().is_some());
-        entries
+        self.relevant_fields()
+            .into_iter()
+            .filter(Part::is_entry)
+            .collect()
     }
 
-    /// Those entries, and then the fields that have changed last. A number that the message repeats says nothing.
-    pub(crate) fn telling(&self) -> Vec<Part> {
-        let run = self.run;
-        let is_asked = run.head(self.step).kind() == Kind::Op;
+    /// Returns the fields that could explain the step, best first. Roughly, those are the entries
+    /// for its key or sender, and then the fields that changed most recently.
+    pub(crate) fn relevant_fields(&self) -> Vec<Part> {
+        let is_request = self.run.kind(self.step) == Kind::Op;
         let mut ranked = Vec::new();
-        for part in &self.own {
-            let is_entry = keys_of(&part.path).next().is_some();
-            let is_reported = run
-                .events_of_kind(self.step, Kind::Send)
-                .any(|it| has_phrase(it.label(), part.name()));
-            let is_repeated = self
-                .sent
-                .iter()
-                .any(|it| it.value == part.value && part.is_like(it));
-            let is_bulk = !is_entry
-                && part.value.starts_with('{')
-                && (part.value.len() > SMALL
-                    || (self.has_key && part.value[1..].starts_with(char::is_numeric)));
-            let last_change = run
-                .earlier_steps(self.step)
-                .enumerate()
-                .find_map(|(age, step)| {
-                    Some((
-                        age,
-                        run.changes(step).iter().find(|it| it.touches(&part.path))?,
-                    ))
-                });
-            let is_routine = last_change.is_some_and(|(_, it)| it.is_about_calls())
-                && !part.value.starts_with(char::is_uppercase);
-            let counts_requests = part.name().ends_with("request") && part.order().is_some();
-            if is_repeated
-                || counts_requests
-                || is_bulk
-                || is_routine
-                || (last_change.is_none()
-                    && !is_entry
-                    && !(is_reported && is_empty_value(&part.value)))
-            {
+        for field in &self.fields {
+            let (age, last_change) = self.last_change(field).unzip();
+            if self.is_noise(field, last_change) {
                 continue;
             }
-            let is_first = is_entry || (is_asked && (part.is_generation() || self.is_role(part)));
-            let is_last =
-                part.value == "{}" || (has_local_time(&part.value) && !run.is_about_time());
-            let rank = (
-                !is_first,
-                is_last,
-                !is_entry,
-                last_change.map(|(age, _)| age),
-            );
-            ranked.push((rank, part));
+
+            let is_preferred =
+                field.is_entry() || (is_request && (field.is_generation() || self.is_role(field)));
+            let is_dull =
+                field.value == "{}" || (has_local_time(&field.value) && !self.run.is_about_time());
+            ranked.push(((!is_preferred, is_dull, !field.is_entry(), age), field));
         }
+
         ranked.sort_by_key(|(rank, _)| *rank);
-        ranked.into_iter().map(|(_, part)| part.clone()).collect()
+        ranked.into_iter().map(|(_, field)| field.clone()).collect()
     }
 
-    /// The node's field with the same type as this struct.
-    pub(crate) fn field_like(&self, value: &str) -> Option<Part> {
-        // A variant for the node's role may be around its struct.
-        let inner = |part: &Part| part.parts().pop().filter(|it| it.path.is_empty());
-        let node = std::iter::successors(Some(self.node.clone()), inner).last()?;
-        let mut fields = node.parts().into_iter();
-        fields.find(|it| outer_variant(&it.value) == outer_variant(value))
+    /// Returns how many of the node's steps ago `field` last changed, and that change.
+    fn last_change(&self, field: &Part) -> Option<(usize, &'r Change)> {
+        let run = self.run;
+        let touches_field = |change: &&Change| change.touches(&field.path);
+        run.earlier_steps(self.step)
+            .enumerate()
+            .find_map(|(age, step)| Some((age, run.changes(step).iter().find(touches_field)?)))
     }
 
+    /// Returns true if showing `field` wouldn't tell a reader anything about the step.
+    fn is_noise(&self, field: &Part, last_change: Option<&Change>) -> bool {
+        let value = &field.value;
+        let repeats_input = self
+            .received
+            .iter()
+            .any(|number| number.value == *value && field.corresponds_to(number));
+        let counts_requests = field.name().ends_with("request") && field.ordinal().is_some();
+        let is_unrelated_map = !field.is_entry()
+            && value.starts_with('{')
+            && (value.len() > MAX_MAP_BYTES
+                || (self.has_key && value[1..].starts_with(char::is_numeric)));
+        let tracks_clients = last_change.is_some_and(Change::is_about_calls)
+            && !value.starts_with(char::is_uppercase);
+
+        // A field that never changed still matters if the node tells a peer that it's empty.
+        let is_reported_empty = is_empty_value(value)
+            && self
+                .run
+                .sends(self.step)
+                .any(|send| has_phrase(send.label(), field.name()));
+        let is_constant = last_change.is_none() && !field.is_entry() && !is_reported_empty;
+
+        repeats_input || counts_requests || is_unrelated_map || tracks_clients || is_constant
+    }
+
+    /// Finds the node's top-level field that has the same type as the struct `value`.
+    pub(crate) fn field_with_type_of(&self, value: &str) -> Option<Part> {
+        // The node's struct may be wrapped in a variant for its role: `Server(Node { … })`.
+        let unwrap = |part: &Part| part.children().pop().filter(|child| child.path.is_empty());
+        let node = successors(Some(self.node.clone()), unwrap).last()?;
+        node.children()
+            .into_iter()
+            .find(|field| outer_variant(&field.value) == outer_variant(value))
+    }
+
+    /// Looks up the value at `path`.
     pub(crate) fn at(&self, path: &str) -> Option<Part> {
-        let inner = |part: &Part| {
-            part.parts()
+        let descend = |part: &Part| {
+            part.children()
                 .into_iter()
-                .find(|it| is_within(path, &it.path))
+                .find(|child| is_within(path, &child.path))
         };
-        std::iter::successors(Some(self.node.clone()), inner).find(|it| it.path == path)
+        successors(Some(self.node.clone()), descend).find(|part| part.path == path)
     }
 }

@@ -4,10 +4,14 @@ mod authors;
 mod build;
 mod marks;
 mod relations;
+mod violation;
+
+pub(crate) use violation::Claim;
+pub use violation::name_of;
 
 use crate::TraceFile;
 use crate::facts::{EventId, HeldCall, Truncation};
-use crate::format::{Change, Event, Kind, Trace, Violation};
+use crate::format::{Change, Event, Kind, Trace};
 use crate::words::{first_words, inner_variant, outer_variant};
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::Range;
@@ -17,7 +21,6 @@ use std::sync::OnceLock;
 pub struct Run {
     /// The record, up to the violation.
     file: TraceFile,
-    /// In order.
     pub(crate) steps: Vec<Step>,
     /// By their ids.
     pub(crate) messages: HashMap<u64, Message>,
@@ -65,7 +68,6 @@ pub(crate) struct Message {
     pub(crate) drop_event: Option<usize>,
     /// The ids of its copies.
     pub(crate) copies: Vec<u64>,
-    /// Whether the network has made it from another message.
     pub(crate) is_copy: bool,
     /// Whether a fault has delayed it, or it has taken several times as long as most.
     pub(crate) is_late: bool,
@@ -85,14 +87,23 @@ impl Message {
 pub(crate) struct Call {
     /// The id of the operation's first call.
     pub(crate) first_try: u64,
-    /// Which try it is, from 1.
-    pub(crate) nth: usize,
-    /// The step that receives it.
+    /// Which try this is, counting from 1.
+    pub(crate) try_number: usize,
+    /// The step in which the node received the call.
     pub(crate) asked_in: usize,
     /// The indices of the events that answer it.
     pub(crate) responses: Vec<usize>,
     /// The step of the last answer.
     pub(crate) answered_in: Option<usize>,
+}
+
+/// The message, request or timer that a step handles.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Input<'r> {
+    pub(crate) node: u32,
+    /// Equal to `node` if the input isn't a message.
+    pub(crate) sender: u32,
+    pub(crate) label: &'r str,
 }
 
 impl Run {
@@ -117,6 +128,7 @@ impl Run {
         Some(self.steps[step].events.last()? + 1)
     }
 
+    /// Converts a number that a reader sees, which counts from 1, to a step index.
     pub(crate) fn step_with_number(&self, number: usize) -> Option<usize> {
         number.checked_sub(1).filter(|step| *step < self.length())
     }
@@ -125,36 +137,23 @@ impl Run {
         0..self.length()
     }
 
-    pub(crate) fn violation(&self) -> Option<&Violation> {
-        self.trace().violation.as_ref()
+    /// Returns true if the run has no seed, because a script or the explorer drove it.
+    pub(crate) fn is_scripted(&self) -> bool {
+        self.trace().seed.is_none()
     }
 
-    /// Whether it has failed by a budget or an overload.
-    pub(crate) fn is_about_load(&self) -> bool {
-        self.violation()
-            .is_some_and(|violation| violation.is_about_load)
+    /// Returns how many faults the trace lists. A script's faults aren't listed.
+    pub(crate) fn fault_count(&self) -> usize {
+        self.trace().faults.len()
     }
 
-    /// Whether one node is wrong about another.
-    pub(crate) fn is_about_news(&self) -> bool {
-        self.violation().is_some_and(|it| it.is_about_news)
-    }
-
-    /// Whether the verdict is about news, or names a duration.
-    pub(crate) fn is_about_time(&self) -> bool {
-        let has_unit = |it: &Violation| {
-            ["ms", "s"]
-                .iter()
-                .any(|unit| it.message.split([' ', ',']).any(|word| word == *unit))
-        };
-        self.violation()
-            .is_some_and(|it| it.is_about_news || has_unit(it))
-    }
-
-    /// The calls that have reached a paused node, and that it has never handled.
+    /// Returns the calls that reached a paused node and were never handled.
     pub(crate) fn unhandled_calls(&self) -> impl Iterator<Item = &HeldCall> {
-        let held = self.file.facts.held_calls.iter();
-        held.filter(|call| !self.calls.contains_key(&call.id))
+        self.file
+            .facts
+            .held_calls
+            .iter()
+            .filter(|call| !self.calls.contains_key(&call.id))
     }
 
     pub(crate) fn event(&self, index: usize) -> &Event {
@@ -176,12 +175,49 @@ impl Run {
         self.events_of_kind(step, kind).next().is_some()
     }
 
-    /// The step's first event.
+    pub(crate) fn sends(&self, step: usize) -> impl Iterator<Item = &Event> {
+        self.events_of_kind(step, Kind::Send)
+    }
+
+    /// Returns true if the step responds to a client.
+    pub(crate) fn responds(&self, step: usize) -> bool {
+        self.has(step, Kind::Ret)
+    }
+
+    /// Returns the step's first event, which is normally what triggered it.
     pub(crate) fn head(&self, step: usize) -> &Event {
         self.event(self.steps[step].events[0])
     }
 
-    /// The id of the step's node. A change of the links has none.
+    pub(crate) fn kind(&self, step: usize) -> Kind {
+        self.head(step).kind()
+    }
+
+    pub(crate) fn is_delivery(&self, step: usize) -> bool {
+        self.kind(step) == Kind::Recv
+    }
+
+    /// Returns the step's true time, in microseconds.
+    pub(crate) fn time(&self, step: usize) -> u64 {
+        self.head(step).time()
+    }
+
+    pub(crate) fn input(&self, step: usize) -> Input<'_> {
+        let head = self.head(step);
+        let source = self.source(head);
+        Input {
+            node: head.node(),
+            sender: source.node(),
+            label: source.label(),
+        }
+    }
+
+    /// Returns the [kind](Run::label_kind) of the step's input, such as `Prepare`.
+    pub(crate) fn input_kind(&self, step: usize) -> String {
+        self.label_kind(self.input(step).label)
+    }
+
+    /// Returns the ID of the step's node, or `None` if the step changes links.
     pub(crate) fn node(&self, step: usize) -> Option<u32> {
         let head = self.head(step);
         (!head.changes_link()).then_some(head.node())
@@ -196,11 +232,19 @@ impl Run {
     /// Whether the step is a fault of a machine or of the links, the end of such a fault, or a first start.
     pub(crate) fn is_fault_or_start(&self, step: usize) -> bool {
         use Kind::{Clock, Crash, Heal, Part, Pause, Resume, Up};
-        let kind = self.head(step).kind();
-        matches!(kind, Crash | Up | Pause | Resume | Part | Heal | Clock)
+        matches!(
+            self.kind(step),
+            Crash | Up | Pause | Resume | Part | Heal | Clock
+        )
     }
 
-    /// Whether the step changes its node's fields, its view or a file. Saving the same value again changes nothing.
+    /// Returns true if one of the faults that the trace lists takes effect in this step.
+    pub(crate) fn has_listed_fault(&self, step: usize) -> bool {
+        !self.steps[step].faults.is_empty()
+    }
+
+    /// Returns true if the step changes its node's fields, its view or a file. Saving the same
+    /// value again doesn't count.
     pub(crate) fn changes_state(&self, step: usize) -> bool {
         let head = self.head(step);
         let changes_file = |write: &Event| !write.details().is_save || !write.changes().is_empty();
@@ -241,14 +285,9 @@ impl Run {
         }
     }
 
-    /// Whether the node has effects, and all come from a folder `given`. A learner cannot change such a node.
-    pub(crate) fn is_provided_node(&self, node: u32) -> bool {
-        let own = self.trace().events.iter().filter(|it| it.node() == node);
-        let mut places = own
-            .map(|it| &it.details().at)
-            .filter(|it| !it.is_empty())
-            .peekable();
-        places.peek().is_some() && places.all(|at| at.split(['/', '\\']).any(|it| it == "given"))
+    /// Follows the chain of messages backward: the cause of `step`, that step's cause, and so on.
+    pub(crate) fn causes(&self, step: usize) -> impl Iterator<Item = usize> {
+        std::iter::successors(self.cause(step), |&sent| self.cause(sent))
     }
 
     /// The event in which a call is asked.
@@ -259,10 +298,15 @@ impl Run {
 
     /// The step of an event. What the network does to a message counts for the step before.
     pub(crate) fn step_of_event(&self, kind: Kind, id: EventId) -> Option<usize> {
-        let events = self.trace().events.iter().enumerate();
-        let mut alike =
-            events.filter(|(_, it)| (it.kind(), it.time(), it.node()) == (kind, id.time, id.node));
-        let (index, _) = alike.nth(id.nth)?;
+        let (index, _) = self
+            .trace()
+            .events
+            .iter()
+            .enumerate()
+            .filter(|(_, event)| {
+                event.kind() == kind && event.time() == id.time && event.node() == id.node
+            })
+            .nth(id.nth)?;
         self.steps
             .partition_point(|step| step.events[0] <= index)
             .checked_sub(1)
@@ -281,14 +325,16 @@ impl Run {
         truncations.iter().find(|truncation| truncation.event == id)
     }
 
-    /// The kind of a message, an operation, an answer or a timer, without its values: `Prepare`, `Reply Booked`, `not swapped`.
-    pub(crate) fn label_kind(&self, text: &str) -> String {
-        if !text.starts_with(char::is_uppercase) {
-            return first_words(text);
+    /// Strips the values from a label, so that similar ones can be grouped. For example,
+    /// `Prepare(4)` becomes `Prepare`, and `Reply(7, Booked)` becomes `Reply Booked` if `Reply`
+    /// also wraps other variants.
+    pub(crate) fn label_kind(&self, label: &str) -> String {
+        if !label.starts_with(char::is_uppercase) {
+            return first_words(label);
         }
-        let outer = outer_variant(text);
+        let outer = outer_variant(label);
         if self.envelopes.contains(outer)
-            && let Some(inner) = inner_variant(text)
+            && let Some(inner) = inner_variant(label)
         {
             return format!("{outer} {inner}");
         }

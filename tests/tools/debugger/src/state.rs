@@ -10,11 +10,11 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The bytes of one field at the end of a story.
-const FIELD_WIDTH: usize = 100;
-/// If a node has more fields than this, the end of a story shows only [`FEW_FIELDS`] of them.
+/// The approximate length that a field is shortened to at the end of a story.
+const FIELD_BYTES: usize = 100;
+/// If a node has more fields than this, the end of a story only shows [`KEPT_FIELDS`] of them.
 const MAX_FIELDS: usize = 30;
-const FEW_FIELDS: usize = 6;
+const KEPT_FIELDS: usize = 6;
 
 /// Whether a node handles events. The page shows the serialised form beside the node's name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -65,6 +65,7 @@ pub fn states(run: &Run, number: usize) -> Option<Vec<NodeState>> {
     let step = run.step_with_number(number)?;
     let subject = Subject::default();
     let describer = Describer::verbose(run, &subject);
+
     let mut nodes = states_after(describer, step, &|value| describer.with_names(value));
     for node in &mut nodes {
         add_changes(describer, step, node);
@@ -77,8 +78,9 @@ pub(crate) fn final_states(describer: Describer<'_>) -> Vec<NodeState> {
     let Some(last) = describer.run.all_steps().last() else {
         return Vec::new();
     };
+
     let mut nodes = states_after(describer, last, &|value| {
-        describer.abridge_to(FIELD_WIDTH, value)
+        describer.abridge_to(FIELD_BYTES, value)
     });
     for node in &mut nodes {
         limit_fields(&mut node.fields, describer.subject);
@@ -88,7 +90,7 @@ pub(crate) fn final_states(describer: Describer<'_>) -> Vec<NodeState> {
 
 /// The `Debug` text of a node after a step; empty if the trace does not have it.
 pub(crate) fn fields_after(run: &Run, node: u32, step: usize) -> String {
-    Replayed::until(run, node, step).text
+    Snapshot::after(run, node, step).text
 }
 
 /// A service of the capstone has one field for each key. Those about the subject stay, and then the largest.
@@ -96,35 +98,37 @@ fn limit_fields(fields: &mut Vec<Field>, subject: &Subject) {
     if fields.len() <= MAX_FIELDS {
         return;
     }
+
     fields.sort_by_cached_key(|field| Reverse((subject.may_be_in(&field.name), field.value.len())));
-    let hidden = fields.len() - FEW_FIELDS;
-    fields.truncate(FEW_FIELDS);
+    let hidden = fields.len() - KEPT_FIELDS;
+    fields.truncate(KEPT_FIELDS);
     fields.push(Field {
         value: format!("… and {hidden} more"),
         ..Field::default()
     });
 }
 
-/// Puts a value into words.
-type Show<'f> = &'f dyn Fn(&str) -> String;
+type FormatValue<'f> = &'f dyn Fn(&str) -> String;
 
-fn states_after(describer: Describer<'_>, step: usize, show: Show<'_>) -> Vec<NodeState> {
+fn states_after(
+    describer: Describer<'_>,
+    step: usize,
+    format_value: FormatValue<'_>,
+) -> Vec<NodeState> {
     let mut states = Vec::new();
     for lane in &describer.run.trace().nodes {
-        let node = Replayed::until(describer.run, lane.id, step);
+        let node = Snapshot::after(describer.run, lane.id, step);
         let fields = node
             .fields()
             .into_iter()
             .filter(|(_, value)| !value.starts_with("PhantomData"))
-            .map(|(name, value)| field(name, value, describer.is_verbose, show));
+            .map(|(name, value)| field(name, value, describer.is_verbose, format_value));
         let timers = node.timers.values().map(|timer| {
-            let duration = format_time(timer.duration);
-            format!(
-                "{}, set to {duration} in #{}",
-                show(timer.label),
-                timer.set_in + 1
-            )
+            let label = format_value(timer.label);
+            let duration = format_time(timer.duration_micros);
+            format!("{label}, set to {duration} in #{}", timer.set_in + 1)
         });
+
         states.push(NodeState {
             id: lane.id,
             name: lane.name.clone(),
@@ -137,21 +141,22 @@ fn states_after(describer: Describer<'_>, step: usize, show: Show<'_>) -> Vec<No
     states
 }
 
-fn field(name: &str, value: &str, with_items: bool, show: Show<'_>) -> Field {
+fn field(name: &str, value: &str, with_items: bool, format_value: FormatValue<'_>) -> Field {
     let items = match parts(value) {
         Some(parts) if with_items && parts.items.len() > 1 => parts.items,
         _ => Vec::new(),
     };
     Field {
         name: name.to_string(),
-        value: show(value),
-        items: items.into_iter().map(show).collect(),
+        value: format_value(value),
+        items: items.into_iter().map(format_value).collect(),
         changes: Vec::new(),
     }
 }
 
 /// Notes in each field what the step has changed in it. The changes of a write belong to a file.
 fn add_changes(describer: Describer<'_>, step: usize, node: &mut NodeState) {
+    // A write's changes apply to a file, not to the node.
     let changes = describer
         .run
         .events(step)
@@ -174,14 +179,12 @@ fn outermost_field(change: &Change) -> &str {
 
 /// A node as its events so far describe it.
 #[derive(Default)]
-struct Replayed<'r> {
-    /// The `Debug` text of its fields; empty if the trace does not have them.
+struct Snapshot<'r> {
+    /// The node's `Debug` text. Empty if the trace doesn't have it.
     text: String,
     /// The fields of its `View`.
     view: BTreeMap<&'r str, String>,
-    /// Whether it runs.
     status: Status,
-    /// Whether the trace has its timers at all.
     knows_timers: bool,
     /// By their values.
     timers: BTreeMap<&'r str, PendingTimer<'r>>,
@@ -189,16 +192,15 @@ struct Replayed<'r> {
 
 struct PendingTimer<'r> {
     label: &'r str,
-    /// In microseconds.
-    duration: u64,
-    /// The step that has set it.
+    duration_micros: u64,
+    /// The step that set the timer.
     set_in: usize,
 }
 
-impl<'r> Replayed<'r> {
-    fn until(run: &'r Run, id: u32, last: usize) -> Self {
-        let mut node = Replayed::default();
-        for step in (0..=last).filter(|step| run.node(*step) == Some(id)) {
+impl<'r> Snapshot<'r> {
+    fn after(run: &'r Run, id: u32, last_step: usize) -> Self {
+        let mut node = Snapshot::default();
+        for step in (0..=last_step).filter(|step| run.node(*step) == Some(id)) {
             for event in run.events(step) {
                 node.apply(event, step);
             }
@@ -218,6 +220,7 @@ impl<'r> Replayed<'r> {
         for (name, value) in event.view_changes() {
             self.view.insert(name, value.to_string());
         }
+
         self.knows_timers |= details.time.is_some();
         match event.kind() {
             Kind::Crash => {
@@ -229,7 +232,7 @@ impl<'r> Replayed<'r> {
             Kind::Set => {
                 let timer = PendingTimer {
                     label: event.label(),
-                    duration: details.time.unwrap_or_default(),
+                    duration_micros: event.timer_duration().unwrap_or_default(),
                     set_in: step,
                 };
                 self.timers.insert(event.full_text(), timer);
@@ -244,10 +247,14 @@ impl<'r> Replayed<'r> {
     /// The name and the value of each field. A value without a name has an empty one.
     fn fields(&self) -> Vec<(&str, &str)> {
         if self.text.is_empty() {
-            let view = self.view.iter();
-            return view.map(|(name, value)| (*name, value.as_str())).collect();
+            return self
+                .view
+                .iter()
+                .map(|(name, value)| (*name, value.as_str()))
+                .collect();
         }
-        // A newtype, or a variant for the node's role, may be around the struct.
+
+        // The struct may be wrapped in a newtype, or in a variant for the node's role.
         let mut text = self.text.as_str();
         while let Some(wrapper) = parts(text)
             && wrapper.open == b'('
@@ -255,6 +262,7 @@ impl<'r> Replayed<'r> {
         {
             text = inner;
         }
+
         match parts(text) {
             Some(record) if record.open == b'{' => {
                 let named = |item| entry(item).unwrap_or(("", item));

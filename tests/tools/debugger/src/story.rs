@@ -15,7 +15,7 @@ use crate::focus::Focus;
 use crate::format::Trace;
 use crate::look::findings;
 use crate::opening::Opening;
-use crate::run::Run;
+use crate::run::{Run, name_of};
 use crate::state::{NodeState, final_states};
 use crate::words::with_names;
 use serde::Serialize;
@@ -60,11 +60,14 @@ pub struct Verdict {
 }
 
 impl Story {
-    /// Tells `run`. `beside` is an earlier, failed run to compare with. If `run` passes, the story is about the earlier verdict.
-    pub fn of(run: &Run, beside: Option<&Run>, selection: &Selection) -> Story {
-        let mut focus = Focus::new(run, beside);
+    /// Explains `run`, optionally comparing it with an `earlier` run that failed. If `run` passed,
+    /// the story follows the operations and values of that earlier failure.
+    pub fn of(run: &Run, earlier: Option<&Run>, selection: &Selection) -> Story {
+        let mut focus = Focus::new(run, earlier);
         let findings = findings(run, &focus);
-        let opening = Opening::with(run, &focus, &findings);
+        let opening = Opening::from_findings(run, &focus, &findings);
+
+        // A filter changes the subject for the rows, but not for the opening.
         if let Some(filter) = selection.filter() {
             focus.follow(run, filter);
         }
@@ -73,9 +76,10 @@ impl Story {
             subject: &focus.subject,
             is_verbose: selection.whole,
         };
-        let parting = beside.and_then(|other| Parting::find(describer, other));
+        let parting = earlier.and_then(|other| Parting::find(describer, other));
         let parting_step = parting.as_ref().map(|parting| parting.number - 1);
         let shown = selection.steps(describer, &focus, &findings, parting_step);
+
         Story {
             head: head(describer),
             diagram: Diagram::new(run, &shown),
@@ -101,26 +105,13 @@ impl Verdict {
             steps: focus
                 .operations(run)
                 .iter()
-                .map(|it| it.last_step() + 1)
+                .map(|operation| operation.last_step() + 1)
                 .collect(),
         })
     }
 }
 
-/// An invariant's name without its prefix: `Fencing` for `D-I2 Fencing`, and `a panic` for `the kit: no panic`.
-pub fn name_of(invariant: &str) -> &str {
-    let is_code = |word: &str| {
-        word.split_once("-I")
-            .is_some_and(|(_, number)| number.parse::<u8>().is_ok())
-    };
-    match invariant.split_once(' ') {
-        Some((code, name)) if is_code(code) => name,
-        _ if invariant.ends_with("no panic") => "a panic",
-        _ => invariant.trim_start_matches("the kit: "),
-    }
-}
-
-/// The trace without its events, with the names of nodes in the place of their addresses.
+/// Returns the trace without its events, and with node names instead of addresses.
 fn head(describer: Describer<'_>) -> Trace {
     let mut head = describer.run.trace().head();
     for fault in &mut head.faults {

@@ -6,7 +6,7 @@
 mod content;
 mod mention;
 
-pub(crate) use content::{Content, differing_items};
+pub(crate) use content::Content;
 
 use crate::format::Change;
 use crate::parts::{entry, parts};
@@ -18,8 +18,8 @@ use std::collections::{HashMap, HashSet};
 
 /// How often the words that were learnt are used to learn further ones.
 const LEARNING_ROUNDS: usize = 2;
-/// A word is learnt if it stands beside a known one in at least one of this many steps that have it.
-const CONFIRMED_ONE_IN: usize = 4;
+/// A word is only learned if at least one in this many of its steps also has a known word.
+const MAX_STEPS_PER_CONFIRMATION: usize = 4;
 
 /// The ids and small numbers that a verdict is about.
 #[derive(Default)]
@@ -40,28 +40,39 @@ impl Subject {
     /// Adds the values of an operation, and takes its key.
     pub(crate) fn add_operation(&mut self, text: &str) {
         self.add_value(text);
-        let fields = parts(text).map_or(Vec::new(), |it| it.items);
-        let is_number =
-            |field: &&str| entry(field).is_some_and(|(_, it)| it.parse::<u64>().is_ok());
-        let key = fields
-            .into_iter()
-            .find(is_number)
-            .and_then(|it| mentions(it).pop());
-        if let Some(key) = key.filter(|it| !it.is_id()) {
+
+        let fields = parts(text).map_or(Vec::new(), |request| request.items);
+        let is_numeric =
+            |field: &&str| entry(field).is_some_and(|(_, value)| value.parse::<u64>().is_ok());
+        if let Some(field) = fields.into_iter().find(is_numeric)
+            && let Some(key) = mentions(field).pop()
+            && !key.is_id()
+        {
             self.key = Some(key);
         }
     }
 
     /// The key under which a node may keep the subject.
     pub(crate) fn key(&self) -> Option<&str> {
-        let key = self.key.as_ref().map(|it| &it.value);
+        let key = self.key.as_ref().map(|mention| &mention.value);
         self.node_names.first().or(key).map(String::as_str)
     }
 
-    /// Whether a step names other keys, and not that of the subject.
+    /// Returns true if any argument of `label` but the first is the key, like the 4 in `Put(9, 4)`.
+    pub(crate) fn has_key_argument(&self, label: &str) -> bool {
+        values_of(label)
+            .skip(1)
+            .any(|value| Some(value) == self.key())
+    }
+
+    /// Returns true if a step mentions other keys, but not the subject's.
     pub(crate) fn has_other_key_in(&self, content: &Content) -> bool {
         self.key.as_ref().is_some_and(|key| {
-            !content.mentions.contains(key) && content.mentions.iter().any(|it| it.word == key.word)
+            !content.mentions.contains(key)
+                && content
+                    .mentions
+                    .iter()
+                    .any(|mention| mention.word == key.word)
         })
     }
 
@@ -79,15 +90,18 @@ impl Subject {
 
     /// Adds the values of a verdict or of a filter. The number in a node's name is no value.
     pub(crate) fn add_sentence(&mut self, run: &Run, text: &str) {
+        // The 2 in `cache 2` isn't a value, so remove the nodes' names. Start with the longest,
+        // because another node could be named `cache`.
         let mut names: Vec<&str> = run.trace().nodes.iter().map(|lane| &*lane.name).collect();
-        // One name can be a part of another: `cache` and `cache 2`.
         names.sort_by_key(|name| Reverse(name.len()));
         let mut rest = text.to_string();
         for name in names {
             rest = without_phrase(&rest, name);
         }
-        let is_key =
-            |it: &Mention| it.is_id() && rest.starts_with(&format!("{} {}", it.word, it.value));
+
+        let is_key = |mention: &Mention| {
+            mention.is_id() && rest.starts_with(&format!("{} {}", mention.word, mention.value))
+        };
         self.key = mentions(&rest).into_iter().find(is_key);
         self.add(mentions(&rest));
     }
@@ -115,7 +129,7 @@ impl Subject {
                     .iter()
                     .filter(|content| content.mentions.contains(candidate))
                     .count();
-                if confirmations * CONFIRMED_ONE_IN >= appearances {
+                if confirmations * MAX_STEPS_PER_CONFIRMATION >= appearances {
                     self.small_numbers.insert(candidate.clone());
                 }
             }
@@ -127,8 +141,8 @@ impl Subject {
         let is_known = |mention: &Mention| self.small_numbers.contains(mention);
         let mut counts = HashMap::new();
         for Content { mentions, .. } in contents {
-            let telling = mentions.iter().filter(|mention| !mention.is_too_common());
-            for known in telling.filter(|mention| is_known(mention)) {
+            let distinctive = mentions.iter().filter(|mention| !mention.is_too_common());
+            for known in distinctive.filter(|mention| is_known(mention)) {
                 for other in mentions {
                     if other.value == known.value && !is_known(other) {
                         *counts.entry(other).or_default() += 1;
@@ -150,12 +164,14 @@ impl Subject {
         content.mentions.iter().any(is_id) || self.has_compound_id_in(&content.text)
     }
 
+    /// Returns true if `text` contains one of the simple IDs.
     pub(crate) fn has_id_in_text(&self, text: &str) -> bool {
-        mentions(text).iter().any(|it| self.ids.contains(&it.value))
+        mentions(text)
+            .iter()
+            .any(|mention| self.ids.contains(&mention.value))
     }
 
-    /// Whether a step names one of the small numbers.
-    pub(crate) fn has_number_in(&self, content: &Content) -> bool {
+    fn has_number_in(&self, content: &Content) -> bool {
         let is_number = |mention| self.small_numbers.contains(mention);
         content.mentions.iter().any(is_number)
     }
@@ -166,36 +182,46 @@ impl Subject {
 
     /// Whether an item of a collection may be about the subject.
     pub(crate) fn may_be_in(&self, item: &str) -> bool {
-        mentions(item).iter().any(|mention| self.may_mean(mention))
+        mentions(item).iter().any(|mention| self.may_match(mention))
             || self.has_compound_id_in(item)
             || self.node_names.iter().any(|name| has_phrase(item, name))
     }
 
     /// Whether a key on the change's path, or an item that it adds or removes, may be about the subject.
     pub(crate) fn is_changed_by(&self, change: &Change) -> bool {
-        // A counter passes through every small number.
-        let is_telling = |item: &&str| item.len() > 2 || !change.values().any(|it| it == *item);
-        let mut items = differing_items(change).into_iter().filter(is_telling);
-        change.keys().any(|key| self.may_be_in(key)) || items.any(|item| self.may_be_in(item))
+        // A counter passes through every small number, so matching one means nothing.
+        let is_small_counter =
+            |item: &str| item.len() <= 2 && change.values().any(|value| value == item);
+        change.keys().any(|key| self.may_be_in(key))
+            || change
+                .differing_items()
+                .into_iter()
+                .any(|item| !is_small_counter(item) && self.may_be_in(item))
     }
 
-    fn may_mean(&self, mention: &Mention) -> bool {
+    fn may_match(&self, mention: &Mention) -> bool {
         if self.ids.contains(&mention.value) || self.small_numbers.contains(mention) {
             return true;
         }
-        // An item that is only a number has no word before it.
+        if !mention.word.is_empty() {
+            return false;
+        }
+
+        // A bare number has no word to compare, so go by its value alone.
         let has_same_value = |known: &Mention| known.value == mention.value;
-        mention.word.is_empty()
-            && match &self.key {
-                Some(key) => has_same_value(key),
-                None => self.small_numbers.iter().any(has_same_value),
-            }
+        match &self.key {
+            Some(key) => has_same_value(key),
+            None => self.small_numbers.iter().any(has_same_value),
+        }
     }
 }
 
 /// The numbers and the quoted texts of a value.
 pub(crate) fn values_in(text: &str) -> Vec<String> {
-    mentions(text).into_iter().map(|it| it.value).collect()
+    mentions(text)
+        .into_iter()
+        .map(|mention| mention.value)
+        .collect()
 }
 
 fn is_compound_id(value: &str) -> bool {

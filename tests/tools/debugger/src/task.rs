@@ -5,7 +5,7 @@
 
 use crate::format::{Event, Kind};
 use crate::run::Run;
-use crate::words::is_ident_char;
+use crate::words::hyphenated_words;
 use std::collections::HashSet;
 
 /// The calls of one task up to a step.
@@ -18,7 +18,6 @@ pub(crate) struct Task<'r> {
     pub(crate) calls: Vec<ServiceCall<'r>>,
 }
 
-/// One call of a service.
 pub(crate) struct ServiceCall<'r> {
     /// Without the task's name.
     pub(crate) label: &'r str,
@@ -37,32 +36,33 @@ impl<'r> Task<'r> {
         if run.has_fields(step) || !run.has_chosen_steps() {
             return None;
         }
-        let name_in = |step| {
-            run.events_of_kind(step, Kind::Send)
-                .find_map(|it| Some(split(it)?.1))
-        };
-        let name =
-            name_in(step).or_else(|| Some(split(run.source(run.head(run.cause(step)?)))?.1))?;
-        let (mut calls, mut is_request) = (Vec::new(), false);
+        let name = task_name(run, step)?;
+
+        // Walk back to the request that started the task, or to the node's start.
+        let mut calls = Vec::new();
+        let mut is_request = false;
         for earlier in std::iter::once(step).chain(run.earlier_steps(step)) {
-            let sends = run.events_of_kind(earlier, Kind::Send);
-            let own = Vec::from_iter(sends.filter_map(|it| ServiceCall::new(run, it, name, step)));
-            is_request = run.head(earlier).kind() == Kind::Op && !own.is_empty();
-            calls.extend(own.into_iter().rev());
-            if is_request || run.head(earlier).kind() == Kind::Up {
+            let step_calls: Vec<_> = run
+                .sends(earlier)
+                .filter_map(|send| ServiceCall::new(run, send, name, step))
+                .collect();
+            is_request = run.kind(earlier) == Kind::Op && !step_calls.is_empty();
+            calls.extend(step_calls.into_iter().rev());
+            if is_request || run.kind(earlier) == Kind::Up {
                 break;
             }
         }
         calls.reverse();
+
         if !is_request {
             let words = violation_words(run);
-            if !calls.last()?.names_any(&words) {
+            if !calls.last()?.mentions_any(&words) {
                 return None;
             }
-            for next in 1..calls.len() {
-                calls[next].follows_gap = !calls[next - 1].names_any(&words);
+            for i in 1..calls.len() {
+                calls[i].follows_gap = !calls[i - 1].mentions_any(&words);
             }
-            calls.retain(|call| call.names_any(&words));
+            calls.retain(|call| call.mentions_any(&words));
         }
         Some(Task {
             name,
@@ -73,59 +73,63 @@ impl<'r> Task<'r> {
 }
 
 impl<'r> ServiceCall<'r> {
-    /// `None` for a call of another task.
-    fn new(run: &'r Run, send: &'r Event, task: &str, until: usize) -> Option<Self> {
-        let (label, _) = split(send).filter(|(_, name)| *name == task)?;
-        let message = run.message(send)?;
-        let reply = message
-            .received_in
-            .and_then(|step| run.events_of_kind(step, Kind::Send).next());
-        let is_lost = message.is_lost()
-            || reply
-                .and_then(|it| run.message(it))
-                .is_some_and(|it| it.is_lost());
-        let arrival = reply.and_then(|it| run.message(it)?.received_in);
-        let is_pending = message.sent_in < until && arrival.is_none_or(|step| step > until);
+    /// Describes the call as of step `now`, or returns `None` if `send` doesn't belong to `task`.
+    fn new(run: &'r Run, send: &'r Event, task: &str, now: usize) -> Option<Self> {
+        let (label, _) = split_label(send.label()).filter(|&(_, name)| name == task)?;
+        let request = run.message(send)?;
+        let reply = request.received_in.and_then(|step| run.sends(step).next());
+        let reply_received_in = reply.and_then(|reply| run.message(reply)?.received_in);
+
+        let result = if request.is_lost() || reply.is_some_and(|reply| run.is_lost(reply)) {
+            Some("no reply")
+        } else if request.sent_in < now && reply_received_in.is_none_or(|step| step > now) {
+            Some("no reply yet")
+        } else {
+            reply.map(Event::label)
+        };
         Some(ServiceCall {
             label,
-            sent_in: message.sent_in,
-            served_in: message.received_in,
+            sent_in: request.sent_in,
+            served_in: request.received_in,
+            result,
             follows_gap: false,
-            result: if is_lost {
-                Some("no reply")
-            } else if is_pending {
-                Some("no reply yet")
-            } else {
-                reply.map(Event::label)
-            },
         })
     }
 
-    /// Whether one of the words ends a key, as in `plan/hall`, or is an id with a hyphen in the value.
-    fn names_any(&self, words: &HashSet<&str>) -> bool {
-        let tokens = self.label.split([' ', ',', ':', '{', '}']).enumerate();
-        let mut names = tokens.filter(|(nth, token)| *nth == 1 || token.contains(['/', '-']));
-        names.any(|(_, name)| name.rsplit('/').next().is_some_and(|it| words.contains(it)))
+    /// Returns true if one of `words` is the end of a key or a hyphenated ID in this call. For
+    /// example, `swap plan/hall: ann-1` mentions `hall` and `ann-1`.
+    fn mentions_any(&self, words: &HashSet<&str>) -> bool {
+        self.label
+            .split([' ', ',', ':', '{', '}'])
+            .enumerate()
+            // The token after the verb is the key, even if it has no slash.
+            .filter(|&(index, token)| index == 1 || token.contains(['/', '-']))
+            .filter_map(|(_, token)| token.rsplit('/').next())
+            .any(|name| words.contains(name))
     }
 }
 
-/// The words of the verdict and of its requests.
-fn violation_words(run: &Run) -> HashSet<&str> {
-    let Some(violation) = run.violation() else {
-        return HashSet::new();
-    };
-    let requests = violation
-        .calls
-        .iter()
-        .filter_map(|id| run.request(Some(*id)));
-    let texts = requests
-        .map(Event::label)
-        .chain([violation.message.as_str()]);
-    let words = texts.flat_map(|text| text.split(|it| !is_ident_char(it) && it != '-'));
-    words.filter(|word| !word.is_empty()).collect()
+/// Reads the task's name from a call that `step` makes, or else from the call it gets a reply to.
+fn task_name(run: &Run, step: usize) -> Option<&str> {
+    let (_, name) = run
+        .sends(step)
+        .find_map(|send| split_label(send.label()))
+        .or_else(|| split_label(run.input(run.cause(step)?).label))?;
+    Some(name)
 }
 
-/// A call's own label, and the name of its task.
-fn split(send: &Event) -> Option<(&str, &str)> {
-    send.label().strip_suffix(')')?.rsplit_once(" (")
+/// Returns the words in the violation's message and in the requests that it names.
+fn violation_words(run: &Run) -> HashSet<&str> {
+    run.violation_calls()
+        .iter()
+        .filter_map(|&id| run.request(Some(id)))
+        .map(Event::label)
+        .chain([run.violation_message()])
+        .flat_map(hyphenated_words)
+        .collect()
+}
+
+/// Splits `get plan/hall (for ann-1)` into `get plan/hall` and `for ann-1`.
+fn split_label(label: &str) -> Option<(&str, &str)> {
+    label.strip_suffix(')')?.rsplit_once(" (")
 }

@@ -15,14 +15,15 @@ fn file(faults: Value, events: Value) -> Value {
         "nodes": nodes, "faults": faults, "events": events})
 }
 
-/// The first lines of the steps that pass this filter.
-fn heads(file: &Value, only: &str) -> Vec<String> {
+/// Returns the first line of each step that matches the filter `only`.
+fn first_lines(file: &Value, only: &str) -> Vec<String> {
     let run = Run::new(TraceFile::from_json(&file.to_string()).unwrap());
     let selection = Selection {
         whole: true,
         only: only.into(),
         ..Selection::default()
     };
+
     let head = |row| match row {
         Row::Step(step) => Some(step.head.text),
         Row::Fold { .. } => None,
@@ -37,7 +38,7 @@ fn the_filter_server_12_does_not_follow_the_value_2() {
         {"k": "timer", "t": 0, "n": 1, "m": "2"},
         {"k": "timer", "t": 0, "n": 12, "m": "Tick"},
     ]);
-    let shown = heads(&file(json!([]), events), "server 12");
+    let shown = first_lines(&file(json!([]), events), "server 12");
     assert_eq!(shown, ["server 12: the timer Tick fires"]);
 }
 
@@ -54,10 +55,12 @@ fn a_fault_of_server_12_is_not_marked_on_server_1() {
             format!("server 1 {verb}"),
             format!("server 12 {verb} (fault 1)"),
         ];
+
         let mut file = file(faults, events);
-        assert_eq!(heads(&file, ""), expected);
+        assert_eq!(first_lines(&file, ""), expected);
+
         file["facts"] = json!({"faults": [{"key": key, "time": 5, fact: [12]}]});
-        assert_eq!(heads(&file, ""), expected);
+        assert_eq!(first_lines(&file, ""), expected);
     }
 }
 
@@ -65,13 +68,14 @@ fn a_fault_of_server_12_is_not_marked_on_server_1() {
 fn facts_of_a_later_release_are_ignored_and_damaged_facts_are_refused() {
     let mut file = file(json!([]), json!([{"k": "up", "t": 0, "n": 1}]));
     file["facts"] = json!({"later": [1], "faults": [{"later": true}]});
-    assert_eq!(heads(&file, ""), ["server 1 starts"]);
+    assert_eq!(first_lines(&file, ""), ["server 1 starts"]);
+
     file["facts"] = json!({"faults": 7});
     assert!(TraceFile::from_json(&file.to_string()).is_err());
 }
 
-/// The same, as a failed run.
-fn failed(faults: Value, events: Value) -> Run {
+/// Returns a run of "server 1" and "server 12" that fails at time 9.
+fn failed_run(faults: Value, events: Value) -> Run {
     let mut file = file(faults, events);
     file["violation"] = json!({"t": 9, "invariant": "I", "message": "ann-1 has paid", "nodes": []});
     Run::new(TraceFile::from_json(&file.to_string()).unwrap())
@@ -81,7 +85,7 @@ fn failed(faults: Value, events: Value) -> Run {
 fn a_fault_has_its_step() {
     let crash = ["crash", "up"].map(|kind| json!({"k": kind, "t": 5, "n": 1}));
     let faults = json!([{"key": "crash:1@0", "t": 5, "text": "server 1 crashes"}]);
-    let opening = Opening::of(&failed(faults, json!(crash)));
+    let opening = Opening::of(&failed_run(faults, json!(crash)));
     assert_eq!(opening.faults[0].step, Some(1));
 }
 
@@ -97,9 +101,11 @@ fn async_code_is_told_by_the_calls_of_one_request() {
         json!({"k": "ret", "n": 1, "id": 0, "m": "Failed"}),
     ];
     for event in &mut events {
-        (event["t"], event["d"]) = (json!(9), json!({"chosen": true}));
+        event["t"] = json!(9);
+        event["d"] = json!({"chosen": true});
     }
-    let text = Opening::of(&failed(json!([]), json!(events))).look_at_text();
+
+    let text = Opening::of(&failed_run(json!([]), json!(events))).look_at_text();
     assert!(
         text.contains("for ann-1: void pay/1 → Paid; it answers Failed"),
         "{text}"
@@ -131,7 +137,8 @@ fn a_copy_of_a_message_that_a_cut_has_lost_takes_a_detour_only_while_the_cut_las
     let heal = json!({"k": "heal", "t": 1, "n": 1, "to": 12});
     let copy = json!({"k": "dup", "t": 1, "n": 1, "id": 2, "of": 1});
     let arrival = json!({"k": "recv", "t": 1, "n": 12, "id": 2});
-    for (events, words) in [
+
+    for (events, expected) in [
         (json!([cut, send, copy, arrival]), "a detour"),
         (json!([send, cut, copy, arrival]), "already past"),
         (
@@ -139,7 +146,7 @@ fn a_copy_of_a_message_that_a_cut_has_lost_takes_a_detour_only_while_the_cut_las
             "the original was lost",
         ),
     ] {
-        let receipt = heads(&file(json!([]), events), "").pop().unwrap();
-        assert!(receipt.contains(words), "{receipt}");
+        let delivery = first_lines(&file(json!([]), events), "").pop().unwrap();
+        assert!(delivery.contains(expected), "{delivery}");
     }
 }

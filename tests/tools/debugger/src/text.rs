@@ -1,18 +1,14 @@
 //! A story as a terminal shows it.
 
 use crate::chart::Chart;
-use crate::describe::{Description, Line};
-use crate::format::{Kind, Offer};
+use crate::describe::{Description, MARGIN, MAX_COLUMNS};
+use crate::format::Offer;
 use crate::run::Run;
 use crate::state::{NodeState, Status};
-use crate::story::{Row, Story, Verdict};
-use crate::words::{format_time, has_phrase, short_location, wrap};
+use crate::story::{Row, Story};
+use crate::words::{format_time, has_phrase, wrap};
 
-/// Where the lines below a step begin.
-const MARGIN: &str = "          ";
-/// The most columns of a story.
-const COLUMNS: usize = 120;
-/// A brief story ends with the fields of at most this number of nodes.
+/// How many nodes' final state a brief story shows.
 const MAX_NODES: usize = 3;
 /// The most entries in the list of a node's timers.
 const MAX_TIMERS: usize = 4;
@@ -24,7 +20,7 @@ const VALUE_COLUMNS: usize = 6;
 impl Story {
     /// The verdict with its opening, the run, and the nodes at its end.
     pub fn text(&self) -> String {
-        self.text_within(COLUMNS)
+        self.text_within(MAX_COLUMNS)
     }
 
     /// The same for a terminal of this width.
@@ -34,24 +30,27 @@ impl Story {
             text += &chart_text(chart);
         }
         text += "\n";
+
         for row in &self.rows {
             match row {
                 Row::Step(step) => {
-                    let has_timers = !self.is_brief || self.is_pointed_to(step);
+                    let with_timers = !self.is_brief || self.is_pointed_to(step);
                     text += &self.parting_text(step.number);
-                    text += &description_text(step, has_timers);
+                    text += &step.terminal_text(with_timers);
                 }
                 Row::Fold { text: summary, .. } => text += &format!("{MARGIN}⋮ {summary}\n"),
             }
         }
         text += &self.parting_text(self.length + 1);
+
         text += &self.end_text();
         if !self.head.offers.is_empty() {
             text += &offers_text(&self.head.offers);
         }
-        // A reader who asks for all steps, or for those of one value, may search them line by line.
+
+        // A reader who asks for all steps, or filters them, may want to search them line by line.
         if self.is_brief {
-            wrap(&text, columns.min(COLUMNS))
+            wrap(&text, columns.min(MAX_COLUMNS))
         } else {
             text
         }
@@ -59,62 +58,78 @@ impl Story {
 
     fn opening_text(&self) -> String {
         let mut text = format!("{}\n", self.head.title);
-        if let Some(Verdict {
-            t,
-            invariant,
-            message,
-            ..
-        }) = &self.verdict
-        {
-            text += &format!("BROKEN at {}: {invariant}: {message}\n", format_time(*t));
+        if let Some(verdict) = &self.verdict {
+            text += &format!(
+                "BROKEN at {}: {}: {}\n",
+                format_time(verdict.t),
+                verdict.invariant,
+                verdict.message
+            );
         }
         text += &self.opening.look_at_text();
         text += &self.opening.context_text();
-        for question in self.head.replay.iter().flat_map(|it| &it.questions) {
+        for question in self.head.replay.iter().flat_map(|replay| &replay.questions) {
             text += &format!("? {question}\n");
         }
         text.lines().map(|line| format!("  {line}\n")).collect()
     }
 
+    /// Returns true if the step is listed under "Look at".
     fn is_pointed_to(&self, step: &Description) -> bool {
         self.opening
             .look_at
             .iter()
-            .any(|it| it.number == step.number)
+            .any(|pointer| pointer.number == step.number)
     }
 
     /// A brief story of a failure has only the nodes of the steps to look at, then those that they or the verdict name, each as one paragraph.
     fn end_text(&self) -> String {
-        let heading = format!("\n  After the last step, #{}:\n", self.length);
+        let mut text = format!("\n  After the last step, #{}:\n", self.length);
         if !self.is_brief || self.verdict.is_none() {
-            return heading + &states_text(&self.end);
+            return text + &states_text(&self.end);
         }
-        let last_pointer = |node: &&NodeState| {
-            let is_own =
-                |step: &Description| step.node == Some(node.id) && self.is_pointed_to(step);
-            self.rows
-                .iter()
-                .rposition(|row| matches!(row, Row::Step(step) if is_own(step)))
-        };
-        let mut nodes = Vec::from_iter(self.end.iter().filter(|it| !it.fields.is_empty()));
-        let sentences = self.opening.look_at.iter().map(|it| &it.text);
-        let texts = Vec::from_iter(sentences.chain(self.verdict.iter().map(|it| &it.message)));
-        let mentions =
-            |node: &NodeState| texts.iter().filter(|it| has_phrase(it, &node.name)).count();
-        nodes.retain(|node| mentions(node) > 0);
+
+        let nodes = self.relevant_nodes();
         if nodes.is_empty() {
             return String::new();
         }
-        nodes.sort_by_key(|node| (last_pointer(node), mentions(node)));
-        let paragraphs = nodes.into_iter().rev().take(MAX_NODES).map(|node| {
-            let text = state_text(node);
-            let lines = Vec::from_iter(text.lines().map(str::trim));
-            format!("    {}: {}\n", lines[0], lines[1..].join("; "))
-        });
-        heading + &String::from_iter(paragraphs)
+        for node in nodes.into_iter().take(MAX_NODES) {
+            let state = state_text(node);
+            let lines: Vec<&str> = state.lines().map(str::trim).collect();
+            text += &format!("    {}: {}\n", lines[0], lines[1..].join("; "));
+        }
+        text
     }
 
-    /// What stands before the step with this number, if the runs part there.
+    /// Returns the nodes that the violation or "Look at" mentions. Nodes that have a step under
+    /// "Look at" come first, latest first, followed by the ones that are mentioned most.
+    fn relevant_nodes(&self) -> Vec<&NodeState> {
+        let mention_count = |node: &NodeState| {
+            let sentences = self.opening.look_at.iter().map(|pointer| &pointer.text);
+            let message = self.verdict.iter().map(|verdict| &verdict.message);
+            sentences
+                .chain(message)
+                .filter(|text| has_phrase(text, &node.name))
+                .count()
+        };
+        let last_pointer = |node: &NodeState| {
+            self.rows.iter().rposition(|row| match row {
+                Row::Step(step) => step.node == Some(node.id) && self.is_pointed_to(step),
+                Row::Fold { .. } => false,
+            })
+        };
+
+        let mut nodes: Vec<&NodeState> = self
+            .end
+            .iter()
+            .filter(|node| !node.fields.is_empty() && mention_count(node) > 0)
+            .collect();
+        nodes.sort_by_key(|node| (last_pointer(node), mention_count(node)));
+        nodes.reverse();
+        nodes
+    }
+
+    /// Returns the notice that goes before step `number` if the two runs diverge there.
     fn parting_text(&self, number: usize) -> String {
         let other = match &self.parting {
             Some(parting) if parting.number == number => &parting.other,
@@ -122,49 +137,21 @@ impl Story {
         };
         match other {
             Some(other) => format!(
-                "  ── The two runs diverge here. The earlier run continued with:\n{}  ── This run continues with:\n",
-                description_text(other, true)
+                "  ── The two runs diverge here. The earlier run continued with:\n\
+                 {}  ── This run continues with:\n",
+                other.terminal_text(true)
             ),
             None => "  ── The earlier run failed here. This run continues with:\n".to_string(),
         }
     }
 }
 
-/// The number of a step's lines in a brief story.
-pub(crate) fn height(step: &Description) -> usize {
-    wrap(&description_text(step, false), COLUMNS)
-        .lines()
-        .count()
-}
-
-/// The step with this number, with whole values; nothing if the run has no such step.
+/// Formats step `number` with full values. Returns an empty string if there's no such step.
 pub fn step_text(run: &Run, number: usize) -> String {
-    Description::whole(run, number).map_or(String::new(), |step| description_text(&step, true))
+    Description::whole(run, number).map_or(String::new(), |step| step.terminal_text(true))
 }
 
-fn description_text(step: &Description, has_timers: bool) -> String {
-    let head = line_text(&step.head);
-    let mut text = format!("  #{:<4} {}  {head}\n", step.number, format_time(step.t));
-    for change in &step.changes {
-        text += &format!("{MARGIN}{change}\n");
-    }
-    // Most steps set a timer, but a cancellation can be the end of all retries.
-    let is_shown = |line: &&Line| has_timers || line.kind != Kind::Set;
-    for line in step.lines.iter().filter(is_shown) {
-        text += &format!("{MARGIN}{}\n", line_text(line));
-    }
-    text
-}
-
-fn line_text(line: &Line) -> String {
-    if line.at.is_empty() {
-        line.text.clone()
-    } else {
-        format!("{}  [{}]", line.text, short_location(&line.at))
-    }
-}
-
-/// The fields and the timers of each node. A `*` marks what the step has changed.
+/// Formats each node's fields and timers. A `*` marks the fields that the step changed.
 pub fn states_text(nodes: &[NodeState]) -> String {
     nodes.iter().map(state_text).collect()
 }
@@ -178,12 +165,14 @@ fn state_text(node: &NodeState) -> String {
         Status::Paused => " (paused)",
         Status::Down => " (down)",
     };
+
     let mut text = format!("    {}{status}\n", node.name);
     for field in &node.fields {
         let mark = if field.changes.is_empty() { ' ' } else { '*' };
         let colon = if field.name.is_empty() { "" } else { ": " };
         text += &format!("      {mark} {}{colon}{}\n", field.name, field.value);
     }
+
     if !node.timers.is_empty() {
         text += &format!("        pending timers: {}\n", timers_text(&node.timers));
     } else if node.knows_timers && node.status != Status::Down {
@@ -204,7 +193,7 @@ fn timers_text(timers: &[String]) -> String {
 fn offers_text(offers: &[Offer]) -> String {
     let mut text = String::from("\n  What can happen next:\n");
     let mut number = 0;
-    for group in offers.chunk_by(|one, next| one.subject == next.subject) {
+    for group in offers.chunk_by(|a, b| a.subject == b.subject) {
         text += &format!("    {}:", group[0].subject);
         for offer in group {
             number += 1;
@@ -217,9 +206,9 @@ fn offers_text(offers: &[Offer]) -> String {
 
 fn chart_text(chart: &Chart) -> String {
     let periods = chart.series.first().map_or(0, |series| series.values.len()) as u64;
-    let starts: Vec<u64> = (0..periods).map(|nth| nth * chart.period_ms).collect();
+    let starts: Vec<u64> = (0..periods).map(|index| index * chart.period_ms).collect();
     let mut text = format!("\n{}", chart_row("from ms", &starts));
-    for group in chart.series.chunk_by(|one, next| one.group == next.group) {
+    for group in chart.series.chunk_by(|a, b| a.group == b.group) {
         text += &format!("  {}\n", group[0].group);
         for series in group {
             text += &chart_row(&format!("  {}", series.name), &series.values);

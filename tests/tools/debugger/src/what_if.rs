@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 impl TraceFile {
     /// Whether this value of `--keep` names the faults of this run.
     pub fn has_keys(&self, keep: &str) -> bool {
-        let wanted = BTreeSet::from_iter(keep.split(',').filter(|key| *key != "none"));
-        let mut forms = self.facts.phase_keys.iter().chain([&self.trace.kept]);
-        forms.any(|keys| wanted == keys.iter().map(String::as_str).collect())
+        let wanted: BTreeSet<&str> = keep.split(',').filter(|key| *key != "none").collect();
+        let matches = |keys: &[String]| wanted == keys.iter().map(String::as_str).collect();
+        self.facts.phase_keys.as_deref().is_some_and(matches) || matches(&self.trace.kept)
     }
 }
 
@@ -25,6 +25,8 @@ impl Trace {
         if !(1..=count).contains(&number) {
             return Err(format!("this run only has faults 1 to {count}"));
         }
+
+        // A series of lost messages is listed as one fault, but has several keys.
         let removed: Vec<&str> = self.faults[number - 1].key.split(',').collect();
         let mut kept = self.kept.clone();
         kept.retain(|key| !removed.contains(&key.as_str()));

@@ -11,10 +11,10 @@ use crate::parts::{end_of_string, entry, parts};
 
 /// What the `Debug` text of a `node::LocalTime` ends with.
 const LOCAL_TIME_SUFFIX: &str = "(own clock)";
-/// The most words of a label that name its kind.
-const KIND_WORDS: usize = 2;
-/// The words with which the name of a kind does not end.
-const FILLERS: [&str; 8] = ["the", "a", "an", "of", "to", "for", "by", "is"];
+/// How many words [`first_words`] takes from a label.
+const MAX_KIND_WORDS: usize = 2;
+/// Words that [`first_words`] drops from the end of its result.
+const FILLER_WORDS: [&str; 8] = ["the", "a", "an", "of", "to", "for", "by", "is"];
 
 /// Formats microseconds as milliseconds: `402.500 ms`.
 pub(crate) fn format_time(micros: u64) -> String {
@@ -26,34 +26,45 @@ pub(crate) fn format_millis(micros: u64) -> String {
     format!("{} ms", micros / 1000)
 }
 
-/// A `file:line` from its crate's `src` on.
-pub(crate) fn short_location(place: &str) -> &str {
-    place.rsplit_once("src/").map_or(place, |(_, rest)| rest)
+/// Strips everything up to the last `src/` from a `file:line`.
+pub(crate) fn short_location(location: &str) -> &str {
+    location
+        .rsplit_once("src/")
+        .map_or(location, |(_, rest)| rest)
 }
 
 /// Breaks each line between words at `width` characters. A step continues below its text, and any other line a little indented.
 pub(crate) fn wrap(text: &str, width: usize) -> String {
-    let mut broken = String::new();
+    let width = width.max(1);
+    let mut output = String::new();
     for line in text.lines() {
-        let start = line.trim_start();
-        let indent = match start.split_once(' ') {
-            Some((_, rest)) if start.starts_with('#') => line.len() - rest.trim_start().len(),
-            _ => line.len() - start.len() + 2,
-        };
-        let indent = indent.min(width / 2);
-        let (mut rest, mut room) = (line, width.max(1));
-        while let Some((end, ch)) = rest.char_indices().nth(room) {
-            let gap = rest[..end + ch.len_utf8()].rfind(' ');
-            let end = gap
-                .filter(|gap| !rest[..*gap].trim().is_empty())
-                .unwrap_or(end);
-            broken += &format!("{}\n{:indent$}", rest[..end].trim_end(), "");
-            (rest, room) = (rest[end..].trim_start(), width.max(1) - indent);
+        let indent = hanging_indent(line).min(width / 2);
+        let mut rest = line;
+        let mut room = width;
+        while let Some((overflow, ch)) = rest.char_indices().nth(room) {
+            // Break at the last space that isn't indentation, or else in the middle of the word.
+            let end = rest[..overflow + ch.len_utf8()]
+                .rfind(' ')
+                .filter(|&space| !rest[..space].trim().is_empty())
+                .unwrap_or(overflow);
+            output += &format!("{}\n{:indent$}", rest[..end].trim_end(), "");
+            rest = rest[end..].trim_start();
+            room = width - indent;
         }
-        broken += rest;
-        broken.push('\n');
+        output += rest;
+        output.push('\n');
     }
-    broken
+    output
+}
+
+/// Returns how far to indent the continuation of `line`: past a leading step number like `#12`, or
+/// otherwise two more columns than the line itself.
+fn hanging_indent(line: &str) -> usize {
+    let trimmed = line.trim_start();
+    match trimmed.split_once(' ') {
+        Some((_, rest)) if trimmed.starts_with('#') => line.len() - rest.trim_start().len(),
+        _ => line.len() - trimmed.len() + 2,
+    }
 }
 
 pub(crate) fn columns(text: &str) -> usize {
@@ -62,7 +73,7 @@ pub(crate) fn columns(text: &str) -> usize {
 
 /// The places of `pattern` that are in no brackets and in no quotes.
 pub(crate) fn outside_brackets(text: &str, pattern: &str) -> Vec<usize> {
-    let mut places = Vec::new();
+    let mut offsets = Vec::new();
     let mut is_quoted = false;
     let mut depth = 0_usize;
     let mut rest = text;
@@ -72,21 +83,26 @@ pub(crate) fn outside_brackets(text: &str, pattern: &str) -> Vec<usize> {
             "`" => is_quoted = !is_quoted,
             ")" | "]" | "}" => depth = depth.saturating_sub(1),
             _ if depth == 0 && !is_quoted && rest.starts_with(pattern) => {
-                places.push(text.len() - rest.len())
+                offsets.push(text.len() - rest.len())
             }
             _ => {}
         }
         rest = after;
     }
-    places
+    offsets
 }
 
 /// The whole words and values at the beginning of a text that fit into `width` columns.
 pub(crate) fn leading_words(text: &str, width: usize) -> String {
-    let gaps = outside_brackets(text, " ").into_iter().rev();
-    let shorter = gaps.map(|gap| format!("{} …", &text[..gap]));
-    let mut forms = [text.to_string()].into_iter().chain(shorter);
-    forms.find(|it| columns(it) <= width).unwrap_or("…".into())
+    if columns(text) <= width {
+        return text.to_string();
+    }
+    outside_brackets(text, " ")
+        .into_iter()
+        .rev()
+        .map(|space| format!("{} …", &text[..space]))
+        .find(|prefix| columns(prefix) <= width)
+        .unwrap_or("…".into())
 }
 
 /// A number with its noun in the singular or plural: `1 step`, `2 steps`.
@@ -94,12 +110,17 @@ pub(crate) fn pluralize(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// Whether it can be a part of an identifier.
 pub(crate) fn is_ident_char(ch: char) -> bool {
     ch.is_alphanumeric() || ch == '_'
 }
 
-/// Whether `text` has `phrase` as whole words, in any letter case.
+/// Splits `text` into words, keeping an ID like `ann-1` in one piece.
+pub(crate) fn hyphenated_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|ch| !is_ident_char(ch) && ch != '-')
+        .filter(|word| !word.is_empty())
+}
+
+/// Returns true if `text` contains `phrase` as whole words, ignoring case.
 pub(crate) fn has_phrase(text: &str, phrase: &str) -> bool {
     let text = text.to_lowercase();
     let phrase = phrase.to_lowercase();
@@ -108,23 +129,25 @@ pub(crate) fn has_phrase(text: &str, phrase: &str) -> bool {
 
 /// Removes `phrase` wherever it stands as whole words.
 pub(crate) fn without_phrase(text: &str, phrase: &str) -> String {
-    let mut rest = String::new();
+    let mut output = String::new();
     let mut copied = 0;
     for start in phrase_offsets(text, phrase) {
-        rest += &text[copied..start];
+        output += &text[copied..start];
         copied = start + phrase.len();
     }
-    rest + &text[copied..]
+    output + &text[copied..]
 }
 
 /// The places of `phrase` as whole words. So `server 1` is not in `server 12`, and `8` is not in `call#8`.
 pub(crate) fn phrase_offsets(text: &str, phrase: &str) -> impl Iterator<Item = usize> {
-    let joins = |ch| is_ident_char(ch) || ch == '#';
+    let continues_word = |ch| is_ident_char(ch) || ch == '#';
     let starts = text.match_indices(phrase).map(|(start, _)| start);
     starts.filter(move |&start| {
         let end = start + phrase.len();
-        let begins_in_word = phrase.starts_with(is_ident_char) && text[..start].ends_with(joins);
-        let ends_in_word = phrase.ends_with(is_ident_char) && text[end..].starts_with(joins);
+        let begins_in_word =
+            phrase.starts_with(is_ident_char) && text[..start].ends_with(continues_word);
+        let ends_in_word =
+            phrase.ends_with(is_ident_char) && text[end..].starts_with(continues_word);
         !begins_in_word && !ends_in_word
     })
 }
@@ -148,7 +171,12 @@ pub(crate) fn outer_variant(value: &str) -> &str {
     &value[..end.unwrap_or(value.len())]
 }
 
-/// The last variant directly inside a value, other than that of an `Option`: `Booked` for `Reply(7, Booked)`.
+/// Returns true if `word` could be a variant of an enum other than `Option`.
+pub(crate) fn is_variant_name(word: &str) -> bool {
+    word.starts_with(char::is_uppercase) && !matches!(word, "Some" | "None")
+}
+
+/// Returns the last variant directly inside a value: `Booked` for `Reply(7, Booked)`.
 pub(crate) fn inner_variant(value: &str) -> Option<&str> {
     values_of(value)
         // A tuple without a name is no level.
@@ -160,7 +188,7 @@ pub(crate) fn inner_variant(value: &str) -> Option<&str> {
             }
         })
         .map(outer_variant)
-        .rfind(|word| word.starts_with(char::is_uppercase) && !matches!(*word, "Some" | "None"))
+        .rfind(|word| is_variant_name(word))
 }
 
 /// The first words of a label, without its values and a leading condition: `not swapped`.
@@ -168,15 +196,20 @@ pub(crate) fn first_words(label: &str) -> String {
     if label == "()" {
         return label.into();
     }
+
     let is_word = |word: &&str| !word.is_empty() && word.chars().all(char::is_alphabetic);
-    let mut phrases = label.split([',', ':']).map(str::trim_start);
-    let phrase = phrases.find(|it| !it.starts_with("if ")).unwrap_or(label);
+    let phrase = label
+        .split([',', ':'])
+        .map(str::trim_start)
+        .find(|phrase| !phrase.starts_with("if "))
+        .unwrap_or(label);
     let mut words: Vec<&str> = phrase
         .split(' ')
-        .take(KIND_WORDS)
+        .take(MAX_KIND_WORDS)
         .take_while(is_word)
         .collect();
-    words.pop_if(|last| FILLERS.contains(last));
+    words.pop_if(|last| FILLER_WORDS.contains(last));
+
     if words.is_empty() {
         "a value".into()
     } else {
@@ -196,30 +229,32 @@ pub(crate) fn is_address(text: &str) -> bool {
 
 /// The numbers of a named pair such as `Ballot(2, n1)`, which is compared as a whole.
 pub(crate) fn parse_pair(value: &str) -> Option<[u64; 2]> {
-    let numbers = values_of(value).map(|it| it.trim_start_matches('n').parse().ok());
-    let numbers: Vec<u64> = numbers.collect::<Option<_>>()?;
-    numbers
-        .try_into()
-        .ok()
-        .filter(|_| !outer_variant(value).is_empty())
+    if outer_variant(value).is_empty() {
+        return None;
+    }
+    let numbers: Vec<u64> = values_of(value)
+        .map(|number| number.trim_start_matches('n').parse().ok())
+        .collect::<Option<_>>()?;
+    numbers.try_into().ok()
 }
 
 /// Replaces each address outside of strings, such as `n3`, with the name of its node. `hotel (n3)` becomes `hotel`.
 pub(crate) fn with_names(text: &str, nodes: &[Lane]) -> String {
-    let mut named = String::new();
+    let mut output = String::new();
     let mut rest = text;
     while let Some((token, after)) = split_token(rest) {
         rest = after;
-        match name_at(token, nodes) {
-            Some(name) if named.ends_with(&format!("{name} (")) && after.starts_with(')') => {
-                named.truncate(named.len() - " (".len());
+        match node_name(token, nodes) {
+            // Turn `hotel (n3)` into `hotel`, not `hotel (hotel)`.
+            Some(name) if output.ends_with(&format!("{name} (")) && after.starts_with(')') => {
+                output.truncate(output.len() - " (".len());
                 rest = &after[")".len()..];
             }
-            Some(name) => named += name,
-            None => named += token,
+            Some(name) => output += name,
+            None => output += token,
         }
     }
-    named
+    output
 }
 
 /// Splits off the first string, word or other character.
@@ -232,7 +267,7 @@ fn split_token(text: &str) -> Option<(&str, &str)> {
     Some(text.split_at(end))
 }
 
-fn name_at<'n>(address: &str, nodes: &'n [Lane]) -> Option<&'n str> {
+fn node_name<'n>(address: &str, nodes: &'n [Lane]) -> Option<&'n str> {
     let id: u32 = address.strip_prefix('n')?.parse().ok()?;
     let lane = nodes.iter().find(|lane| lane.id == id)?;
     Some(&lane.name)

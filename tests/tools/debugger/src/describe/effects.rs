@@ -1,14 +1,16 @@
 //! The lines below a step: what its handler has sent, written, answered and printed.
 
-use super::{Describer, Line, WIDTH};
+use super::{Describer, Line, VALUE_BYTES};
 use crate::format::{Event, Kind};
 use crate::run::Message;
 use crate::words::{abridge, format_time};
 
-/// The bytes of what a crash has destroyed, and of what a restart finds.
-const CRASH_WIDTH: usize = 2 * WIDTH;
+/// The length limit for what a crash destroyed, and for what a restart finds on disk.
+const CRASH_VALUE_BYTES: usize = 2 * VALUE_BYTES;
 
 impl Describer<'_> {
+    /// Returns the lines for a step's effects. If the lab chose some of the step's events, only a
+    /// verbose describer shows the others.
     pub(super) fn effects(&self, step: usize) -> Vec<Line> {
         let run = self.run;
         let only_chosen = !self.is_verbose && run.is_chosen_by_lab(step);
@@ -18,10 +20,11 @@ impl Describer<'_> {
             let is_effect = !event.begins_step() && !event.changes_link();
             is_effect && (!only_chosen || event.details().chosen)
         });
+
         // Timers take effect when the handler ends.
-        effects.sort_by_key(|index| matches!(run.event(*index).kind(), Kind::Set | Kind::Unset));
+        effects.sort_by_key(|&index| run.event(index).changes_timer());
         effects
-            .chunk_by(|one, next| share_a_line(run.event(*one), run.event(*next)))
+            .chunk_by(|previous, next| share_a_line(run.event(*previous), run.event(*next)))
             .map(|group| self.group_line(step, group))
             .collect()
     }
@@ -35,11 +38,12 @@ impl Describer<'_> {
             Kind::Write => self.write_line(step, group[0], events.get(1).copied()),
             _ => self.other_line(first),
         };
+
         line.text.extend(self.truncation_note(step, first));
         if let Some(earlier) = self.deferred_from(step, first) {
-            let when = format!("deferred from #{}: ", earlier + 1);
-            line.text.insert_str(0, &when);
-            line.lead.insert_str(0, &when);
+            let prefix = format!("deferred from #{}: ", earlier + 1);
+            line.text.insert_str(0, &prefix);
+            line.lead.insert_str(0, &prefix);
         }
         line
     }
@@ -47,8 +51,11 @@ impl Describer<'_> {
     /// A reader who counts the writes that a crash has met would overlook a truncation.
     fn truncation_note(&self, step: usize, loss: &Event) -> Option<String> {
         let file = loss.file().filter(|_| loss.is_unsynced_loss())?;
-        let mut writes = self.run.unsynced_writes(step, file).into_iter();
-        let (step, _) = writes.find(|(_, index)| self.run.truncation(*index).is_some())?;
+        let (step, _) = self
+            .run
+            .unsynced_writes(step, file)
+            .into_iter()
+            .find(|&(_, write)| self.run.truncation(write).is_some())?;
         Some(format!(
             " (the truncation in #{} counts as a write)",
             step + 1
@@ -58,11 +65,9 @@ impl Describer<'_> {
     /// For an effect that has waited for a sync or a pause, the step whose handler has asked for it.
     fn deferred_from(&self, step: usize, effect: &Event) -> Option<usize> {
         let run = self.run;
-        let asked_at = effect.details().asked?;
-        let mut handlers = run
-            .earlier_steps(step)
-            .filter(|it| run.head(*it).details().time.is_some());
-        handlers.find(|it| run.head(*it).time() == asked_at)
+        let requested_at = effect.details().asked?;
+        run.earlier_steps(step)
+            .find(|&earlier| run.head(earlier).calls_handler() && run.time(earlier) == requested_at)
     }
 
     fn send_line(&self, sends: &[&Event]) -> Line {
@@ -75,6 +80,7 @@ impl Describer<'_> {
                 is_unusual |= message.is_lost() || message.is_late || !message.copies.is_empty();
             }
         }
+
         let to = format!(" to {}", receivers.join(", "));
         Line {
             is_unusual,
@@ -91,12 +97,13 @@ impl Describer<'_> {
                 let crash = self.run.crash_in_flight(message);
                 let when = crash.map_or(String::new(), |step| format!(" after #{}", step + 1));
                 match self.run.event(loss).remark() {
-                    Some(why) => format!("lost{when}: {why}"),
+                    Some(reason) => format!("lost{when}: {reason}"),
                     None => format!("lost{when}"),
                 }
             }
             (None, None) => "has not arrived".to_string(),
         };
+
         for copy in &message.copies {
             if let Some(step) = self.run.messages[copy].received_in {
                 text += &format!("; a copy in #{}", step + 1);
@@ -105,6 +112,7 @@ impl Describer<'_> {
         text
     }
 
+    /// Describes any effect other than a send or a write.
     fn other_line(&self, event: &Event) -> Line {
         let mut line = match event.kind() {
             Kind::Ret => {
@@ -114,11 +122,12 @@ impl Describer<'_> {
                 self.value_line(event, "answers ", &to)
             }
             Kind::Set => {
-                let duration = format_time(event.details().time.unwrap_or_default());
+                let duration = format_time(event.timer_duration().unwrap_or_default());
                 self.value_line(event, "sets the timer ", &format!(" to {duration}"))
             }
             _ => self.line(event, self.effect_text(event)),
         };
+
         if let Some(remark) = event.remark() {
             line.text += &format!(", but {remark}");
             line.is_unusual = true;
@@ -133,12 +142,12 @@ impl Describer<'_> {
             Kind::Sync => format!("syncs {file:?}"),
             Kind::Unset => format!("cancels the timer {label}"),
             Kind::Found => {
-                let value = self.abridge_to(CRASH_WIDTH, event.label());
+                let value = self.abridge_to(CRASH_VALUE_BYTES, event.label());
                 format!("its file {file:?} holds {value}")
             }
             Kind::Print => format!("prints: {}", event.label()),
             Kind::Loss => {
-                let loss = abridge(event.label(), CRASH_WIDTH, &|_| false);
+                let loss = abridge(event.label(), CRASH_VALUE_BYTES, &|_| false);
                 format!("the crash {}", self.with_names(&loss))
             }
             _ => format!("notes: {label}"),
@@ -146,14 +155,14 @@ impl Describer<'_> {
     }
 }
 
-/// A broadcast is one line, and so is a write with its sync.
-fn share_a_line(one: &Event, next: &Event) -> bool {
-    match (one.kind(), next.kind()) {
+/// Returns true for two sends of the same broadcast, or for a write and its sync.
+fn share_a_line(previous: &Event, next: &Event) -> bool {
+    match (previous.kind(), next.kind()) {
         (Kind::Send, Kind::Send) => {
-            one.full_text() == next.full_text() && one.details().at == next.details().at
+            previous.full_text() == next.full_text() && previous.location() == next.location()
         }
         (Kind::Write, Kind::Sync) => {
-            one.file() == next.file() && one.details().asked == next.details().asked
+            previous.file() == next.file() && previous.details().asked == next.details().asked
         }
         _ => false,
     }

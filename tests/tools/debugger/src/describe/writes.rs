@@ -9,11 +9,12 @@ impl Describer<'_> {
     pub(super) fn write_line(&self, step: usize, index: usize, sync: Option<&Event>) -> Line {
         let write = self.run.event(index);
         let mut line = self.line(write, self.write_text(step, index));
-        line.whole = self.written_in_full(write);
+        line.whole = self.full_write_text(write);
+
         if let Some(sync) = sync {
             line.text += ", and syncs it";
             line.kind = Kind::Sync;
-            line.at = sync.details().at.clone();
+            line.at = sync.location().into();
         } else if write.details().is_unsynced {
             line.text += ", without a sync";
         } else if write.file().is_some() && !self.is_synced_in(step, index) {
@@ -22,6 +23,7 @@ impl Describer<'_> {
         line
     }
 
+    /// Returns true if `step` syncs the file at some point after the event at index `write`.
     fn is_synced_in(&self, step: usize, write: usize) -> bool {
         let run = self.run;
         let file = run.event(write).file();
@@ -48,25 +50,28 @@ impl Describer<'_> {
         }
     }
 
-    /// A change that the step already shows among those of its `fields` is only named.
-    fn save_text(&self, file: &str, changes: &[Change], fields: &[Change]) -> String {
+    /// Describes the `changes` to a saved value. The step already lists its `field_changes`, so
+    /// this avoids repeating their values.
+    fn save_text(&self, file: &str, changes: &[Change], field_changes: &[Change]) -> String {
         let is_shown = |change: &Change| {
-            fields
+            field_changes
                 .iter()
                 .any(|field| field.was == change.was && field.now == change.now)
         };
+
         if changes.is_empty() {
             return format!("saves {file:?}, which is unchanged");
         }
         if let [change] = changes
-            && let Some(value) = first_value(change)
+            && let Some(value) = initial_value(change)
             && !is_shown(change)
         {
             return format!("saves {file:?} with {}", self.abridge(value));
         }
-        if changes.len() == fields.len() && changes.iter().all(is_shown) {
+        if changes.len() == field_changes.len() && changes.iter().all(is_shown) {
             return format!("saves {file:?} with these changes");
         }
+
         let mut texts = Vec::new();
         for change in changes.iter().take(MAX_CHANGES) {
             if is_shown(change) && !change.path.is_empty() {
@@ -82,13 +87,15 @@ impl Describer<'_> {
         format!("saves {file:?}, changing: {}", texts.join("; "))
     }
 
-    /// All changes of a write, one on each line. It is empty for a record that its line shows whole.
-    fn written_in_full(&self, write: &Event) -> String {
+    /// Lists all of a write's changes, one per line. Returns an empty string for an appended record
+    /// that's short enough to be shown in full anyway.
+    fn full_write_text(&self, write: &Event) -> String {
         if appended_record(write)
             .is_some_and(|record| self.abridge(record) == self.with_names(record))
         {
             return String::new();
         }
+
         let describer = Describer::verbose(self.run, self.subject);
         let changes: Vec<String> = write
             .changes()
@@ -107,8 +114,8 @@ fn appended_record(write: &Event) -> Option<&str> {
     }
 }
 
-/// The whole value, if it is the first that its file holds.
-fn first_value(change: &Change) -> Option<&str> {
+/// Returns the saved value, if it's the first one in its file.
+fn initial_value(change: &Change) -> Option<&str> {
     if change.path.is_empty() && change.was.is_none() {
         change.now.as_deref()
     } else {

@@ -3,14 +3,13 @@
 use super::Rank::{Lead, Support};
 use super::{Case, Finding};
 use crate::duration::duration_text;
-use crate::format::Kind;
 use std::collections::BTreeMap;
 
 pub(super) fn over_budget(case: &Case<'_>) -> Vec<Finding> {
     if case.run.file().facts.is_about_latency {
         slow_operation(case)
     } else if case.run.is_about_load() {
-        most_frequent_message(case)
+        most_frequent_messages(case)
     } else {
         Vec::new()
     }
@@ -23,53 +22,68 @@ fn slow_operation(case: &Case<'_>) -> Vec<Finding> {
     let Some(operation) = operations.first() else {
         return Vec::new();
     };
-    let asked = operation.first.asked_in;
-    let waited = |step: usize| {
-        let time = duration_text(run.head(step).time() - run.head(asked).time());
+    let request = operation.first.asked_in;
+    let with_delay = |step: usize| {
+        let delay = duration_text(run.time(step) - run.time(request));
         Lead.at(step)
-            .with_note(format!("That is {time} after #{}", asked + 1))
+            .with_note(format!("That is {delay} after #{}", request + 1))
     };
-    let causes = std::iter::successors(Some(case.end), |step| run.cause(*step));
-    let chain: Vec<usize> = causes.take_while(|step| *step > asked).collect();
-    let mut findings = vec![Lead.at(asked), waited(case.end)];
+    let mut findings = vec![Lead.at(request), with_delay(case.end)];
+
+    // The trigger, typically a timer, starts the chain of messages that ends in the response.
+    let chain: Vec<usize> = std::iter::once(case.end)
+        .chain(run.causes(case.end))
+        .take_while(|&step| step > request)
+        .collect();
     let Some(&trigger) = chain.last() else {
         return findings;
     };
-    findings.push(waited(trigger));
-    let ignored = (asked..trigger).filter(|step| case.is_ignored(*step));
-    let is_sent_again = |step| {
+    findings.push(with_delay(trigger));
+
+    // Prefer an ignored message that had to be sent again.
+    let is_resent = |step| {
         chain
             .iter()
-            .any(|later| run.input(*later) == run.input(step))
+            .any(|&later| run.input(later) == run.input(step))
     };
-    let best = ignored.min_by_key(|&step| (!is_sent_again(step), !case.mentions_id(step)));
-    findings.extend(best.map(|step| Lead.at(step)));
-    findings.extend(chain.iter().map(|step| Support.at(*step)));
+    let ignored = (request..trigger)
+        .filter(|&step| case.is_ignored(step))
+        .min_by_key(|&step| (!is_resent(step), !case.mentions_id(step)));
+    findings.extend(ignored.map(|step| Lead.at(step)));
+
+    findings.extend(chain.iter().map(|&step| Support.at(step)));
     findings
 }
 
-/// For any other budget: one sending and one receipt of each of the two most frequent kinds of messages.
-fn most_frequent_message(case: &Case<'_>) -> Vec<Finding> {
+/// Reports a sample delivery, and the step that sent it, for the two most frequent kinds of
+/// message.
+///
+/// For example, if a node pings an idle peer nine times, this reports the fifth ping, with the note
+/// "Of 9 such messages, 9 change no state".
+fn most_frequent_messages(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let mut by_kind: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-    for step in case.backwards().filter(|step| case.is(*step, Kind::Recv)) {
-        let kind = run.label_kind(run.source(run.head(step)).label());
-        by_kind.entry(kind).or_default().push(step);
+    for step in case.backwards().filter(|&step| run.is_delivery(step)) {
+        by_kind.entry(run.input_kind(step)).or_default().push(step);
     }
-    let mut kinds = Vec::from_iter(by_kind.into_values());
-    kinds.sort_by_key(Vec::len);
+    let mut groups: Vec<_> = by_kind.into_values().collect();
+    groups.sort_by_key(Vec::len);
+
     let mut findings = Vec::new();
-    for receipts in kinds.iter().rev().take(2) {
-        let step = receipts[receipts.len() / 2];
-        let all = receipts.len();
-        let note = if run.trace().folded == 0 && receipts.iter().all(|it| run.has_fields(*it)) {
-            let idle = receipts.iter().filter(|it| !run.changes_state(**it));
-            format!("Of {all} such messages, {} change no state", idle.count())
+    for deliveries in groups.iter().rev().take(2) {
+        let total = deliveries.len();
+        let is_fully_recorded =
+            run.trace().folded == 0 && deliveries.iter().all(|&step| run.has_fields(step));
+        let note = if is_fully_recorded {
+            let idle = deliveries.iter().filter(|&&step| !run.changes_state(step));
+            format!("Of {total} such messages, {} change no state", idle.count())
         } else {
-            format!("At least {all} such messages arrive")
+            format!("At least {total} such messages arrive")
         };
-        findings.push(Lead.at(step).with_note(note));
-        findings.extend(run.cause(step).map(|send| Lead.at(send)));
+
+        let sample = deliveries[total / 2];
+        findings.push(Lead.at(sample).with_note(note));
+        findings.extend(run.cause(sample).map(|sent| Lead.at(sent)));
     }
     findings
 }

@@ -6,37 +6,43 @@ use crate::format::{Change, Kind};
 use crate::subject::Subject;
 use std::collections::BTreeMap;
 
-/// A field must lose its value at least this number of times.
-const MANY: usize = 10;
+/// How many times a field has to be undone before we call it a livelock.
+const MIN_UNDOS: usize = 10;
 
 /// The last round: the messages that set a field and undo that, and the undoing itself.
 pub(super) fn livelock(case: &Case<'_>) -> Option<Vec<Finding>> {
     let run = case.run;
-    let operations = case.focus.operations(run);
-    let open = operations.iter().find(|it| it.is_open(run));
-    let operation = open.filter(|_| case.is_waiting)?;
-    // Other operations may still have finished in the first half of the wait.
+    let operation = case.waiting_operation()?;
+
+    // Skip the first half of the wait, when other operations may still have been finishing.
     let since = operation.first.asked_in.midpoint(run.length());
-    let undoings = most_undone(case, since)?;
-    let &(step, change) = undoings
+    let undos = most_undone_field(case, since)?;
+    let &(undo, change) = undos
         .iter()
-        .max_by_key(|(step, change)| (case.has_id(change), *step))?;
-    let note = format!("The field is undone at least {} times", undoings.len());
-    let mut findings = vec![Lead.at(step).about(change).with_note(note)];
-    let round = [step].into_iter().chain(case.setter(step, change));
-    findings.extend(round.map(|it| Lead.at(run.cause(it).unwrap_or(it))));
+        .max_by_key(|&&(step, change)| (case.has_id(change), step))?;
+
+    let note = format!("The field is undone at least {} times", undos.len());
+    let at_sender = |step| Lead.at(run.cause(step).unwrap_or(step));
+    let mut findings = vec![Lead.at(undo).about(change).with_note(note), at_sender(undo)];
+    findings.extend(case.setter(undo, change).map(at_sender));
     Some(findings)
 }
 
-/// The changes of the field from which messages most often take the id of an operation. Useful work does that once for each call, so
-/// there must be more of them than calls.
-fn most_undone<'r>(case: &Case<'r>, since: usize) -> Option<Vec<(usize, &'r Change)>> {
+/// Finds the field that was undone most often from step `since` on, and returns those changes with
+/// their steps. A field is *undone* when a message replaces a value that had a request's ID.
+fn most_undone_field<'r>(case: &Case<'r>, since: usize) -> Option<Vec<(usize, &'r Change)>> {
     let run = case.run;
-    let recent = |kind| (since..run.length()).filter(move |it| case.is(*it, kind));
-    let mut asked = Subject::default();
+    let recent = |kind| (since..run.length()).filter(move |&step| run.kind(step) == kind);
+
+    let mut requests = Subject::default();
     for step in recent(Kind::Op).chain([case.end]) {
-        asked.add_value(run.head(step).full_text());
+        requests.add_value(run.head(step).full_text());
     }
+    let is_undo = |&(_, change): &(usize, &Change)| {
+        let had_id = change.was.iter().any(|old| requests.has_id_in_text(old));
+        had_id && !change.is_bookkeeping()
+    };
+
     let mut by_field: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for step in recent(Kind::Recv) {
         // An entry counts as a whole, and `Run::changes` would take long to split it.
@@ -45,15 +51,13 @@ fn most_undone<'r>(case: &Case<'r>, since: usize) -> Option<Vec<(usize, &'r Chan
             by_field.entry(field).or_default().push((step, change));
         }
     }
-    let least = MANY.max(recent(Kind::Op).count() + 1);
-    let undoes = |(_, change): &(usize, &Change)| {
-        let had_id = change.was.iter().any(|it| asked.has_id_in_text(it));
-        had_id && !change.is_about_calls() && !change.is_about_time()
-    };
+
+    // Useful work also clears such a field, but only once per call.
+    let min_undos = MIN_UNDOS.max(recent(Kind::Op).count() + 1);
     by_field
         .into_values()
-        .filter(|changes| changes.len() >= least)
-        .map(|changes| Vec::from_iter(changes.into_iter().filter(undoes)))
-        .filter(|undoings| undoings.len() >= least)
+        .filter(|changes| changes.len() >= min_undos)
+        .map(|changes| changes.into_iter().filter(is_undo).collect::<Vec<_>>())
+        .filter(|undos| undos.len() >= min_undos)
         .max_by_key(Vec::len)
 }

@@ -3,115 +3,155 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};
 use crate::format::{Change, Event, Kind};
-use crate::words::{is_address, values_of};
+use crate::words::is_address;
 use std::collections::{HashMap, HashSet};
 
-struct Loss<'r> {
-    step: usize,
-    send: &'r Event,
-    /// Whether a listed fault, or a script, has caused it.
-    is_listed: bool,
-    /// Whether no equal message arrives.
-    is_missing: bool,
-    /// Whether no later message of its kind arrives either, which could replace it.
-    is_final: bool,
-}
-
-impl Loss<'_> {
-    fn finding(&self, rank: Rank) -> Finding {
-        Finding {
-            lost: self.send.id,
-            ..rank.at(self.step)
-        }
-    }
-}
-
+/// Reports the lost message that's most likely to matter.
 pub(super) fn lost_message(case: &Case<'_>) -> Vec<Finding> {
-    let (run, subject) = (case.run, &case.focus.subject);
-    let best = losses(case).into_iter().max_by_key(|loss| {
-        let (label, makes_progress) = (loss.send.label(), case.makes_progress(loss.step));
-        let is_needed = case.is_stuck && loss.is_missing && makes_progress;
-        let has_key = values_of(label).skip(1).any(|it| Some(it) == subject.key());
-        let need = (is_needed, is_needed && loss.is_final, loss.is_listed);
-        let is_about = has_key || subject.may_be_in(label);
-        (need, is_about, makes_progress, loss.step, label.len())
-    });
-    let Some(loss) = best.filter(|_| !run.is_about_news()) else {
+    if case.run.is_about_news() {
+        return Vec::new();
+    }
+    let losses = find_losses(case);
+    let Some(loss) = losses.iter().max_by_key(|loss| loss.priority(case)) else {
         return Vec::new();
     };
-    let is_only_cause = run.trace().faults.len() <= 1 && case.mentions_subject(loss.step);
+
     if case.is_stuck && loss.is_final {
-        aftermath(case, &loss, Lead)
-    } else if case.is_stuck && loss.is_missing && loss.is_listed {
-        aftermath(case, &loss, Support)
-    } else if !loss.is_listed || case.responses.len() > 1 {
-        // Where operations contradict each other, a loss has only made that possible.
+        explain_stall(case, loss, Lead)
+    } else if case.is_stuck && loss.never_arrives && loss.is_injected {
+        explain_stall(case, loss, Support)
+    } else if !loss.is_injected || case.responses.len() > 1 {
+        // If responses contradict each other, the loss only exposed a mistake made elsewhere.
         vec![Context.at(loss.step)]
-    } else if is_only_cause {
+    } else if case.run.fault_count() <= 1 && case.mentions_subject(loss.step) {
         vec![loss.finding(Lead)]
     } else {
         vec![loss.finding(Support)]
     }
 }
 
-fn losses<'r>(case: &Case<'r>) -> Vec<Loss<'r>> {
-    let run = case.run;
-    let (mut arrived, mut last_of_kind, mut gone) = (HashSet::new(), HashMap::new(), Vec::new());
-    for step in run.all_steps() {
-        let (to, from, label) = run.input(step);
-        if case.is(step, Kind::Recv) {
-            arrived.insert((to, from, label));
-            last_of_kind.insert((to, from, run.label_kind(label)), run.cause(step));
-        } else if case.is(step, Kind::Crash) && run.is_retirement(step) {
-            gone.push(to);
+/// A lost message, and the step that sent it.
+struct Loss<'r> {
+    step: usize,
+    send: &'r Event,
+    /// The step has one of the trace's listed faults, or the run is scripted.
+    is_injected: bool,
+    /// No identical message ever arrives over this link.
+    never_arrives: bool,
+    /// In addition, no later message of the same kind arrives that could replace it.
+    is_final: bool,
+}
+
+impl Loss<'_> {
+    /// Returns the evidence that this loss matters, strongest first.
+    fn priority(&self, case: &Case<'_>) -> impl Ord + use<> {
+        let subject = &case.focus.subject;
+        let label = self.send.label();
+        let makes_progress = case.makes_progress(self.step);
+        let is_needed = case.is_stuck && self.never_arrives && makes_progress;
+        (
+            is_needed,
+            is_needed && self.is_final,
+            self.is_injected,
+            subject.has_key_argument(label) || subject.may_be_in(label),
+            makes_progress,
+            self.step,
+            label.len(),
+        )
+    }
+
+    fn finding(&self, rank: Rank) -> Finding {
+        Finding {
+            lost_message: self.send.id,
+            ..rank.at(self.step)
         }
     }
+}
+
+fn find_losses<'r>(case: &Case<'r>) -> Vec<Loss<'r>> {
+    let run = case.run;
+    let mut delivered = HashSet::new();
+    // For each link and kind of message, the step that sent the last one to arrive.
+    let mut last_of_kind = HashMap::new();
+    let mut retired_nodes = Vec::new();
+    for step in run.all_steps() {
+        let input = run.input(step);
+        if run.is_delivery(step) {
+            let link = (input.sender, input.node);
+            delivered.insert((link, input.label));
+            last_of_kind.insert((link, run.input_kind(step)), run.cause(step));
+        } else if run.kind(step) == Kind::Crash && run.is_retirement(step) {
+            retired_nodes.push(input.node);
+        }
+    }
+
     let mut losses = Vec::new();
-    for step in case.backwards().filter(|it| !case.is_about_other_key(*it)) {
-        let is_listed = !run.steps[step].faults.is_empty() || run.trace().seed.is_none();
-        for send in run.events_of_kind(step, Kind::Send) {
-            let (to, from) = (send.to.unwrap_or_default(), send.node());
-            // A node that is switched off misses its last messages as planned.
-            let is_planned = gone.contains(&to) && !is_listed;
-            if run.message(send).is_some_and(|it| it.is_lost()) && !is_planned {
-                let is_missing = !arrived.contains(&(to, from, send.label()));
-                let last = last_of_kind.get(&(to, from, run.label_kind(send.label())));
-                let is_final = is_missing && last.is_none_or(|it| *it <= Some(step));
-                losses.push(Loss {
-                    step,
-                    send,
-                    is_listed,
-                    is_missing,
-                    is_final,
-                });
+    for step in case
+        .backwards()
+        .filter(|&step| !case.is_about_other_key(step))
+    {
+        let is_injected = run.has_listed_fault(step) || run.is_scripted();
+        for send in run.sends(step).filter(|send| run.is_lost(send)) {
+            let receiver = send.to.unwrap_or_default();
+            // A node that was switched off on purpose is expected to miss messages.
+            if retired_nodes.contains(&receiver) && !is_injected {
+                continue;
             }
+
+            let link = (send.node(), receiver);
+            let never_arrives = !delivered.contains(&(link, send.label()));
+            let is_superseded = last_of_kind
+                .get(&(link, run.label_kind(send.label())))
+                .is_some_and(|&sent| sent > Some(step));
+            losses.push(Loss {
+                step,
+                send,
+                is_injected,
+                never_arrives,
+                is_final: never_arrives && !is_superseded,
+            });
         }
     }
     losses
 }
 
-/// The sending, the step that takes back what the sender has noted in it, and the sender's next timer.
-fn aftermath(case: &Case<'_>, loss: &Loss<'_>, rank: Rank) -> Vec<Finding> {
-    let (run, Loss { step, send, .. }) = (case.run, loss);
-    let is_same = |it: &Event| (it.to, it.label()) == (send.to, send.label());
-    let repeats = |it: &usize| run.events_of_kind(*it, Kind::Send).any(is_same);
-    let last = case.after(*step).filter(repeats).last().unwrap_or(*step);
-    let later = || case.after(last).filter(|it| !case.is_about_other_key(*it));
-    let mut notes = Vec::from_iter(run.changes(*step));
-    notes.retain(|it| !it.is_about_calls() && !it.goes_back());
-    let undoes = |it: &&Change| {
-        notes.iter().any(|note| it.touches(&note.path))
-            && (it.goes_back() || it.switches_variant() || it.keys().any(is_address))
+/// Reports the loss and two steps after the sender's last attempt: the one that undid what the
+/// sender had recorded when it sent the message, and the sender's next timer.
+fn explain_stall(case: &Case<'_>, loss: &Loss<'_>, rank: Rank) -> Vec<Finding> {
+    let run = case.run;
+    let is_resend = |send: &Event| send.to == loss.send.to && send.label() == loss.send.label();
+    let last_attempt = case
+        .after(loss.step)
+        .filter(|&step| run.sends(step).any(is_resend))
+        .last()
+        .unwrap_or(loss.step);
+    let later_steps = || {
+        case.after(last_attempt)
+            .filter(|&step| !case.is_about_other_key(step))
     };
-    let undone =
-        later().find_map(|it| Some(Support.at(it).about(run.changes(it).iter().find(undoes)?)));
-    let timer = later().find(|it| case.is(*it, Kind::Timer)).map(|it| {
-        let rank = if undone.is_none() { rank } else { Context };
-        Finding {
-            path: notes.last().map(|note| note.path.clone()),
-            ..rank.at(it).mark_decision()
-        }
+
+    let recorded: Vec<&Change> = run
+        .changes(loss.step)
+        .iter()
+        .filter(|change| !change.is_about_calls() && !change.goes_back())
+        .collect();
+    let is_undo = |change: &&Change| {
+        recorded.iter().any(|record| change.touches(&record.path))
+            && (change.goes_back() || change.switches_variant() || change.keys().any(is_address))
+    };
+    let undo = later_steps().find_map(|step| {
+        let change = run.changes(step).iter().find(is_undo)?;
+        Some(Support.at(step).about(change))
     });
-    let lost = loss.finding(rank);
-    [lost].into_iter().chain(undone).chain(timer).collect()
+
+    let timer_rank = if undo.is_some() { Context } else { rank };
+    let mut findings = vec![loss.finding(rank)];
+    findings.extend(undo);
+    if let Some(timer) = later_steps().find(|&step| run.kind(step) == Kind::Timer) {
+        findings.push(Finding {
+            path: recorded.last().map(|record| record.path.clone()),
+            ..timer_rank.at(timer).mark_decision()
+        });
+    }
+    findings
 }

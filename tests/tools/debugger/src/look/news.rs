@@ -5,124 +5,137 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::{Change, Kind};
-use crate::run::Run;
-use crate::subject::differing_items;
+use crate::run::{Claim, Run};
 use crate::words::{address, format_millis, has_phrase};
 use std::collections::BTreeSet;
 
-/// The two nodes of a verdict that [is about news](crate::format::Violation::is_about_news).
-#[derive(Clone, Copy)]
-pub(crate) struct Claim {
-    /// The node that has answered.
-    observer: u32,
-    /// The node that the answer is wrong about.
-    pub(crate) about: u32,
-}
-
-impl Claim {
-    pub(crate) fn new(run: &Run) -> Option<Claim> {
-        let violation = run.violation()?;
-        match violation.nodes[..] {
-            [observer, about] if violation.is_about_news => Some(Claim { observer, about }),
-            _ => None,
-        }
-    }
-}
-
-/// The observer's last changes of a field that names the other node, the news that it has ignored since, and their last restart.
+/// Reports the observer's last updates about the target, either node's last outage, and news of the
+/// target that the observer ignored.
 pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let Some(Claim { observer, about }) = Claim::new(run) else {
+    let Some(claim) = run.claim() else {
         return Vec::new();
     };
-    let address = address(about);
-    let names_node = |text: &str| has_phrase(text, &address);
-    let is_news =
-        |it: &&Change| names_node(&it.path) || differing_items(it).into_iter().any(names_node);
-    let steps_of = |node| {
-        case.backwards()
-            .filter(move |step| run.node(*step) == Some(node))
-    };
-    let mut changes =
-        steps_of(observer).filter_map(|step| Some((step, run.changes(step).iter().find(is_news)?)));
+    let mut updates = case
+        .backwards_on(claim.observer)
+        .filter_map(|step| Some((step, change_about(run, step, claim.target)?)));
+    let last_update = updates.next();
+    let since = last_update.map_or(0, |(step, _)| step);
+
     let mut findings = Vec::new();
-    let mut since = 0;
-    if let Some((step, change)) = changes.next() {
-        since = step;
-        let time = format_millis(
-            run.head(case.end)
-                .time()
-                .saturating_sub(run.head(step).time()),
-        );
-        let note = recent_receivers(run, step, about)
-            .unwrap_or(format!("No such change follows for {time}"));
-        findings.push(Lead.at(step).about(change).with_note(note));
-    } else if let Some(start) = steps_of(observer).find(|step| case.is(*step, Kind::Up)) {
-        let note = recent_receivers(run, start, about)
-            .unwrap_or(format!("No later change mentions {}", run.name(about)));
-        findings.push(Lead.at(start).with_note(note));
-    }
-    let is_down = |step: &usize| case.is(*step, Kind::Crash);
-    findings.extend(
-        steps_of(about)
-            .next()
-            .filter(is_down)
-            .map(|step| Lead.at(step)),
-    );
-    let restart = |node| steps_of(node).find(|step| run.is_restart(*step));
-    findings.extend(
-        restart(about)
-            .max(restart(observer))
-            .map(|step| Lead.at(step)),
-    );
-    let brings_news = |step: &usize| {
-        let (_, sender, label) = run.input(*step);
-        case.is(*step, Kind::Recv) && (sender == about || names_node(label))
-    };
-    if let Some(step) = steps_of(observer)
-        .take_while(|step| *step > since)
-        .find(brings_news)
-    {
-        let note = format!("It changes nothing about {}", run.name(about));
-        findings.push(Lead.at(step).with_note(note));
-        findings.extend(run.cause(step).map(|send| Context.at(send)));
-    }
-    for (step, change) in changes.take(2) {
+    findings.extend(start_of_silence(case, claim, last_update));
+    findings.extend(outages(case, claim));
+    findings.extend(ignored_news(case, claim, since));
+    for (step, change) in updates.take(2) {
         let rank = if change.goes_back() { Lead } else { Support };
         findings.push(rank.at(step).about(change));
     }
-    if may_hide_news(run, observer, since) {
-        findings.iter_mut().for_each(|it| it.note = None);
+
+    // The notes say that something didn't happen, which an incomplete trace can't prove.
+    if may_hide_news(run, claim.observer, since) {
+        for finding in &mut findings {
+            finding.note = None;
+        }
     }
     findings
 }
 
-/// Whether the trace lacks the node's fields, or has cut off the list of changes of one of its later steps.
+/// Finds a change in `step` whose path or changed items mention `node`.
+fn change_about(run: &Run, step: usize, node: u32) -> Option<&Change> {
+    let address = address(node);
+    let mentions_node = |text: &str| has_phrase(text, &address);
+    run.changes(step).iter().find(|change| {
+        mentions_node(&change.path) || change.differing_items().into_iter().any(mentions_node)
+    })
+}
+
+/// Reports the observer's last update about the target or, if there was none, its last start.
+fn start_of_silence(
+    case: &Case<'_>,
+    claim: Claim,
+    last_update: Option<(usize, &Change)>,
+) -> Option<Finding> {
+    let run = case.run;
+    let (finding, default_note) = if let Some((step, change)) = last_update {
+        let silence = format_millis(run.time(case.end).saturating_sub(run.time(step)));
+        let note = format!("No such change follows for {silence}");
+        (Lead.at(step).about(change), note)
+    } else {
+        let start = case
+            .backwards_on(claim.observer)
+            .find(|&step| run.kind(step) == Kind::Up)?;
+        let note = format!("No later change mentions {}", run.name(claim.target));
+        (Lead.at(start), note)
+    };
+
+    let note = isolation_note(run, finding.step, claim.target).unwrap_or(default_note);
+    Some(finding.with_note(note))
+}
+
+/// Reports the target's crash if it's still down, and the last restart of either node.
+fn outages(case: &Case<'_>, claim: Claim) -> impl Iterator<Item = Finding> {
+    let run = case.run;
+    let crash = case
+        .backwards_on(claim.target)
+        .next()
+        .filter(|&step| run.kind(step) == Kind::Crash);
+    let last_restart = |node| case.backwards_on(node).find(|&step| run.is_restart(step));
+    let restart = last_restart(claim.target).max(last_restart(claim.observer));
+    crash.into_iter().chain(restart).map(|step| Lead.at(step))
+}
+
+/// Reports the last message from or about the target that the observer received after step `since`.
+fn ignored_news(case: &Case<'_>, claim: Claim, since: usize) -> Vec<Finding> {
+    let run = case.run;
+    let delivery = case
+        .backwards_on(claim.observer)
+        .take_while(|&step| step > since)
+        .filter(|&step| run.is_delivery(step))
+        .find(|&step| {
+            let input = run.input(step);
+            input.sender == claim.target || has_phrase(input.label, &address(claim.target))
+        });
+    let Some(step) = delivery else {
+        return Vec::new();
+    };
+
+    let note = format!("It changes nothing about {}", run.name(claim.target));
+    let mut findings = vec![Lead.at(step).with_note(note)];
+    findings.extend(run.cause(step).map(|sent| Context.at(sent)));
+    findings
+}
+
+/// Returns true if `node` could have changed after step `since` without the trace showing it.
 fn may_hide_news(run: &Run, node: u32, since: usize) -> bool {
     !run.nodes_with_fields.contains(&node)
         || (since + 1..run.length())
             .any(|step| run.node(step) == Some(node) && run.omits_changes(step))
 }
 
-/// A note that names the few nodes to which the step's node still sends in the second half of the rest of the run.
-fn recent_receivers(run: &Run, step: usize, about: u32) -> Option<String> {
-    const MAX_NAMES: usize = 3;
-    const MIN_STEPS: usize = 100;
-    let later =
-        (step.midpoint(run.length())..run.length()).filter(|it| run.node(*it) == run.node(step));
-    let sends = later.flat_map(|it| run.events_of_kind(it, Kind::Send));
-    let receivers = BTreeSet::from_iter(sends.filter_map(|it| it.to));
-    if receivers.len() > MAX_NAMES || receivers.contains(&about) || run.length() < step + MIN_STEPS
-    {
+/// Returns a note if the node of `step` ends up sending to only a few nodes, and not to `target`.
+/// This looks at the second half of the steps after `step`.
+fn isolation_note(run: &Run, step: usize, target: u32) -> Option<String> {
+    const MAX_RECEIVERS: usize = 3;
+    const MIN_REMAINING_STEPS: usize = 100;
+
+    if run.length() < step + MIN_REMAINING_STEPS {
         return None;
     }
-    let names = Vec::from_iter(receivers.iter().map(|it| run.name(*it)));
-    let whom = if names.is_empty() {
-        "nothing".into()
+    let receivers: BTreeSet<u32> = (step.midpoint(run.length())..run.length())
+        .filter(|&later| run.node(later) == run.node(step))
+        .flat_map(|later| run.sends(later))
+        .filter_map(|send| send.to)
+        .collect();
+    if receivers.len() > MAX_RECEIVERS || receivers.contains(&target) {
+        return None;
+    }
+
+    let names: Vec<&str> = receivers.iter().map(|&node| run.name(node)).collect();
+    Some(if names.is_empty() {
+        "In the end, it sends nothing".into()
     } else {
-        format!("only to {}", names.join(", "))
-    };
-    Some(format!("In the end, it sends {whom}"))
+        format!("In the end, it sends only to {}", names.join(", "))
+    })
 }
 
 #[cfg(test)]
@@ -141,10 +154,10 @@ mod tests {
         Run::new(TraceFile::from_json(&trace.to_string()).unwrap())
     }
 
-    fn found(run: &Run) -> Vec<usize> {
+    fn found_steps(run: &Run) -> Vec<usize> {
         let focus = Focus::new(run, None);
         let findings = last_news(&Case::new(run, &focus).unwrap());
-        findings.iter().map(|it| it.step).collect()
+        findings.iter().map(|finding| finding.step).collect()
     }
 
     #[test]
@@ -154,8 +167,8 @@ mod tests {
             let change = json!({"path": format!("heard[n{about}]"), "was": "1", "now": "2"});
             json!({"k": "timer", "t": 0, "n": node, "m": "Tick", "d": {"changes": [change]}})
         });
-        assert_eq!(found(&run(&events, true)), [2, 1, 0]);
-        assert!(found(&run(&events, false)).is_empty());
+        assert_eq!(found_steps(&run(&events, true)), [2, 1, 0]);
+        assert!(found_steps(&run(&events, false)).is_empty());
     }
 
     #[test]
@@ -183,7 +196,7 @@ mod tests {
             ]
         });
         let run = run(events.as_flattened(), true);
-        assert_eq!(found(&run), [3, 2]);
+        assert_eq!(found_steps(&run), [3, 2]);
         let subject = Focus::new(&run, None).subject;
         assert!(subject.may_be_in("n2: Beat") && !subject.may_be_in("n20: Beat"));
     }

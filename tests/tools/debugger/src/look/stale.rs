@@ -1,108 +1,190 @@
 //! The last late, copied, overtaken or outdated message that has changed its receiver.
 
 use super::Rank::{Context, Lead, Support};
-use super::{Case, Finding};
-use crate::format::Kind;
+use super::{Case, Finding, Rank};
+use crate::run::Run;
+use std::cmp::Reverse;
 
 /// In a run with more faults, many of them have only affected the timing.
 const FEW_FAULTS: usize = 3;
-/// The number of the last receipts whose values are compared with their receiver's.
-const COMPARED: usize = 40;
 
-/// The receipt, the step whose work it overwrites or repeats, and the sending.
+/// The number of messages that [`find_outdated`] compares with their receiver's state.
+const MAX_COMPARISONS: usize = 40;
+
+/// Returns findings for the three most suspicious stale messages.
 pub(super) fn stale_message(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    let is_late = |step: usize| {
-        run.message(run.head(step))
-            .is_some_and(|it| it.is_late_or_copy())
-    };
-    let has_effect = |step: usize| run.changes_state(step) || run.has(step, Kind::Ret);
-    let is_listed = |step: usize| {
-        let mut listed = run.trace().faults.iter().flat_map(|it| &it.messages);
-        is_late(step) && listed.any(|id| run.head(step).id == Some(*id))
-    };
-    let is_stale = |step: usize| {
-        is_late(step) || run.overtaker(step).is_some() || run.has_outlived_restart(step)
-    };
-    let outdated = outdated_messages(case);
-    let mut receipts: Vec<usize> = case
+    let outdated = find_outdated(case);
+    let mut suspects: Vec<Suspect> = case
         .backwards()
-        .filter(|&step| {
-            is_listed(step) || outdated.contains(&step) || (has_effect(step) && is_stale(step))
-        })
+        .filter_map(|step| Suspect::new(case, step, outdated.contains(&step)))
         .collect();
-    // Shrinking has kept a listed fault because the failure needs it.
-    receipts.sort_by_key(|&step| {
-        (
-            !has_effect(step),
-            !outdated.contains(&step),
-            !is_listed(step),
-            !case.mentions_id(step),
-            !case.mentions_subject(step),
-            !is_late(step),
-        )
-    });
+    // The sort is stable, so the most recent message wins a tie.
+    suspects.sort_by_key(|suspect| Reverse(suspect.priority()));
+
     let mut findings = Vec::new();
-    for (step, rank) in receipts.into_iter().zip([Lead, Support, Context]) {
-        let faults = run.trace().faults.len();
-        let is_about = case.mentions_subject(step) || run.node(step) == run.node(case.end);
-        let best = if is_listed(step) || (is_late(step) && faults == 0) {
-            if has_effect(step) && (is_about || outdated.contains(&step) || faults <= FEW_FAULTS) {
-                Lead
-            } else {
-                Support
-            }
-        } else if outdated.contains(&step)
-            || (faults == 0 && case.mentions_id(step) && !case.is_waiting && !run.is_about_load())
-        {
-            Lead
-        } else if is_late(step) && case.mentions_subject(step) {
-            Support
-        } else {
-            Context
-        };
-        let rank = rank.max(best);
-        let below = if rank == Lead { Support } else { Context };
-        findings.push(rank.at(step));
-        let changes = run.changes(step).iter().filter(|it| !it.is_about_calls());
-        let setters = changes.filter_map(|it| Some(below.at(case.setter(step, it)?).about(it)));
-        let overwritten = setters.max_by_key(|it| it.step);
-        findings.extend(overwritten.or(run.overtaker(step).map(|newer| below.at(newer))));
-        let replies = run
-            .events_of_kind(step, Kind::Send)
-            .filter_map(|it| run.message(it)?.received_in);
-        findings.extend(
-            replies
-                .filter(|it| case.mentions_id(*it) && case.makes_progress(*it))
-                .take(1)
-                .map(|it| rank.at(it)),
-        );
-        // The receipt says when the message was sent.
-        findings.extend(run.cause(step).map(|send| Context.at(send)));
+    for (suspect, limit) in suspects.iter().zip([Lead, Support, Context]) {
+        let rank = suspect.rank(case).at_best(limit);
+        findings.extend(explain(case, suspect.step, rank));
     }
     findings
 }
 
-/// The last messages that have changed their receiver, although one of its fields was ahead of its like in the message.
-fn outdated_messages(case: &Case<'_>) -> Vec<usize> {
+/// A step that received a stale message, and the evidence against it.
+struct Suspect {
+    step: usize,
+    /// The step changed its node's state or responded to a client.
+    has_effect: bool,
+    /// The receiver already had a newer term, version or similar. See [`find_outdated`].
+    is_outdated: bool,
+    /// The message was delayed or is a duplicate.
+    is_late: bool,
+    /// One of the trace's faults made the message late. This is strong evidence, because shrinking
+    /// removes the faults that the failure doesn't need.
+    is_injected: bool,
+    /// The step mentions an ID from the violation's message.
+    mentions_id: bool,
+    /// The step mentions a value that the failure is about. This says less than an ID does.
+    mentions_subject: bool,
+}
+
+impl Suspect {
+    /// Returns `None` unless `step` received a stale message that's worth reporting.
+    fn new(case: &Case<'_>, step: usize, is_outdated: bool) -> Option<Suspect> {
+        let run = case.run;
+        let has_effect = run.changes_state(step) || run.responds(step);
+        let is_late = run
+            .message(run.head(step))
+            .is_some_and(|message| message.is_late_or_copy());
+        let is_injected = is_late && is_target_of_fault(run, step);
+        let acted_on_stale_message = has_effect
+            && (is_late || run.overtaker(step).is_some() || run.has_outlived_restart(step));
+
+        if !(is_injected || is_outdated || acted_on_stale_message) {
+            return None;
+        }
+        Some(Suspect {
+            step,
+            has_effect,
+            is_outdated,
+            is_late,
+            is_injected,
+            mentions_id: case.mentions_id(step),
+            mentions_subject: case.mentions_subject(step),
+        })
+    }
+
+    /// Returns the evidence, strongest first. Each item only breaks ties between the ones before
+    /// it.
+    fn priority(&self) -> [bool; 6] {
+        [
+            self.has_effect,
+            self.is_outdated,
+            self.is_injected,
+            self.mentions_id,
+            self.mentions_subject,
+            self.is_late,
+        ]
+    }
+
+    /// Returns the rank that this suspect would get if it were the only one.
+    fn rank(&self, case: &Case<'_>) -> Rank {
+        let run = case.run;
+        let fault_count = run.fault_count();
+
+        // A script's faults aren't listed, so without any, treat every late message as injected.
+        if self.is_injected || (self.is_late && fault_count == 0) {
+            let is_relevant = self.mentions_subject
+                || self.is_outdated
+                || case.is_on_failing_node(self.step)
+                || fault_count <= FEW_FAULTS;
+            return if self.has_effect && is_relevant {
+                Lead
+            } else {
+                Support
+            };
+        }
+
+        let is_wrong_result = !case.is_waiting && !run.is_about_load();
+        if self.is_outdated || (fault_count == 0 && self.mentions_id && is_wrong_result) {
+            Lead
+        } else if self.is_late && self.mentions_subject {
+            Support
+        } else {
+            Context
+        }
+    }
+}
+
+/// Returns true if one of the trace's faults names the message that `step` received.
+fn is_target_of_fault(run: &Run, step: usize) -> bool {
+    let Some(id) = run.head(step).id else {
+        return false;
+    };
+    let faults = &run.trace().faults;
+    faults.iter().any(|fault| fault.messages.contains(&id))
+}
+
+/// Returns a finding for `step`, followed by the steps that a reader needs to understand it.
+fn explain(case: &Case<'_>, step: usize, rank: Rank) -> Vec<Finding> {
+    let run = case.run;
+    let mut findings = vec![rank.at(step)];
+
+    let lower_rank = if rank == Lead { Support } else { Context };
+    findings.extend(overwritten_step(case, step, lower_rank));
+
+    let accepted_reply = run
+        .sends(step)
+        .filter_map(|event| run.message(event)?.received_in)
+        .find(|&later| case.mentions_id(later) && case.makes_progress(later));
+    if let Some(later) = accepted_reply {
+        findings.push(rank.at(later));
+    }
+
+    // The description of `step` already says when the message was sent, so this adds little.
+    if let Some(sent) = run.cause(step) {
+        findings.push(Context.at(sent));
+    }
+    findings
+}
+
+/// Finds the step whose work `step` undid or repeated: the last one that wrote a field that `step`
+/// changed or, failing that, the one that received a newer message from the same sender.
+fn overwritten_step(case: &Case<'_>, step: usize, rank: Rank) -> Option<Finding> {
+    let run = case.run;
+    run.changes(step)
+        .iter()
+        .filter(|change| !change.is_about_calls())
+        .filter_map(|change| {
+            let writer = case.setter(step, change)?;
+            Some(rank.at(writer).about(change))
+        })
+        .max_by_key(|finding| finding.step)
+        .or_else(|| run.overtaker(step).map(|newer| rank.at(newer)))
+}
+
+/// Returns the steps in which a node acted on a message even though its own state was newer, as
+/// when a node in term 5 accepts a message from term 4.
+///
+/// This catches messages that are stale by their content, even if the network was on time.
+fn find_outdated(case: &Case<'_>) -> Vec<usize> {
     let run = case.run;
     if run.is_about_load() || run.is_about_news() {
         return Vec::new();
     }
-    let is_taken = |step: &usize| {
-        case.is(*step, Kind::Recv)
-            && (case.makes_progress(*step)
-                || (run.changes_state(*step) && case.mentions_subject(*step)))
-            && !case.is_about_other_key(*step)
-    };
-    let mut receipts = Vec::from_iter(case.backwards().filter(is_taken));
-    receipts.sort_by_key(|step| {
-        (
-            run.steps[*step].faults.is_empty(),
-            !case.mentions_subject(*step),
-        )
-    });
-    receipts.truncate(COMPARED);
-    receipts.retain(|step| case.prior_state(*step).ahead().is_some());
-    receipts
+
+    let mut steps: Vec<usize> = case
+        .backwards()
+        .filter(|&step| {
+            run.is_delivery(step)
+                && (case.makes_progress(step)
+                    || (run.changes_state(step) && case.mentions_subject(step)))
+                && !case.is_about_other_key(step)
+        })
+        .collect();
+
+    // Each comparison has to reconstruct the node's state, so only try the most promising steps.
+    steps.sort_by_key(|&step| Reverse((run.has_listed_fault(step), case.mentions_subject(step))));
+    steps.truncate(MAX_COMPARISONS);
+    steps.retain(|&step| case.prior_state(step).newer_than_message().is_some());
+    steps
 }

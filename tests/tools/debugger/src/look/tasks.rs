@@ -3,106 +3,146 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::{Change, Kind};
+use crate::run::Run;
 use crate::task::Task;
-use crate::words::{has_phrase, is_ident_char};
+use crate::words::{has_phrase, hyphenated_words};
+use std::cmp::Reverse;
 use std::collections::HashSet;
 
 /// The most tasks that are followed.
 const MAX_TASKS: usize = 4;
-/// The number of the last answers and writes whose tasks are considered.
-const MAX_ENDS: usize = 60;
-/// The number of each task's last calls that belong to the story.
-const LAST_CALLS: usize = 7;
+/// How many recent responses and writes, and how many recent calls, are searched for tasks.
+const MAX_SEARCHED_STEPS: usize = 60;
+/// How many of each task's last calls are reported as context.
+const MAX_CALLS_PER_TASK: usize = 7;
 
-/// One step of each task, whose sentence has the calls before it. It finds nothing in a run without tasks.
+/// A task up to `step`, and the evidence that it matters.
+struct Suspect<'r> {
+    step: usize,
+    task: Task<'r>,
+    /// The step made the call that removed one of the violation's IDs from a service.
+    is_remover: bool,
+    /// The violation points to this task: by its response, by its name, or by the ID it removed.
+    is_named: bool,
+    /// One of the task's calls changed a service.
+    has_written: bool,
+}
+
+impl Suspect<'_> {
+    fn is_lead(&self) -> bool {
+        self.is_named || (!self.task.is_request && self.has_written)
+    }
+
+    /// Returns the evidence, strongest first.
+    fn priority(&self) -> [bool; 5] {
+        let is_background = !self.task.is_request;
+        [
+            self.is_remover,
+            self.is_lead(),
+            is_background || self.is_named,
+            self.has_written,
+            is_background,
+        ]
+    }
+}
+
+/// Reports one step of each suspicious task, followed by its calls. Finds nothing if the run has no
+/// async code.
 pub(super) fn tasks(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let verdict = run
-        .violation()
-        .and_then(|it| it.message.lines().next())
-        .unwrap_or_default();
-    let removal = last_removal(case, verdict);
-    let remover = removal.and_then(|step| run.cause(step));
-    let mut tasks = candidates(case, remover);
-    let is_named = |step, task: &Task<'_>| {
-        case.responses.contains(&step)
-            || Some(step) == remover
-            || task
-                .name
-                .rsplit(' ')
-                .next()
-                .is_some_and(|it| has_phrase(verdict, it))
-    };
-    let has_written = |task: &Task<'_>| {
-        task.calls
-            .iter()
-            .filter_map(|it| it.served_in)
-            .any(|it| run.changes_state(it))
-    };
-    let is_telling =
-        |step, task: &Task<'_>| is_named(step, task) || (!task.is_request && has_written(task));
-    tasks.sort_by_key(|(step, task)| {
-        (
-            Some(*step) != remover,
-            !is_telling(*step, task),
-            task.is_request && !is_named(*step, task),
-            !has_written(task),
-            task.is_request,
-        )
-    });
-    tasks.truncate(MAX_TASKS);
-    let finding = |(step, task): &(usize, Task<'_>)| {
-        if is_telling(*step, task) {
-            Lead.at(*step)
-        } else {
-            Context.at(*step)
-        }
-    };
-    let mut findings = Vec::from_iter(tasks.iter().map(finding));
-    if !tasks.is_empty() {
-        findings.extend(case.responses.last().map(|step| Support.at(*step)));
-        findings.extend(removal.map(|step| Context.at(step)));
+    let message = run.violation_message().lines().next().unwrap_or_default();
+    let removal = last_removal(run, message);
+
+    let mut suspects = find_suspects(case, message, removal.and_then(|step| run.cause(step)));
+    if suspects.is_empty() {
+        return Vec::new();
     }
-    for back in 0..LAST_CALLS {
-        let calls = tasks
-            .iter()
-            .filter_map(|(_, task)| task.calls.iter().rev().nth(back));
-        findings.extend(calls.map(|call| Context.at(call.served_in.unwrap_or(call.sent_in))));
+    suspects.sort_by_key(|suspect| Reverse(suspect.priority()));
+    suspects.truncate(MAX_TASKS);
+
+    let mut findings = Vec::new();
+    for suspect in &suspects {
+        let rank = if suspect.is_lead() { Lead } else { Context };
+        findings.push(rank.at(suspect.step));
+    }
+    findings.extend(case.responses.last().map(|&step| Support.at(step)));
+    findings.extend(removal.map(|step| Context.at(step)));
+
+    // Every task's last call comes before any task's second-to-last call, and so on.
+    for age in 0..MAX_CALLS_PER_TASK {
+        for suspect in &suspects {
+            if let Some(call) = suspect.task.calls.iter().nth_back(age) {
+                findings.push(Context.at(call.served_in.unwrap_or(call.sent_in)));
+            }
+        }
     }
     findings
 }
 
-/// Each task up to its last answer or write. That of the step `remover` ends there, unless the verdict is about its answer.
-fn candidates<'r>(case: &Case<'r>, remover: Option<usize>) -> Vec<(usize, Task<'r>)> {
+/// Returns each task once, at the first of its [`candidate_steps`]. `remover` is the step whose
+/// call caused the [`last_removal`].
+fn find_suspects<'r>(case: &Case<'r>, message: &str, remover: Option<usize>) -> Vec<Suspect<'r>> {
     let run = case.run;
-    let writes = case
-        .backwards()
-        .filter(|it| run.changes_state(*it))
-        .filter_map(|it| run.cause(it));
-    let responses = case.backwards().filter(|it| run.has(*it, Kind::Ret));
-    let mut ends = Vec::from_iter(responses.chain(writes).chain(remover));
-    ends.sort_by_key(|&step| {
-        std::cmp::Reverse((case.responses.contains(&step), Some(step) == remover, step))
-    });
-    ends.truncate(MAX_ENDS);
-    let callers = case
-        .backwards()
-        .filter(|it| !run.has_fields(*it) && run.has(*it, Kind::Send));
     let mut seen = HashSet::new();
-    ends.into_iter()
-        .chain(callers.take(MAX_ENDS))
-        .filter_map(|step| Some((step, Task::at(run, step)?)))
-        .filter(|(_, task)| seen.insert((task.name, task.calls[0].sent_in)))
-        .collect()
+    let mut suspects = Vec::new();
+    for step in candidate_steps(case, remover) {
+        let Some(task) = Task::at(run, step) else {
+            continue;
+        };
+        if !seen.insert((task.name, task.calls[0].sent_in)) {
+            continue;
+        }
+
+        let is_remover = Some(step) == remover;
+        let task_id = task.name.rsplit(' ').next().unwrap_or_default();
+        let has_written = task
+            .calls
+            .iter()
+            .filter_map(|call| call.served_in)
+            .any(|served| run.changes_state(served));
+        suspects.push(Suspect {
+            step,
+            task,
+            is_remover,
+            is_named: is_remover || case.responses.contains(&step) || has_phrase(message, task_id),
+            has_written,
+        });
+    }
+    suspects
 }
 
-/// The last step in which a service loses a value with an id of the verdict, such as `ann-1`.
-fn last_removal(case: &Case<'_>, verdict: &str) -> Option<usize> {
-    let words = verdict.split(|it| !is_ident_char(it) && it != '-');
-    let ids = Vec::from_iter(words.filter(|word| word.trim_matches('-').contains('-')));
-    let has = |value: &Option<String>, id| value.as_ref().is_some_and(|it| has_phrase(it, id));
-    let removes = |it: &Change| ids.iter().any(|id| has(&it.was, id) && !has(&it.now, id));
-    case.run
-        .all_steps()
-        .rfind(|step| case.run.head(*step).changes().iter().any(removes))
+/// Returns the steps at which a task could be shown, best first: the violation's responses,
+/// `remover`, other recent responses and writes, and then any recent calls.
+fn candidate_steps(case: &Case<'_>, remover: Option<usize>) -> Vec<usize> {
+    let run = case.run;
+    let responses = case.backwards().filter(|&step| run.responds(step));
+    let writers = case
+        .backwards()
+        .filter(|&step| run.changes_state(step))
+        .filter_map(|step| run.cause(step));
+    let mut steps: Vec<usize> = responses.chain(writers).chain(remover).collect();
+    steps.sort_by_key(|&step| {
+        Reverse((case.responses.contains(&step), Some(step) == remover, step))
+    });
+    steps.truncate(MAX_SEARCHED_STEPS);
+
+    let callers = case
+        .backwards()
+        .filter(|&step| !run.has_fields(step) && run.has(step, Kind::Send));
+    steps.extend(callers.take(MAX_SEARCHED_STEPS));
+    steps
+}
+
+/// Finds the last step in which a field lost a hyphenated ID from `message`, such as `ann-1`.
+fn last_removal(run: &Run, message: &str) -> Option<usize> {
+    let ids: Vec<&str> = hyphenated_words(message)
+        .filter(|word| word.trim_matches('-').contains('-'))
+        .collect();
+    let removes_id = |change: &Change| {
+        let [old, new] = change.old_and_new();
+        ids.iter()
+            .any(|id| has_phrase(old, id) && !has_phrase(new, id))
+    };
+    run.all_steps()
+        .rfind(|&step| run.head(step).changes().iter().any(removes_id))
 }

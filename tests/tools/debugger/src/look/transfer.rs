@@ -5,49 +5,63 @@ use super::{Case, Finding};
 use crate::format::Kind;
 use crate::words::{outer_variant, terse, values_of};
 
-/// The number of the last receipts that are compared with their receiver's fields.
-const COMPARED: usize = 40;
-/// The characters of the kept value.
-const VALUE_WIDTH: usize = 36;
+/// The maximum number of messages that are compared with their receiver's fields.
+const MAX_COMPARISONS: usize = 40;
+/// The width of the kept value in the note.
+const VALUE_COLUMNS: usize = 36;
 
 /// The last message that is a value for one field, and that changes only other fields. The answering node comes first.
 pub(super) fn kept_state(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let mut receipts = Vec::from_iter(case.backwards());
-    receipts.retain(|it| {
-        case.is(*it, Kind::Recv) && case.makes_progress(*it) && !run.omits_changes(*it)
-    });
-    receipts.sort_by_key(|it| run.node(*it) != run.node(case.end));
-    let offers = receipts
+    let mut deliveries: Vec<usize> = case
+        .backwards()
+        .filter(|&step| run.is_delivery(step) && case.makes_progress(step))
+        .filter(|&step| !run.omits_changes(step))
+        .collect();
+    deliveries.sort_by_key(|&step| !case.is_on_failing_node(step));
+
+    // A payload only counts as state if some node starts out with a value of its type.
+    let initial_fields: String = case
+        .backwards()
+        .filter(|&step| run.kind(step) == Kind::Up)
+        .filter_map(|step| run.head(step).initial_fields())
+        .collect();
+
+    let finding = deliveries
         .into_iter()
-        .filter_map(|step| Some((step, payload(run.source(run.head(step)).full_text())?)));
-    let first_fields = String::from_iter(
-        case.backwards()
-            .filter(|it| case.is(*it, Kind::Up))
-            .filter_map(|it| run.head(it).initial_fields()),
-    );
-    let offers = offers.filter(|(_, value)| first_fields.contains(outer_variant(value)));
-    let kept = offers.take(COMPARED).find_map(|(step, offered)| {
-        let own = case.prior_state(step).field_like(offered)?;
-        let mut stored = run.head(step).changes().iter().flat_map(|it| &it.now);
-        let is_stored = own.value == offered || stored.any(|it| it.contains(offered));
-        let is_kept = !is_stored && !case.touches(step, &own.path);
-        let value = terse(&own.value, VALUE_WIDTH, &|_| false);
-        is_kept.then(|| {
-            Lead.at(step)
-                .with_note(format!("It keeps {} = {value}", own.path))
-        })
-    });
-    Vec::from_iter(kept)
+        .filter_map(|step| Some((step, payload(run.source(run.head(step)).full_text())?)))
+        .filter(|(_, state)| initial_fields.contains(outer_variant(state)))
+        .take(MAX_COMPARISONS)
+        .find_map(|(step, state)| check_transfer(case, step, state));
+    finding.into_iter().collect()
 }
 
-/// The struct at the end of a message, if a variant has nothing else: the `Store` in `Peer(3, State(Store { … }))`.
+/// Returns a finding if the node has a different value of the same type as `received`, and `step`
+/// neither changes that field nor stores `received` elsewhere.
+fn check_transfer(case: &Case<'_>, step: usize, received: &str) -> Option<Finding> {
+    let run = case.run;
+    let field = case.prior_state(step).field_with_type_of(received)?;
+    let is_stored = run
+        .head(step)
+        .changes()
+        .iter()
+        .flat_map(|change| &change.now)
+        .any(|new| new.contains(received));
+    if field.value == received || is_stored || run.touches(step, &field.path) {
+        return None;
+    }
+
+    let value = terse(&field.value, VALUE_COLUMNS, &|_| false);
+    let note = format!("It keeps {} = {value}", field.path);
+    Some(Lead.at(step).with_note(note))
+}
+
+/// Returns the innermost struct at the end of `message` that's the only field of a tuple variant,
+/// such as the `Store` in `Peer(3, State(Store { … }))`.
 fn payload(message: &str) -> Option<&str> {
-    let levels = std::iter::successors(Some(message), |it| values_of(it).next_back());
-    let only_values = levels
-        .filter(|it| it.ends_with(')') && values_of(it).count() == 1)
-        .flat_map(values_of);
-    only_values
-        .filter(|it| it.starts_with(char::is_uppercase) && it.ends_with('}'))
+    std::iter::successors(Some(message), |outer| values_of(outer).next_back())
+        .filter(|variant| variant.ends_with(')') && values_of(variant).count() == 1)
+        .flat_map(values_of)
+        .filter(|value| value.starts_with(char::is_uppercase) && value.ends_with('}'))
         .last()
 }

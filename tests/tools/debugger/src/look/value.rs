@@ -4,253 +4,314 @@ use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::change::is_empty_value;
 use crate::format::{Change, Event, Kind};
+use crate::run::Run;
 use crate::subject::values_in;
 use crate::words::is_address;
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::iter::once;
 
 /// A field that advances more than this many times as often as it goes back is meant to advance.
 const ADVANCES_PER_ROLLBACK: usize = 3;
 
-/// The last change of the answered value on the answering node, and the first step in which any node has that value.
+/// A change, and the step that made it.
+type StepChange<'r> = (usize, &'r Change);
+
+/// Reports the last change to the field that the response was read from, and that field's history.
+///
+/// For example, if `Get { key: 5 }` wrongly returns `Value(700)`, this reports the `Put` that
+/// changed `values[5]` from 0 to 700, and the step that sent it.
 pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     if case.is_waiting || run.is_about_load() || run.is_about_news() {
         return Vec::new();
     }
-    let mut responses = run.events_of_kind(case.end, Kind::Ret);
-    let answer = responses
-        .find(|it| case.responses.is_empty() || it.id.is_some_and(|id| case.focus.has_call(id)));
-    let answered = answer.map_or(Vec::new(), |it| values_in(it.full_text()));
-    let holds = |value: &Option<String>| {
-        let held = values_in(value.as_deref().unwrap_or_default());
-        !answered.is_empty() && answered.iter().all(|it| held.contains(it))
-    };
-    let brings_value = |change: &Change| holds(&change.now) && !holds(&change.was);
-    let is_about = |change: &Change| case.focus.subject.is_changed_by(change);
-    let has_id = |change: &Change| case.has_id(change);
-    // A verdict at the end of the run is also about what has followed the answer.
-    let holder = run.node(answer_source(case));
-    let own_steps = || {
-        case.backwards()
-            .filter(|step| run.node(*step) == holder && !case.is_about_other_key(*step))
-    };
-    let is_source = |change: &Change| brings_value(change) && is_about(change);
-    let last = first_change(case, own_steps(), is_source)
-        .and_then(|(_, source)| first_change(case, own_steps(), |it| it.touches(&source.path)))
-        .or_else(|| first_change(case, own_steps(), has_id))
-        .or_else(|| first_change(case, own_steps(), is_about))
-        .or_else(|| first_change(case, own_steps(), |_| true));
-    let Some((step, change)) = last else {
+    let returned = returned_values(case);
+    let Some((step, change)) = last_relevant_change(case, &returned) else {
         return Vec::new();
     };
-    let rank = if is_about(change) || case.responses.is_empty() {
-        Lead
-    } else {
-        Support
-    };
+
+    let is_relevant = case.focus.subject.is_changed_by(change) || case.responses.is_empty();
+    let rank = if is_relevant { Lead } else { Support };
+    // A response that's wrong by itself points to bad state, not to the order of operations.
+    let is_wrong_alone = case.responses.len() == 1;
+    let history_rank = if is_wrong_alone { rank } else { Support };
+
+    // What happened to the field on this node.
     let mut findings = Vec::new();
-    let last = rank.at(step).about(change);
-    let creates =
-        |it: &Change| it.touches(&change.path) && it.was.as_deref().is_none_or(is_empty_value);
-    let receipts = case
-        .before(step)
-        .filter(|it| case.is(*it, Kind::Recv) && !run.has(*it, Kind::Ret));
-    let handed_over = first_change(case, receipts, creates).filter(|_| !creates(change));
-    // An answer that is wrong by itself points to the state, and not to the order of the operations.
-    let rank = if case.responses.len() == 1 {
-        rank
-    } else {
-        Support
-    };
-    findings.extend(handed_over.map(|(step, change)| rank.at(step).about(change)));
-    findings.push(last);
-    let setter = case.setter(step, change).filter(|_| change.was.is_some());
-    findings.extend(setter.map(|it| rank.at(it).about(change)));
-    let on_topic = case
-        .steps
-        .iter()
-        .copied()
-        .filter(|it| !case.is_about_other_key(*it));
-    let first = first_change(case, on_topic, |it| is_source(it) || has_id(it));
-    findings.extend(first.map(|(step, change)| Support.at(step).about(change)));
-    let receipt = handed_over.map_or(step, |(step, _)| step);
-    findings.extend(run.cause(receipt).map(|send| Support.at(send)));
-    findings.extend(last_report(case, !answered.is_empty()));
+    let handover = find_handover(case, step, change);
+    findings.extend(handover.map(|(step, change)| history_rank.at(step).about(change)));
+    findings.push(rank.at(step).about(change));
+    if change.was.is_some()
+        && let Some(setter) = case.setter(step, change)
+    {
+        findings.push(history_rank.at(setter).about(change));
+    }
+
+    // Where the value first appeared on any node, and who sent it here.
+    let steps = case
+        .forwards()
+        .filter(|&step| !case.is_about_other_key(step));
+    let origin = find_change(run, steps, |change| {
+        introduces(case, change, &returned) || case.has_id(change)
+    });
+    findings.extend(origin.map(|(step, change)| Support.at(step).about(change)));
+    let delivery = handover.map_or(step, |(step, _)| step);
+    findings.extend(run.cause(delivery).map(|sent| Support.at(sent)));
+
+    // A response without a value, such as `Done`, rests on what other nodes reported.
+    if case.focus.subject.key().is_none()
+        && let Some(report) = last_report(case)
+    {
+        let rests_on_report = is_wrong_alone && returned.is_empty();
+        let rank = if rests_on_report { Lead } else { Support };
+        findings.push(rank.at(report).mark_decision());
+    }
     findings
 }
 
-/// The step in which another node has sent what the answering node has learnt last. An answer without a value rests on such reports.
-fn last_report(case: &Case<'_>, has_value: bool) -> Option<Finding> {
+/// Returns the numbers and strings in the wrong response.
+fn returned_values(case: &Case<'_>) -> Vec<String> {
+    let is_in_violation = |response: &Event| response.id.is_some_and(|id| case.focus.has_call(id));
+    case.run
+        .events_of_kind(case.end, Kind::Ret)
+        .find(|response| case.responses.is_empty() || is_in_violation(response))
+        .map_or(Vec::new(), |response| values_in(response.full_text()))
+}
+
+/// Returns true if `change` is about the subject, and only its new value has all of `values`.
+fn introduces(case: &Case<'_>, change: &Change, values: &[String]) -> bool {
+    let [had_all, has_all] = change.old_and_new().map(|text| {
+        let present = values_in(text);
+        values.iter().all(|value| present.contains(value))
+    });
+    has_all && !had_all && case.focus.subject.is_changed_by(change)
+}
+
+/// Finds the last change to the field that held the `returned` values, on the node that computed
+/// the response. If there's no such field, falls back on weaker and weaker links to the violation.
+fn last_relevant_change<'r>(case: &Case<'r>, returned: &[String]) -> Option<StepChange<'r>> {
     let run = case.run;
-    let news = [case.end]
-        .into_iter()
-        .chain(case.before(case.end))
-        .find(|it| {
-            case.is(*it, Kind::Recv) && case.makes_progress(*it) && !case.is_about_other_key(*it)
-        });
-    let report = news
-        .and_then(|it| run.cause(it))
-        .filter(|_| case.focus.subject.key().is_none());
-    let rank = if case.responses.len() == 1 && !has_value {
-        Lead
-    } else {
-        Support
+    let node = run.node(response_source(case));
+    // Steps after the response count too, since the violation may be about the final state.
+    let find_last = |predicate: &dyn Fn(&Change) -> bool| {
+        let steps = case
+            .backwards()
+            .filter(|&step| run.node(step) == node && !case.is_about_other_key(step));
+        find_change(run, steps, predicate)
     };
-    report.map(|it| rank.at(it).mark_decision())
+
+    find_last(&|change| introduces(case, change, returned))
+        .and_then(|(_, source)| find_last(&|change| change.touches(&source.path)))
+        .or_else(|| find_last(&|change| case.has_id(change)))
+        .or_else(|| find_last(&|change| case.focus.subject.is_changed_by(change)))
+        .or_else(|| find_last(&|_| true))
 }
 
-/// The step that has computed the answer, which another node may only have passed on.
-fn answer_source(case: &Case<'_>) -> usize {
+/// Finds the earlier message that created the entry that `change` modifies in `step`.
+fn find_handover<'r>(case: &Case<'r>, step: usize, change: &Change) -> Option<StepChange<'r>> {
     let run = case.run;
-    let is_in_input = |answer: &Event| run.input(case.end).2.contains(answer.label());
-    let is_passed_on =
-        !case.makes_progress(case.end) && run.events_of_kind(case.end, Kind::Ret).any(is_in_input);
-    run.cause(case.end)
-        .filter(|_| is_passed_on)
-        .unwrap_or(case.end)
+    let creates_entry = |other: &Change| {
+        other.touches(&change.path) && other.was.as_deref().is_none_or(is_empty_value)
+    };
+    if creates_entry(change) {
+        return None;
+    }
+
+    let deliveries = case
+        .before(step)
+        .filter(|&earlier| run.is_delivery(earlier) && !run.responds(earlier));
+    find_change(run, deliveries, creates_entry)
 }
 
-/// How the answering node has come to decide: its last change of a role or a phase, and the vote for it.
+/// Finds the step that sent the last message that the failing node learned something from.
+fn last_report(case: &Case<'_>) -> Option<usize> {
+    let delivery = once(case.end)
+        .chain(case.before(case.end))
+        .find(|&step| receives_news(case, step))?;
+    case.run.cause(delivery)
+}
+
+/// Reports the failing node's last change of role or phase, and the step that caused it. If an
+/// operation is waiting, the change can be on any node.
+///
+/// For example, S1 acknowledges a write, and then S2 becomes the leader and answers a read without
+/// it. This reports the step in which S3 voted for S2, and the one in which S2 counted that vote.
 pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let is_own = |step| case.is_waiting || run.node(step) == run.node(case.end);
     let steps = case
         .backwards()
-        .filter(|it| is_own(*it) && (*it < case.end || case.is_stuck) && !case.is(*it, Kind::Up));
-    let is_decision = |it: &Change| {
-        it.switches_variant() && (!it.path.contains('[') || case.focus.subject.is_changed_by(it))
+        .filter(|&step| (step < case.end || case.is_stuck) && run.kind(step) != Kind::Up)
+        .filter(|&step| {
+            if case.is_waiting {
+                // Skip a node that steps down, which sends one reply at most.
+                run.sends(step).count() > 1
+            } else {
+                case.is_on_failing_node(step)
+            }
+        });
+    let is_decision = |change: &Change| {
+        change.switches_role()
+            || (change.switches_variant() && case.focus.subject.is_changed_by(change))
     };
-    // A node that steps down sends at most a reply.
-    let steps =
-        steps.filter(|it| !case.is_waiting || run.events_of_kind(*it, Kind::Send).count() > 1);
+    let Some((step, change)) = find_change(run, steps, is_decision) else {
+        return Vec::new();
+    };
+
+    // An election can only have overlooked something if it came after the contradicted response, or
+    // after a fault.
+    let is_election = change.switches_role();
+    let contradicted = case.responses.iter().nth_back(1);
+    let is_after_fault = (0..step).any(|earlier| run.has_listed_fault(earlier));
+    let rank = match contradicted {
+        Some(&response) if is_election && step < response => Context,
+        Some(_) => Lead,
+        None if is_election && case.is_waiting && is_after_fault => Lead,
+        None if is_election => Context,
+        None => Support,
+    };
+
+    // Casting a vote is more revealing than counting it.
+    let (sender_rank, receiver_rank) = if is_election {
+        (rank, rank.at_best(Support))
+    } else {
+        (Context, rank)
+    };
     let mut findings = Vec::new();
-    if let Some((step, change)) = first_change(case, steps, is_decision) {
-        let is_role = !change.path.contains('[');
-        // The first election, and one before the answer that is contradicted, have overlooked nothing.
-        let earlier = case.responses.iter().rev().nth(1);
-        let is_after_fault = (0..step).any(|it| !run.steps[it].faults.is_empty());
-        let rank = match earlier {
-            Some(earlier) if is_role && step < *earlier => Context,
-            Some(_) => Lead,
-            None if is_role && case.is_waiting && is_after_fault => Lead,
-            None if is_role => Context,
-            None => Support,
-        };
-        // A vote says more than the counting of votes.
-        let (counting, vote) = if is_role {
-            (rank.max(Support), rank)
-        } else {
-            (rank, Context)
-        };
-        findings.extend(run.cause(step).map(|it| vote.at(it).mark_decision()));
-        findings.push(counting.at(step).about(change));
+    if let Some(sent) = run.cause(step) {
+        findings.push(sender_rank.at(sent).mark_decision());
     }
+    findings.push(receiver_rank.at(step).about(change));
     findings
 }
 
-/// The first message that changes the answering node after another node's answer, and what the node then tells the sender.
+/// Reports the first message that changed the responding node after another node's response, and
+/// the reply to that message.
+///
+/// For example, S1 acknowledges a write. S2 then receives `View(2)`, replies `Ready(2)`, and
+/// answers a read without the write. This reports the steps with `View(2)` and `Ready(2)`.
 pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let source = answer_source(case);
-    let Some(&earlier) = case
-        .responses
-        .iter()
-        .rfind(|it| run.node(**it) != run.node(source))
-    else {
+    let source = response_source(case);
+    let is_on_other_node = |step: &&usize| run.node(**step) != run.node(source);
+    let Some(&other_response) = case.responses.iter().rfind(is_on_other_node) else {
         return Vec::new();
     };
-    let since = case.before(source).take_while(|it| *it > earlier);
-    let Some(step) = since
-        .filter(|it| {
-            case.is(*it, Kind::Recv) && case.makes_progress(*it) && !case.is_about_other_key(*it)
-        })
-        .last()
-    else {
+    let between = case
+        .before(source)
+        .take_while(|&step| step > other_response);
+    let Some(news) = between.filter(|&step| receives_news(case, step)).last() else {
         return Vec::new();
     };
-    let (_, sender, _) = run.input(step);
-    let tells = |step: &usize| {
-        run.events_of_kind(*step, Kind::Send)
-            .any(|it| it.to == Some(sender))
-    };
-    let reply = [step].into_iter().chain(case.after(step)).find(tells);
-    // News from a node without clients, such as a view, may be what has made this node answer.
-    let rank = if run
+
+    // News from a node that has no clients, such as a new view, may be why this node responded.
+    let sender = run.input(news).sender;
+    let sender_has_clients = run
         .calls
         .values()
-        .any(|it| run.node(it.asked_in) == Some(sender))
-        || run.is_about_time()
-    {
+        .any(|call| run.node(call.asked_in) == Some(sender));
+    let rank = if sender_has_clients || run.is_about_time() {
         Support
     } else {
         Lead
     };
-    let mut findings = Vec::from_iter(reply.map(|it| rank.at(it).mark_decision()));
-    findings.push(Support.at(step));
-    findings
+
+    let reply = once(news)
+        .chain(case.after(news))
+        .find(|&step| run.sends(step).any(|send| send.to == Some(sender)))
+        .map(|step| rank.at(step).mark_decision());
+    reply.into_iter().chain([Support.at(news)]).collect()
 }
 
-fn first_change<'r>(
-    case: &Case<'r>,
-    steps: impl Iterator<Item = usize>,
-    is_wanted: impl Fn(&Change) -> bool,
-) -> Option<(usize, &'r Change)> {
-    let run = case.run;
-    steps
-        .flat_map(|step| run.changes(step).iter().map(move |change| (step, change)))
-        .find(|(_, change)| !change.is_about_calls() && is_wanted(change))
-}
-
-/// A running node lowers a number that otherwise rises, or shortens a collection that otherwise grows.
+/// Reports a running node that lowers a number that normally rises, or shrinks a collection that
+/// normally grows.
+///
+/// For example, if `commit` counts up from 0 to 4 and then drops to 2, this reports the drop.
 pub(super) fn rollback(case: &Case<'_>) -> Vec<Finding> {
-    if case.run.is_about_load() || case.run.is_about_news() {
+    let run = case.run;
+    if run.is_about_load() || run.is_about_news() {
         return Vec::new();
     }
-    let mut by_field: BTreeMap<String, Vec<(usize, &Change)>> = BTreeMap::new();
-    for step in case.backwards().filter(|step| !case.is(*step, Kind::Up)) {
-        for change in case
-            .run
-            .changes(step)
-            .iter()
-            .filter(|it| !it.is_about_calls())
-        {
-            by_field
-                .entry(change.field())
-                .or_default()
-                .push((step, change));
-        }
-    }
-    let rollbacks = by_field.into_values().flat_map(|changes| {
-        let (back, mut ahead): (Vec<_>, Vec<_>) = changes
-            .into_iter()
-            .partition(|(_, it)| it.decrease().is_some() || it.lowers_pair() || it.now.is_none());
-        ahead.dedup_by_key(|(step, _)| *step);
-        let is_rare = ahead.len() > ADVANCES_PER_ROLLBACK * back.len();
-        back.into_iter()
-            .filter(move |(_, it)| is_rare || it.lowers_pair())
-    });
-    let is_about = |change| case.focus.subject.is_changed_by(change);
-    // What a node assumes about another one may go back, unless an old message is the reason.
-    let is_overtaken = |step| case.run.overtaker(step).is_some();
-    let rollbacks =
-        rollbacks.filter(|(step, it)| is_overtaken(*step) || !it.keys().any(is_address));
-    let best = rollbacks.max_by_key(|&(step, change)| {
-        (
-            is_about(change),
-            change.lowers_pair(),
-            std::cmp::Reverse(step),
-        )
-    });
+
+    let is_relevant = |change| case.focus.subject.is_changed_by(change);
+    let is_overtaken = |step| run.overtaker(step).is_some();
+    let best = unusual_rollbacks(case)
+        .into_iter()
+        // What a node assumes about a peer is allowed to go back, unless an old message caused it.
+        .filter(|&(step, change)| is_overtaken(step) || !change.keys().any(is_address))
+        .max_by_key(|&(step, change)| (is_relevant(change), change.lowers_pair(), Reverse(step)));
     let Some((step, change)) = best else {
         return Vec::new();
     };
-    let rank = if is_about(change) || is_overtaken(step) {
-        Lead
-    } else {
-        Support
-    };
+
+    let is_suspect = is_relevant(change) || is_overtaken(step);
+    let rank = if is_suspect { Lead } else { Support };
     let mut findings = vec![rank.at(step).about(change)];
-    let setter = case.setter(step, change).filter(|_| change.lowers_pair());
-    findings.extend(setter.map(|it| rank.at(it).about(change).mark_decision()));
+    if change.lowers_pair()
+        && let Some(setter) = case.setter(step, change)
+    {
+        findings.push(rank.at(setter).about(change).mark_decision());
+    }
     findings
+}
+
+/// Returns the changes that go against their field's usual direction. Lowering a pair, such as a
+/// ballot, always counts.
+fn unusual_rollbacks<'r>(case: &Case<'r>) -> Vec<StepChange<'r>> {
+    let run = case.run;
+    let mut by_field: BTreeMap<String, Vec<StepChange<'r>>> = BTreeMap::new();
+    for step in case.backwards().filter(|&step| run.kind(step) != Kind::Up) {
+        for change in run.changes(step) {
+            if !change.is_about_calls() {
+                by_field
+                    .entry(change.field())
+                    .or_default()
+                    .push((step, change));
+            }
+        }
+    }
+
+    let is_rollback = |(_, change): &StepChange<'_>| {
+        change.decrease().is_some() || change.lowers_pair() || change.now.is_none()
+    };
+    let mut unusual = Vec::new();
+    for changes in by_field.into_values() {
+        let (mut rollbacks, mut advances): (Vec<_>, Vec<_>) =
+            changes.into_iter().partition(is_rollback);
+        advances.dedup_by_key(|(step, _)| *step);
+        if advances.len() <= ADVANCES_PER_ROLLBACK * rollbacks.len() {
+            rollbacks.retain(|(_, change)| change.lowers_pair());
+        }
+        unusual.extend(rollbacks);
+    }
+    unusual
+}
+
+/// Returns the step that computed the wrong response, which the failing node may only have relayed.
+fn response_source(case: &Case<'_>) -> usize {
+    let run = case.run;
+    let received = run.input(case.end).label;
+    let is_relayed = !case.makes_progress(case.end)
+        && run
+            .events_of_kind(case.end, Kind::Ret)
+            .any(|response| received.contains(response.label()));
+    match run.cause(case.end) {
+        Some(sent) if is_relayed => sent,
+        _ => case.end,
+    }
+}
+
+fn receives_news(case: &Case<'_>, step: usize) -> bool {
+    case.run.is_delivery(step) && case.makes_progress(step) && !case.is_about_other_key(step)
+}
+
+/// Finds the first matching change in `steps`, skipping changes that track waiting clients.
+fn find_change(
+    run: &Run,
+    steps: impl Iterator<Item = usize>,
+    predicate: impl Fn(&Change) -> bool,
+) -> Option<StepChange<'_>> {
+    steps
+        .flat_map(|step| run.changes(step).iter().map(move |change| (step, change)))
+        .find(|(_, change)| !change.is_about_calls() && predicate(change))
 }

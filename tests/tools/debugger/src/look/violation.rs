@@ -1,196 +1,214 @@
 //! The steps of the verdict itself, and those that have led to them.
 
 use super::Rank::{Context, Lead, Support};
-use super::{Case, Finding};
+use super::{Case, Finding, MAX_POINTERS, Rank};
 use crate::format::Kind;
-use crate::opening::MAX_POINTERS;
-use crate::words::{address, format_time, has_phrase, is_ident_char, phrase_offsets, with_names};
+use crate::words::{format_time, has_phrase, is_ident_char, with_names};
 use std::collections::HashMap;
 
-/// The most messages that are followed backwards from an answer.
-const CHAIN: usize = 3;
-/// The most steps that are found only because they name the subject, or are recent.
-const HISTORY: usize = 30;
-/// If this number of steps names an id of the verdict, the steps for other ids are left out.
-const OWN_STORY: usize = 10;
+/// How many messages [`history`] follows backward from a response.
+const MAX_CAUSES: usize = 3;
+/// How many steps [`history`] adds only because they're recent or mention the subject.
+const MAX_RECENT_STEPS: usize = 30;
+/// How many of those steps can have the same input.
+const MAX_REPEATS: usize = 2;
+/// Once this many steps mention one of the violation's IDs, [`history`] drops the unrelated ones.
+const ENOUGH_STEPS_WITH_ID: usize = 10;
 
 /// The steps that the verdict's sentence names by their node and time: `Unlock sent by teller 1 at 703.239 ms`.
 pub(super) fn named_steps(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    let sentence = run.violation().map_or("", |it| &it.message);
-    let sentence = with_names(sentence, &run.trace().nodes);
-    let clauses = sentence.split_inclusive(" ms");
-    let steps = clauses.filter_map(|clause| step_at_end_of(case, clause));
-    steps.map(|step| Lead.at(step)).collect()
-}
-
-/// A node that resumes takes several steps at one time. Of these, it is the first whose messages have most of the clause's words.
-fn step_at_end_of(case: &Case<'_>, clause: &str) -> Option<usize> {
-    let run = case.run;
-    let (before, moment) = clause.rsplit_once(" at ")?;
-    let mut nodes = run.trace().nodes.iter();
-    let (node, what) = nodes.find_map(|it| Some((it.id, before.strip_suffix(&it.name)?)))?;
-    let words = Vec::from_iter(
-        what.split(|it| !is_ident_char(it))
-            .filter(|it| !it.is_empty()),
-    );
-    let likeness = |step: &usize| {
-        let labels = run.events(*step).map(|it| run.source(it).label());
-        let shared = |label| words.iter().filter(|it| has_phrase(label, it)).count();
-        labels.map(shared).sum::<usize>()
-    };
-    case.backwards()
-        .filter(|it| run.node(*it) == Some(node) && format_time(run.head(*it).time()) == moment)
-        .max_by_key(likeness)
-}
-
-/// The last step that matters of the node that the verdict blames, or else of the first node in its sentence.
-pub(super) fn last_step_of_blamed(case: &Case<'_>) -> Option<usize> {
-    let (run, violation) = (case.run, case.run.violation()?);
-    let named = run.trace().nodes.iter().map(|it| it.id);
-    let place = |node| phrase_offsets(&violation.message, &address(node)).next();
-    let named = named.filter_map(|it| Some((place(it)?, it)));
-    let blamed = violation
-        .nodes
-        .first()
-        .copied()
-        .or(named.min().map(|it| it.1))?;
-    let steps = case.backwards().filter(|it| run.node(*it) == Some(blamed));
-    steps.max_by_key(|it| (case.mentions_id(*it), case.makes_progress(*it), *it))
-}
-
-/// The wrong answer, and the answers that it contradicts.
-pub(super) fn responses(case: &Case<'_>) -> Vec<Finding> {
-    if case.is_waiting {
-        return vec![Context.at(case.end)];
-    }
-    let run = case.run;
-    let mut findings = Vec::new();
-    let earlier = case
-        .responses
-        .iter()
-        .rev()
-        .skip(1)
-        .zip([Lead, Support, Context]);
-    for (step, rank) in earlier.chain([(&case.end, Lead)]) {
-        findings.push(rank.at(*step));
-        // The step that an earlier answer builds on may not have reached everyone.
-        let setters = run
-            .changes(*step)
-            .iter()
-            .filter_map(|it| Some(rank.at(case.setter(*step, it)?).about(it)));
-        let loses = |it: &Finding| {
-            run.events(it.step)
-                .any(|it| run.message(it).is_some_and(|it| it.is_lost()))
-        };
-        let is_earlier_receipt = *step != case.end && case.is(*step, Kind::Recv);
-        findings.extend(
-            setters
-                .filter(|it| is_earlier_receipt && loses(it))
-                .max_by_key(|it| it.step),
-        );
-        let timer = run.timer_origin(*step);
-        let has_stale = run.trace().faults.iter().any(|it| !it.messages.is_empty());
-        let rank = if has_stale && *step != case.end {
-            rank.max(Support)
-        } else {
-            rank
-        };
-        findings.extend(timer.map(|(set_in, _)| rank.at(set_in)));
-    }
-    if case.responses.is_empty() {
-        let causes = std::iter::successors(run.cause(case.end), |step| run.cause(*step));
-        findings.extend(causes.take(2).map(|step| Support.at(step)));
-        // A script names no operation, and has usually checked the last answers.
-        let blamed = run.violation().map_or(&[][..], |it| &it.nodes);
-        let is_blamed = |step| blamed.is_empty() || blamed.contains(&run.head(step).node());
-        let last = case
-            .backwards()
-            .filter(|step| run.has(*step, Kind::Ret) && is_blamed(*step));
-        findings.extend(last.zip([Lead, Support]).map(|(step, rank)| rank.at(step)));
-    }
-    findings
-}
-
-/// A request that causes no work of its own: a retry that is answered at once, or one that joins work which had begun before it.
-pub(super) fn shortcut(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    let is_shortcut = |&step: &usize| match run.has(step, Kind::Ret) {
-        true => run.head(step).of.is_some() && run.has_fields(step) && !run.changes_state(step),
-        false => {
-            run.is_complete(step)
-                && case
-                    .responses
-                    .iter()
-                    .all(|it| *it == case.end || *it < step)
-        }
-    };
-    let operations = case.focus.operations(run);
-    let requests = operations.iter().map(|it| it.last.asked_in);
-    let silent = requests.filter(|step| !case.is_waiting && !run.has(*step, Kind::Send));
-    silent
-        .filter(is_shortcut)
+    with_names(case.run.violation_message(), &case.run.trace().nodes)
+        .split_inclusive(" ms")
+        .filter_map(|clause| step_named_by(case, clause))
         .map(|step| Lead.at(step))
         .collect()
 }
 
-/// Moves the step of a wrong answer among the steps to look at.
-pub(super) fn include_answer(case: &Case<'_>, findings: &mut Vec<Finding>) {
+/// Finds the step for a clause of the form `DESCRIPTION NODE at TIME`.
+fn step_named_by(case: &Case<'_>, clause: &str) -> Option<usize> {
     let run = case.run;
-    let place = findings.iter().position(|it| it.step == case.end);
-    let Some(place) = place.filter(|_| !case.is_stuck && !run.has_chosen_steps()) else {
+    let (prefix, time) = clause.rsplit_once(" at ")?;
+    let (node, description) = run
+        .trace()
+        .nodes
+        .iter()
+        .find_map(|lane| Some((lane.id, prefix.strip_suffix(&lane.name)?)))?;
+
+    // A node that resumes takes several steps at the same instant. Pick the one whose labels best
+    // match the description, and the earliest in a tie.
+    let words: Vec<&str> = description
+        .split(|ch| !is_ident_char(ch))
+        .filter(|word| !word.is_empty())
+        .collect();
+    let shared_words = |label| words.iter().filter(|word| has_phrase(label, word)).count();
+    case.backwards_on(node)
+        .filter(|&step| format_time(run.time(step)) == time)
+        .max_by_key(|&step| {
+            run.events(step)
+                .map(|event| shared_words(run.source(event).label()))
+                .sum::<usize>()
+        })
+}
+
+/// Reports the wrong response and up to three earlier ones that it contradicts.
+///
+/// For example, if S1 answers `Write(700)` with `Done`, and S2 then answers `Read` with `Value(0)`,
+/// this reports both steps.
+pub(super) fn responses(case: &Case<'_>) -> Vec<Finding> {
+    if case.is_waiting {
+        return vec![Context.at(case.end)];
+    }
+
+    let mut findings = Vec::new();
+    let contradicted = case.responses.iter().rev().skip(1);
+    for (&step, rank) in contradicted.zip([Lead, Support, Context]) {
+        findings.extend(explain_response(case, step, rank));
+    }
+    findings.extend(explain_response(case, case.end, Lead));
+
+    if case.responses.is_empty() {
+        let run = case.run;
+        findings.extend(run.causes(case.end).take(2).map(|step| Support.at(step)));
+
+        // A scripted test doesn't name any operations, but it usually checked the last responses.
+        let blamed = run
+            .violation()
+            .map_or(&[][..], |violation| &violation.nodes);
+        let is_blamed = |step| blamed.is_empty() || blamed.contains(&run.head(step).node());
+        let last_responses = case
+            .backwards()
+            .filter(|&step| run.responds(step) && is_blamed(step));
+        for (step, rank) in last_responses.zip([Lead, Support]) {
+            findings.push(rank.at(step));
+        }
+    }
+    findings
+}
+
+/// Reports the response in `step`, and the earlier step on its node that led to it, if we find one.
+fn explain_response(case: &Case<'_>, step: usize, rank: Rank) -> Vec<Finding> {
+    let run = case.run;
+    let is_contradicted = step != case.end;
+    let mut findings = vec![rank.at(step)];
+
+    // The response may build on a step whose messages didn't reach everyone.
+    if is_contradicted && run.is_delivery(step) {
+        let setter = run
+            .changes(step)
+            .iter()
+            .filter_map(|change| Some(rank.at(case.setter(step, change)?).about(change)))
+            .filter(|setter| run.events(setter.step).any(|event| run.is_lost(event)))
+            .max_by_key(|setter| setter.step);
+        findings.extend(setter);
+    }
+
+    if let Some((set_in, _)) = run.timer_origin(step) {
+        let faults = &run.trace().faults;
+        let has_message_fault = faults.iter().any(|fault| !fault.messages.is_empty());
+        let rank = if is_contradicted && has_message_fault {
+            rank.at_best(Support)
+        } else {
+            rank
+        };
+        findings.push(rank.at(set_in));
+    }
+    findings
+}
+
+/// Reports a request for which its node sent no messages: either a retry that was answered
+/// immediately, or a request that joined work already in progress.
+///
+/// For example, S2 starts fetching a value, and then S1 acknowledges a write. A read now reaches
+/// S2, waits for the same fetch, and gets the old value. This reports the arrival of that read.
+pub(super) fn shortcut(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    if case.is_waiting {
+        return Vec::new();
+    }
+
+    let is_shortcut = |request: usize| {
+        if run.responds(request) {
+            run.head(request).is_retry() && run.is_unchanged(request)
+        } else {
+            let follows_other_responses = case
+                .responses
+                .iter()
+                .all(|&response| response == case.end || response < request);
+            run.is_complete(request) && follows_other_responses
+        }
+    };
+    case.focus
+        .operations(run)
+        .iter()
+        .map(|operation| operation.last.asked_in)
+        .filter(|&request| !run.has(request, Kind::Send) && is_shortcut(request))
+        .map(|request| Lead.at(request))
+        .collect()
+}
+
+/// Moves the wrong response far enough up in `findings` to be listed under "Look at".
+pub(super) fn promote_wrong_response(case: &Case<'_>, findings: &mut Vec<Finding>) {
+    let run = case.run;
+    if case.is_stuck || run.has_chosen_steps() {
+        return;
+    }
+    let Some(index) = findings.iter().position(|finding| finding.step == case.end) else {
         return;
     };
-    let mut answer = findings.remove(place);
-    let is_routine = run
+
+    let mut response = findings.remove(index);
+    let is_ordinary_delivery = run
         .message(run.head(case.end))
-        .is_some_and(|it| !it.is_late_or_copy());
-    answer.is_plain_response = is_routine
-        && place > 0
-        && (case.responses.len() > 1 || (answer.path.is_none() && !case.responses.is_empty()));
-    findings.insert(place.min(MAX_POINTERS - 1), answer);
+        .is_some_and(|message| !message.is_late_or_copy());
+    let is_state_irrelevant = match case.responses.len() {
+        0 => false,
+        1 => response.path.is_none(),
+        _ => true,
+    };
+    response.is_plain_response = index > 0 && is_ordinary_delivery && is_state_irrelevant;
+    findings.insert(index.min(MAX_POINTERS - 1), response);
 }
 
 /// The messages that have led to the answers, the requests, the last changes of the subject, and the last steps.
 pub(super) fn history(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let mut steps = Vec::new();
-    for &answer in [case.end].iter().chain(case.responses.iter().rev().nth(1)) {
-        let causes = std::iter::successors(run.cause(answer), |step| run.cause(*step));
-        steps.extend(causes.take(CHAIN));
+    let mut steps: Vec<usize> = run.causes(case.end).take(MAX_CAUSES).collect();
+    if let Some(&contradicted) = case.responses.iter().nth_back(1) {
+        steps.extend(run.causes(contradicted).take(MAX_CAUSES));
     }
     for operation in case.focus.operations(run).iter().rev() {
         steps.push(operation.last.asked_in);
     }
-    let mut others = Vec::from_iter(
-        case.backwards()
-            .filter(|step| !run.is_fault_or_start(*step)),
-    );
-    // Of rounds that repeat each other, the last two are enough.
-    let mut rounds = HashMap::new();
-    others.retain(|step| {
-        *rounds
-            .entry(run.input(*step))
-            .and_modify(|it| *it += 1)
-            .or_insert(1)
-            <= 2
-    });
-    if others
-        .iter()
-        .filter(|step| case.mentions_id(**step))
-        .count()
-        >= OWN_STORY
+    steps.extend(recent_steps(case));
+    steps.into_iter().map(|step| Context.at(step)).collect()
+}
+
+/// Returns recent steps, preferring ones that mention the subject or change something.
+fn recent_steps(case: &Case<'_>) -> Vec<usize> {
+    let run = case.run;
+    let mut steps = Vec::new();
+    let mut repeats = HashMap::new();
+    for step in case
+        .backwards()
+        .filter(|&step| !run.is_fault_or_start(step))
     {
-        others.retain(|step| case.mentions_subject(*step));
+        let count = repeats.entry(run.input(step)).or_insert(0);
+        *count += 1;
+        if *count <= MAX_REPEATS {
+            steps.push(step);
+        }
     }
-    others.sort_by_cached_key(|&step| {
-        let is_idle = run.has_fields(step) && !run.changes_state(step);
+
+    if steps.iter().filter(|&&step| case.mentions_id(step)).count() >= ENOUGH_STEPS_WITH_ID {
+        steps.retain(|&step| case.mentions_subject(step));
+    }
+    steps.sort_by_cached_key(|&step| {
         (
             !case.mentions_id(step),
-            is_idle,
+            run.is_unchanged(step),
             !case.mentions_subject(step),
         )
     });
-    steps.extend(others.into_iter().take(HISTORY));
-    steps.into_iter().map(|step| Context.at(step)).collect()
+    steps.truncate(MAX_RECENT_STEPS);
+    steps
 }

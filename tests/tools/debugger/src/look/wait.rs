@@ -3,192 +3,270 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
+use crate::run::Run;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the nodes repeat in vain at the end, the timer that has stopped, and the last thing that the operation has achieved.
+/// A node that handles the same input this many times is going in circles.
+const MIN_REPEATS: usize = 3;
+/// How many times in a row a timer has to be set, without firing, before we report it.
+const MIN_POSTPONEMENTS: usize = 5;
+
+/// Reports the places where an unanswered operation may have gotten stuck.
+///
+/// For example, a client waits for `Get { key: 5 }`, and the node's `Retry { key: 5 }` timer fires
+/// without being set again. This reports that step with the note "It has no timer left".
 pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    let operations = case.focus.operations(run);
-    let open = operations.iter().find(|it| it.is_open(run));
-    let Some(operation) = open.filter(|_| case.is_waiting) else {
-        return ignored_at_the_end(case);
+    let Some(operation) = case.waiting_operation() else {
+        return ignored_without_operation(case);
     };
-    let asked = operation.first.asked_in;
-    let mut findings = switched_off(case);
-    findings.extend(postponed_timer(case));
+    let request = operation.first.asked_in;
 
-    let sets_timer = |step| run.has(step, Kind::Set) && !case.is_about_other_key(step);
-    let is_last_timer =
-        |step: &usize| run.steps[*step].ends_timers && !case.after(*step).any(sets_timer);
-    let stopped = case
-        .backwards()
-        .filter(|step| is_last_timer(step) && !case.is_about_other_key(*step))
-        .find(|step| run.changes_state(*step) || run.node(*step) == run.node(case.end));
-    findings.extend(stopped.map(|step| {
-        let rank = if run.changes_state(step) || run.is_restart(step) || case.mentions_subject(step)
-        {
-            Lead
-        } else {
-            Context
-        };
-        rank.at(step).with_note("It has no timer left")
-    }));
-
-    findings.extend(ignored_messages(case, asked));
-    findings.extend(dropped_message(case));
-
-    // A change that is made again and again is no progress.
-    let changes = groups(case, case.backwards().filter(|it| case.makes_progress(*it)));
-    let last = changes
-        .iter()
-        .filter(|all| all.len() <= 2)
-        .map(|all| all[0]);
-    findings.extend(last.max().map(|step| Support.at(step)));
+    let mut findings = retired_key_holder(case);
+    findings.extend(postponed_timers(case));
+    findings.extend(stopped_timer(case));
+    findings.extend(ignored_since(case, request));
+    findings.extend(never_accepted(case));
+    findings.extend(last_progress(case).map(|step| Support.at(step)));
     findings.push(Support.at(operation.last.asked_in));
-    findings.push(Support.at(asked));
+    findings.push(Support.at(request));
     findings
 }
 
-/// If a stuck run has no operation: the messages about the verdict's id that are ignored again and again.
-fn ignored_at_the_end(case: &Case<'_>) -> Vec<Finding> {
-    let is_wanted = |it: &usize| case.is_stuck_without_operation() && case.mentions_id(*it);
+/// Reports repeatedly ignored messages that mention one of the violation's IDs, if the run is stuck
+/// but the violation names no operation.
+fn ignored_without_operation(case: &Case<'_>) -> Vec<Finding> {
+    if !case.is_stuck_without_operation() {
+        return Vec::new();
+    }
+
     let ignored = case
         .backwards()
-        .filter(|it| is_wanted(it) && case.is_ignored(*it));
-    let repeated = groups(case, ignored)
+        .filter(|&step| case.mentions_id(step) && case.is_ignored(step));
+    group_by_input(case.run, ignored)
         .into_iter()
-        .filter(|all| all.len() > 2);
-    let finding = |all: Vec<usize>| Finding {
-        times: all.len(),
-        ..Lead.at(all[0])
-    };
-    repeated.take(2).map(finding).collect()
+        .filter(|group| group.len() >= MIN_REPEATS)
+        .take(2)
+        .map(|group| Finding {
+            times: group.len(),
+            ..Lead.at(group[0])
+        })
+        .collect()
 }
 
-/// A node that is switched off while it holds the verdict's key, and the operation that has allowed it.
-fn switched_off(case: &Case<'_>) -> Vec<Finding> {
+/// Reports a node that was switched off while it still held the operation's key, such as a shard.
+/// Also reports the last operation to finish before that, which presumably allowed it.
+fn retired_key_holder(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let holds_key = |step| {
         case.prior_state(step)
             .entries()
             .iter()
-            .any(|it| it.value.ends_with(['}', ')']))
+            .any(|entry| entry.value.ends_with(['}', ')']))
     };
-    let is_it =
-        |step: &usize| case.is(*step, Kind::Crash) && run.is_retirement(*step) && holds_key(*step);
-    let Some(step) = case.backwards().find(is_it) else {
+    let retirement = case
+        .backwards()
+        .find(|&step| run.kind(step) == Kind::Crash && run.is_retirement(step) && holds_key(step));
+    let Some(retirement) = retirement else {
         return Vec::new();
     };
-    let answer = (0..step).rfind(|it| run.has(*it, Kind::Ret));
-    let mut findings = vec![Lead.at(step).mark_decision()];
-    let responses = answer
-        .into_iter()
-        .flat_map(|it| run.events_of_kind(it, Kind::Ret));
-    let request = responses
-        .filter_map(|it| run.calls.get(&it.id?))
-        .map(|it| it.asked_in)
-        .next();
-    findings.extend(request.into_iter().chain(answer).map(|it| Lead.at(it)));
-    findings
-}
 
-/// The last receipt of each of the messages that have been ignored since the step `asked`, with its sending.
-fn ignored_messages(case: &Case<'_>, asked: usize) -> Vec<Finding> {
-    let run = case.run;
-    let since = || case.backwards().take_while(|step| *step >= asked);
-    let mut findings = Vec::new();
-
-    let ignored = groups(case, since().filter(|step| case.is_ignored(*step)));
-    let mut ignored = Vec::from_iter(ignored.iter());
-    // A chain of messages ends at one that gets no reply, above all if its kind has had replies.
-    let kind = |step: usize| run.label_kind(run.input(step).2);
-    let replying = case
-        .backwards()
-        .filter(|it| case.is(*it, Kind::Recv) && run.has(*it, Kind::Send));
-    let replied = BTreeSet::from_iter(replying.map(kind));
-    ignored.sort_by_cached_key(|all| {
-        let is_end = !run.has(all[0], Kind::Send);
-        Reverse((
-            all.len() > 2,
-            is_end && replied.contains(&kind(all[0])),
-            case.mentions_id(all[0]),
-            is_end,
-            all.len(),
-            all[0],
-        ))
-    });
-    let mut seen = BTreeSet::new();
-    ignored.retain(|all| {
-        let is_new = seen.insert(kind(all[0]));
-        seen.extend(run.cause(all[0]).map(kind));
-        is_new
-    });
-    for (all, rank) in ignored.into_iter().zip([Lead, Support, Context]) {
-        let rank = if all.len() > 2 && !case.is_about_other_key(all[0]) {
-            rank
-        } else {
-            rank.max(Support)
-        };
-        let alike = all
-            .iter()
-            .filter(|it| run.first_output(**it) == run.first_output(all[0]));
-        findings.push(Finding {
-            times: alike.count(),
-            ..rank.at(all[0])
-        });
-        findings.extend(run.cause(all[0]).map(|send| rank.max(Support).at(send)));
+    let mut findings = vec![Lead.at(retirement).mark_decision()];
+    if let Some(response) = (0..retirement).rfind(|&step| run.responds(step)) {
+        let call = run
+            .events_of_kind(response, Kind::Ret)
+            .find_map(|event| run.calls.get(&event.id?));
+        findings.extend(call.map(|call| Lead.at(call.asked_in)));
+        findings.push(Lead.at(response));
     }
     findings
 }
 
-/// If the answering node has never stored a value of the verdict: where the value arose, the message with it that the node has
-/// ignored, how a node with the value last reacted to the node, and the node's last timer.
-pub(super) fn missing_value(case: &Case<'_>) -> Vec<Finding> {
+/// Reports timers that the failing node keeps resetting, so that they never fire.
+fn postponed_timers(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let Some(origin) = origin_of_missing_value(case) else {
-        return Vec::new();
-    };
-    let mut holders = BTreeSet::from_iter(
-        case.backwards()
-            .filter(|it| stores_id(case, *it))
-            .map(|it| run.node(it)),
-    );
-    let offered = case
-        .before(case.end)
-        .find(|it| case.is(*it, Kind::Recv) && case.mentions_id(*it));
-    let is_asked = |step: &usize| {
-        run.cause(*step)
-            .is_some_and(|it| case.is(it, Kind::Timer) && run.node(it) == run.node(case.end))
-    };
-    let reactions = case
-        .backwards()
-        .take_while(|it| *it > origin)
-        .filter(is_asked)
-        .filter(|it| holders.remove(&run.node(*it)));
-    let request = case
-        .before(case.end)
-        .take_while(|it| *it > origin)
-        .find(|it| case.is(*it, Kind::Timer));
-    let steps = [origin]
+    let mut set_in: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for step in run
+        .all_steps()
+        .filter(|&step| case.is_on_failing_node(step))
+    {
+        for event in run.events(step) {
+            let timer = (event.label(), event.full_text());
+            match event.kind() {
+                Kind::Set => set_in.entry(timer).or_default().push(step),
+                Kind::Timer | Kind::Unset => _ = set_in.remove(&timer),
+                Kind::Up => set_in.clear(),
+                _ => {}
+            }
+        }
+    }
+
+    set_in
         .into_iter()
-        .chain(offered)
-        .chain(reactions.take(1))
-        .chain(request);
-    let mut findings = postponed_timer(case);
-    findings.extend(steps.map(|step| Lead.at(step)));
+        .filter(|(_, steps)| steps.len() >= MIN_POSTPONEMENTS)
+        .map(|((label, _), steps)| {
+            let times = steps.len();
+            let note = format!("Its timer {label} is set {times} times, and never fires");
+            Lead.at(steps[times - 1]).with_note(note)
+        })
+        .collect()
+}
+
+/// Reports the last step that left a node without timers for good, apart from timers for other
+/// keys.
+fn stopped_timer(case: &Case<'_>) -> Option<Finding> {
+    let run = case.run;
+    let sets_timer = |step| run.has(step, Kind::Set) && !case.is_about_other_key(step);
+    let step = case
+        .backwards()
+        .filter(|&step| run.steps[step].ends_timers && !case.after(step).any(sets_timer))
+        .filter(|&step| !case.is_about_other_key(step))
+        .find(|&step| run.changes_state(step) || case.is_on_failing_node(step))?;
+
+    let is_suspect = run.changes_state(step) || run.is_restart(step) || case.mentions_subject(step);
+    let rank = if is_suspect { Lead } else { Context };
+    Some(rank.at(step).with_note("It has no timer left"))
+}
+
+/// Reports up to three kinds of message that were ignored since step `request`. Each is shown by
+/// its last delivery and the step that sent it.
+fn ignored_since(case: &Case<'_>, request: usize) -> Vec<Finding> {
+    let run = case.run;
+    let ignored = case
+        .backwards()
+        .take_while(|&step| step >= request)
+        .filter(|&step| case.is_ignored(step));
+    let mut groups = group_by_input(run, ignored);
+
+    // An exchange stalls at a message that gets no reply. That's most suspicious if other messages
+    // of its kind did get one.
+    let kinds_with_reply: BTreeSet<String> = case
+        .backwards()
+        .filter(|&step| run.is_delivery(step) && run.has(step, Kind::Send))
+        .map(|step| run.input_kind(step))
+        .collect();
+    groups.sort_by_cached_key(|group| {
+        let latest = group[0];
+        let is_dead_end = !run.has(latest, Kind::Send);
+        Reverse((
+            group.len() >= MIN_REPEATS,
+            is_dead_end && kinds_with_reply.contains(&run.input_kind(latest)),
+            case.mentions_id(latest),
+            is_dead_end,
+            group.len(),
+            latest,
+        ))
+    });
+
+    // Keep one group for each kind. The sender's step is reported too, so its input is covered.
+    let mut covered_kinds = BTreeSet::new();
+    groups.retain(|group| {
+        let is_new = covered_kinds.insert(run.input_kind(group[0]));
+        covered_kinds.extend(run.cause(group[0]).map(|sent| run.input_kind(sent)));
+        is_new
+    });
+
+    let mut findings = Vec::new();
+    for (group, limit) in groups.iter().zip([Lead, Support, Context]) {
+        let latest = group[0];
+        let is_suspect = group.len() >= MIN_REPEATS && !case.is_about_other_key(latest);
+        let lower_rank = Support.at_best(limit);
+        let rank = if is_suspect { limit } else { lower_rank };
+        let times = group
+            .iter()
+            .filter(|&&step| run.first_output(step) == run.first_output(latest))
+            .count();
+        findings.push(Finding {
+            times,
+            ..rank.at(latest)
+        });
+        findings.extend(run.cause(latest).map(|sent| lower_rank.at(sent)));
+    }
     findings
 }
 
-fn origin_of_missing_value(case: &Case<'_>) -> Option<usize> {
-    let origin = case.steps.iter().copied().find(|it| stores_id(case, *it))?;
-    let mut own_steps = case.before(case.end).chain([case.end]);
-    own_steps
-        .all(|it| !stores_id(case, it))
-        .then_some(origin)
-        .filter(|_| {
-            !case.is_waiting && case.focus.subject.key().is_none() && case.run.has_fields(case.end)
-        })
+/// For each kind of message that receivers usually act on, reports the first one that was ignored
+/// every time it arrived.
+fn never_accepted(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let deliveries = case.forwards().filter(|&step| run.is_delivery(step));
+    let mut by_kind: BTreeMap<String, Vec<Vec<usize>>> = BTreeMap::new();
+    for group in group_by_input(run, deliveries) {
+        let kind = run.input_kind(group[0]);
+        by_kind.entry(kind).or_default().push(group);
+    }
+
+    let mut findings = Vec::new();
+    for groups in by_kind.values() {
+        let ignored: Vec<usize> = groups
+            .iter()
+            .filter(|group| group.iter().all(|&step| case.is_ignored(step)))
+            .map(|group| group[0])
+            .collect();
+        if 2 * ignored.len() < groups.len()
+            && let Some(&first) = ignored.iter().min()
+        {
+            let is_overtaken = run.overtaker(first).is_some();
+            let rank = if is_overtaken { Lead } else { Support };
+            findings.push(rank.at(first));
+        }
+    }
+    findings
+}
+
+/// Finds the last step that made progress, not counting inputs that are handled over and over.
+fn last_progress(case: &Case<'_>) -> Option<usize> {
+    let steps = case.backwards().filter(|&step| case.makes_progress(step));
+    group_by_input(case.run, steps)
+        .iter()
+        .filter(|group| group.len() < MIN_REPEATS)
+        .map(|group| group[0])
+        .max()
+}
+
+/// Reports the failing node's chances to learn an ID from the violation that it never stored.
+///
+/// For example, S1 stores 700 and gossips it to S2, which ignores the message. When a read at S2
+/// fails with "700 is missing", this reports where S1 stored the value, and where S2 ignored it.
+pub(super) fn missing_value(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    if case.is_waiting || case.focus.subject.key().is_some() || !run.has_fields(case.end) {
+        return Vec::new();
+    }
+    let stores: Vec<usize> = case
+        .forwards()
+        .filter(|&step| stores_id(case, step))
+        .collect();
+    let Some(&origin) = stores.first() else {
+        return Vec::new();
+    };
+    if stores_id(case, case.end) || case.before(case.end).any(|step| stores_id(case, step)) {
+        return Vec::new();
+    }
+
+    // Another node may have pushed the value to the failing node...
+    let push = case
+        .before(case.end)
+        .find(|&step| run.is_delivery(step) && case.mentions_id(step));
+
+    // ...or the failing node may have used a timer to poll a node that stored it.
+    let holders: BTreeSet<_> = stores.iter().map(|&step| run.node(step)).collect();
+    let is_own_timer = |step| run.kind(step) == Kind::Timer && case.is_on_failing_node(step);
+    let poll = case
+        .backwards()
+        .take_while(|&step| step > origin)
+        .find(|&step| {
+            run.cause(step).is_some_and(is_own_timer) && holders.contains(&run.node(step))
+        });
+    let last_timer = case
+        .before(case.end)
+        .take_while(|&step| step > origin)
+        .find(|&step| is_own_timer(step));
+
+    let steps = [Some(origin), push, poll, last_timer];
+    let mut findings = postponed_timers(case);
+    findings.extend(steps.into_iter().flatten().map(|step| Lead.at(step)));
+    findings
 }
 
 fn stores_id(case: &Case<'_>, step: usize) -> bool {
@@ -197,78 +275,15 @@ fn stores_id(case: &Case<'_>, step: usize) -> bool {
             .run
             .changes(step)
             .iter()
-            .any(|it| case.has_id(it) && !it.is_about_calls())
+            .any(|change| case.has_id(change) && !change.is_about_calls())
 }
 
-/// The first message that a waiting run has ignored and never taken in, although most messages of its kind change their receiver.
-fn dropped_message(case: &Case<'_>) -> Vec<Finding> {
-    let mut by_kind: BTreeMap<String, Vec<Vec<usize>>> = BTreeMap::new();
-    for same in groups(
-        case,
-        case.steps
-            .iter()
-            .copied()
-            .filter(|it| case.is(*it, Kind::Recv)),
-    ) {
-        by_kind
-            .entry(case.run.label_kind(case.run.input(same[0]).2))
-            .or_default()
-            .push(same);
-    }
-    let dropped = by_kind.values().filter_map(|all| {
-        let never_taken = all
-            .iter()
-            .filter(|same| same.iter().all(|it| case.is_ignored(*it)));
-        let steps = Vec::from_iter(never_taken.map(|same| same[0]));
-        steps
-            .iter()
-            .min()
-            .copied()
-            .filter(|_| 2 * steps.len() < all.len())
-    });
-    let rank = |step| {
-        if case.run.overtaker(step).is_some() {
-            Lead
-        } else {
-            Support
-        }
-    };
-    dropped.map(|step| rank(step).at(step)).collect()
-}
-
-/// A timer that a waiting node sets again and again, so that it never fires.
-fn postponed_timer(case: &Case<'_>) -> Vec<Finding> {
-    const MANY: usize = 5;
-    let run = case.run;
-    let mut starts: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-    for step in run
-        .all_steps()
-        .filter(|it| run.node(*it) == run.node(case.end))
-    {
-        for event in run.events(step) {
-            let timer = (event.label(), event.full_text());
-            match event.kind() {
-                Kind::Set => starts.entry(timer).or_default().push(step),
-                Kind::Timer | Kind::Unset => _ = starts.remove(&timer),
-                Kind::Up => starts.clear(),
-                _ => {}
-            }
-        }
-    }
-    let postponed = starts.into_iter().filter(|(_, steps)| steps.len() >= MANY);
-    let findings = postponed.map(|((timer, _), steps)| {
-        let times = steps.len();
-        let note = format!("Its timer {timer} is set {times} times, and never fires");
-        Lead.at(steps[steps.len() - 1]).with_note(note)
-    });
-    findings.collect()
-}
-
-/// Groups steps by their node and their input. Each group keeps the order of `steps`.
-fn groups(case: &Case<'_>, steps: impl Iterator<Item = usize>) -> Vec<Vec<usize>> {
+/// Groups the steps in which the same node handles the same input. Each group keeps the order of
+/// `steps`, and is never empty.
+fn group_by_input(run: &Run, steps: impl Iterator<Item = usize>) -> Vec<Vec<usize>> {
     let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for step in steps {
-        groups.entry(case.run.input(step)).or_default().push(step);
+        groups.entry(run.input(step)).or_default().push(step);
     }
     groups.into_values().collect()
 }

@@ -2,48 +2,55 @@
 
 use super::sentence::Sentence;
 use crate::change::{is_empty_value, without_range};
-use crate::format::{Change, Kind};
+use crate::format::{Change, Event, Kind};
 use crate::words::{
     decrease_note, has_local_time, has_phrase, is_ident_char, outer_variant, parse_pair, terse,
     without_newtype,
 };
 
 impl Sentence<'_> {
+    /// Picks the one change that the sentence reports.
     pub(super) fn best_change(&self) -> Option<&Change> {
-        let (run, step) = (self.describer.run, self.finding.step);
-        let is_about = |it: &Change| self.describer.subject.is_changed_by(it);
-        // Gossip changes the entries of all nodes.
-        let is_gossip = run.is_about_news() && run.cause(step).is_some();
-        let changes = run
-            .changes(step)
+        let changes = self.run.changes(self.step);
+        let switches_role = changes.iter().any(Change::switches_role);
+        // A gossip message changes the entries for all nodes, but only one of them matters.
+        let is_gossip = self.run.is_about_news() && self.run.cause(self.step).is_some();
+        changes
             .iter()
-            .filter(|it| !is_gossip || is_about(it));
-        // A node that takes on a role also fills the tables of that role, which says less.
-        let is_role = |it: &Change| it.switches_variant() && !it.path.contains('[');
-        let changes_role = run.changes(step).iter().any(is_role);
-        changes.min_by_key(|it| {
-            (
-                !self.finding.path.iter().any(|path| it.touches(path))
-                    || (changes_role && it.was.is_none() && it.path.ends_with(']')),
-                it.path == "…",
-                it.forgets_node(),
-                !it.switches_variant(),
-                it.is_about_calls(),
-                it.decrease().is_none() && (it.now.is_some() || it.keys().next().is_some()),
-                it.now.is_none(),
-                !is_about(it),
-                // Counters move in most steps.
-                it.values().all(|it| it.parse::<u64>().is_ok()),
-            )
-        })
+            .filter(|change| !is_gossip || self.describer.subject.is_changed_by(change))
+            .min_by_key(|change| self.drawbacks(change, switches_role))
     }
 
-    pub(super) fn change(&self) -> Option<String> {
+    /// Returns the reasons not to report `change`, most serious first.
+    fn drawbacks(&self, change: &Change, step_switches_role: bool) -> [bool; 9] {
+        let is_requested = self.finding.path.iter().any(|path| change.touches(path));
+        // A node that takes on a role also fills that role's tables, which is less interesting.
+        let fills_table = step_switches_role && change.was.is_none() && change.path.ends_with(']');
+        let is_removal = change.now.is_none();
+        let shrinks = change.decrease().is_some() || (is_removal && change.keys().next().is_none());
+        // Counters move in most steps.
+        let is_counter = change.values().all(|value| value.parse::<u64>().is_ok());
+        [
+            !is_requested || fills_table,
+            change.is_ellipsis(),
+            change.forgets_node(),
+            !change.switches_variant(),
+            change.is_about_calls(),
+            !shrinks,
+            is_removal,
+            !self.describer.subject.is_changed_by(change),
+            is_counter,
+        ]
+    }
+
+    /// Describes the best change, as in `term 1 → 2` or `it adds [7] to log`.
+    pub(super) fn change_clause(&self) -> Option<String> {
         let change = self.best_change()?;
         let path = self.path(without_range(&change.path));
         let is_entry = change.path.ends_with(']') && !change.path.ends_with("..]");
-        let is_restart = self.describer.run.is_restart(self.finding.step);
+        let is_restart = self.run.is_restart(self.step);
         let verb = if is_restart { "has lost" } else { "removes" };
+
         Some(match (change.was.as_deref(), change.now.as_deref()) {
             (Some(was), Some(now)) if is_restart && is_empty_value(now) => {
                 format!("it has lost {path} = {}", self.value(was))
@@ -67,12 +74,15 @@ impl Sentence<'_> {
     /// The parts that the `other` value lacks stay longest. Two ballots need no name.
     fn difference(&self, path: &str, value: &str, other: &str) -> String {
         let value = match (parse_pair(value), parse_pair(other)) {
+            // Two ballots can be compared without their type's name.
             (Some(_), Some(_)) if outer_variant(value) == outer_variant(other) => {
                 value.trim_start_matches(is_ident_char)
             }
             _ => without_newtype(path, value),
         };
-        let text = terse(value, self.brevity.value, &|item| !has_phrase(other, item));
+        let text = terse(value, self.brevity.value_columns, &|item| {
+            !has_phrase(other, item)
+        });
         self.describer.with_names(&text)
     }
 
@@ -81,44 +91,58 @@ impl Sentence<'_> {
         self.value(&format!("[{items}]"))
     }
 
-    /// For a step without a change, a message or an answer. It may still have changed timers, or have effects that wait.
-    pub(super) fn idleness(&self) -> Option<String> {
-        let (run, step) = (self.describer.run, self.finding.step);
-        let is_input = matches!(run.head(step).kind(), Kind::Recv | Kind::Op | Kind::Timer);
-        let is_unchanged = is_input && run.has_fields(step) && !run.changes_state(step);
-        let has_timers = run.has(step, Kind::Set) || run.has(step, Kind::Unset);
-        let text = match (is_unchanged, run.is_complete(step)) {
-            (true, true) if has_timers => "it changes only timers",
-            (true, true) => "it does nothing",
-            (true, false) => "it changes no field",
-            (false, true) if run.is_restart(step) && !has_timers => {
-                "it sends nothing, and sets no timer"
-            }
-            (false, true) if is_input || run.is_restart(step) => "it sends nothing",
-            (false, _) => return None,
+    /// Says what a step didn't do, when it has no change or output to report. This only claims what
+    /// the trace proves, since effects may still be pending and fields may not be recorded.
+    pub(super) fn idle_clause(&self) -> Option<String> {
+        let Self { run, step, .. } = *self;
+        let has_input = matches!(run.kind(step), Kind::Recv | Kind::Op | Kind::Timer);
+        let is_unchanged = has_input && run.is_unchanged(step);
+        if !run.is_complete(step) {
+            return is_unchanged.then(|| "it changes no field".into());
+        }
+
+        let changes_timers = run.events(step).any(Event::changes_timer);
+        let clause = if is_unchanged && changes_timers {
+            "it changes only timers"
+        } else if is_unchanged {
+            "it does nothing"
+        } else if run.is_restart(step) && !changes_timers {
+            "it sends nothing, and sets no timer"
+        } else if has_input || run.is_restart(step) {
+            "it sends nothing"
+        } else {
+            return None;
         };
-        Some(text.into())
+        Some(clause.into())
     }
 
-    /// The field that the node could have decided by, unless the deed shows it.
-    pub(super) fn prior_state(&self) -> Option<String> {
-        let field = self.field?;
-        if !self.describes_output() && self.best_change().is_some_and(|it| it.path == field.path) {
+    /// Returns a remark like `It had term = 3`, unless the sentence already shows that field.
+    pub(super) fn prior_state_remark(&self) -> Option<String> {
+        let field = self.prior_field?;
+        let is_best_change = self
+            .best_change()
+            .is_some_and(|change| change.path == field.path);
+        if is_best_change && !self.describes_output() {
             return None;
         }
+
+        // With no preferred items, `terse` keeps the end of a list, which is the part that matters.
         let value = without_newtype(&field.path, &field.value);
-        // Of a list, the end matters.
-        let value = self
+        let short = self
             .describer
-            .with_names(&terse(value, self.brevity.value, &|_| false));
-        Some(format!("It had {} = {value}", self.path(&field.path)))
+            .with_names(&terse(value, self.brevity.value_columns, &|_| false));
+        Some(format!("It had {} = {short}", self.path(&field.path)))
     }
 
-    pub(super) fn names_local_time(&self) -> bool {
+    /// Returns true if the sentence may show a timestamp from the node's own clock.
+    pub(super) fn mentions_local_time(&self) -> bool {
         self.best_change().is_some_and(Change::is_about_time)
-            || self.field.is_some_and(|it| has_local_time(&it.value))
+            || self
+                .prior_field
+                .is_some_and(|field| has_local_time(&field.value))
     }
 
+    /// Formats a field's path compactly, with node names instead of addresses.
     fn path(&self, path: &str) -> String {
         match path {
             "" => "its state".into(),

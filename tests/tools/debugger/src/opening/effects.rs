@@ -1,110 +1,114 @@
 //! What a sentence says about its step's messages, answers, timers and writes.
 
-use super::sentence::Sentence;
+use super::sentence::{NAME_ONLY, Sentence};
 use crate::duration::duration_text;
 use crate::format::{Event, Kind};
-use crate::words::values_of;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-/// A message that has not arrived after this number of microseconds is held up.
-const HELD_UP: u64 = 50_000;
+/// A message that's still in flight after this long is described as "held up".
+const HELD_UP_MICROS: u64 = 50_000;
 
 impl Sentence<'_> {
     /// The most telling message or answer.
     pub(super) fn best_output(&self) -> Option<&Event> {
-        let (run, subject) = (self.describer.run, self.describer.subject);
-        let is_output = |it: &&Event| matches!(it.kind(), Kind::Send | Kind::Ret);
-        run.events(self.finding.step)
-            .filter(is_output)
-            .min_by_key(|it| {
-                (
-                    it.kind() != Kind::Send || it.id != self.finding.lost,
-                    it.kind() != Kind::Ret,
-                    !self.is_in_verdict(it),
-                    !subject.has_id_in_text(it.label()),
-                    !subject.may_be_in(it.label()),
-                    !values_of(it.label())
-                        .skip(1)
-                        .any(|it| Some(it) == subject.key()),
-                    run.arrives(it),
-                )
-            })
+        let subject = self.describer.subject;
+        let priority = |output: &Event| {
+            [
+                output.kind() == Kind::Send && output.id == self.finding.lost_message,
+                output.kind() == Kind::Ret,
+                self.is_response_in_violation(output),
+                subject.has_id_in_text(output.label()),
+                subject.may_be_in(output.label()),
+                subject.has_key_argument(output.label()),
+                !self.run.arrives(output),
+            ]
+        };
+        self.run
+            .events(self.step)
+            .filter(|event| event.is_output())
+            .min_by_key(|output| Reverse(priority(output)))
     }
 
-    fn is_in_verdict(&self, answer: &Event) -> bool {
-        let run = self.describer.run;
-        let operation = |id: &u64| run.calls.get(id).map(|call| call.first_try);
-        let mut named = run.violation().into_iter().flat_map(|it| &it.calls);
-        answer.kind() == Kind::Ret
-            && named.any(|it| operation(it) == answer.id.as_ref().and_then(operation))
+    fn is_response_in_violation(&self, event: &Event) -> bool {
+        let first_try = |id| self.run.calls.get(&id).map(|call| call.first_try);
+        let operation = event.id.and_then(first_try);
+        let named = self.run.violation_calls();
+        event.kind() == Kind::Ret && named.iter().any(|&id| first_try(id) == operation)
     }
 
-    /// Such as `sends Vote to S2`.
-    pub(super) fn output(&self) -> Option<String> {
-        let run = self.describer.run;
+    /// Describes the best output, as in `sends Vote to S2` or `answers Done`.
+    pub(super) fn output_clause(&self) -> Option<String> {
+        let run = self.run;
         let output = self.best_output()?;
-        let value = self.label(self.brevity.value, output);
+        let value = self.label(self.brevity.value_columns, output);
         if output.kind() == Kind::Ret {
             return Some(format!("answers {value}"));
         }
-        // The list shows the whole message above.
-        let is_repeated = self.earlier.iter().any(|it| {
-            let (to, from, label) = run.input(it.step);
-            (Some(to), from, label) == (output.to, output.node(), output.label())
+
+        let is_shown_above = self.earlier.iter().any(|finding| {
+            let input = run.input(finding.step);
+            Some(input.node) == output.to
+                && input.sender == output.node()
+                && input.label == output.label()
         });
-        let (_, sender, _) = run.input(self.finding.step);
+        if is_shown_above {
+            return Some(format!("sends {} again", self.label(NAME_ONLY, output)));
+        }
+
         let receivers = self.receivers(&self.broadcast(output));
-        let is_reply = receivers == run.name(sender);
-        Some(if is_repeated {
-            format!("sends {} again", self.label(0, output))
-        } else if self.has_several_peers() && (self.brevity.has_context || !is_reply) {
-            format!("sends {value} to {receivers}")
+        let is_reply = receivers == run.name(run.input(self.step).sender);
+        if self.has_several_peers() && (self.brevity.has_context || !is_reply) {
+            Some(format!("sends {value} to {receivers}"))
         } else {
-            format!("sends {value}")
-        })
-    }
-
-    /// All sendings of this message in the step.
-    fn broadcast(&self, send: &Event) -> Vec<&Event> {
-        let sends = self
-            .describer
-            .run
-            .events_of_kind(self.finding.step, Kind::Send);
-        sends.filter(|it| it.label() == send.label()).collect()
-    }
-
-    /// The name of the only one, or their number.
-    fn receivers(&self, sends: &[&Event]) -> String {
-        let nodes = BTreeSet::from_iter(sends.iter().filter_map(|it| it.to));
-        match Vec::from_iter(nodes)[..] {
-            [only] => self.describer.run.name(only).to_string(),
-            ref all => format!("{} nodes", all.len()),
+            Some(format!("sends {value}"))
         }
     }
 
-    /// What becomes of the step's message, unless it arrives everywhere.
-    pub(super) fn loss(&self) -> Option<String> {
-        let run = self.describer.run;
-        let mut missing = self.broadcast(self.best_output()?);
-        let all = missing.len();
-        missing.retain(|it| !run.arrives(it));
+    /// Returns all of the step's sends that have the same label as `output`.
+    fn broadcast(&self, output: &Event) -> Vec<&Event> {
+        self.run
+            .sends(self.step)
+            .filter(|send| send.label() == output.label())
+            .collect()
+    }
+
+    /// Returns the receiver's name, or a count like `3 nodes` if there are several.
+    fn receivers(&self, sends: &[&Event]) -> String {
+        let nodes: BTreeSet<u32> = sends.iter().filter_map(|send| send.to).collect();
+        match nodes.first() {
+            Some(&node) if nodes.len() == 1 => self.run.name(node).to_string(),
+            _ => format!("{} nodes", nodes.len()),
+        }
+    }
+
+    /// Returns a remark like `Its Append to S3 is lost`, if the best output didn't reach everyone.
+    pub(super) fn loss_remark(&self) -> Option<String> {
+        let run = self.run;
+        let (arrived, mut missing): (Vec<_>, Vec<_>) = self
+            .broadcast(self.best_output()?)
+            .into_iter()
+            .partition(|send| run.arrives(send));
+        let total = arrived.len() + missing.len();
         let first = *missing.first()?;
-        let is_lost = |it: &&Event| run.message(it).is_some_and(|it| it.is_lost());
-        let fate = if missing.iter().any(is_lost) {
-            missing.retain(is_lost);
-            format!("lost{}", self.resends(&missing))
-        } else if run.violation()?.t > first.time() + HELD_UP {
+
+        let fate = if missing.iter().any(|send| run.is_lost(send)) {
+            missing.retain(|send| run.is_lost(send));
+            format!("lost{}", self.resend_suffix(&missing))
+        } else if run.violation()?.t > first.time() + HELD_UP_MICROS {
             "held up".into()
         } else {
             return None;
         };
+
+        // An envelope's name isn't enough, so write `Raft(Append)` instead of `Raft`.
         let name = match run.label_kind(first.label()).split_once(' ') {
-            Some((wrapper, kind)) if wrapper.starts_with(char::is_uppercase) => {
-                format!("{wrapper}({kind})")
+            Some((envelope, kind)) if envelope.starts_with(char::is_uppercase) => {
+                format!("{envelope}({kind})")
             }
-            _ => self.label(0, first),
+            _ => self.label(NAME_ONLY, first),
         };
-        Some(if missing.len() < all {
+        Some(if missing.len() < total {
             format!("Its {name} to {} is {fate}", self.receivers(&missing))
         } else if self.describes_output() {
             format!("Its message is {fate}")
@@ -113,88 +117,94 @@ impl Sentence<'_> {
         })
     }
 
-    /// Whether the finding's lost message is repeated. A later message of its kind may carry its contents among others.
-    fn resends(&self, lost: &[&Event]) -> &'static str {
-        let run = self.describer.run;
-        let Some(found) = lost.iter().find(|it| it.id == self.finding.lost) else {
+    /// Says that the finding's lost message was never made up for, if we can be sure of that.
+    fn resend_suffix(&self, lost: &[&Event]) -> &'static str {
+        let run = self.run;
+        let Some(original) = lost
+            .iter()
+            .find(|send| send.id == self.finding.lost_message)
+        else {
             return "";
         };
-        let kind = run.label_kind(found.label());
-        let later = run
-            .later_steps(self.finding.step)
-            .flat_map(|it| run.events_of_kind(it, Kind::Send));
-        let is_alike = |it: &&Event| {
-            lost.iter().any(|lost| lost.to == it.to) && run.label_kind(it.label()) == kind
-        };
-        let alike = Vec::from_iter(later.filter(is_alike));
-        let is_resent = alike.iter().any(|it| it.label() == found.label());
-        if alike.is_empty() {
+
+        // Any later message of the same kind might be a resend: `Append([1, 2])` covers
+        // `Append([1])`.
+        let kind = run.label_kind(original.label());
+        let similar: Vec<&Event> = run
+            .later_steps(self.step)
+            .flat_map(|step| run.sends(step))
+            .filter(|later| lost.iter().any(|send| send.to == later.to))
+            .filter(|later| run.label_kind(later.label()) == kind)
+            .collect();
+
+        let is_resent = similar.iter().any(|send| send.label() == original.label());
+        if similar.is_empty() {
             ", and not sent again"
-        } else if is_resent && !alike.iter().any(|it| run.arrives(it)) {
+        } else if is_resent && !similar.iter().any(|send| run.arrives(send)) {
             ", and no resend arrives"
         } else {
             ""
         }
     }
 
-    pub(super) fn timer(&self) -> Option<String> {
-        let mut timers = self
-            .describer
-            .run
-            .events_of_kind(self.finding.step, Kind::Set);
-        let timer = timers
-            .next()
-            .filter(|_| self.shows_times && self.brevity.has_context)?;
-        let duration = duration_text(timer.details().time?);
-        Some(format!(
-            "It sets the timer {} to {duration}",
-            self.label(self.brevity.value, timer)
-        ))
+    /// Describes the first timer that the step sets, if the failure is about timing.
+    pub(super) fn timer_remark(&self) -> Option<String> {
+        if !self.shows_times || !self.brevity.has_context {
+            return None;
+        }
+        let set = self.run.events_of_kind(self.step, Kind::Set).next()?;
+        let timer = self.label(self.brevity.value_columns, set);
+        let duration = duration_text(set.timer_duration()?);
+        Some(format!("It sets the timer {timer} to {duration}"))
     }
 
-    /// What the step has not made durable. Without a later crash, the disk explains nothing.
-    pub(super) fn unfinished_write(&self) -> Option<String> {
-        let (run, step) = (self.describer.run, self.finding.step);
-        let restart = run.later_steps(step).find(|it| run.is_restart(*it))?;
-        let moment = match self.lost_writes(restart).find(|(it, _)| *it == step) {
+    /// Describes what the step failed to make durable. That only matters if the node later
+    /// restarts.
+    pub(super) fn durability_remark(&self) -> Option<String> {
+        let Self { run, step, .. } = *self;
+        let restart = run.later_steps(step).find(|&later| run.is_restart(later))?;
+        let lost_write = self
+            .lost_writes(restart)
+            .find(|&(written_in, _)| written_in == step);
+
+        let when = match lost_write {
             Some((_, write)) if write.details().is_unsynced => {
                 return Some(format!("It writes {:?} without a sync", write.file()?));
             }
             Some(_) => "before its sync",
-            None if run.prevented_effects(step).next().is_some() => "halfway",
+            None if run.is_interrupted_by_crash(step) => "halfway",
             None => return None,
         };
-        Some(
-            match self.best_output().filter(|_| !self.describes_output()) {
-                Some(output) => format!("It sends {}, and crashes {moment}", self.label(0, output)),
-                None => format!("It crashes {moment}"),
-            },
-        )
+        Some(match self.best_output() {
+            Some(output) if !self.describes_output() => {
+                let name = self.label(NAME_ONLY, output);
+                format!("It sends {name}, and crashes {when}")
+            }
+            _ => format!("It crashes {when}"),
+        })
     }
 
-    /// What a restart finds on its disk.
-    pub(super) fn damage(&self) -> Option<String> {
-        let step = self.finding.step;
-        if let Some(file) = self.describer.run.torn_file(step) {
+    /// Describes the damage on the node's disk, if the step is a restart.
+    pub(super) fn damage_remark(&self) -> Option<String> {
+        if let Some(file) = self.run.torn_file(self.step) {
             return Some(format!("It leaves a torn record at the end of {file:?}"));
         }
-        let (_, write) = self.lost_writes(step).next()?;
+        let (_, write) = self.lost_writes(self.step).next()?;
         Some(format!("An unsynced write to {:?} is lost", write.file()?))
     }
 
     /// The writes that a restart does not find, with their steps. A start that has truncated its file can do so again.
     fn lost_writes(&self, restart: usize) -> impl Iterator<Item = (usize, &Event)> {
-        let run = self.describer.run;
+        let run = self.run;
         let crash = run.crash_before(restart).unwrap_or(restart);
         run.damages_before(restart)
-            .flat_map(move |it| {
-                run.unsynced_writes(crash, &it.file)
+            .flat_map(move |damage| {
+                run.unsynced_writes(crash, &damage.file)
                     .into_iter()
-                    .take(it.lost_writes)
+                    .take(damage.lost_writes)
             })
-            .filter(|(step, write)| {
-                run.head(*step).kind() != Kind::Up || run.truncation(*write).is_none()
-            })
+            // Losing a truncation made while booting is harmless, since the next boot repeats it.
+            .filter(|&(step, write)| run.kind(step) != Kind::Up || run.truncation(write).is_none())
             .map(|(step, write)| (step, run.event(write)))
     }
 }

@@ -4,51 +4,81 @@ use crate::describe::Describer;
 use crate::format::Kind;
 use crate::look::Finding;
 use crate::prior_state::{Part, PriorState};
+use crate::run::Run;
 
-/// What the node could have decided by. A step that goes as usual has none.
-pub(super) fn field(describer: Describer<'_>, finding: &Finding) -> Option<Part> {
-    let (run, step) = (describer.run, finding.step);
+/// Returns the field that best explains the finding's step, or `None` if the step is routine.
+pub(super) fn prior_field(describer: Describer<'_>, finding: &Finding) -> Option<Part> {
+    let run = describer.run;
+    let step = finding.step;
     if !run.has_fields(step) || finding.is_plain_response || run.is_provided_node(run.node(step)?) {
         return None;
     }
-    let prior_state = PriorState::before(run, step, describer.subject.key());
-    let changes = run.changes(step);
-    let is_resend = run.head(step).kind() == Kind::Timer && run.has(step, Kind::Send);
+    let is_resend = run.kind(step) == Kind::Timer && run.has(step, Kind::Send);
     if is_resend && !finding.is_decision {
         return None;
     }
-    let is_idle = !run.is_fault_or_start(step) && !run.changes_state(step);
-    let is_repeated = run.head(step).of.is_some() && run.has(step, Kind::Ret);
-    let mut fields = if run.is_about_news() {
-        let mut entries = prior_state.entries();
-        entries.retain(|_| run.has(step, Kind::Ret));
-        entries
-    } else if let Some(ahead) = prior_state.ahead() {
-        return Some(ahead);
+
+    // The best field is one that proves the message outdated, and then the one the rule asked for.
+    let state = PriorState::before(run, step, describer.subject.key());
+    if !run.is_about_news()
+        && let Some(field) = state.newer_than_message()
+    {
+        return Some(field);
+    }
+    if is_idle(run, step)
+        && let Some(field) = finding.path.as_ref().and_then(|path| state.at(path))
+    {
+        return Some(field);
+    }
+
+    // A vote depends on the voter's log, so prefer a list there. Elsewhere, lists come last, and a
+    // list of records isn't worth showing at all.
+    let may_be_vote = !is_idle(run, step) && run.cause(step).is_some();
+    candidates(run, finding, &state)
+        .into_iter()
+        .filter(|field| is_worth_showing(run, step, field))
+        .filter(|field| may_be_vote || !field.value.ends_with("}]"))
+        .min_by_key(|field| may_be_log(&field.value) != may_be_vote)
+}
+
+/// Returns the fields to consider for this kind of step, best first.
+fn candidates(run: &Run, finding: &Finding, state: &PriorState<'_>) -> Vec<Part> {
+    let step = finding.step;
+    let answers_retry = run.head(step).is_retry() && run.responds(step);
+    if run.is_about_news() {
+        if run.responds(step) {
+            state.entries()
+        } else {
+            Vec::new()
+        }
     } else if run.is_fault_or_start(step) && finding.is_decision {
-        prior_state.entries()
-    } else if is_idle || finding.is_decision || is_repeated {
-        prior_state.telling()
+        state.entries()
+    } else if is_idle(run, step) || finding.is_decision || answers_retry {
+        state.relevant_fields()
     } else {
         Vec::new()
-    };
-    fields.retain(|field| field.value != "{}" || !run.has(step, Kind::Ret));
-    // These are the values from before the crash.
-    if run.is_restart(step) {
-        fields.retain(|field| {
-            !run.omits_changes(step) && !changes.iter().any(|it| it.touches(&field.path))
-        });
     }
-    // A change shows its old value itself.
-    fields.retain(|field| changes.iter().all(|it| it.path != field.path));
-    let is_list =
-        |it: &Part| it.value.starts_with('[') && it.value != "[]" && !it.value.starts_with("[n");
-    // A vote compares logs. Elsewhere, a list of records says little.
-    let is_vote = !is_idle && run.cause(step).is_some();
-    fields.retain(|it| is_vote || !it.value.ends_with("}]"));
-    fields.sort_by_key(|it| is_list(it) != is_vote);
-    let found = finding.path.as_ref().filter(|_| is_idle);
-    found
-        .and_then(|it| prior_state.at(it))
-        .or(fields.into_iter().next())
+}
+
+fn is_worth_showing(run: &Run, step: usize, field: &Part) -> bool {
+    if field.value == "{}" && run.responds(step) {
+        return false;
+    }
+    // A restart's prior state is from before the crash, so the node may have lost this value.
+    if run.is_restart(step) && (run.omits_changes(step) || run.touches(step, &field.path)) {
+        return false;
+    }
+    // A change already shows its old value.
+    run.changes(step)
+        .iter()
+        .all(|change| change.path != field.path)
+}
+
+fn is_idle(run: &Run, step: usize) -> bool {
+    !run.is_fault_or_start(step) && !run.changes_state(step)
+}
+
+/// Returns true for a non-empty list, unless it looks like a list of addresses (`[n1, n2]`).
+fn may_be_log(value: &str) -> bool {
+    value.starts_with('[') && value != "[]" && !value.starts_with("[n")
 }

@@ -6,87 +6,93 @@ use crate::format::Kind;
 use crate::words::format_millis;
 
 impl Sentence<'_> {
-    pub(super) fn input(&self) -> String {
-        let (run, step) = (self.describer.run, self.finding.step);
+    pub(super) fn input_clause(&self) -> String {
+        let Self { run, step, .. } = *self;
         let head = run.head(step);
         let node = run.name(head.node());
-        let value = self.label(self.brevity.input, run.source(head));
-        let event = match head.kind() {
+        let value = self.label(self.brevity.input_columns, run.source(head));
+
+        let clause = match head.kind() {
             Kind::Recv if run.cause(step).is_some() => {
-                format!("{node} gets {value}{}{}", self.sender(), self.staleness())
+                let sender = self.sender_suffix();
+                format!("{node} gets {value}{sender}{}", self.staleness_suffix())
             }
-            Kind::Op if head.of.is_some() => format!("{node} is asked {value} (a retry)"),
+            Kind::Op if head.is_retry() => format!("{node} is asked {value} (a retry)"),
             Kind::Op => format!("{node} is asked {value}"),
-            Kind::Timer => format!("{node}'s timer {value}{}", self.describer.firing(step)),
+            Kind::Timer => format!("{node}'s timer {value}{}", self.describer.timer_verb(step)),
             Kind::Up if run.is_restart(step) => format!("{node} restarts"),
             Kind::Up => format!("{node} starts"),
             Kind::Crash if run.is_retirement(step) => format!("{node} is switched off"),
             Kind::Crash => format!("{node} crashes"),
             Kind::Note if head.abandoned_call().is_some() => {
                 let request = run.request(head.abandoned_call()).unwrap_or(head);
-                format!(
-                    "{node}'s client gives up on {}",
-                    self.label(self.brevity.input, request)
-                )
+                let label = self.label(self.brevity.input_columns, request);
+                format!("{node}'s client gives up on {label}")
             }
             _ => self
                 .describer
-                .cause(step)
+                .trigger_line(step)
                 .map_or(format!("{node} continues"), |line| line.text),
         };
-        self.moment() + &event
+        self.time_prefix() + &clause
     }
 
     /// Whether a message could come from, or go to, more than one node.
     pub(super) fn has_several_peers(&self) -> bool {
-        self.describer.run.trace().nodes.len() > 2
+        self.run.trace().nodes.len() > 2
     }
 
-    fn sender(&self) -> String {
-        let run = self.describer.run;
-        let (_, sender, _) = run.input(self.finding.step);
+    fn sender_suffix(&self) -> String {
         if self.brevity.has_context && self.has_several_peers() {
-            format!(" from {}", run.name(sender))
+            format!(" from {}", self.run.name(self.run.input(self.step).sender))
         } else {
             String::new()
         }
     }
 
-    /// Why a message is no news.
-    fn staleness(&self) -> String {
-        let (run, step) = (self.describer.run, self.finding.step);
+    /// Says in what way the step's message is old or repeated. Returns an empty string if it isn't.
+    fn staleness_suffix(&self) -> String {
+        let Self { run, step, .. } = *self;
         let Some(message) = run.message(run.head(step)) else {
             return String::new();
         };
-        let sent_at = run.head(message.sent_in).time();
-        let age = duration_text(run.head(step).time().saturating_sub(sent_at));
-        let is_repeated = self
+        let age = duration_text(run.time(step).saturating_sub(run.time(message.sent_in)));
+        let is_shown_above = self
             .earlier
             .iter()
-            .any(|it| run.input(it.step) == run.input(step));
-        match run
-            .overtaker(step)
-            .filter(|_| !self.finding.is_plain_response)
+            .any(|finding| run.input(finding.step) == run.input(step));
+
+        if self.finding.times > 1 {
+            format!(" ({} times)", self.finding.times)
+        } else if run.has_outlived_restart(step) {
+            " (sent before the restart)".into()
+        } else if message.is_copy {
+            format!(" (a copy, {age} old)")
+        } else if message.is_late {
+            format!(" ({age} old)")
+        } else if !self.finding.is_plain_response
+            && let Some(newer) = run.overtaker(step)
         {
-            _ if self.finding.times > 1 => format!(" ({} times)", self.finding.times),
-            _ if run.has_outlived_restart(step) => " (sent before the restart)".into(),
-            _ if message.is_copy => format!(" (a copy, {age} old)"),
-            _ if message.is_late => format!(" ({age} old)"),
-            Some(newer) => format!(" (overtaken by #{})", newer + 1),
-            None if is_repeated => " again".into(),
-            None => String::new(),
+            format!(" (overtaken by #{})", newer + 1)
+        } else if is_shown_above {
+            " again".into()
+        } else {
+            String::new()
         }
     }
 
-    /// The time of the step, if the verdict or the step is about times. A time in a field can be compared only with the node's own clock.
-    fn moment(&self) -> String {
-        let (run, step) = (self.describer.run, self.finding.step);
-        if !(self.shows_times || self.names_local_time()) || !self.brevity.has_context {
+    /// Returns a prefix like `at 120 ms, ` if the violation or the step involves times.
+    fn time_prefix(&self) -> String {
+        let time_matters = self.shows_times || self.mentions_local_time();
+        if !time_matters || !self.brevity.has_context {
             return String::new();
         }
-        let time = format_millis(run.head(step).time());
-        match run.head(step).details().time.map(format_millis) {
-            Some(local) if local != time && self.names_local_time() => {
+
+        let head = self.run.head(self.step);
+        let time = format_millis(head.time());
+        match head.local_time().map(format_millis) {
+            // A timestamp in a field can only be compared with the node's own clock.
+            Some(local) if local != time && self.mentions_local_time() => {
                 format!("at {local} (own clock), ")
             }
             _ => format!("at {time}, "),

@@ -7,8 +7,8 @@ use crate::words::{columns, outside_brackets};
 const COLUMNS: usize = 76;
 /// What stands before and after a step's number, and at least before its place.
 const GAP: &str = "  ";
-/// Where a line may end, the best place first.
-const JOINTS: [&str; 2] = [". ", "; "];
+/// Where a line can be broken, in order of preference.
+const CLAUSE_ENDS: [&str; 2] = [". ", "; "];
 
 /// The layout of one list of steps.
 #[derive(Clone, Copy)]
@@ -32,39 +32,49 @@ impl LineLayout {
         format!("{GAP}#{number:<0$}{GAP}", self.digits)
     }
 
+    /// Formats an entry. If it doesn't fit, it goes on one line, without its location.
     pub(super) fn text(self, pointer: &Pointer) -> String {
         let label = self.label(pointer.number);
-        let lines = self.broken(&pointer.text, &pointer.place);
-        let lines = lines.unwrap_or_else(|| vec![pointer.text.clone()]);
+        let lines = self
+            .fit(&pointer.text, &pointer.place)
+            .unwrap_or_else(|| vec![pointer.text.clone()]);
         let line_end = format!("\n{}", " ".repeat(label.len()));
         label + &lines.join(&line_end) + "\n"
     }
 
-    /// `None` if the text and its place need more than two lines. A second sentence gets its own line.
-    pub(super) fn broken(self, text: &str, place: &str) -> Option<Vec<String>> {
-        if let Some(line) = self.line(text, place).filter(|_| !text.ends_with('.')) {
+    /// Breaks `text` and `location` into one or two lines, or returns `None` if they need more.
+    pub(super) fn fit(self, text: &str, location: &str) -> Option<Vec<String>> {
+        // Only text with a second sentence ends in a period, and that always takes two lines.
+        if !text.ends_with('.')
+            && let Some(line) = self.line(text, location)
+        {
             return Some(vec![line]);
         }
-        let gaps = JOINTS.iter().flat_map(|joint| {
-            let starts = outside_brackets(text, joint).into_iter().rev();
-            starts.map(|start| start + joint.len())
+
+        // Try later breaks first. As a last resort, the location gets a line to itself.
+        let breaks = CLAUSE_ENDS.iter().flat_map(|separator| {
+            outside_brackets(text, separator)
+                .into_iter()
+                .rev()
+                .map(|offset| offset + separator.len())
         });
-        gaps.chain([text.len()]).find_map(|gap| {
-            let first = text[..gap].trim_end_matches(['.', ' ']);
-            let second = &text[gap..];
-            match self.line(first, place) {
+        breaks.chain([text.len()]).find_map(|offset| {
+            let first = text[..offset].trim_end_matches(['.', ' ']);
+            let second = &text[offset..];
+            match self.line(first, location) {
                 Some(first) => Some(vec![first, self.line(second, "")?]),
-                None => Some(vec![self.line(first, "")?, self.line(second, place)?]),
+                None => Some(vec![self.line(first, "")?, self.line(second, location)?]),
             }
         })
     }
 
-    /// The place stands at the right edge.
-    fn line(self, text: &str, place: &str) -> Option<String> {
-        let rest = self.width().checked_sub(columns(text))?;
-        if place.is_empty() {
+    /// Puts `text` and a right-aligned `location` on one line, if they fit.
+    fn line(self, text: &str, location: &str) -> Option<String> {
+        let remaining = self.width().checked_sub(columns(text))?;
+        if location.is_empty() {
             return Some(text.into());
         }
-        (GAP.len() + columns(place) <= rest).then(|| format!("{text}{place:>rest$}"))
+        (GAP.len() + columns(location) <= remaining)
+            .then(|| format!("{text}{location:>remaining$}"))
     }
 }

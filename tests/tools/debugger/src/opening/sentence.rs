@@ -3,31 +3,35 @@
 //! It has an *input* (`server gets Request`), a *deed* (`counter 0 → 1`) and at most one *remark* (`Its Reply is lost.`).
 
 use super::Pointer;
-use super::fields::field;
+use super::fields::prior_field;
 use super::lines::LineLayout;
 use crate::describe::Describer;
 use crate::format::{Event, Kind};
 use crate::look::Finding;
 use crate::prior_state::Part;
+use crate::run::Run;
 use crate::task::Task;
 use crate::words::{leading_words, outside_brackets};
 use std::collections::BTreeSet;
 
-/// How much a sentence says.
+/// The width that reduces a value to its name: `Vote` for `Vote { term: 3 }`.
+pub(super) const NAME_ONLY: usize = 0;
+
+/// How much detail a version of a sentence has.
 #[derive(Clone, Copy)]
 pub(super) struct Brevity {
-    /// The columns of the value that the step handles.
-    pub(super) input: usize,
-    /// The columns of any other value.
-    pub(super) value: usize,
-    /// Whether it names the sender and the time.
+    /// The width of the message, request or timer that the step handles.
+    pub(super) input_columns: usize,
+    /// The width of every other value.
+    pub(super) value_columns: usize,
+    /// Whether to include the sender and the time.
     pub(super) has_context: bool,
 }
 
-const fn brevity(input: usize, value: usize, has_context: bool) -> Brevity {
+const fn brevity(input_columns: usize, value_columns: usize, has_context: bool) -> Brevity {
     Brevity {
-        input,
-        value,
+        input_columns,
+        value_columns,
         has_context,
     }
 }
@@ -45,24 +49,28 @@ const BREVITIES: [Brevity; 14] = [
     brevity(30, 36, false),
     brevity(30, 24, false),
     brevity(24, 24, false),
-    brevity(24, 0, false),
-    brevity(0, 24, false),
-    brevity(0, 0, false),
+    brevity(24, NAME_ONLY, false),
+    brevity(NAME_ONLY, 24, false),
+    brevity(NAME_ONLY, NAME_ONLY, false),
 ];
-/// A background may shorten the input to these columns.
-const ROOMY: usize = 30;
-/// A line that sends more kinds of messages is in a helper, and says less than the handler's name.
-const MAX_KINDS_OF_A_LINE: usize = 2;
+/// We'd rather drop an optional remark than shorten the input to less than this.
+const MIN_INPUT_COLUMNS_WITH_REMARK: usize = 30;
+/// A source line that sends more kinds of message than this is assumed to be in a helper function.
+const MAX_KINDS_PER_SOURCE_LINE: usize = 2;
 
+/// One version of the sentence for a finding.
 pub(super) struct Sentence<'r> {
+    pub(super) run: &'r Run,
+    pub(super) step: usize,
     pub(super) describer: Describer<'r>,
     pub(super) finding: &'r Finding,
     /// The findings above it in the list.
     pub(super) earlier: &'r [Finding],
     pub(super) brevity: Brevity,
+    /// The failure is about timing, so times and timers are worth mentioning.
     pub(super) shows_times: bool,
-    /// See [`field`].
-    pub(super) field: Option<&'r Part>,
+    /// The field for the "It had …" remark.
+    pub(super) prior_field: Option<&'r Part>,
 }
 
 /// The longest form of a finding that fits on two lines.
@@ -71,63 +79,77 @@ pub(super) fn pointer(
     finding: &Finding,
     earlier: &[Finding],
     shows_times: bool,
-    lines: LineLayout,
+    layout: LineLayout,
 ) -> Pointer {
-    let field = field(describer, finding);
-    let forms = BREVITIES.map(|brevity| Sentence {
+    let prior_field = prior_field(describer, finding);
+    let versions = BREVITIES.map(|brevity| Sentence {
+        run: describer.run,
+        step: finding.step,
         describer,
         finding,
         earlier,
         brevity,
         shows_times,
-        field: field.as_ref(),
+        prior_field: prior_field.as_ref(),
     });
-    let [longest, .., shortest] = &forms;
-    let place = longest.place();
+    let [longest, .., shortest] = &versions;
+    let location = longest.location();
+
     let task = Task::at(describer.run, finding.step);
     let transcripts = task.iter().flat_map(|task| longest.transcripts(task));
-    let roomy = forms.iter().filter(|it| it.brevity.input >= ROOMY);
     let text = transcripts
-        .chain(roomy.filter_map(Sentence::with_background))
-        .chain(forms.iter().map(Sentence::with_reason))
-        .chain(forms.iter().map(|it| it.joined(None, it.reason())))
-        .find(|text| lines.broken(text, place).is_some());
+        .chain(versions.iter().filter_map(Sentence::with_optional_remark))
+        .chain(versions.iter().map(Sentence::with_outcome))
+        .chain(versions.iter().map(Sentence::without_outcome))
+        .find(|text| layout.fit(text, location).is_some())
+        .unwrap_or_else(|| leading_words(&shortest.input_clause(), layout.width()));
+
     Pointer {
         number: finding.step + 1,
-        text: text.unwrap_or_else(|| leading_words(&shortest.input(), lines.width())),
-        place: place.into(),
+        text,
+        place: location.into(),
     }
 }
 
 impl Sentence<'_> {
-    fn with_background(&self) -> Option<String> {
-        let background = self.background().filter(|_| self.reason().is_none())?;
-        Some(self.joined(self.deed(), Some(background)))
+    fn with_optional_remark(&self) -> Option<String> {
+        if self.brevity.input_columns < MIN_INPUT_COLUMNS_WITH_REMARK {
+            return None;
+        }
+        let remark = self.optional_remark()?;
+        self.essential_remark()
+            .is_none()
+            .then(|| self.assemble(self.outcome(), Some(remark)))
     }
 
-    fn with_reason(&self) -> String {
-        self.joined(self.deed(), self.reason())
+    fn with_outcome(&self) -> String {
+        self.assemble(self.outcome(), self.essential_remark())
     }
 
-    fn joined(&self, deed: Option<String>, remark: Option<String>) -> String {
-        let mut text = self.input();
-        text.extend(deed.map(|deed| format!("; {deed}")));
+    fn without_outcome(&self) -> String {
+        self.assemble(None, self.essential_remark())
+    }
+
+    fn assemble(&self, outcome: Option<String>, remark: Option<String>) -> String {
+        let mut text = self.input_clause();
+        text.extend(outcome.map(|outcome| format!("; {outcome}")));
         text.extend(remark.map(|remark| format!(". {remark}.")));
         text
     }
 
-    fn deed(&self) -> Option<String> {
-        let (run, step) = (self.describer.run, self.finding.step);
-        let has_panicked = run
-            .violation()
-            .is_some_and(|it| it.invariant.ends_with("no panic") && it.t == run.head(step).time());
-        if has_panicked && step + 1 == run.length() {
-            return Some("it panics".into());
-        }
-        if self.describes_output() {
-            self.output().map(|it| format!("it {it}"))
+    /// Describes the main thing that the step did.
+    fn outcome(&self) -> Option<String> {
+        let Self { run, step, .. } = *self;
+        let panics_now = run.violation().is_some_and(|violation| {
+            violation.invariant.ends_with("no panic") && violation.t == run.time(step)
+        });
+
+        if panics_now && step + 1 == run.length() {
+            Some("it panics".into())
+        } else if self.describes_output() {
+            self.output_clause().map(|clause| format!("it {clause}"))
         } else {
-            self.change().or_else(|| self.idleness())
+            self.change_clause().or_else(|| self.idle_clause())
         }
     }
 
@@ -140,35 +162,35 @@ impl Sentence<'_> {
         let Some(change) = self.best_change().filter(|_| !finding.is_plain_response) else {
             return true;
         };
-        // A new entry is often only the note that a message is on its way.
-        let is_bookkeeping = change.values().count() == 1 || change.is_about_calls();
+
+        // Adding or removing an entry often only records that a message is in flight.
+        let is_minor_change = change.values().count() == 1 || change.is_about_calls();
         finding.path.is_none()
-            && (finding.is_decision || is_bookkeeping || output.kind() == Kind::Ret)
+            && (finding.is_decision || is_minor_change || output.kind() == Kind::Ret)
     }
 
-    /// A remark that says why the step was chosen.
-    fn reason(&self) -> Option<String> {
-        let note = self.finding.note.as_ref();
-        self.damage()
-            .or_else(|| self.unfinished_write())
-            .or_else(|| Some(format!("It writes {:?}", self.finding.file.as_ref()?)))
-            .or_else(|| note.map(|it| self.describer.with_names(it)))
-            .or_else(|| self.finding.lost.and_then(|_| self.loss()))
+    /// Returns the remark that explains why the step was chosen, if it needs one.
+    fn essential_remark(&self) -> Option<String> {
+        let finding = self.finding;
+        self.damage_remark()
+            .or_else(|| self.durability_remark())
+            .or_else(|| Some(format!("It writes {:?}", finding.file.as_ref()?)))
+            .or_else(|| Some(self.describer.with_names(finding.note.as_ref()?)))
+            .or_else(|| finding.lost_message.and_then(|_| self.loss_remark()))
     }
 
-    /// A remark that is left out if it would displace the values.
-    fn background(&self) -> Option<String> {
-        let has_answer = self.describer.run.has(self.finding.step, Kind::Ret);
-        if has_answer && !self.describes_output() {
-            return self.output().map(|it| format!("It {it}"));
+    /// Returns a remark to add if there's room for it.
+    fn optional_remark(&self) -> Option<String> {
+        if self.run.responds(self.step) && !self.describes_output() {
+            return self.output_clause().map(|clause| format!("It {clause}"));
         }
-        self.prior_state()
-            .or_else(|| self.loss())
-            .or_else(|| self.timer())
+        self.prior_state_remark()
+            .or_else(|| self.loss_remark())
+            .or_else(|| self.timer_remark())
     }
 
     pub(super) fn value(&self, text: &str) -> String {
-        self.describer.terse(self.brevity.value, text)
+        self.describer.terse(self.brevity.value_columns, text)
     }
 
     /// A message, an operation, an answer or a timer. A label in words is quoted, because it would run into the sentence.
@@ -181,51 +203,68 @@ impl Sentence<'_> {
         }
     }
 
-    fn place(&self) -> &str {
-        let (run, step) = (self.describer.run, self.finding.step);
-        // Truncating a file is routine in a restart.
-        let is_routine =
-            |it: &Event| run.is_restart(step) && it.file().is_some() && !it.details().is_save;
-        let unsynced = run.events(step).filter(|it| it.details().is_unsynced);
-        let others = run
-            .events(step)
-            .filter(|it| !matches!(it.kind(), Kind::Set | Kind::Unset));
-        let chosen = run
-            .events(step)
-            .filter(|it| it.file().is_some() && it.file() == self.finding.file.as_deref());
-        let in_task = others.clone().filter(|it| run.is_in_task(it));
-        let best = chosen
-            .chain(unsynced)
-            .chain(self.best_output().filter(|it| run.is_in_task(it)))
-            .chain(in_task)
-            .chain(self.best_output())
-            .chain(others)
-            .find(|it| !it.details().at.is_empty() && !is_routine(it) && !self.is_in_helper(it));
-        let head = run.head(step);
-        match (best, head.kind()) {
-            (Some(effect), _) => effect
-                .details()
-                .at
+    /// Returns the code to point the learner to: a `file:line`, a handler's name, or nothing.
+    fn location(&self) -> &str {
+        if let Some(effect) = self.effect_to_locate() {
+            return effect
+                .location()
                 .rsplit(['/', '\\'])
                 .next()
-                .unwrap_or_default(),
-            // Only a handler has read its node's clock.
-            _ if head.details().time.is_none() => "",
-            (_, Kind::Recv) => "on_message",
-            (_, Kind::Op) => "on_op",
-            (_, Kind::Timer) => "on_timer",
-            (_, Kind::Up) => "boot",
+                .unwrap_or_default();
+        }
+        if !self.run.head(self.step).calls_handler() {
+            return "";
+        }
+        match self.run.kind(self.step) {
+            Kind::Recv => "on_message",
+            Kind::Op => "on_op",
+            Kind::Timer => "on_timer",
+            Kind::Up => "boot",
             _ => "on_cancel",
         }
     }
 
-    /// Whether the line says less than the handler's name. Async code has no handler that could be named instead.
+    /// Picks the effect whose source line is most useful to the learner.
+    fn effect_to_locate(&self) -> Option<&Event> {
+        let Self { run, step, .. } = *self;
+        let file = self.finding.file.as_deref();
+        let on_file = run
+            .events(step)
+            .filter(|event| file.is_some() && event.file() == file);
+        let unsynced = run.events(step).filter(|event| event.details().is_unsynced);
+        let non_timers = run.events(step).filter(|event| !event.changes_timer());
+        let others = self.best_output().into_iter().chain(non_timers);
+        let in_task = others.clone().filter(|event| run.is_in_task(event));
+
+        // Truncating a file is routine during a restart.
+        let is_routine = |event: &Event| {
+            run.is_restart(step) && event.file().is_some() && !event.details().is_save
+        };
+        on_file
+            .chain(unsynced)
+            .chain(in_task)
+            .chain(others)
+            .find(|event| {
+                !event.location().is_empty() && !is_routine(event) && !self.is_in_helper(event)
+            })
+    }
+
+    /// Returns true if `effect` comes from a shared helper or from provided code, in which case the
+    /// handler's name is more useful than its line.
     fn is_in_helper(&self, effect: &Event) -> bool {
-        let run = self.describer.run;
-        let is_there =
-            |it: &&Event| it.kind() == Kind::Send && it.details().at == effect.details().at;
-        let sends = run.trace().events.iter().filter(is_there);
-        let kinds = BTreeSet::from_iter(sends.map(|it| run.label_kind(it.label())));
-        (kinds.len() > MAX_KINDS_OF_A_LINE || run.is_provided(effect)) && !run.has_chosen_steps()
+        let run = self.run;
+        // Async code has no handler that we could name instead.
+        if run.has_chosen_steps() {
+            return false;
+        }
+
+        let kinds: BTreeSet<String> = run
+            .trace()
+            .events
+            .iter()
+            .filter(|event| event.kind() == Kind::Send && event.location() == effect.location())
+            .map(|send| run.label_kind(send.label()))
+            .collect();
+        kinds.len() > MAX_KINDS_PER_SOURCE_LINE || run.is_provided(effect)
     }
 }

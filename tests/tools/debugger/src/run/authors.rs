@@ -6,31 +6,46 @@ use crate::format::Event;
 impl Run {
     /// Whether the line that asked for this effect is in a file with a task of the test's stage.
     pub(crate) fn is_in_task(&self, effect: &Event) -> bool {
-        is_among(&self.file.facts.task_files, effect) && !self.is_provided(effect)
+        comes_from(effect, &self.file.facts.task_files) && !self.is_provided(effect)
     }
 
     /// Whether a file with a task of the test's stage has asked for one of the step's effects or timers.
     pub(crate) fn runs_task(&self, step: usize) -> bool {
-        self.events(step).any(|it| self.is_in_task(it))
+        self.events(step).any(|event| self.is_in_task(event))
     }
 
     /// Whether that line is certainly ours: in a `given` module, in a test, in another lab's solution, or in a provided file.
     pub(crate) fn is_provided(&self, effect: &Event) -> bool {
-        let path = Vec::from_iter(file_of(effect).split('/'));
-        let is_ours = |pair: &[&str]| match *pair {
+        let components: Vec<&str> = source_file(effect).split('/').collect();
+        let has_provided_path = components.windows(2).any(|pair| match *pair {
             ["tests", "graded"] | [_, "given" | "given.rs"] => true,
             ["solutions", lab] => lab != self.trace().lab,
             _ => false,
-        };
-        path.windows(2).any(is_ours) || is_among(&self.file.facts.provided_files, effect)
+        });
+        has_provided_path || comes_from(effect, &self.file.facts.provided_files)
+    }
+
+    /// Returns true if `node` has effects and they all come from a `given` directory, which means
+    /// that the learner can't change how it behaves.
+    pub(crate) fn is_provided_node(&self, node: u32) -> bool {
+        let is_given = |location: &str| location.split(['/', '\\']).any(|dir| dir == "given");
+        let mut locations = self
+            .trace()
+            .events
+            .iter()
+            .filter(|event| event.node() == node)
+            .map(Event::location)
+            .filter(|location| !location.is_empty())
+            .peekable();
+        locations.peek().is_some() && locations.all(is_given)
     }
 }
 
-fn file_of(effect: &Event) -> &str {
-    let at = &effect.details().at;
-    at.rsplit_once(':').map_or(at, |(file, _)| file)
+fn source_file(effect: &Event) -> &str {
+    let location = effect.location();
+    location.rsplit_once(':').map_or(location, |(file, _)| file)
 }
 
-fn is_among(files: &[String], effect: &Event) -> bool {
-    files.iter().any(|file| file_of(effect).ends_with(file))
+fn comes_from(effect: &Event, files: &[String]) -> bool {
+    files.iter().any(|file| source_file(effect).ends_with(file))
 }

@@ -17,12 +17,14 @@ impl Run {
                 .held_calls
                 .retain(|call| call.time <= violation.t);
         }
+
         let events = &trace.events;
         let mut builder = Builder::default();
         for (index, event) in events.iter().enumerate() {
             builder.add_to_step(index, events);
             builder.connect(index, event);
         }
+
         let mut run = Run {
             steps: builder.steps,
             messages: builder.messages,
@@ -47,9 +49,7 @@ impl Run {
 struct Builder {
     /// The last one may still grow.
     steps: Vec<Step>,
-    /// By their ids.
     messages: HashMap<u64, Message>,
-    /// By their ids.
     calls: HashMap<u64, Call>,
     /// The links that are cut at present.
     cut_links: Vec<(u32, u32)>,
@@ -66,16 +66,19 @@ impl Builder {
             Kind::Heal => self.cut_links.retain(|other| *other != link),
             _ => {}
         }
-        let is_continued = |step: &mut Step| continues(&events[step.events[0]], event);
-        let mut step = self.steps.pop_if(is_continued).unwrap_or_default();
-        if let Some(before) = self.steps.last() {
-            let is_change = before.cut_links.is_some();
-            step.last_link_change = if is_change {
+
+        let mut step = self
+            .steps
+            .pop_if(|last| is_same_step(&events[last.events[0]], event))
+            .unwrap_or_default();
+        if let Some(previous) = self.steps.last() {
+            step.last_link_change = if previous.cut_links.is_some() {
                 Some(self.steps.len() - 1)
             } else {
-                before.last_link_change
+                previous.last_link_change
             };
         }
+
         step.events.push(index);
         if event.changes_link() {
             step.cut_links = Some(self.cut_links.clone());
@@ -86,8 +89,10 @@ impl Builder {
     /// Adds an event to its message or its call. A lab may have left out the beginning of either.
     fn connect(&mut self, index: usize, event: &Event) {
         let Some(id) = event.id else { return };
+        // A copy refers to the original message, and a retry to the first try.
         let original = event.of.unwrap_or(id);
         let step = self.steps.len().saturating_sub(1);
+
         match event.kind() {
             Kind::Send => {
                 let message = Message {
@@ -124,6 +129,7 @@ impl Builder {
             return;
         };
         original.copies.push(id);
+
         let copy = Message {
             send_event: original.send_event,
             sent_in: original.sent_in,
@@ -136,7 +142,8 @@ impl Builder {
     fn add_call(&mut self, id: u64, first_try: u64, step: usize) {
         let call = Call {
             first_try,
-            nth: 0,
+            // `Run::number_tries` fills this in.
+            try_number: 0,
             asked_in: step,
             responses: Vec::new(),
             answered_in: None,
@@ -145,38 +152,41 @@ impl Builder {
     }
 }
 
-/// Whether `event` belongs to the step that begins with `head`.
-fn continues(head: &Event, event: &Event) -> bool {
+/// Returns true if `event` belongs to the step that starts with `head`. Consecutive link changes at
+/// the same instant form one step, even if they involve different nodes.
+fn is_same_step(head: &Event, event: &Event) -> bool {
     if head.time() != event.time() || head.changes_link() != event.changes_link() {
         return false;
     }
     event.changes_link() || (head.node() == event.node() && !event.begins_step())
 }
 
-fn nodes_where(events: &[Event], holds: impl Fn(&Event) -> bool) -> HashSet<u32> {
+/// Returns the nodes that have at least one matching event.
+fn nodes_where(events: &[Event], predicate: impl Fn(&Event) -> bool) -> HashSet<u32> {
     events
         .iter()
-        .filter(|event| holds(event))
+        .filter(|event| predicate(event))
         .map(Event::node)
         .collect()
 }
 
+/// Returns the nodes that store timestamps in their fields and have a faulty clock.
 fn nodes_with_drift(events: &[Event]) -> HashSet<u32> {
     let stores_time = |Splice(_, _, text): &Splice| has_local_time(text);
-    let with_times = nodes_where(events, |event| {
+    let with_timestamps = nodes_where(events, |event| {
         event.details().splices.iter().any(stores_time)
     });
     let with_clock_faults = nodes_where(events, |event| event.kind() == Kind::Clock);
-    &with_times & &with_clock_faults
+    &with_timestamps & &with_clock_faults
 }
 
 /// The outer variants that are sent with more than one inner variant.
 fn envelopes(events: &[Event]) -> HashSet<String> {
     let mut first_inner = HashMap::new();
     let mut envelopes = HashSet::new();
-    for sent in events.iter().filter(|event| event.kind() == Kind::Send) {
-        let outer = outer_variant(sent.label());
-        let Some(inner) = inner_variant(sent.label()) else {
+    for send in events.iter().filter(|event| event.kind() == Kind::Send) {
+        let outer = outer_variant(send.label());
+        let Some(inner) = inner_variant(send.label()) else {
             continue;
         };
         let first = *first_inner.entry(outer).or_insert(inner);

@@ -7,35 +7,40 @@ use std::collections::{BTreeSet, HashMap};
 
 /// A message is late if it takes more than this multiple of the median delay.
 const LATE_FACTOR: u64 = 5;
-/// A smaller median counts as this number of microseconds.
-const MIN_MEDIAN_DELAY: u64 = 1_000;
+/// The median delay is rounded up to at least this.
+const MIN_MEDIAN_MICROS: u64 = 1_000;
 
 impl Run {
     /// A paused node handles a try late or never, so tries are counted in the order of their ids.
     pub(super) fn number_tries(&mut self) {
         let handled = self.calls.iter().map(|(id, call)| (*id, call.first_try));
         let unhandled = self.unhandled_calls().map(|call| (call.id, call.first_try));
+        let calls: BTreeSet<_> = handled.chain(unhandled).collect();
+
         let mut tries: HashMap<u64, usize> = HashMap::new();
-        for (id, first_try) in BTreeSet::from_iter(handled.chain(unhandled)) {
-            let nth = tries.entry(first_try).or_default();
-            *nth += 1;
+        for (id, first_try) in calls {
+            let count = tries.entry(first_try).or_default();
+            *count += 1;
             if let Some(call) = self.calls.get_mut(&id) {
-                call.nth = *nth;
+                call.try_number = *count;
             }
         }
     }
 
+    /// Marks the messages that a fault delayed, or that took much longer than the median.
     pub(super) fn mark_late_messages(&mut self) {
         let events = &self.file.trace.events;
         let delay = |message: &Message| {
-            let receipt = &events[self.steps[message.received_in?].events[0]];
+            let delivery = &events[self.steps[message.received_in?].events[0]];
             let send = &events[message.send_event];
-            Some(receipt.time().saturating_sub(send.time()))
+            Some(delivery.time().saturating_sub(send.time()))
         };
+
         let mut delays: Vec<u64> = self.messages.values().filter_map(delay).collect();
         delays.sort_unstable();
         let median = delays.get(delays.len() / 2).copied().unwrap_or(0);
-        let limit = LATE_FACTOR * median.max(MIN_MEDIAN_DELAY);
+        let limit = LATE_FACTOR * median.max(MIN_MEDIAN_MICROS);
+
         for message in self.messages.values_mut() {
             // A sending has a remark only if a fault delays it.
             let is_delayed = events[message.send_event].remark().is_some();
@@ -45,22 +50,24 @@ impl Run {
 
     /// A step follows its node's last step, the sending of its message, and the last answer to its client.
     pub(super) fn set_vector_clocks(&mut self) {
-        let lanes = self.trace().nodes.len();
-        let mut last_step_of_lane = vec![None; lanes];
-        let mut last_answer_to: HashMap<String, usize> = HashMap::new();
+        let lane_count = self.trace().nodes.len();
+        let mut last_step_of_lane = vec![None; lane_count];
+        let mut last_response_to: HashMap<String, usize> = HashMap::new();
+
         for step in self.all_steps() {
-            let mut clock = vec![0; lanes];
+            let mut clock = vec![0; lane_count];
             if let Some(lane) = self.lane(step) {
                 let client = self.head(step).client();
-                let last_answer = client.and_then(|client| last_answer_to.get(client).copied());
-                let predecessors = [last_step_of_lane[lane], self.cause(step), last_answer];
+                let last_response = client.and_then(|client| last_response_to.get(client).copied());
+                let predecessors = [last_step_of_lane[lane], self.cause(step), last_response];
                 for predecessor in predecessors.into_iter().flatten() {
-                    merge(&mut clock, &self.steps[predecessor].clock);
+                    merge_clock(&mut clock, &self.steps[predecessor].clock);
                 }
                 clock[lane] = step + 1;
+
                 last_step_of_lane[lane] = Some(step);
                 for client in self.answered_clients(step) {
-                    last_answer_to.insert(client.to_string(), step);
+                    last_response_to.insert(client.to_string(), step);
                 }
             }
             self.steps[step].clock = clock;
@@ -70,10 +77,12 @@ impl Run {
     /// An answer with a remark has not reached its client.
     fn answered_clients(&self, step: usize) -> impl Iterator<Item = &str> {
         self.events_of_kind(step, Kind::Ret)
-            .filter(|answer| answer.remark().is_none())
-            .filter_map(|answer| self.request(answer.id)?.client())
+            .filter(|response| response.remark().is_none())
+            .filter_map(|response| self.request(response.id)?.client())
     }
 
+    /// Marks the steps that leave their node without a pending timer. Timers that are lost in a
+    /// crash count toward the restart, which could have set them again.
     pub(super) fn mark_last_timers(&mut self) {
         let events = &self.file.trace.events;
         let mut pending: HashMap<u32, BTreeSet<&str>> = HashMap::new();
@@ -97,10 +106,11 @@ impl Run {
         }
     }
 
+    /// Attaches each of the trace's faults to the steps in which it takes effect.
     pub(super) fn mark_faults(&mut self) {
         for (number, fault) in (1..).zip(&self.file.trace.faults) {
             let steps = match fault.messages.first() {
-                Some(id) => Vec::from_iter(self.step_of_message(*id)),
+                Some(&id) => self.step_of_message(id).into_iter().collect(),
                 None => self.steps_of_impact(fault),
             };
             for step in steps {
@@ -117,31 +127,33 @@ impl Run {
 
     /// Any other fault shows in its own event, and in the crashes and pauses that it causes at its moment.
     fn steps_of_impact(&self, fault: &Fault) -> Vec<usize> {
-        let is_its_own = |impact: &&FaultImpact| impact.time == fault.t && impact.key == fault.key;
-        let Some(impact) = self.file.facts.faults.iter().find(is_its_own) else {
+        let matches_fault =
+            |impact: &&FaultImpact| impact.time == fault.t && impact.key == fault.key;
+        let Some(impact) = self.file.facts.faults.iter().find(matches_fault) else {
             return Vec::new();
         };
-        let own = impact
+
+        let main_step = impact
             .event
             .and_then(|(kind, id)| self.step_of_event(kind, id));
         let first = self
             .steps
             .partition_point(|step| self.event(step.events[0]).time() < fault.t);
         (first..self.length())
-            .take_while(|step| self.head(*step).time() == fault.t)
-            .filter(|step| Some(*step) != own && is_part_of(impact, self.head(*step)))
-            .chain(own)
+            .take_while(|&step| self.time(step) == fault.t)
+            .filter(|step| Some(*step) != main_step && is_caused_by(impact, self.head(*step)))
+            .chain(main_step)
             .collect()
     }
 }
 
-fn merge(clock: &mut [usize], other: &[usize]) {
-    for (own, other) in clock.iter_mut().zip(other) {
-        *own = usize::max(*own, *other);
+fn merge_clock(clock: &mut [usize], other: &[usize]) {
+    for (ours, &theirs) in clock.iter_mut().zip(other) {
+        *ours = theirs.max(*ours);
     }
 }
 
-fn is_part_of(impact: &FaultImpact, event: &Event) -> bool {
+fn is_caused_by(impact: &FaultImpact, event: &Event) -> bool {
     match event.kind() {
         // The facts of earlier releases name no event.
         Kind::Part | Kind::Heal => impact.cuts_links && impact.event.is_none(),

@@ -34,7 +34,9 @@ fn first_difference(run: &Run, other: &Run) -> Option<usize> {
     if let Some(step) = (0..common).find(|&step| behavior(run, step).ne(behavior(other, step))) {
         return Some(step);
     }
-    // A run that waits for the reader's next choice has not ended.
+
+    // One run is a prefix of the other. That's only a difference if this run really ended, and
+    // isn't waiting for the reader's next choice.
     let has_ended = run.trace().offers.is_empty();
     (has_ended && run.length() != other.length()).then_some(common)
 }
@@ -42,11 +44,8 @@ fn first_difference(run: &Run, other: &Run) -> Option<usize> {
 /// What is compared of an event. Ids and lines of code are not, because they shift with any change.
 #[derive(PartialEq)]
 struct Observed<'r> {
-    /// What happens.
     kind: Kind,
-    /// True time in microseconds.
     time: u64,
-    /// Where it happens.
     node: u32,
     /// The other end of a message or a link.
     to: Option<u32>,
@@ -56,6 +55,7 @@ struct Observed<'r> {
     is_lost: bool,
 }
 
+/// Returns the step's events in comparable form, without the purely informational ones.
 fn behavior(run: &Run, step: usize) -> impl Iterator<Item = Observed<'_>> {
     use Kind::{Found, Loss, Note, Print};
     run.events(step)
@@ -64,7 +64,7 @@ fn behavior(run: &Run, step: usize) -> impl Iterator<Item = Observed<'_>> {
 }
 
 fn observe<'r>(run: &'r Run, event: &'r Event) -> Observed<'r> {
-    let loss = run.message(event).and_then(|message| message.drop_event);
+    let drop_event = run.message(event).and_then(|message| message.drop_event);
     Observed {
         kind: event.kind(),
         time: event.time(),
@@ -76,6 +76,6 @@ fn observe<'r>(run: &'r Run, event: &'r Event) -> Observed<'r> {
             Kind::Timer | Kind::Set | Kind::Unset => event.label(),
             _ => run.source(event).full_text(),
         },
-        is_lost: loss.is_some_and(|loss| run.event(loss).time() == event.time()),
+        is_lost: drop_event.is_some_and(|drop_event| run.event(drop_event).time() == event.time()),
     }
 }

@@ -30,30 +30,33 @@ pub enum Row {
     },
 }
 
+/// Returns rows that cover the whole run, with every step that's not in `shown` folded.
 pub(super) fn rows(describer: Describer<'_>, shown: &BTreeSet<usize>) -> Vec<Row> {
     let run = describer.run;
     let mut rows = Vec::new();
-    let mut next = 0;
+    let mut next_step = 0;
     for &step in shown {
-        if next < step {
-            rows.push(fold(run, next..step));
+        if next_step < step {
+            rows.push(fold(run, next_step..step));
         }
         rows.push(Row::Step(describer.step(step)));
-        next = step + 1;
+        next_step = step + 1;
     }
-    if next < run.length() {
-        rows.push(fold(run, next..run.length()));
+    if next_step < run.length() {
+        rows.push(fold(run, next_step..run.length()));
     }
     rows
 }
 
+/// Summarizes `steps` by their most frequent kinds.
 fn fold(run: &Run, steps: Range<usize>) -> Row {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for step in steps.clone() {
         *counts.entry(kind_text(run, step)).or_default() += 1;
     }
-    let mut kinds = Vec::from_iter(counts);
+    let mut kinds: Vec<_> = counts.into_iter().collect();
     kinds.sort_by_key(|(_, times)| Reverse(*times));
+
     let mut texts: Vec<String> = kinds
         .iter()
         .take(MAX_KINDS)
@@ -62,6 +65,7 @@ fn fold(run: &Run, steps: Range<usize>) -> Row {
     if kinds.len() > MAX_KINDS {
         texts.push("…".into());
     }
+
     Row::Fold {
         from: steps.start + 1,
         to: steps.end,
@@ -69,11 +73,12 @@ fn fold(run: &Run, steps: Range<usize>) -> Row {
     }
 }
 
+/// Returns the name that a step is counted under, such as `Ack`, `timer Tick` or `crash`.
 fn kind_text(run: &Run, step: usize) -> String {
     let head = run.head(step);
     match head.kind() {
-        Kind::Recv | Kind::Op | Kind::Send => run.label_kind(run.source(head).label()),
-        Kind::Timer => format!("timer {}", run.label_kind(head.label())),
+        Kind::Recv | Kind::Op | Kind::Send => run.input_kind(step),
+        Kind::Timer => format!("timer {}", run.input_kind(step)),
         Kind::Crash if run.is_retirement(step) => "switch-off".into(),
         Kind::Up => "start".into(),
         Kind::Part | Kind::Heal => "change of the links".into(),

@@ -11,9 +11,10 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// Of a run that a reader has taken over, this number of last steps is shown, and the step before them.
-const STEPS_BY_HAND: usize = 20;
-/// A filter with more words is a phrase, and not a value such as `voucher 4`.
+/// After a reader takes over a run, we show up to this many of their latest steps, plus the step
+/// before those.
+const MAX_TAKEOVER_STEPS: usize = 20;
+/// A filter with more words than this is only matched as text, not as a value like `voucher 4`.
 const MAX_VALUE_WORDS: usize = 2;
 
 /// Which steps a reader wants. By default, those that explain the verdict.
@@ -53,10 +54,11 @@ impl Selection {
             None if self.whole => run.all_steps().collect(),
             None => &choose(describer, focus, findings) | &what_if_steps(run, parting),
         };
+
         for &(from, to) in &self.unfolded {
-            shown.extend(numbered(run, from, to));
+            shown.extend(step_range(run, from, to));
         }
-        while self.most.is_some_and(|most| shown.len() > most) {
+        while self.most.is_some_and(|max| shown.len() > max) {
             shown.pop_first();
         }
         shown
@@ -71,17 +73,18 @@ fn what_if_steps(run: &Run, parting: Option<usize>) -> BTreeSet<usize> {
     {
         shown.insert(step);
     }
+
     if let Some(replay) = &run.trace().replay
         && let Some(taken_over) = replay.from
     {
-        let from = taken_over.max(run.length().saturating_sub(STEPS_BY_HAND));
-        shown.extend(numbered(run, from, run.length()));
+        let from = taken_over.max(run.length().saturating_sub(MAX_TAKEOVER_STEPS));
+        shown.extend(step_range(run, from, run.length()));
     }
     shown
 }
 
-/// The steps from one number up to and including another, as far as the run has them.
-fn numbered(run: &Run, from: usize, to: usize) -> Range<usize> {
+/// Converts an inclusive range of step numbers to indices, clamped to the run.
+fn step_range(run: &Run, from: usize, to: usize) -> Range<usize> {
     from.saturating_sub(1)..to.min(run.length())
 }
 

@@ -2,7 +2,6 @@
 
 use super::mention::{Mention, mentions, mentions_after};
 use crate::format::{Change, Event, Kind};
-use crate::parts::parts;
 use crate::run::Run;
 use crate::words::{has_phrase, is_ident_char};
 use std::collections::HashSet;
@@ -10,7 +9,6 @@ use std::collections::HashSet;
 /// All that a step receives, changes and sends. Of a change, only the part that differs counts.
 #[derive(Default)]
 pub(crate) struct Content {
-    /// The values.
     pub(super) mentions: Vec<Mention>,
     /// The texts, each on a line of its own.
     pub(super) text: String,
@@ -20,9 +18,11 @@ impl Content {
     pub(crate) fn new(run: &Run, step: usize) -> Content {
         let mut content = Content::default();
         for event in run.events(step) {
-            if has_text_of_design(event) {
+            if has_searchable_text(event) {
                 content.add_text(run.source(event).full_text());
             }
+
+            // A step that ends a call is also about whatever that call asked for.
             let ended_call = match event.kind() {
                 Kind::Ret => event.id,
                 _ => event.abandoned_call(),
@@ -30,6 +30,7 @@ impl Content {
             if let Some(request) = run.request(ended_call) {
                 content.add_text(request.full_text());
             }
+
             for change in event.changes() {
                 content.add_change(change);
             }
@@ -43,8 +44,9 @@ impl Content {
 
     /// The letter case counts here, because the key `row` is not the variant `Row`.
     pub(crate) fn has_key(&self, keys: &[&str]) -> bool {
-        let mut words = self.text.split(|ch| !is_ident_char(ch));
-        words.any(|word| keys.contains(&word))
+        self.text
+            .split(|ch| !is_ident_char(ch))
+            .any(|word| keys.contains(&word))
     }
 
     fn add_text(&mut self, text: &str) {
@@ -54,16 +56,18 @@ impl Content {
 
     /// Adds the values that a change adds or removes, and the keys on its path.
     fn add_change(&mut self, change: &Change) {
-        let mut words = change.path.rsplit(|ch| !is_ident_char(ch));
-        let field = words
+        let field_name = change
+            .path
+            .rsplit(|ch| !is_ident_char(ch))
             .find(|word| word.starts_with(char::is_alphabetic))
             .unwrap_or_default();
-        let values =
-            |text| -> HashSet<Mention> { mentions_after(field, text).into_iter().collect() };
-        let [before, after] = old_and_new(change).map(values);
+        let [old, new]: [HashSet<Mention>; 2] = change
+            .old_and_new()
+            .map(|value| mentions_after(field_name, value).into_iter().collect());
         self.mentions
-            .extend(before.symmetric_difference(&after).cloned());
-        for item in differing_items(change) {
+            .extend(old.symmetric_difference(&new).cloned());
+
+        for item in change.differing_items() {
             self.add_line(item);
         }
         self.add_text(&change.path);
@@ -75,28 +79,11 @@ impl Content {
     }
 }
 
-/// False for the simulator's own texts, whose numbers are sizes and rates, and for a whole saved value, which names everything.
-fn has_text_of_design(event: &Event) -> bool {
+/// Returns false for text that would cause false matches. The numbers in the simulator's own text
+/// are sizes and rates, and the contents of a whole file mention everything.
+fn has_searchable_text(event: &Event) -> bool {
     match event.kind() {
         Kind::Write | Kind::Sync | Kind::Clock | Kind::Found => false,
         _ => !event.details().begins,
     }
-}
-
-/// The items that a change adds to a collection or removes from it. For any other value, the old and the new value.
-pub(crate) fn differing_items(change: &Change) -> Vec<&str> {
-    let [was, now] = old_and_new(change);
-    match (parts(was), parts(now)) {
-        (Some(old), Some(new)) if old.name.is_empty() && old.open == new.open => {
-            let removed = old.items.iter().filter(|item| !new.items.contains(item));
-            let added = new.items.iter().filter(|item| !old.items.contains(item));
-            removed.chain(added).copied().collect()
-        }
-        _ => vec![was, now],
-    }
-}
-
-/// A value that does not exist is empty.
-fn old_and_new(change: &Change) -> [&str; 2] {
-    [&change.was, &change.now].map(|value| value.as_deref().unwrap_or_default())
 }

@@ -2,9 +2,9 @@
 
 use crate::words::is_ident_char;
 
-/// From here on, a number is taken for an id. So is one with a dot, such as transaction 1.3.
-const MIN_ID: u64 = 100;
-/// From this length on, a quoted text is taken for an id. The length includes its quotes.
+/// Numbers this large are assumed to be IDs. So is a number with a dot, as in "transaction 1.3".
+const MIN_NUMERIC_ID: u64 = 100;
+/// Other values of at least this length, including any quotes, are assumed to be IDs.
 const MIN_ID_BYTES: usize = 4;
 /// The most bytes between the quotes of a `char`. A single quote without a partner so near is an apostrophe.
 const MAX_CHAR_BYTES: usize = 4;
@@ -22,7 +22,7 @@ impl Mention {
     /// Whether the value identifies something without its word.
     pub(super) fn is_id(&self) -> bool {
         match self.value.parse::<u64>() {
-            Ok(number) => number >= MIN_ID,
+            Ok(number) => number >= MIN_NUMERIC_ID,
             Err(_) => self.value.len() >= MIN_ID_BYTES || self.value.contains('.'),
         }
     }
@@ -44,13 +44,7 @@ pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
     let mut word = stem(word);
     let mut rest = text;
     while let Some((token, after)) = next_token(rest) {
-        let is_quoted = token.starts_with(is_quote) && token.len() > 1;
-        let unit = after.split(|it| !is_ident_char(it)).nth(1);
-        let is_number = token.split('.').all(|it| it.parse::<u64>().is_ok())
-            && !matches!(unit, Some("ms" | "s"));
-        // A request's id looks like `c3#1`.
-        let is_request = token.contains('#') && !token.starts_with("call#");
-        if is_quoted || is_number || is_request {
+        if is_value(token, after) {
             found.push(Mention {
                 word: word.clone(),
                 value: token.to_string(),
@@ -63,18 +57,30 @@ pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
     found
 }
 
-/// The first word, number or quoted text, and all that follows it.
+/// Returns true if `token` is a value. `after` is the text that follows it.
+fn is_value(token: &str, after: &str) -> bool {
+    let is_quoted = token.starts_with(is_quote) && token.len() > 1;
+    let is_number = token.split('.').all(|part| part.parse::<u64>().is_ok());
+    let next_word = after.split(|ch| !is_ident_char(ch)).nth(1);
+    let is_time = matches!(next_word, Some("ms" | "s"));
+    // A request ID looks like `c3#1`.
+    let is_request_id = token.contains('#') && !token.starts_with("call#");
+    is_quoted || (is_number && !is_time) || is_request_id
+}
+
+/// Returns the first word, number or quoted string in `text`, and the text after it.
 fn next_token(text: &str) -> Option<(&str, &str)> {
     let start = text.find(|ch| is_ident_char(ch) || is_quote(ch))?;
     let text = &text[start..];
     let first = text.chars().next()?;
+
     let length = if is_quote(first) {
         quoted_length(text, first)
     } else {
         // `call#8` and `1.5` are one token each.
         let is_number = first.is_ascii_digit();
-        let belongs = |ch| is_ident_char(ch) || ch == '#' || (ch == '.' && is_number);
-        text.find(|ch| !belongs(ch)).unwrap_or(text.len())
+        let is_in_token = |ch| is_ident_char(ch) || ch == '#' || (ch == '.' && is_number);
+        text.find(|ch| !is_in_token(ch)).unwrap_or(text.len())
     };
     let (token, after) = text.split_at(length);
     Some((token.trim_end_matches('.'), after))

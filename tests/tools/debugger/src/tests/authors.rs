@@ -3,9 +3,10 @@
 use super::sketch::{Sketch, assert_contains, assert_omits};
 use serde_json::json;
 
-const TASK: &str = "labs/toy/src/task.rs:7";
+const TASK_LINE: &str = "labs/toy/src/task.rs:7";
 
-fn of_stage() -> Sketch {
+/// Starts a run in a lab where the learner is working on `task.rs`, and `log.rs` is provided.
+fn sketch_with_task() -> Sketch {
     let mut run = Sketch::with_fields("Node { count: 0 }");
     run.facts = json!({"task_files": ["src/task.rs"], "provided_files": ["src/log.rs"]});
     run
@@ -13,22 +14,25 @@ fn of_stage() -> Sketch {
 
 #[test]
 fn the_last_step_in_a_task_is_added_or_replaces_the_weakest() {
-    for earlier_answers in [0, 3] {
-        let mut run = of_stage();
+    for earlier_responses in [0, 3] {
+        let mut run = sketch_with_task();
         for (was, now) in [("0", "1"), ("1", "2")] {
             run.step(3, "timer", "Commit").change("commit", was, now);
-            run.effect("set", "Commit").detail("at", TASK);
+            run.effect("set", "Commit").detail("at", TASK_LINE);
         }
-        for _ in 0..earlier_answers {
+        for _ in 0..earlier_responses {
             run.step(1, "op", "Write").answer("Done");
         }
         run.step(2, "timer", "Tick").change("count", "0", "4");
         run.step(2, "timer", "Tock").change("count", "4", "5");
         run.step(2, "op", "Read").answer("Value(5)");
+
         let text = run.look_at("");
         assert_contains(&text, "commit 1 → 2");
         assert_omits(&text, "commit 0 → 1");
         assert_contains(&text, "answers Value(5)");
+
+        // If the debugger doesn't know the task's files, it has no reason to list that step.
         run.facts = json!({});
         assert_omits(&run.look_at(""), "commit");
     }
@@ -36,14 +40,18 @@ fn the_last_step_in_a_task_is_added_or_replaces_the_weakest() {
 
 #[test]
 fn a_line_in_a_task_comes_first_and_a_provided_one_never_shows() {
-    let look_at = |write: &str, answer: &str| {
-        let mut run = of_stage();
+    let look_at = |send_line: &str, response_line: &str| {
+        let mut run = sketch_with_task();
         run.step(1, "op", "Read").send(2, "Note");
-        run.detail("at", write).answer("Done").detail("at", answer);
+        run.detail("at", send_line)
+            .answer("Done")
+            .detail("at", response_line);
         run.look_at("")
     };
+
     let earlier_stage = "labs/toy/src/earlier.rs:9";
-    assert_contains(&look_at(TASK, earlier_stage), "[task.rs:7]");
+    assert_contains(&look_at(TASK_LINE, earlier_stage), "[task.rs:7]");
+
     for provided in [
         "labs/toy/src/log.rs:1",
         "labs/toy/src/given/ideal.rs:1",
@@ -58,9 +66,10 @@ fn a_line_in_a_task_comes_first_and_a_provided_one_never_shows() {
 
 #[test]
 fn an_idle_timer_is_not_shown_for_firing_as_the_script_ends() {
-    let mut run = of_stage();
+    let mut run = sketch_with_task();
     run.step(1, "timer", "Work").change("count", "0", "1");
     run.step(3, "timer", "Repeat").effect("set", "Repeat");
+
     let text = run.look_at("the count is wrong");
     assert_contains(&text, "count 0 → 1");
     assert_omits(&text, "Repeat");
@@ -68,20 +77,22 @@ fn an_idle_timer_is_not_shown_for_firing_as_the_script_ends() {
 
 #[test]
 fn a_new_role_says_more_than_the_entries_that_come_with_it() {
-    let mut run = of_stage();
+    let mut run = sketch_with_task();
     let entry = json!({"path": "progress[2]", "now": "Progress { next: 1 }"});
     run.step(1, "timer", "Count")
         .detail("changes", json!([entry]));
     run.change("role", "Candidate", "Leader");
+
     assert_contains(&run.look_at(""), "role Candidate → Leader");
 }
 
 #[test]
 fn a_lost_message_is_named_by_more_than_its_wrapper() {
-    let mut run = of_stage();
+    let mut run = sketch_with_task();
     run.step(2, "timer", "Tick")
         .send(1, "Raft(Vote { term: 1 })");
     run.deliver().change("count", "0", "1");
     run.send(2, "Raft(Append { term: 1 })").lose();
+
     assert_contains(&run.look_at(""), "Its Raft(Append) is lost");
 }

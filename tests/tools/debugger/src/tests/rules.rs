@@ -57,6 +57,7 @@ fn a_switch_off_is_shown_if_its_node_holds_the_key_that_a_client_waits_for() {
         run.facts = json!({"retirements": [{"time": run.now, "node": 3}]});
         run.step(1, "op", &format!("Get {{ key: {key} }}"));
         run.step(1, "timer", "Tick");
+
         let text = run.look_at("");
         let holds = text.contains("S3 is switched off. It had shards[5] = Shard{sum: 3}");
         assert_eq!(holds, is_shown, "{text}");
@@ -72,6 +73,7 @@ fn the_steps_for_another_key_than_the_operations_are_left_out() {
         run.deliver().change(&format!("values[{key}]"), "0", "700");
     }
     run.step(1, "op", "Get { key: 5 }").answer("Value(700)");
+
     assert_contains(&run.look_at(""), "values[5] 0 → 700");
     assert_omits(&run.look_at(""), "key: 6");
 }
@@ -86,6 +88,7 @@ fn a_key_that_the_verdict_names_by_a_word_is_followed() {
     run.step(2, "timer", "Price")
         .change("copies[row]", "None", "v1");
     run.now += 1;
+
     let text = run.look_at("the copy of price is missing");
     assert_contains(&text, "copies[price] v0 → None");
     assert_omits(&text, "copies[row]");
@@ -108,12 +111,10 @@ fn the_task_that_removes_the_verdicts_order_is_shown_with_its_calls_in_order() {
             .send(1, "swapped");
         run.deliver().detail("chosen", true);
     }
-    let story = Story::of(
-        &run.run("ann-1 has no seat in hall"),
-        None,
-        &Selection::default(),
-    );
-    let text = run.look_at("ann-1 has no seat in hall");
+
+    let message = "ann-1 has no seat in hall";
+    let story = Story::of(&run.run(message), None, &Selection::default());
+    let text = run.look_at(message);
     assert_contains(&text, "void plan/hall → ok; get plan/hall → ok; swap");
     assert_contains(&text, "ann-1 → swapped");
     assert_contains(&story.text(), "seat: ann-1 → null");
@@ -128,6 +129,7 @@ fn a_step_that_the_verdict_names_is_told_from_others_at_its_time() {
     }
     run.step(1, "op", "Write(700)").answer("Done");
     run.step(1, "op", "Read").answer("Value(0)");
+
     for node in ["S2", "n2"] {
         let text = run.look_at(&format!("it is gone (Unlock sent by {node} at 4.000 ms)"));
         assert_contains(&text, "sends Unlock to S3");
@@ -153,6 +155,7 @@ fn a_lock_that_is_undone_more_often_than_clients_ask_is_a_livelock() {
         run.now += 1;
         run.look_at("Pay(4000) has no answer")
     };
+
     let text = look_at(0);
     assert_contains(&text, "sends Lock(4000) to S3");
     assert_contains(&text, "sends Unlock to S3");
@@ -168,6 +171,7 @@ fn the_timer_that_stops_is_that_of_the_waiting_key() {
         run.step(1, "timer", timer).effect("set", timer);
         run.step(1, "timer", timer).change("sum", "0", "1");
     }
+
     assert_contains(
         &run.look_at(""),
         "5} fires; sum 0 → 1. It has no timer left",
@@ -176,11 +180,11 @@ fn the_timer_that_stops_is_that_of_the_waiting_key() {
 
 #[test]
 fn a_given_node_is_not_blamed_for_what_it_forgets() {
-    for (place, is_shown) in [("src/desk.rs:1", true), ("src/given/desk.rs:1", false)] {
+    for (location, is_shown) in [("src/desk.rs:1", true), ("src/given/desk.rs:1", false)] {
         let text = stale_read("Node { holds: 1 }", |run| {
             run.step(3, "timer", "Tick")
                 .send(1, "Ping")
-                .detail("at", place);
+                .detail("at", location);
             run.step(3, "crash", "");
             run.step(3, "up", "").change("holds", "1", "0");
         });
@@ -196,6 +200,7 @@ fn the_default_replay_folds_repeated_restarts_and_shows_a_cancelled_timer() {
         run.step(1, "crash", "").step(1, "up", "");
     }
     run.step(1, "op", "Read").answer("0");
+
     let text = Story::of(&run.run(""), None, &Selection::default()).text();
     assert_contains(&text, "it sends nothing, and sets no timer");
     assert_contains(&text, "cancels the timer Retry");

@@ -9,7 +9,9 @@ pub(super) struct Sketch {
     events: Vec<Value>,
     /// The index of the last step's first event.
     head: usize,
+    /// The time in microseconds. Advance it after the last step to make the run look stuck.
     pub(super) now: u64,
+    /// The trace's [`Facts`](crate::Facts), as JSON.
     pub(super) facts: Value,
 }
 
@@ -25,6 +27,8 @@ impl Sketch {
         sketch
     }
 
+    /// Begins a step, a millisecond after the last one. `kind` is a [`Kind`](crate::format::Kind)
+    /// in lowercase, such as `op`, `timer`, `crash` or `up`.
     pub(super) fn step(&mut self, node: u32, kind: &str, label: &str) -> &mut Self {
         self.now += 1_000;
         self.head = self.events.len();
@@ -34,8 +38,10 @@ impl Sketch {
         self.set("id", self.head)
     }
 
+    /// Adds an effect, such as `write` or `set`, to the current step.
     pub(super) fn effect(&mut self, kind: &str, label: &str) -> &mut Self {
-        let (id, node) = (self.events.len(), &self.events[self.head]["n"]);
+        let id = self.events.len();
+        let node = &self.events[self.head]["n"];
         self.events
             .push(json!({"k": kind, "t": self.now, "n": node, "m": label}));
         self.set("id", id)
@@ -64,9 +70,11 @@ impl Sketch {
         self.effect("ret", value).set("id", id)
     }
 
+    /// Records a change in the current step. This doesn't update the node's `Debug` text, so "It
+    /// had …" always shows the initial value.
     pub(super) fn change(&mut self, path: &str, was: &str, now: &str) -> &mut Self {
-        let changes = self.events[self.head]["d"]["changes"].as_array_mut();
-        changes
+        self.events[self.head]["d"]["changes"]
+            .as_array_mut()
             .unwrap()
             .push(json!({"path": path, "was": was, "now": now}));
         self
@@ -84,33 +92,48 @@ impl Sketch {
         self
     }
 
+    /// Returns the index of the last event of this kind.
     pub(super) fn last(&self, kind: &str) -> usize {
-        self.events.iter().rposition(|it| it["k"] == kind).unwrap()
+        self.events
+            .iter()
+            .rposition(|event| event["k"] == kind)
+            .unwrap()
     }
 
-    /// The run, with a verdict at the time `now` about all its calls.
-    pub(super) fn run(&self, verdict: &str) -> Run {
+    /// Builds the run. It fails at time `now`, with a violation that names all of its calls.
+    pub(super) fn run(&self, message: &str) -> Run {
         let nodes = [1, 2, 3].map(|id| json!({"id": id, "name": format!("S{id}"), "role": ""}));
-        let calls = self.events.iter().filter(|it| it["k"] == "op");
-        let violation = json!({"t": self.now, "invariant": "I", "message": verdict, "nodes": [],
-            "calls": Vec::from_iter(calls.map(|it| &it["id"]))});
+        let calls: Vec<&Value> = self
+            .events
+            .iter()
+            .filter(|event| event["k"] == "op")
+            .map(|call| &call["id"])
+            .collect();
+        let violation = json!({"t": self.now, "invariant": "I", "message": message, "nodes": [],
+            "calls": calls});
         let file = json!({"v": 1, "lab": "", "title": "", "seed": null, "kept": [], "nodes": nodes,
             "violation": violation, "events": self.events, "facts": self.facts});
         Run::new(TraceFile::from_json(&file.to_string()).unwrap())
     }
 
-    /// One line for each step, after a check that all fit into the window.
-    pub(super) fn look_at(&self, verdict: &str) -> String {
-        let opening = Opening::of(&self.run(verdict));
+    /// Returns the "Look at" entries as `sentence [location]`, one per line. Panics if an entry
+    /// wouldn't fit in the terminal.
+    pub(super) fn look_at(&self, message: &str) -> String {
+        let opening = Opening::of(&self.run(message));
         let list = opening.look_at_text();
-        assert!(list.lines().all(|it| it.chars().count() <= 76), "{list}");
         assert!(
-            list.split("\n  #").all(|it| it.lines().count() <= 2),
+            list.lines().all(|line| line.chars().count() <= 76),
             "{list}"
         );
-        let steps = opening.look_at.iter();
-        steps
-            .map(|it| format!("{} [{}]\n", it.text, it.place))
+        assert!(
+            list.split("\n  #").all(|entry| entry.lines().count() <= 2),
+            "{list}"
+        );
+
+        opening
+            .look_at
+            .iter()
+            .map(|entry| format!("{} [{}]\n", entry.text, entry.place))
             .collect()
     }
 
@@ -125,11 +148,11 @@ impl Sketch {
 }
 
 #[track_caller]
-pub(super) fn assert_contains(text: &str, words: &str) {
-    assert!(text.contains(words), "{words:?} is not in\n{text}");
+pub(super) fn assert_contains(text: &str, needle: &str) {
+    assert!(text.contains(needle), "{needle:?} is not in\n{text}");
 }
 
 #[track_caller]
-pub(super) fn assert_omits(text: &str, words: &str) {
-    assert!(!text.contains(words), "{words:?} is in\n{text}");
+pub(super) fn assert_omits(text: &str, needle: &str) {
+    assert!(!text.contains(needle), "{needle:?} is in\n{text}");
 }

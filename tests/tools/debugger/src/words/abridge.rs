@@ -4,9 +4,9 @@ use crate::boundaries::{ceil_char_boundary, floor_char_boundary};
 use crate::format::Change;
 use crate::parts::{entry, parts};
 
-/// Within this width, a value is not taken apart any further.
-const NARROWEST: usize = 24;
-/// The room that is left for the name and the brackets of a value.
+/// At this width or less, we cut out the middle of a value instead of shortening its parts.
+const MAX_UNPARSED_WIDTH: usize = 24;
+/// The width that's reserved for a value's name and brackets.
 const BRACKETS_WIDTH: usize = 12;
 /// A long field gets at least this width, if its whole value has as much.
 const MIN_FIELD_WIDTH: usize = 48;
@@ -27,17 +27,19 @@ pub(crate) fn abridge(text: &str, width: usize, matters: Matters<'_>) -> String 
     {
         return format!("{key}: {}", abridge(value, width - key.len(), matters));
     }
+
     let value = match parts(text) {
-        Some(value) if !value.items.is_empty() && width > NARROWEST => value,
-        _ => return without_middle(text, width),
+        Some(value) if !value.items.is_empty() && width > MAX_UNPARSED_WIDTH => value,
+        _ => return elide_middle(text, width),
     };
     let name = value.name;
     let is_record = !name.is_empty() || value.open == b'(';
     let items = if is_record {
-        all_fields(&value.items, width - BRACKETS_WIDTH, matters)
+        abridge_fields(&value.items, width - BRACKETS_WIDTH, matters)
     } else {
-        some_items(&value.items, width - BRACKETS_WIDTH, matters)
+        abridge_items(&value.items, width - BRACKETS_WIDTH, matters)
     };
+
     match value.open {
         b'{' if is_record => format!("{name} {{ {items} }}"),
         b'{' => format!("{{{items}}}"),
@@ -46,8 +48,8 @@ pub(crate) fn abridge(text: &str, width: usize, matters: Matters<'_>) -> String 
     }
 }
 
-/// The start of the text gets two thirds of the width, and its end gets one third.
-fn without_middle(text: &str, width: usize) -> String {
+/// Replaces the middle of `text` with `…`, keeping twice as much of the start as of the end.
+fn elide_middle(text: &str, width: usize) -> String {
     if text.len() <= width {
         return text.to_string();
     }
@@ -56,14 +58,15 @@ fn without_middle(text: &str, width: usize) -> String {
     format!("{start} … {end}")
 }
 
-/// The long fields share the room that the short ones leave.
-fn all_fields(fields: &[&str], width: usize, matters: Matters<'_>) -> String {
+/// Joins all the fields. The long ones share the room that the short ones leave over.
+fn abridge_fields(fields: &[&str], width: usize, matters: Matters<'_>) -> String {
     let fair_share = width / fields.len();
     let lengths = fields.iter().map(|field| field.len());
     let (short, long): (Vec<usize>, Vec<usize>) = lengths.partition(|length| *length <= fair_share);
     let room = width - short.iter().sum::<usize>();
     let share = room / long.len().max(1);
     let field_width = share.max(MIN_FIELD_WIDTH.min(width));
+
     let fields: Vec<String> = fields
         .iter()
         .map(|field| abridge(field, field_width, matters))
@@ -71,12 +74,15 @@ fn all_fields(fields: &[&str], width: usize, matters: Matters<'_>) -> String {
     fields.join(SEPARATOR)
 }
 
-fn some_items(items: &[&str], width: usize, matters: Matters<'_>) -> String {
+/// Joins as many items as fit, and replaces each gap with a count. The items that matter get room
+/// first, then the last and the first item, and then the rest from back to front.
+fn abridge_items(items: &[&str], width: usize, matters: Matters<'_>) -> String {
     // Hiding one of two items saves little, and may hide the one that matters.
     let may_hide = items.len() > 2;
     let last = items.len() - 1;
     let wanted = (0..=last).rev().filter(|index| matters(items[*index]));
     let by_priority = wanted.chain([last, 0]).chain((0..last).rev());
+
     let mut shown = vec![None; items.len()];
     let mut used = 0;
     for index in by_priority {
@@ -90,8 +96,9 @@ fn some_items(items: &[&str], width: usize, matters: Matters<'_>) -> String {
         used += item.len() + SEPARATOR.len();
         shown[index] = Some(item);
     }
+
     let pieces: Vec<String> = shown
-        .chunk_by(|one, next| one.is_none() && next.is_none())
+        .chunk_by(|a, b| a.is_none() && b.is_none())
         .map(|chunk| match chunk {
             [Some(item)] => item.clone(),
             hidden => format!("…{} more…", hidden.len()),
@@ -119,19 +126,25 @@ pub(crate) fn change_text(change: &Change, shorten: &dyn Fn(&str) -> String) -> 
 /// Says that a number has got smaller, if it has too many digits for a reader to notice.
 pub(crate) fn decrease_note(change: &Change) -> String {
     const MAX_READABLE_DIGITS: usize = 4;
-    let is_long = change.values().all(|it| it.len() > MAX_READABLE_DIGITS);
-    let fall = change.decrease().filter(|_| is_long);
-    fall.map_or(String::new(), |fall| format!(" (down by {fall})"))
+    let is_long = change
+        .values()
+        .all(|value| value.len() > MAX_READABLE_DIGITS);
+    match change.decrease() {
+        Some(amount) if is_long => format!(" (down by {amount})"),
+        _ => String::new(),
+    }
 }
 
 /// Shortens items that have commas between them and no brackets around them.
 fn items_text(items: &str, shorten: &dyn Fn(&str) -> String) -> String {
+    // Add brackets so that `shorten` treats the items as a collection.
     let list = format!("[{items}]");
     let count = parts(&list).map_or(1, |list| list.items.len());
     let short_list = shorten(&list);
     if count > MAX_UNCOUNTED_ITEMS {
         return format!("{count} items {short_list}");
     }
+
     match short_list.trim_start_matches('[').strip_suffix(']') {
         Some(short_items) if !items.starts_with('[') => short_items.to_string(),
         _ => shorten(items),

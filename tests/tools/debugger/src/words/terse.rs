@@ -10,9 +10,9 @@ use crate::parts::{Parts, entry, parts};
 const WRAPPERS: [&str; 2] = ["Some", "Peer"];
 /// What divides the parts of a text that is written by hand.
 const SEPARATORS: [&str; 4] = [" · ", ", ", "; ", " + "];
-/// Such a text has no name, so it always gets these columns.
-const MIN_PHRASE: usize = 20;
-/// The most fields or items that are tried.
+/// A hand-written label has no name to fall back on, so it always gets at least this width.
+const MIN_PHRASE_COLUMNS: usize = 20;
+/// How many of a value's fields or items we try to fit.
 const MAX_ITEMS: usize = 12;
 
 /// Whether a field or an item should stay.
@@ -20,78 +20,87 @@ type Matters<'f> = &'f dyn Fn(&str) -> bool;
 
 /// As much of a value as fits into `width` columns, and at least its name.
 pub(crate) fn terse(value: &str, width: usize, matters: Matters<'_>) -> String {
-    if let Some(text) = within(value, width, matters) {
+    if let Some(text) = fit(value, width, matters) {
         return text;
     }
-    if let Some(body) = body(unwrapped(value)) {
+
+    let value = strip_wrappers(value);
+    if let Some(body) = envelope_body(value) {
         return terse(body, width, matters);
     }
-    match parts(unwrapped(value)) {
-        Some(value) if value.name.is_empty() && value.items.is_empty() => bracketed(&value, ""),
-        Some(value) if value.name.is_empty() => bracketed(&value, "…"),
-        Some(value) => value.name.into(),
-        None => leading_phrases(&plain(unwrapped(value)), width.max(MIN_PHRASE)),
+    match parts(value) {
+        Some(parsed) if !parsed.name.is_empty() => parsed.name.into(),
+        Some(parsed) if parsed.items.is_empty() => bracketed(&parsed, ""),
+        Some(parsed) => bracketed(&parsed, "…"),
+        None => leading_phrases(&shorten_timestamp(value), width.max(MIN_PHRASE_COLUMNS)),
     }
 }
 
-/// `None` if nothing but the value's name would fit.
-fn within(text: &str, width: usize, matters: Matters<'_>) -> Option<String> {
-    let text = unwrapped(text);
+/// Shortens `text` to `width` columns, or returns `None` if none of its contents would fit.
+fn fit(text: &str, width: usize, matters: Matters<'_>) -> Option<String> {
+    let text = strip_wrappers(text);
     let short = match (parts(text), entry(text)) {
         // Half a ballot says nothing.
         (Some(value), _) if parse_pair(text).is_some() && columns(text) > width => {
-            bracketed(&value, &Vec::from_iter(values_of(text)).join(", "))
+            bracketed(&value, &values_of(text).collect::<Vec<_>>().join(", "))
         }
         (Some(value), _) => {
             let room = width.checked_sub(columns(&bracketed(&value, "")))?;
-            bracketed(&value, &items_within(&value, room, matters)?)
+            bracketed(&value, &fit_items(&value, room, matters)?)
         }
         (None, Some((key, value))) => {
             let room = width.checked_sub(columns(key) + ": ".len())?;
-            format!(
-                "{key}: {}",
-                within(without_newtype(key, value), room, matters)?
-            )
+            let value = fit(without_newtype(key, value), room, matters)?;
+            format!("{key}: {value}")
         }
-        (None, None) => plain(text),
+        (None, None) => shorten_timestamp(text),
     };
     (columns(&short) <= width).then_some(short)
 }
 
-/// Plain variants and the items that matter get their room first, then the first fields of a struct or the last items of a collection or a sum.
-fn items_within(value: &Parts<'_>, width: usize, matters: Matters<'_>) -> Option<String> {
-    let items = Vec::from_iter(value.items.iter().flat_map(|it| summands(it)));
-    let mut order = Vec::from_iter(0..items.len());
+/// Joins as many of the value's items as fit in `width`, or returns `None` if none does.
+fn fit_items(value: &Parts<'_>, width: usize, matters: Matters<'_>) -> Option<String> {
+    let items: Vec<&str> = value.items.iter().flat_map(|item| summands(item)).collect();
     let is_collection = value.name.is_empty() && value.open != b'(';
-    if is_collection || items.len() > value.items.len() {
+    let is_sum = items.len() > value.items.len();
+
+    // Unit variants get room first, and then the items that matter. After that, a struct is filled
+    // from the front, and a collection or a sum from the back.
+    let mut order: Vec<usize> = (0..items.len()).collect();
+    if is_collection || is_sum {
         order.reverse();
     }
     order.sort_by_cached_key(|&index| (!is_word(items[index]), !matters(items[index])));
     order.truncate(MAX_ITEMS);
+
     let mut kept = vec![None; items.len()];
     for index in order {
+        // Measure with an empty placeholder, so that the item's separator is counted.
         kept[index] = Some(String::new());
-        let room = width.saturating_sub(columns(&with_gaps(&kept)));
-        kept[index] = within(items[index], room, matters).or_else(|| {
-            variant_of(items[index]).filter(|it| !is_collection && columns(it) <= room)
+        let room = width.saturating_sub(columns(&join_with_gaps(&kept)));
+        kept[index] = fit(items[index], room, matters).or_else(|| {
+            elide_contents(items[index]).filter(|elided| !is_collection && columns(elided) <= room)
         });
     }
-    (items.is_empty() || kept.iter().any(Option::is_some)).then(|| with_gaps(&kept))
+    (items.is_empty() || kept.iter().any(Option::is_some)).then(|| join_with_gaps(&kept))
 }
 
 fn is_word(text: &str) -> bool {
     text.chars().all(char::is_alphabetic)
 }
 
-/// One `…` stands for all items between two that are kept.
-fn with_gaps(items: &[Option<String>]) -> String {
-    let chunks = items.chunk_by(|one, next| one.is_none() && next.is_none());
-    Vec::from_iter(chunks.map(|chunk| chunk[0].as_deref().unwrap_or("…"))).join(", ")
+/// Joins the items, with a single `…` for each run of missing ones.
+fn join_with_gaps(items: &[Option<String>]) -> String {
+    items
+        .chunk_by(|a, b| a.is_none() && b.is_none())
+        .map(|chunk| chunk[0].as_deref().unwrap_or("…"))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
-/// `Commit(…)` for `Commit(7)`.
-fn variant_of(item: &str) -> Option<String> {
-    let value = parts(unwrapped(item)).filter(|it| !it.name.is_empty())?;
+/// Turns `Commit(7)` into `Commit(…)`.
+fn elide_contents(item: &str) -> Option<String> {
+    let value = parts(strip_wrappers(item)).filter(|value| !value.name.is_empty())?;
     Some(bracketed(&value, "…"))
 }
 
@@ -109,26 +118,30 @@ fn leading_phrases(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.into();
     }
-    let ends = SEPARATORS.iter().flat_map(|it| outside_brackets(text, it));
-    let ends = ends.chain(outside_brackets(text, ": ").into_iter().take(1));
-    let starts = ends.map(|end| format!("{} …", &text[..end]));
-    match starts
-        .filter(|it| columns(it) <= width)
-        .max_by_key(String::len)
-    {
-        Some(start) => start,
+
+    let first_colon = outside_brackets(text, ": ").first().copied();
+    let longest_prefix = SEPARATORS
+        .iter()
+        .flat_map(|separator| outside_brackets(text, separator))
+        .chain(first_colon)
+        .map(|end| format!("{} …", &text[..end]))
+        .filter(|prefix| columns(prefix) <= width)
+        .max_by_key(String::len);
+    match longest_prefix {
+        Some(prefix) => prefix,
         None if is_word(text) => text.into(),
         None => leading_words(text, width),
     }
 }
 
-/// A time of a node's clock is rounded to milliseconds.
-fn plain(text: &str) -> String {
-    let time = text.strip_suffix(LOCAL_TIME_SUFFIX);
-    let whole = time.and_then(|it| it.rsplit_once('.'));
-    whole.map_or(text.into(), |(millis, _)| format!("{millis} ms"))
+/// Turns `402.500 ms (own clock)` into `402 ms`, and leaves any other text alone.
+fn shorten_timestamp(text: &str) -> String {
+    text.strip_suffix(LOCAL_TIME_SUFFIX)
+        .and_then(|time| time.rsplit_once('.'))
+        .map_or(text.into(), |(millis, _)| format!("{millis} ms"))
 }
 
+/// Puts the name and the brackets of `value` around `inner`.
 fn bracketed(value: &Parts<'_>, inner: &str) -> String {
     match value.open {
         b'{' => format!("{}{{{inner}}}", value.name),
@@ -137,11 +150,13 @@ fn bracketed(value: &Parts<'_>, inner: &str) -> String {
     }
 }
 
-/// The value inside a wrapper, or inside a variant with the same name, as in `Vote(Vote { … })`.
-fn unwrapped(text: &str) -> &str {
+/// Removes [`WRAPPERS`], and variants that repeat their contents' name, as in `Vote(Vote { … })`.
+fn strip_wrappers(text: &str) -> &str {
     let name = outer_variant(text);
     match only_item(text) {
-        Some(only) if WRAPPERS.contains(&name) || outer_variant(only) == name => unwrapped(only),
+        Some(only) if WRAPPERS.contains(&name) || outer_variant(only) == name => {
+            strip_wrappers(only)
+        }
         _ => text,
     }
 }
@@ -154,12 +169,12 @@ pub(crate) fn without_newtype<'v>(path: &str, value: &'v str) -> &'v str {
 }
 
 fn only_item(text: &str) -> Option<&str> {
-    let value = parts(text).filter(|it| it.open == b'(' && it.items.len() == 1)?;
+    let value = parts(text).filter(|value| value.open == b'(' && value.items.len() == 1)?;
     Some(value.items[0])
 }
 
-/// The `Vote` of `Msg(3, Vote)` or `(3, Vote)`, whose own name says nothing.
-fn body(text: &str) -> Option<&str> {
+/// Returns the `Vote` in `Msg(3, Vote)` or `(3, Vote)`, where the outer name isn't informative.
+fn envelope_body(text: &str) -> Option<&str> {
     let is_envelope = text.starts_with('(') || matches!(outer_variant(text), "Msg" | "Message");
     let last = values_of(text).next_back()?;
     (is_envelope && last.starts_with(char::is_uppercase)).then_some(last)
