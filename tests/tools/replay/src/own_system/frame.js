@@ -1,15 +1,20 @@
-// What the book does for the replay page: it chooses the theme, and reports each save.
+// Stands in for the book when `cargo replay` serves the replay page. It picks the light or dark theme, and fires a
+// `lab-saved` event whenever the learner saves a source file.
 export {};
+
+const POLL_INTERVAL_MS = 500;
 
 document.documentElement.classList.toggle('navy', matchMedia('(prefers-color-scheme: dark)').matches);
 
-const stamp = async () => (await fetch('/stamp')).text();
+/** Returns a string that changes whenever a source file does. */
+const fetchStamp = async () => (await fetch('/stamp')).text();
 
-for (let known = await stamp(); ;) {
-  await new Promise((resume) => {
-    setTimeout(resume, 500);
+let lastStamp = await fetchStamp();
+for (;;) {
+  await new Promise((resolve) => {
+    setTimeout(resolve, POLL_INTERVAL_MS);
   });
-  const now = await stamp();
-  if (now !== known) dispatchEvent(new Event('lab-saved'));
-  known = now;
+  const stamp = await fetchStamp();
+  if (stamp !== lastStamp) dispatchEvent(new Event('lab-saved'));
+  lastStamp = stamp;
 }

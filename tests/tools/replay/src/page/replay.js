@@ -1,5 +1,7 @@
-// <lab-replay>: a failed run as a time diagram, steps, state and source, with one selection. `page.rs` answers its
-// questions.
+// The <lab-replay> element, which shows a failed run as a list of steps next to a time diagram. Selecting a step shows
+// its source code and the nodes' state. The reader can also rerun the failure without a fault, or take over by hand.
+//
+// This file holds the state and handles events. The modules in `replay/` render the HTML, and `page.rs` is the server.
 import { clamp, clicked, find, html, patch } from '/assets/live/html.js';
 import { diagram, lanesOf, mark } from './replay/diagram.js';
 import { offerPanel, sourcePanel, statePanel, stepPanel } from './replay/panels.js';
@@ -7,11 +9,18 @@ import { steps } from './replay/steps.js';
 import { chart, verdict } from './replay/verdict.js';
 
 /** @typedef {import('./replay/types.js').Ran} Ran */
+/** @typedef {import('./replay/types.js').Selected} Selected */
+/** @typedef {import('./replay/types.js').Story} Story */
 /** @typedef {{without?: number | null, from?: number | null, choices?: number[], save?: string}} Change */
 
-/** The most steps on the page, and the most that one click unfolds. */
-const MOST = 1500,
-  UNFOLD = 50;
+const MAX_SHOWN_STEPS = 1500;
+/** How many steps one click on a fold reveals. */
+const MAX_UNFOLDED_STEPS = 50;
+/** The distance from the top of a row to the middle of its first line, in pixels. */
+const FIRST_LINE_OFFSET = 13;
+/** How far down the source panel the highlighted line appears, as a fraction of the panel's height. */
+const SOURCE_LINE_POSITION = 0.65;
+
 const LEGEND = {
   op: 'call',
   ret: 'answer',
@@ -46,46 +55,66 @@ const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status
 </div>
 <div class="rp-side">${SIDE_PANELS}</div>`;
 
-/** @template T @param {object} question @returns {Promise<T>} */
-const ask = async (question) => {
-  const response = await fetch('/.lab/replay', { method: 'POST', body: JSON.stringify(question) });
-  const answer = response.ok ? await response.json() : { error: await response.text() };
-  if (answer.error) throw new Error(answer.error);
-  return answer;
+/**
+ * Sends a query to the server, and throws if it reports an error.
+ * @template T
+ * @param {object} query
+ * @returns {Promise<T>}
+ */
+const post = async (query) => {
+  const response = await fetch('/.lab/replay', { method: 'POST', body: JSON.stringify(query) });
+  const body = response.ok ? await response.json() : { error: await response.text() };
+  if (body.error) throw new Error(body.error);
+  return body;
+};
+
+/**
+ * Returns the number of the step to select in a new run, or `undefined` for the last step.
+ * @param {Story} story
+ */
+const initialStep = (story) => {
+  const isTakenOver = Boolean(story.head.replay?.from);
+  if (isTakenOver) return story.verdict?.steps.at(-1);
+  return (story.parting ?? story.opening.look_at.at(0))?.number;
 };
 
 class LabReplay extends HTMLElement {
-  /** @type {import('./replay/types.js').Story | undefined} */
+  /** @type {Story | undefined} */
   story;
-  /** @type {import('./replay/types.js').Selected | undefined} */
-  selected;
-  /** @type {[number, number][]} */
+  /** The selected step's number, or 0 if there's none. */
+  selectedNumber = 0;
+  /** @type {Selected | undefined} */
+  stepDetails;
+  /** The ranges of step numbers that the reader has expanded. @type {[number, number][]} */
   unfolded = [];
-  /** The selected step. */
-  number = 0;
-  /** Counts the requests for a story, and the saves: only the last of each matters. */
-  loads = 0;
-  saves = 0;
-  /** The runner does one thing at a time. @type {Promise<unknown>} */
-  running = Promise.resolve();
+  /** These counters let a load or a save notice that a newer one has superseded it. */
+  loadCount = 0;
+  saveCount = 0;
+  /** The end of the queue in `runTask`. @type {Promise<unknown>} */
+  lastTask = Promise.resolve();
 
   connectedCallback() {
     patch(this, FRAME);
-    this.addEventListener('click', (event) => this.attempt(this.onClick(event)));
-    this.addEventListener('keydown', (event) => this.attempt(this.onKey(event)));
-    this.addEventListener('input', (event) => event.target !== this.field('save') && this.attempt(this.load()));
+    this.addEventListener('click', (event) => this.reportErrors(this.onClick(event)));
+    this.addEventListener('keydown', (event) => this.reportErrors(this.onKey(event)));
+    this.addEventListener('input', (event) => {
+      if (event.target !== this.field('save')) this.reportErrors(this.load());
+    });
     this.addEventListener('submit', (event) => {
       event.preventDefault();
-      this.attempt(this.rerun({ without: this.story?.head.replay?.without, save: this.field('save').value }));
+      this.reportErrors(this.rerun({ without: this.story?.head.replay?.without, save: this.field('save').value }));
     });
-    addEventListener('lab-trace', () => this.attempt(this.load(true)));
-    addEventListener('lab-saved', () => this.attempt(this.onSave()));
-    new ResizeObserver(() => this.drawDiagram()).observe(this.box('steps'));
-    this.attempt(this.load(true));
+
+    // The surrounding page fires these when there's a new trace, and when the learner saves a file.
+    addEventListener('lab-trace', () => this.reportErrors(this.loadNewRun()));
+    addEventListener('lab-saved', () => this.reportErrors(this.onSave()));
+
+    new ResizeObserver(() => this.drawDiagram()).observe(this.panel('steps'));
+    this.reportErrors(this.loadNewRun());
   }
 
   /** @param {string} name */
-  box(name) {
+  panel(name) {
     return find(this, `.rp-${name}`);
   }
 
@@ -95,189 +124,258 @@ class LabReplay extends HTMLElement {
   }
 
   /** @param {unknown} text */
-  say(text) {
-    patch(this.box('status'), html`${text}`);
+  showStatus(text) {
+    patch(this.panel('status'), html`${text}`);
   }
 
   /** @param {Promise<unknown>} work */
-  attempt(work) {
-    work.catch((error) => this.say(error.message));
+  reportErrors(work) {
+    work.catch((error) => this.showStatus(error.message));
   }
 
-  get steps() {
+  get shownSteps() {
     return this.story?.rows.filter((row) => row.row === 'step') ?? [];
   }
 
-  /** A new run opens where it leaves the earlier one, or else at the first step to look at. */
-  async load(isNew = false) {
-    if (isNew) [this.unfolded, this.number] = [[], 0];
-    const nth = ++this.loads,
-      wish = {
-        only: this.field('only').value,
-        whole: this.field('whole').checked,
-        unfolded: this.unfolded,
-        most: MOST,
-      };
-    /** @type {import('./replay/types.js').Story} */
-    const story = await ask({ for: 'story', ...wish });
-    if (nth !== this.loads) return;
-    if (!this.story) this.say('');
-    this.story = story;
-    const { replay } = story.head,
-      lanes = lanesOf(story);
-    this.style.setProperty('--lanes', String(lanes.length));
-    find(this, 'form').hidden = !replay?.can_keep || Boolean(replay.from);
-    patch(this.box('top'), verdict(story));
-    patch(this.box('lanes'), html`${lanes.map((it) => html`<span>${it.name}</span>`)}`);
-    patch(this.box('chart'), story.chart ? chart(story.chart) : html``);
-    patch(this.box('offers'), replay?.from ? offerPanel(story) : html``);
-    const start = replay?.from ? story.verdict?.steps.at(-1) : (story.parting ?? story.opening.look_at.at(0))?.number;
-    const wanted = this.number || start || Infinity;
-    await this.select((this.steps.find((it) => it.number >= wanted) ?? this.steps.at(-1))?.number ?? 0, 'center');
-    this.dataset.ready = 'yes';
+  get selectedStep() {
+    return this.shownSteps.find((step) => step.number === this.selectedNumber);
   }
 
-  /** @param {number} number @param {ScrollLogicalPosition} block */
-  async select(number, block = 'nearest') {
-    if (!this.story) return;
-    this.number = number;
-    const step = this.steps.find((it) => it.number === number),
-      hasFocus = this.box('scroll').contains(document.activeElement);
-    if (number && !step) return this.unfold(number, number);
-    patch(this.box('steps'), steps(this.story, step, this.field('details').checked));
-    this.drawDiagram();
-    if (!step) return;
-    const row = find(this, '[aria-current=true]');
-    row.scrollIntoView({ block });
-    if (hasFocus) row.focus({ preventScroll: true });
-    /** @type {import('./replay/types.js').Selected} */
-    const selected = await ask({ for: 'step', number });
-    if (number !== this.number) return;
-    this.selected = selected;
-    patch(this.box('state'), statePanel(selected));
-    const lines = [...selected.step.lines, selected.step.head].filter((it) => it.at);
-    this.showLine((lines.find((it) => ['ret', 'send'].includes(it.kind)) ?? lines[0])?.at ?? '');
-  }
-
-  /** @param {number} from @param {number} to @returns {Promise<void>} */
-  unfold(from, to) {
-    this.unfolded.push([Math.max(from, to - UNFOLD + 1), to]);
-    this.number = to;
+  loadNewRun() {
+    this.unfolded = [];
+    this.selectedNumber = 0;
     return this.load();
   }
 
-  /** @param {string} at */
-  showLine(at) {
-    if (!this.selected) return;
-    const replay = this.story?.head.replay,
-      source = this.box('source');
-    patch(this.box('step'), stepPanel(this.selected, at, Boolean(replay?.can_take_over && !replay.from)));
-    patch(source, sourcePanel(this.selected, at));
-    source.scrollTop = (find(source, '.rp-here')?.offsetTop ?? 0) - source.clientHeight * 0.65;
+  /** Fetches the story with the current filter and folds, and redraws the page. */
+  async load() {
+    const loadId = ++this.loadCount;
+    /** @type {Story} */
+    const story = await post({
+      for: 'story',
+      only: this.field('only').value,
+      whole: this.field('whole').checked,
+      unfolded: this.unfolded,
+      most: MAX_SHOWN_STEPS,
+    });
+    if (loadId !== this.loadCount) return;
+
+    if (!this.story) this.showStatus('');
+    this.story = story;
+    this.drawOverview(story);
+
+    // If the step that we want is hidden, settle for the next one that's shown.
+    const wanted = this.selectedNumber || initialStep(story) || Infinity;
+    const step = this.shownSteps.find(({ number }) => number >= wanted) ?? this.shownSteps.at(-1);
+    await this.select(step?.number ?? 0, 'center');
+    this.dataset.ready = 'yes';
   }
 
+  /**
+   * Draws the parts of the page that don't depend on the selected step.
+   * @param {Story} story
+   */
+  drawOverview(story) {
+    const { replay } = story.head;
+    const lanes = lanesOf(story);
+    this.style.setProperty('--lanes', String(lanes.length));
+    find(this, 'form').hidden = !replay?.can_keep || Boolean(replay.from);
+    patch(this.panel('top'), verdict(story));
+    patch(this.panel('lanes'), html`${lanes.map((node) => html`<span>${node.name}</span>`)}`);
+    patch(this.panel('chart'), story.chart ? chart(story.chart) : html``);
+    patch(this.panel('offers'), replay?.from ? offerPanel(story) : html``);
+  }
+
+  /**
+   * Selects a step, unfolding it first if it's hidden.
+   * @param {number} number
+   * @param {ScrollLogicalPosition} block Where to scroll its row to.
+   */
+  async select(number, block = 'nearest') {
+    if (!this.story) return;
+    this.selectedNumber = number;
+    const step = this.selectedStep;
+    if (number && !step) return this.unfold(number, number);
+
+    const hadFocus = this.panel('scroll').contains(document.activeElement);
+    patch(this.panel('steps'), steps(this.story, step, this.field('details').checked));
+    this.drawDiagram();
+    if (!step) return;
+
+    const row = find(this, '[aria-current=true]');
+    row.scrollIntoView({ block });
+    if (hadFocus) row.focus({ preventScroll: true });
+    await this.loadStepDetails(number);
+  }
+
+  /**
+   * Fills the side panels, unless the reader selects another step in the meantime.
+   * @param {number} number
+   */
+  async loadStepDetails(number) {
+    /** @type {Selected} */
+    const details = await post({ for: 'step', number });
+    if (number !== this.selectedNumber) return;
+    this.stepDetails = details;
+    patch(this.panel('state'), statePanel(details));
+
+    const linesWithSource = [...details.step.lines, details.step.head].filter((line) => line.at);
+    const output = linesWithSource.find((line) => ['ret', 'send'].includes(line.kind));
+    this.showSource((output ?? linesWithSource[0])?.at ?? '');
+  }
+
+  /**
+   * Reveals the end of a range of hidden steps, and selects the last one.
+   * @param {number} from
+   * @param {number} to
+   * @returns {Promise<void>}
+   */
+  unfold(from, to) {
+    this.unfolded.push([Math.max(from, to - MAX_UNFOLDED_STEPS + 1), to]);
+    this.selectedNumber = to;
+    return this.load();
+  }
+
+  /** @param {string} location A `file:line` from the selected step, or an empty string. */
+  showSource(location) {
+    if (!this.stepDetails) return;
+    const replay = this.story?.head.replay;
+    const canTakeOver = Boolean(replay?.can_take_over && !replay.from);
+    patch(this.panel('step'), stepPanel(this.stepDetails, location, canTakeOver));
+
+    const source = this.panel('source');
+    patch(source, sourcePanel(this.stepDetails, location));
+    source.scrollTop = (find(source, '.rp-here')?.offsetTop ?? 0) - source.clientHeight * SOURCE_LINE_POSITION;
+  }
+
+  /** Measures the rows in the list of steps, and draws the diagram to line up with them. */
   drawDiagram() {
     if (!this.story) return;
-    const rows = /** @type {HTMLElement[]} */ ([...this.querySelectorAll('.rp-row')]),
-      box = this.box('diagram');
-    const size = {
-      width: box.clientWidth,
-      height: this.box('steps').clientHeight,
-      ys: rows.map((it) => it.offsetTop + 13),
+    const rows = /** @type {HTMLElement[]} */ ([...this.querySelectorAll('.rp-row')]);
+    const panel = this.panel('diagram');
+    const layout = {
+      width: panel.clientWidth,
+      height: this.panel('steps').clientHeight,
+      ys: rows.map((row) => row.offsetTop + FIRST_LINE_OFFSET),
     };
-    box.innerHTML = diagram(
-      this.story,
-      this.steps.find((it) => it.number === this.number),
-      size,
-    ).text;
+    panel.innerHTML = diagram(this.story, this.selectedStep, layout).text;
   }
 
-  /** @param {object} question @returns {Promise<Ran>} */
-  runner(question) {
+  /**
+   * Asks the server to run tests. It can only run one task at a time, so this waits for the previous one.
+   * @param {object} query
+   * @returns {Promise<Ran>}
+   */
+  runTask(query) {
     /** @type {Promise<Ran>} */
-    const ran = Promise.allSettled([this.running]).then(() => ask(question));
-    this.running = ran;
-    return ran;
+    const result = Promise.allSettled([this.lastTask]).then(() => post(query));
+    this.lastTask = result;
+    return result;
   }
 
-  /** Plays the failed run again, with this change. @param {Change} change */
-  async rerun({ without, from, choices = [], save }, waiting = 'Running …') {
-    this.say(waiting);
-    // The numbers of the present offers mean something else in the next run.
-    this.box('offers').inert = true;
+  /**
+   * Repeats the failed run with a change, and shows the result.
+   * @param {Change} change
+   */
+  async rerun({ without, from, choices = [], save }, status = 'Running …') {
+    this.showStatus(status);
+    // Disable the current choices, because their numbers will mean something else in the new run.
+    this.panel('offers').inert = true;
     try {
-      const ran = await this.runner({ for: 'run', without, from, choices, save });
-      if (ran.has_run) await this.load(true);
-      this.say(ran.has_run && !save ? '' : ran.said);
-      return ran;
+      const result = await this.runTask({ for: 'run', without, from, choices, save });
+      if (result.has_run) await this.loadNewRun();
+      this.showStatus(result.has_run && !save ? '' : result.said);
+      return result;
     } finally {
-      this.box('offers').inert = false;
-      if (from) this.box('offers').focus();
+      this.panel('offers').inert = false;
+      if (from) this.panel('offers').focus();
     }
   }
 
-  /** Changed code can dodge a fault, so a run that passes proves little: the whole stage follows. */
+  /** Reruns the failure on the learner's new code. */
   async onSave() {
-    const nth = ++this.saves;
-    await Promise.allSettled([this.running]);
-    if (nth !== this.saves) return;
-    const ran = await this.rerun({}, 'You saved a file. Running the same faults on your new code …');
-    if (nth !== this.saves || !ran.has_run) return;
-    if (ran.code !== 0)
-      return this.say(`With your new code, the test still fails${this.story?.parting ? '' : ', and no step differs'}.`);
-    const whole = this.story?.head.replay?.stage ? 'stage' : 'test suite';
-    this.say(`This run passes now. Testing the whole ${whole} …`);
-    const stage = await this.runner({ for: 'stage' });
-    if (stage.code === 0) this.say(`This run passes now, and so does the ${whole}.`);
-    else if (stage.code === 1) {
+    const saveId = ++this.saveCount;
+    await Promise.allSettled([this.lastTask]);
+    if (saveId !== this.saveCount) return;
+
+    const result = await this.rerun({}, 'You saved a file. Running the same faults on your new code …');
+    if (saveId !== this.saveCount || !result.has_run) return;
+
+    if (result.code === 0) {
+      await this.testWholeStage();
+    } else {
+      const suffix = this.story?.parting ? '' : ', and no step differs';
+      this.showStatus(`With your new code, the test still fails${suffix}.`);
+    }
+  }
+
+  /** Runs the rest of the tests. One passing run proves little, because changed code can dodge a fault by chance. */
+  async testWholeStage() {
+    const scope = this.story?.head.replay?.stage ? 'stage' : 'test suite';
+    this.showStatus(`This run passes now. Testing the whole ${scope} …`);
+
+    const result = await this.runTask({ for: 'stage' });
+    if (result.code === 0) {
+      this.showStatus(`This run passes now, and so does the ${scope}.`);
+    } else if (result.code === 1) {
       const button = html`<button type="button" data-do="newest">Show its failure</button>`;
-      this.say(html`This run passes now, but the ${whole} doesn't. ${button}`);
-    } else this.say(stage.said);
+      this.showStatus(html`This run passes now, but the ${scope} doesn't. ${button}`);
+    } else {
+      this.showStatus(result.said);
+    }
   }
 
   async showNewest() {
-    const ran = await this.runner({ for: 'newest' });
-    if (ran.has_run) await this.load(true);
-    this.say(ran.has_run ? '' : ran.said);
+    const result = await this.runTask({ for: 'newest' });
+    if (result.has_run) await this.loadNewRun();
+    this.showStatus(result.has_run ? '' : result.said);
   }
 
-  /** @param {MouseEvent} event */
+  /**
+   * Handles every button on the page. A button's `data-` attributes say what it does.
+   * @param {MouseEvent} event
+   */
   async onClick(event) {
-    const data = clicked(event, 'button, [data-step]')?.dataset ?? {},
-      replay = this.story?.head.replay,
-      choices = replay?.choices ?? [];
+    const data = clicked(event, 'button, [data-step]')?.dataset ?? {};
+    const replay = this.story?.head.replay;
+    const choices = replay?.choices ?? [];
+
     if (data.step) await this.select(Number(data.step));
     else if (data.from) await this.unfold(Number(data.from), Number(data.to));
-    else if (data.at) this.showLine(data.at);
+    else if (data.at) this.showSource(data.at);
     else if (data.without) await this.rerun({ without: Number(data.without) });
     else if (data.choice) await this.rerun({ ...replay, choices: [...choices, Number(data.choice)] });
     else if (data.do === 'undo') await this.rerun({ ...replay, choices: choices.slice(0, -1) });
-    else if (data.do === 'take-over') await this.rerun({ ...replay, from: this.number });
+    else if (data.do === 'take-over') await this.rerun({ ...replay, from: this.selectedNumber });
     else if (data.do === 'back') await this.rerun({});
     else if (data.do === 'newest') await this.showNewest();
   }
 
-  /** With Shift, an arrow key also goes into the folded steps. @param {KeyboardEvent} event */
+  /**
+   * Moves the selection. ↑ and ↓ skip folded steps unless Shift is held, and ← and → follow a message.
+   * @param {KeyboardEvent} event
+   */
   async onKey(event) {
-    // mdBook turns the page at ← and →.
+    // Otherwise, mdBook would turn the page on ← and →.
     if (event.key.startsWith('Arrow')) event.stopPropagation();
     if (!this.story || !clicked(event, '.rp-scroll')) return;
-    const numbers = this.steps.map((it) => it.number),
-      {
-        length,
-        diagram: { arrows },
-      } = this.story;
-    const next = (/** @type {number} */ by) =>
-      event.shiftKey ? clamp(this.number + by, 1, length) : numbers[numbers.indexOf(this.number) + by];
+
+    const { length } = this.story;
+    const { arrows } = this.story.diagram;
+    const current = this.selectedNumber;
+    const shown = this.shownSteps.map((step) => step.number);
+    const neighbor = (/** @type {number} */ offset) =>
+      event.shiftKey ? clamp(current + offset, 1, length) : shown[shown.indexOf(current) + offset];
     const number = {
-      ArrowUp: next(-1),
-      ArrowDown: next(1),
-      Home: numbers[0],
-      End: numbers.at(-1),
-      ArrowLeft: arrows.find((it) => it.received === this.number)?.sent,
-      ArrowRight: arrows.find((it) => it.sent === this.number && it.received)?.received,
+      ArrowUp: neighbor(-1),
+      ArrowDown: neighbor(1),
+      Home: shown[0],
+      End: shown.at(-1),
+      ArrowLeft: arrows.find((arrow) => arrow.received === current)?.sent,
+      ArrowRight: arrows.find((arrow) => arrow.sent === current && arrow.received)?.received,
     }[event.key];
     if (!number) return;
+
     event.preventDefault();
     await this.select(number);
   }

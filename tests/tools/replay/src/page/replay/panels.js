@@ -1,74 +1,113 @@
-// What stands beside the steps: the selected step with whole values, its line of code, and the nodes after it.
+// Renders the side panels: the selected step with its full values, the source line behind it, the nodes' state after
+// it, and the reader's choices once they've taken over the run.
 /* global TraceRun */
 import { html } from '/assets/live/html.js';
 import { sentence } from './steps.js';
 
 /** @typedef {import('./types.js').Selected} Selected */
 /** @typedef {import('./types.js').Line} Line */
+/** @typedef {import('./types.js').NodeState} NodeState */
 
-/** A value with more letters is listed item by item. */
-const LONG = 160;
+/** A longer value is listed item by item. At twice this length, the list starts out collapsed. */
+const MAX_INLINE_LENGTH = 160;
 
-/** @param {Line} line @param {string} at The place that the source shows. */
-const told = (line, at) => {
-  const place =
+/**
+ * Renders one line of a step, with a button that shows its source.
+ * @param {Line} line
+ * @param {string} location The `file:line` that the source panel is showing.
+ */
+const lineItem = (line, location) => {
+  const sourceButton =
     line.at &&
     html`<button type="button" class="rp-at" data-at="${line.at}"
-      aria-pressed="${String(line.at === at)}">${line.at.split('/').at(-1)}</button>`;
-  return html`<li class="${line.is_unusual && 'rp-unusual'}">${place}
-  ${sentence(line)}${line.whole && !line.text.includes(line.whole) && html`<samp>${line.whole}</samp>`}</li>`;
+      aria-pressed="${String(line.at === location)}">${line.at.split('/').at(-1)}</button>`;
+  const fullValue = !line.text.includes(line.whole) && html`<samp>${line.whole}</samp>`;
+  return html`<li class="${line.is_unusual && 'rp-unusual'}">${sourceButton}
+  ${sentence(line)}${fullValue}</li>`;
 };
 
-/** @param {Selected} selected @param {string} at @param {boolean} canTakeOver */
-export const stepPanel = ({ step }, at, canTakeOver) => html`<h2>Step ${step.number}, at ${TraceRun.clock(step.t)}
+/**
+ * @param {Selected} selected
+ * @param {string} location The `file:line` that the source panel is showing.
+ * @param {boolean} canTakeOver
+ */
+export const stepPanel = ({ step }, location, canTakeOver) => html`<h2>Step ${step.number}, at ${TraceRun.clock(step.t)}
   ${canTakeOver && html`<button type="button" data-do="take-over">Take over here</button>`}</h2>
-  <ul>${[step.head, ...step.lines].map((line) => told(line, at))}</ul>`;
+  <ul>${[step.head, ...step.lines].map((line) => lineItem(line, location))}</ul>`;
 
-/** @param {Selected} selected @param {string} at */
-export const sourcePanel = ({ sources }, at) => {
-  const [, file, number] = at.match(/^(.*):(\d+)$/) ?? [];
+/**
+ * Renders a whole source file, with one line highlighted.
+ * @param {Selected} selected
+ * @param {string} location A `file:line`, or an empty string if the step has none.
+ */
+export const sourcePanel = ({ sources }, location) => {
+  const [, file, lineNumber] = location.match(/^(.*):(\d+)$/) ?? [];
   if (!sources[file]) return html`<h2>Source</h2><p>Your code doesn't send, answer or write anything in this step.</p>`;
-  return html`<h2>${at}</h2><div class="rp-code">${sources[file].split('\n').map((text, i) => {
-    const classes = html`${i + 1 === Number(number) && 'rp-here'} ${text.trim().startsWith('//') && 'rp-comment'}`;
-    return html`<div class="${classes}"><i>${i + 1}</i>${text}</div>`;
-  })}</div>`;
+
+  const lines = sources[file].split('\n').map((text, i) => {
+    const isCurrent = i + 1 === Number(lineNumber);
+    const isComment = text.trim().startsWith('//');
+    return html`<div class="${isCurrent && 'rp-here'} ${isComment && 'rp-comment'}"><i>${i + 1}</i>${text}</div>`;
+  });
+  return html`<h2>${location}</h2><div class="rp-code">${lines}</div>`;
 };
 
-/** @param {import('./types.js').NodeState['fields'][number]} field */
-const value = ({ value: text, items }) => {
-  if (text.length <= LONG || !items.length) return text;
-  const rows = items.map((it) => html`<div>${it}</div>`);
-  return html`<details ${text.length < 2 * LONG && 'open'}><summary>${items.length} items</summary>${rows}</details>`;
+/**
+ * @param {string} text
+ * @param {string[]} items The parts of `text`, to list instead if it's too long.
+ */
+const inlineOrList = (text, items) => {
+  if (text.length <= MAX_INLINE_LENGTH || !items.length) return text;
+
+  const isOpen = text.length < 2 * MAX_INLINE_LENGTH;
+  const rows = items.map((item) => html`<div>${item}</div>`);
+  return html`<details ${isOpen && 'open'}><summary>${items.length} items</summary>${rows}</details>`;
 };
 
-/** The step's own node comes first, and its changed fields before the others. @param {Selected} selected */
-export const statePanel = ({ step, nodes }) =>
-  html`<h2>State after step ${step.number}</h2>${nodes
+/** @param {NodeState['fields'][number]} field */
+const fieldEntry = ({ name, value, items, changes }) => {
+  const highlights = changes.map((change) => html`<ins>${change.replace(`${name}: `, '')}</ins>`);
+  const changeShowsValue = changes[0]?.endsWith(`→ ${value}`);
+  return html`<dt>${name}</dt><dd>${highlights}${!changeShowsValue && inlineOrList(value, items)}</dd>`;
+};
+
+/**
+ * Renders a node's fields, with the changed ones first, and then its timers.
+ * @param {NodeState} node
+ */
+const nodeSection = ({ name, status, fields, timers }) => {
+  const changedFirst = fields.toSorted((a, b) => Number(!a.changes.length) - Number(!b.changes.length));
+  return html`<h3>${name} ${status && html`<span class="tp-is">${status}</span>`}</h3><dl>
+    ${changedFirst.map(fieldEntry)}
+    ${timers.length > 0 && html`<dt>timers</dt><dd>${inlineOrList(timers.join('; '), timers)}</dd>`}</dl>`;
+};
+
+/**
+ * Renders every node that has something to show, starting with the step's own node.
+ * @param {Selected} selected
+ */
+export const statePanel = ({ step, nodes }) => {
+  const sections = nodes
     .filter((node) => node.fields.length || node.timers.length || node.status)
     .toSorted((a, b) => Number(b.id === step.node) - Number(a.id === step.node))
-    .map((node) => {
-      const fields = node.fields
-        .toSorted((a, b) => Number(!a.changes.length) - Number(!b.changes.length))
-        .map((field) => {
-          const changes = field.changes.map((it) => html`<ins>${it.replace(`${field.name}: `, '')}</ins>`);
-          const current = !field.changes[0]?.endsWith(`→ ${field.value}`) && value(field);
-          return html`<dt>${field.name}</dt><dd>${changes}${current}</dd>`;
-        });
-      const timers = value({ name: '', value: node.timers.join('; '), items: node.timers, changes: [] });
-      return html`<h3>${node.name} ${node.status && html`<span class="tp-is">${node.status}</span>`}</h3><dl>
-    ${fields}
-    ${node.timers.length > 0 && html`<dt>timers</dt><dd>${timers}</dd>`}</dl>`;
-    })}`;
+    .map(nodeSection);
+  return html`<h2>State after step ${step.number}</h2>${sections}`;
+};
 
-/** What can happen next in a run that the reader has taken over. @param {import('./types.js').Story} story */
+/**
+ * Renders a button for each thing that can happen next, grouped by what it acts on, such as a message.
+ * @param {import('./types.js').Story} story
+ */
 export const offerPanel = ({ head: { offers = [], chosen = [] } }) => {
-  const subjects = [...new Set(offers.map((it) => it.subject))].map((subject) => {
+  const subjects = [...new Set(offers.map((offer) => offer.subject))].map((subject) => {
     const buttons = offers.map(
-      (it, i) => it.subject === subject && html`<button type="button" data-choice="${i + 1}">${it.deed}</button> `,
+      (offer, i) =>
+        offer.subject === subject && html`<button type="button" data-choice="${i + 1}">${offer.deed}</button> `,
     );
     return html`<li>${subject}
     ${buttons}</li>`;
   });
+
   return html`<h2>${offers.length ? 'Choose what happens next' : 'The run has ended'}
   ${chosen.length > 0 && html`<button type="button" data-do="undo">Undo “${chosen.at(-1)?.deed}”</button>`}</h2>
   <ul>${subjects}</ul>`;

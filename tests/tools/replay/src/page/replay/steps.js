@@ -1,62 +1,85 @@
-// The steps of a story as a list: the same sentences as in the terminal.
+// Renders the list of steps, in the same words as the terminal. Each row is a button that selects its step or expands
+// its fold. `replay.js` handles the clicks, and lines up the diagram with the `.rp-row` elements.
 /* global TraceRun */
 import { html } from '/assets/live/html.js';
-import { precedes } from './diagram.js';
+import { lastStepBefore } from './diagram.js';
 
 /** @typedef {import('./types.js').Story} Story */
 /** @typedef {import('./types.js').Step} Step */
+/** @typedef {import('/assets/live/html.js').Markup} Markup */
 
-/** A sentence, with its message, operation, answer or timer in bold. @param {import('./types.js').Line} line */
+/** The kinds of effect that are listed even if the reader hasn't asked for every effect. */
+const ALWAYS_SHOWN = ['ret', 'print', 'note'];
+
+/**
+ * Renders a line of a step, with its message, request, response or timer in bold.
+ * @param {import('./types.js').Line} line
+ */
 export const sentence = ({ text, lead, value }) =>
   value ? html`${lead}<b>${value}</b>${text.slice(lead.length + value.length)}` : html`${text}`;
 
-/** @param {Story} story @param {number} number */
-const parting = ({ parting: it }, number) => {
-  if (it?.number !== number) return false;
-  const earlier = it.other && [it.other.head, ...it.other.lines].map((line) => line.text).join('; ');
-  const text = it.other
-    ? html`The two runs diverge here. In the earlier one: ${earlier}`
-    : 'The earlier run failed here.';
-  return html`<div class="rp-parting">${text}</div>`;
+/**
+ * Renders the notice that goes before step `number`, if that's where this run diverges from the earlier one.
+ * @param {Story} story
+ * @param {number} number
+ */
+const partingNotice = ({ parting }, number) => {
+  if (parting?.number !== number) return null;
+  if (!parting.other) return html`<div class="rp-parting">The earlier run failed here.</div>`;
+
+  const earlier = [parting.other.head, ...parting.other.lines].map((line) => line.text).join('; ');
+  return html`<div class="rp-parting">The two runs diverge here. In the earlier one: ${earlier}</div>`;
+};
+
+/** @param {import('./types.js').Fold} fold */
+const foldRow = ({ from, to, text }) => html`<button type="button" class="rp-row rp-fold" tabindex="-1"
+      data-from="${from}" data-to="${to}">⋮ ${text}</button>`;
+
+/** @type {(step: Step, isDetailed: boolean) => Markup[]} */
+const changeLines = ({ changes }, isDetailed) => {
+  const shown = isDetailed ? changes : changes.slice(0, 1);
+  const hidden = changes.length - shown.length;
+  const suffix = hidden > 0 && ` (and ${hidden} more)`;
+  return shown.map((change) => html`<span class="rp-below rp-change">${change}${suffix}</span>`);
+};
+
+/** @type {(step: Step, isDetailed: boolean) => Markup[]} */
+const effectLines = ({ head, lines }, isDetailed) => {
+  // If the trace doesn't have a step's trigger, its effects are all there is to show.
+  const hasNoTrigger = head.kind === 'send';
+  return lines
+    .filter((line) => isDetailed || hasNoTrigger || line.is_unusual || ALWAYS_SHOWN.includes(line.kind))
+    .map((line) => html`<span class="rp-below ${line.is_unusual && 'rp-unusual'}">${sentence(line)}</span>`);
+};
+
+/** @type {(story: Story, step: Step, selected: Step | undefined, isDetailed: boolean) => Markup} */
+const stepRow = (story, step, selected, isDetailed) => {
+  const { number, node, head } = step;
+  const isSelected = number === selected?.number;
+  const isPointedTo = story.opening.look_at.some((pointer) => pointer.number === number);
+  const isNamed = isPointedTo || story.verdict?.steps.includes(number);
+  const isPast = number <= lastStepBefore(story, selected, node);
+  const trigger = sentence({ ...head, text: head.text.replace(head.aside, '') });
+
+  return html`${partingNotice(story, number)}<button type="button" data-step="${number}"
+    tabindex="${isSelected ? 0 : -1}" aria-current="${String(isSelected)}"
+    class="rp-row ${node === null && 'rp-links'} ${isNamed && 'rp-named'} ${isPast && 'rp-past'}">
+    <span class="rp-when">#${number} <i>${TraceRun.brief(step.t)}</i></span>
+    <span class="${head.is_unusual && 'rp-unusual'}">${trigger}</span>
+    ${changeLines(step, isDetailed)}
+    ${effectLines(step, isDetailed)}</button>`;
 };
 
 /**
+ * Renders all of the story's rows, followed by the violation.
  * @param {Story} story
  * @param {Step | undefined} selected
- * @param {boolean} isDetailed Without it, a step shows only what is unusual, and its answers.
+ * @param {boolean} isDetailed Show every change and effect, not only the first change and the notable effects.
  */
 export const steps = (story, selected, isDetailed) => {
-  const rows = story.rows.map((row) => {
-    if (row.row === 'fold')
-      return html`<button type="button" class="rp-row rp-fold" tabindex="-1"
-      data-from="${row.from}" data-to="${row.to}">⋮ ${row.text}</button>`;
-    const isSelected = row.number === selected?.number;
-    // The trace leaves out the cause of such a step, so its effects are all that it has.
-    const isBare = row.head.kind === 'send';
-    const lines = row.lines.filter(
-      (it) => isDetailed || isBare || it.is_unusual || ['ret', 'print', 'note'].includes(it.kind),
-    );
-    const isPointedTo = story.opening.look_at.some((it) => it.number === row.number);
-    const named = (isPointedTo || story.verdict?.steps.includes(row.number)) && 'rp-named';
-    const past = precedes(story, selected, row.node, row.number) && 'rp-past';
-    const head = sentence({ ...row.head, text: row.head.text.replace(row.head.aside, '') });
-    const more = !isDetailed && row.changes.length > 1 && ` (and ${row.changes.length - 1} more)`;
-    const changes = (isDetailed ? row.changes : row.changes.slice(0, 1)).map(
-      (it) => html`<span class="rp-below rp-change">${it}${more}</span>`,
-    );
-    const effects = lines.map(
-      (it) => html`<span class="rp-below ${it.is_unusual && 'rp-unusual'}">${sentence(it)}</span>`,
-    );
-    return html`${parting(story, row.number)}<button type="button" data-step="${row.number}"
-    tabindex="${isSelected ? 0 : -1}" aria-current="${String(isSelected)}"
-    class="rp-row ${row.node === null && 'rp-links'} ${named} ${past}">
-    <span class="rp-when">#${row.number} <i>${TraceRun.brief(row.t)}</i></span>
-    <span class="${row.head.is_unusual && 'rp-unusual'}">${head}</span>
-    ${changes}
-    ${effects}</button>`;
-  });
-  const end =
-    story.verdict &&
-    html`<div class="rp-end">✕ ${story.verdict.invariant} is broken at ${TraceRun.brief(story.verdict.t)}</div>`;
-  return html`${rows}${parting(story, story.length + 1)}${end}`;
+  const { verdict } = story;
+  const rows = story.rows.map((row) => (row.row === 'fold' ? foldRow(row) : stepRow(story, row, selected, isDetailed)));
+  const violation =
+    verdict && html`<div class="rp-end">✕ ${verdict.invariant} is broken at ${TraceRun.brief(verdict.t)}</div>`;
+  return html`${rows}${partingNotice(story, story.length + 1)}${violation}`;
 };

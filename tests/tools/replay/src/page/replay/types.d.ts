@@ -1,4 +1,4 @@
-// What `page.rs` answers. The crate `lab-debugger` says what each field means.
+// The JSON that `page.rs` sends to the page. Most of these mirror types in `lab-debugger`, which documents the fields.
 
 export interface Line {
   kind: string;
@@ -10,6 +10,8 @@ export interface Line {
   at: string;
   is_unusual: boolean;
 }
+
+/** A `Description` in Rust. */
 export interface Step {
   row: 'step';
   number: number;
@@ -20,16 +22,19 @@ export interface Step {
   lines: Line[];
   clock: number[];
 }
+
 export interface Fold {
   row: 'fold';
   from: number;
   to: number;
   text: string;
 }
+
 export interface Offer {
   subject: string;
   deed: string;
 }
+
 export interface Arrow {
   nodes: [number, number];
   sent: number;
@@ -37,6 +42,7 @@ export interface Arrow {
   kind: string;
   is_unusual: boolean;
 }
+
 export interface Chart {
   period_ms: number;
   series: { group: string; name: string; values: number[] }[];
@@ -78,11 +84,14 @@ export interface NodeState {
   timers: string[];
 }
 
+/** The response to a `step` query. `sources` maps each path to the contents of that file. */
 export interface Selected {
   step: Step;
   nodes: NodeState[];
   sources: Record<string, string>;
 }
+
+/** The result of running tests: the exit code, the output, and whether there's a new trace to load. */
 export interface Ran {
   code: number | null;
   said: string;
