@@ -9,28 +9,28 @@ pub const SCRIPT: &str = "text/javascript; charset=utf-8";
 pub const STYLE: &str = "text/css; charset=utf-8";
 pub const JSON: &str = "application/json";
 
-/// The longest request line with headers, in bytes.
-const HEAD: usize = 16 * 1024;
-/// The longest body, in bytes: the path of an exploration has some hundred steps.
-const BODY: usize = 256 * 1024;
-/// How long a browser may take to say what it wants, or to take an answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// The size limit for the request line and the headers.
+const MAX_HEAD_BYTES: usize = 16 * 1024;
+/// The size limit for a body. A path in the explorer can have a few hundred steps.
+const MAX_BODY_BYTES: usize = 256 * 1024;
+/// How long a single read or write can block.
+const IO_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What a browser asks.
 #[derive(Debug)]
 pub struct Request {
     pub method: String,
     /// Decoded, without the query.
     pub path: String,
+    /// The `Host` header, or an empty string if there's none.
     pub host: String,
     pub origin: Option<String>,
     pub body: Vec<u8>,
 }
 
-/// The server's answer to a request.
 #[derive(Debug)]
 pub struct Response {
     pub status: u16,
+    /// The `Content-Type`.
     pub kind: &'static str,
     pub body: Vec<u8>,
     /// Only the head is asked for.
@@ -39,59 +39,59 @@ pub struct Response {
 
 impl Request {
     /// Reads one request. For a malformed or overlong request, the error is the response to send.
-    pub fn read(mut stream: &TcpStream) -> Result<Self, Response> {
-        let broken = |what: &str| Response::text(400, what);
-        let _ = stream.set_read_timeout(Some(PATIENCE));
-        let _ = stream.set_write_timeout(Some(PATIENCE));
-        let mut bytes = Vec::new();
-        let mut piece = [0; 4096];
-        let end = loop {
-            if let Some(at) = bytes.windows(4).position(|four| four == b"\r\n\r\n") {
-                break at;
+    pub fn read(stream: &TcpStream) -> Result<Self, Response> {
+        let bad_request = |message: &str| Response::text(400, message);
+        let _ = stream.set_read_timeout(Some(IO_TIMEOUT));
+        let _ = stream.set_write_timeout(Some(IO_TIMEOUT));
+
+        let mut buffer = Vec::new();
+        let head_len = loop {
+            if let Some(offset) = buffer.windows(4).position(|bytes| bytes == b"\r\n\r\n") {
+                break offset;
             }
-            let count = stream
-                .read(&mut piece)
-                .map_err(|_| broken("the request was cut off"))?;
-            if count == 0 {
-                return Err(broken("the request was cut off"));
+            if !read_more(stream, &mut buffer) {
+                return Err(bad_request("the request was cut off"));
             }
-            bytes.extend_from_slice(&piece[..count]);
-            if bytes.len() > HEAD {
+            if buffer.len() > MAX_HEAD_BYTES {
                 return Err(Response::text(431, "the request's headers are too long"));
             }
         };
-        let head = String::from_utf8(bytes[..end].to_vec())
-            .map_err(|_| broken("the request is not text"))?;
+
+        let head = std::str::from_utf8(&buffer[..head_len])
+            .map_err(|_| bad_request("the request is not text"))?;
         let mut request =
-            Self::parse(&head).ok_or_else(|| broken("this is not an HTTP request"))?;
-        let length = header(&head, "content-length").map_or(Some(0), |text| text.parse().ok());
-        let length: usize = length.ok_or_else(|| broken("the body's length is not a number"))?;
-        if length > BODY {
+            Self::parse(head).ok_or_else(|| bad_request("this is not an HTTP request"))?;
+        let body_len: usize = header(head, "content-length")
+            .map_or(Ok(0), str::parse)
+            .map_err(|_| bad_request("the body's length is not a number"))?;
+        if body_len > MAX_BODY_BYTES {
             return Err(Response::text(413, "the body is too long"));
         }
-        request.body = bytes[end + 4..].to_vec();
-        while request.body.len() < length {
-            let count = stream
-                .read(&mut piece)
-                .map_err(|_| broken("the body was cut off"))?;
-            if count == 0 {
-                return Err(broken("the body was cut off"));
+
+        // Part of the body may have arrived together with the headers.
+        request.body = buffer[head_len + 4..].to_vec();
+        while request.body.len() < body_len {
+            if !read_more(stream, &mut request.body) {
+                return Err(bad_request("the body was cut off"));
             }
-            request.body.extend_from_slice(&piece[..count]);
         }
-        request.body.truncate(length);
+        request.body.truncate(body_len);
         Ok(request)
     }
 
+    /// Parses the request line and the headers, and leaves the body empty.
     fn parse(head: &str) -> Option<Self> {
-        let mut line = head.lines().next()?.split(' ');
-        let (method, target, version) = (line.next()?, line.next()?, line.next()?);
+        let mut request_line = head.lines().next()?.split(' ');
+        let method = request_line.next()?;
+        let target = request_line.next()?;
+        let version = request_line.next()?;
         if !version.starts_with("HTTP/1.") || !target.starts_with('/') {
             return None;
         }
+
         Some(Self {
             method: method.to_owned(),
-            path: decode(target.split(['?', '#']).next()?)?,
+            path: percent_decode(target.split(['?', '#']).next()?)?,
             host: header(head, "host").unwrap_or_default().to_owned(),
             origin: header(head, "origin").map(str::to_owned),
             body: Vec::new(),
@@ -101,7 +101,7 @@ impl Request {
     /// Whether the browser believes that it talks to this machine. The port may be another: a tunnel changes it.
     pub fn is_from_here(&self) -> bool {
         let name = match self.host.rsplit_once(':') {
-            Some((name, port)) if port.chars().all(|letter| letter.is_ascii_digit()) => name,
+            Some((name, port)) if port.chars().all(|ch| ch.is_ascii_digit()) => name,
             _ => &self.host,
         };
         matches!(name, "127.0.0.1" | "localhost" | "[::1]")
@@ -113,6 +113,14 @@ impl Request {
     }
 }
 
+/// Appends the next chunk of `stream` to `buffer`. Returns false if the stream ended or failed.
+fn read_more(mut stream: &TcpStream, buffer: &mut Vec<u8>) -> bool {
+    let mut chunk = [0; 4096];
+    let len = stream.read(&mut chunk).unwrap_or(0);
+    buffer.extend_from_slice(&chunk[..len]);
+    len > 0
+}
+
 fn header<'h>(head: &'h str, name: &str) -> Option<&'h str> {
     head.lines().skip(1).find_map(|line| {
         let (key, value) = line.split_once(':')?;
@@ -120,19 +128,21 @@ fn header<'h>(head: &'h str, name: &str) -> Option<&'h str> {
     })
 }
 
-/// Percent-decoding; `None` for what is malformed, not text, or holds a NUL.
-fn decode(text: &str) -> Option<String> {
-    let mut out = Vec::with_capacity(text.len());
+/// Decodes `%XX` escapes. Returns `None` if one is malformed, or if the result isn't UTF-8 or
+/// contains a NUL.
+fn percent_decode(text: &str) -> Option<String> {
+    let mut decoded = Vec::with_capacity(text.len());
     let mut bytes = text.bytes();
     while let Some(byte) = bytes.next() {
         if byte == b'%' {
-            let digit = |byte: Option<u8>| char::from(byte?).to_digit(16);
-            out.push(u8::try_from(digit(bytes.next())? * 16 + digit(bytes.next())?).ok()?);
+            let high = char::from(bytes.next()?).to_digit(16)?;
+            let low = char::from(bytes.next()?).to_digit(16)?;
+            decoded.push(u8::try_from(high * 16 + low).ok()?);
         } else {
-            out.push(byte);
+            decoded.push(byte);
         }
     }
-    String::from_utf8(out)
+    String::from_utf8(decoded)
         .ok()
         .filter(|path| !path.contains('\0'))
 }
@@ -166,8 +176,9 @@ impl Response {
     }
 }
 
-/// The head of every answer. The policy lets a page load nothing from another host.
-pub fn head(status: u16, kind: &str, more: &str) -> String {
+/// Formats a response's status line and headers. Each line in `extra_headers` must end in `\r\n`.
+/// The content security policy keeps pages from loading anything from another host.
+pub fn head(status: u16, kind: &str, extra_headers: &str) -> String {
     let reason = match status {
         200 => "OK",
         400 => "Bad Request",
@@ -181,9 +192,15 @@ pub fn head(status: u16, kind: &str, more: &str) -> String {
         _ => "Service Unavailable",
     };
     format!(
-        "HTTP/1.1 {status} {reason}\r\nContent-Type: {kind}\r\n{more}Cache-Control: no-cache\r\n\
-         X-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\nContent-Security-Policy: default-src 'self' \
-         'unsafe-inline' data:; frame-ancestors 'self'; form-action 'self'\r\nConnection: close\r\n\r\n"
+        "HTTP/1.1 {status} {reason}\r\n\
+         Content-Type: {kind}\r\n\
+         {extra_headers}\
+         Cache-Control: no-cache\r\n\
+         X-Content-Type-Options: nosniff\r\n\
+         Referrer-Policy: no-referrer\r\n\
+         Content-Security-Policy: default-src 'self' 'unsafe-inline' data:; \
+         frame-ancestors 'self'; form-action 'self'\r\n\
+         Connection: close\r\n\r\n"
     )
 }
 
@@ -191,13 +208,13 @@ pub fn head(status: u16, kind: &str, more: &str) -> String {
 mod tests {
     use super::*;
 
-    fn asked(lines: &str) -> Request {
+    fn parse_request(lines: &str) -> Request {
         Request::parse(lines).expect("it is a request")
     }
 
     #[test]
     fn only_a_name_of_this_machine_is_served() {
-        for (host, here) in [
+        for (host, is_local) in [
             ("127.0.0.1:4173", true),
             ("localhost:8080", true),
             ("localhost", true),
@@ -208,8 +225,8 @@ mod tests {
             ("", false),
         ] {
             assert_eq!(
-                asked(&format!("GET / HTTP/1.1\r\nHost: {host}")).is_from_here(),
-                here,
+                parse_request(&format!("GET / HTTP/1.1\r\nHost: {host}")).is_from_here(),
+                is_local,
                 "{host}"
             );
         }
@@ -217,21 +234,25 @@ mod tests {
 
     #[test]
     fn a_post_of_another_site_is_not_own() {
-        let own =
-            asked("POST /.lab/hint HTTP/1.1\r\nHost: localhost:1\r\nOrigin: http://localhost:1");
+        let own = parse_request(
+            "POST /.lab/hint HTTP/1.1\r\nHost: localhost:1\r\nOrigin: http://localhost:1",
+        );
         assert!(own.is_own_post());
         for other in ["http://book.example", "http://localhost:2", "null"] {
-            let post = asked(&format!(
+            let post = parse_request(&format!(
                 "POST / HTTP/1.1\r\nHost: localhost:1\r\nOrigin: {other}"
             ));
             assert!(!post.is_own_post(), "{other}");
         }
-        assert!(!asked("POST / HTTP/1.1\r\nHost: localhost:1").is_own_post());
+        assert!(!parse_request("POST / HTTP/1.1\r\nHost: localhost:1").is_own_post());
     }
 
     #[test]
     fn a_path_is_decoded_once() {
-        assert_eq!(asked("GET /a%20b/%2e%2e?x=1 HTTP/1.1").path, "/a b/..");
+        assert_eq!(
+            parse_request("GET /a%20b/%2e%2e?x=1 HTTP/1.1").path,
+            "/a b/.."
+        );
         for bad in ["/%", "/%zz", "/%00", "/%ff"] {
             assert!(
                 Request::parse(&format!("GET {bad} HTTP/1.1")).is_none(),

@@ -2,7 +2,7 @@
 //!
 //! The book's server shows it for the labs. With the feature `own-system`, `own_system.rs` shows it for any crate whose tests use `sim`.
 
-#![allow(missing_docs)] // as in the runner's crates, only the workbook's programs use these items
+#![allow(missing_docs)] // Only the workbook's own tools use this crate's items.
 
 pub mod http;
 #[cfg(feature = "own-system")]

@@ -28,104 +28,130 @@ An ignored test runs only if TEST is its full name.
   --port N      the page's port (default: any free one)
   --no-open     print the page's address, but don't open a browser";
 
-/// What the page takes from the book.
-const THEME: &str = concat!(
+/// The page needs these files from the book. They're embedded because there's no book to serve
+/// them.
+const THEME_JS: &str = concat!(
     include_str!("../../../../book/theme/trace-labs.js"),
     include_str!("../../../../book/theme/trace-run.js"),
     include_str!("../../../../book/theme/trace-labels.js"),
     include_str!("../../../../book/theme/trace-picture.js"),
 );
-const COLOURS: &str = include_str!("../../../../book/theme/elements.css");
-const TEMPLATES: &str = include_str!("../../../../book/src/assets/live/html.js");
+const THEME_CSS: &str = include_str!("../../../../book/theme/elements.css");
+const HTML_JS: &str = include_str!("../../../../book/src/assets/live/html.js");
 
 /// The whole program. The exit code is 0 if no test fails, 1 after a printed failure, and 2 for an error.
 pub fn main() -> ExitCode {
-    run().unwrap_or_else(|why| {
-        eprintln!("error: {why}");
+    run().unwrap_or_else(|err| {
+        eprintln!("error: {err}");
         ExitCode::from(2)
     })
 }
 
-fn run() -> Result<ExitCode, Box<dyn Error>> {
-    let (mut filter, mut text, mut port, mut open) = (String::new(), None::<Selection>, 0, true);
-    let mut features = Vec::new();
-    let mut words = lexopt::Parser::from_env();
-    while let Some(word) = words.next()? {
-        match word {
-            Long("text") => _ = text.get_or_insert_default(),
-            Long("whole") => text.get_or_insert_default().whole = true,
-            Long("only") => text.get_or_insert_default().only = words.value()?.string()?,
-            Long("features") | Short('F') => features.push(words.value()?.string()?),
-            Long("port") => port = words.value()?.parse()?,
-            Long("no-open") => open = false,
-            Long("help") | Short('h') => {
-                println!("{USAGE}");
-                return Ok(ExitCode::SUCCESS);
-            }
-            Value(name) if filter.is_empty() => filter = name.string()?,
-            _ => return Err(format!("{}\n\n{USAGE}", word.unexpected()).into()),
+#[derive(Default)]
+struct Args {
+    test_filter: String,
+    features: Vec<String>,
+    /// The steps to print, or `None` to serve the page instead.
+    print: Option<Selection>,
+    /// 0 means any free port.
+    port: u16,
+    no_open: bool,
+}
+
+/// Parses the command line. Returns `None` if it asks for help.
+fn parse_args() -> Result<Option<Args>, Box<dyn Error>> {
+    let mut args = Args::default();
+    let mut parser = lexopt::Parser::from_env();
+    while let Some(arg) = parser.next()? {
+        match arg {
+            Long("text") => _ = args.print.get_or_insert_default(),
+            Long("whole") => args.print.get_or_insert_default().whole = true,
+            Long("only") => args.print.get_or_insert_default().only = parser.value()?.string()?,
+            Long("features") | Short('F') => args.features.push(parser.value()?.string()?),
+            Long("port") => args.port = parser.value()?.parse()?,
+            Long("no-open") => args.no_open = true,
+            Long("help") | Short('h') => return Ok(None),
+            Value(name) if args.test_filter.is_empty() => args.test_filter = name.string()?,
+            _ => return Err(format!("{}\n\n{USAGE}", arg.unexpected()).into()),
         }
     }
-    let tests = CargoTests::here(features)?;
+    Ok(Some(args))
+}
+
+fn run() -> Result<ExitCode, Box<dyn Error>> {
+    let Some(args) = parse_args()? else {
+        println!("{USAGE}");
+        return Ok(ExitCode::SUCCESS);
+    };
+
+    let tests = CargoTests::new(args.features)?;
     eprintln!("Running the tests …");
-    if !tests.find_failure(&filter)? {
+    if !tests.find_failure(&args.test_filter)? {
         println!("No tests failed, so there's nothing to replay.");
         return Ok(ExitCode::SUCCESS);
     }
     tests.run(Task::Newest)?;
-    if let Some(selection) = text {
-        let run = page::read(tests.trace())?.ok_or("the run's file is gone")?;
-        let told = Story::of(&run, None, &selection)
-            .text()
-            .replace(|it: char| it.is_control() && it != '\n', " ");
-        return match io::stdout().write_all(told.as_bytes()) {
-            Err(why) if why.kind() != io::ErrorKind::BrokenPipe => Err(why.into()),
-            _ => Ok(ExitCode::FAILURE),
-        };
+
+    match args.print {
+        Some(selection) => print_story(&tests, &selection),
+        None => serve(&tests, args.port, !args.no_open),
     }
+}
+
+fn print_story(tests: &CargoTests, selection: &Selection) -> Result<ExitCode, Box<dyn Error>> {
+    let run = page::read_run(tests.trace())?.ok_or("the run's file is gone")?;
+    let text = Story::of(&run, None, selection)
+        .text()
+        .replace(|ch: char| ch.is_control() && ch != '\n', " ");
+    match io::stdout().write_all(text.as_bytes()) {
+        Err(err) if err.kind() != io::ErrorKind::BrokenPipe => Err(err.into()),
+        _ => Ok(ExitCode::FAILURE),
+    }
+}
+
+/// Serves the page, with a thread for each connection. Only returns on an error.
+fn serve(tests: &CargoTests, port: u16, open_browser: bool) -> Result<ExitCode, Box<dyn Error>> {
     let listener = TcpListener::bind(("127.0.0.1", port))
-        .map_err(|why| format!("cannot use port {port}: {why}"))?;
-    let address = format!("http://{}/", listener.local_addr()?);
-    let beside = if open && browser::open(&address) {
+        .map_err(|err| format!("cannot use port {port}: {err}"))?;
+    let url = format!("http://{}/", listener.local_addr()?);
+    let hint = if open_browser && browser::open(&url) {
         "opened"
     } else {
         "open it in a browser"
     };
-    println!("The failure is at {address} ({beside}). Ctrl-C stops this server.");
-    let (shown, tests) = (&Shown::default(), &tests);
+    println!("The failure is at {url} ({hint}). Ctrl-C stops this server.");
+
+    let shown = &Shown::default();
     thread::scope(|scope| {
         loop {
             let (stream, _) = listener.accept()?;
-            scope.spawn(move || {
-                Request::read(&stream)
-                    .map_or_else(|refusal| refusal, |it| answer(&it, shown, tests))
-                    .write(&stream)
+            scope.spawn(move || match Request::read(&stream) {
+                Ok(request) => route(&request, shown, tests).write(&stream),
+                Err(rejection) => rejection.write(&stream),
             });
         }
     })
 }
 
-fn answer(request: &Request, shown: &Shown, tests: &CargoTests) -> Response {
+fn route(request: &Request, shown: &Shown, tests: &CargoTests) -> Response {
+    if !request.is_from_here() {
+        return Response::text(421, "open this page as 127.0.0.1 or localhost");
+    }
+
     match request.path.as_str() {
-        _ if !request.is_from_here() => {
-            Response::text(421, "open this page as 127.0.0.1 or localhost")
+        "/" => {
+            let html = include_str!("own_system/frame.html").replace("{body}", BODY);
+            Response::new(200, HTML, html)
         }
-        "/" => Response::new(
-            200,
-            HTML,
-            include_str!("own_system/frame.html").replace("{body}", BODY),
-        ),
         "/frame.js" => Response::new(200, SCRIPT, include_str!("own_system/frame.js")),
-        "/theme.js" => Response::new(200, SCRIPT, THEME),
-        "/theme.css" => Response::new(200, STYLE, COLOURS),
-        "/assets/live/html.js" => Response::new(200, SCRIPT, TEMPLATES),
-        "/stamp" => Response::text(
-            200,
-            &format!(
-                "{:?}",
-                stamp::below(["src", "tests"].map(|it| tests.package.join(it)).into())
-            ),
-        ),
+        "/theme.js" => Response::new(200, SCRIPT, THEME_JS),
+        "/theme.css" => Response::new(200, STYLE, THEME_CSS),
+        "/assets/live/html.js" => Response::new(200, SCRIPT, HTML_JS),
+        // `frame.js` polls this to notice when the learner saves a file.
+        "/stamp" => {
+            let dirs = ["src", "tests"].map(|dir| tests.package.join(dir));
+            Response::text(200, &format!("{:?}", stamp::below(dirs.into())))
+        }
         _ => shown
             .answer(request, tests)
             .unwrap_or_else(|| Response::text(404, "there is no such page")),

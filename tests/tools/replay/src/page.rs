@@ -10,6 +10,7 @@ use std::io::ErrorKind;
 use std::path::{Component, Path};
 use std::sync::{Arc, Mutex, PoisonError};
 
+/// The static files, as `(URL path, content type, contents)`.
 const FILES: [(&str, &str, &str); 6] = [
     ("/.lab/replay.css", STYLE, include_str!("page/replay.css")),
     ("/.lab/replay.js", SCRIPT, include_str!("page/replay.js")),
@@ -34,8 +35,10 @@ const FILES: [(&str, &str, &str); 6] = [
         include_str!("page/replay/verdict.js"),
     ),
 ];
-/// The HTML that a server puts into its own frame.
-pub const BODY: &str = "<link rel=\"stylesheet\" href=\"/.lab/replay.css\"><lab-replay><noscript><p>This page needs JavaScript. \
+
+/// The page's HTML, for a server to embed in its own layout.
+pub const BODY: &str = "<link rel=\"stylesheet\" href=\"/.lab/replay.css\">\
+    <lab-replay><noscript><p>This page needs JavaScript. \
     Without it, <code>cargo lab replay</code> prints the run as text.</p></noscript></lab-replay>\
     <script src=\"/.lab/replay.js\" type=\"module\"></script>";
 
@@ -45,6 +48,7 @@ pub trait Tests {
     fn root(&self) -> &Path;
     /// The file of the shown run. The run that it is compared with is `beside.json` in the same folder.
     fn trace(&self) -> &Path;
+    /// Carries out `task`. To show a new run, it replaces the file at [`Tests::trace`].
     fn run(&self, task: Task<'_>) -> Result<Ran, String>;
 }
 
@@ -65,43 +69,67 @@ pub struct Change {
     pub without: Option<usize>,
     /// The step after which the reader makes the `choices`.
     pub from: Option<usize>,
+    /// What the reader chose at each point since then, as numbers that count from 1.
     pub choices: Vec<usize>,
     /// The name under which the run is kept as a test.
     pub save: Option<String>,
 }
 
+/// The result of a [`Task`].
 pub struct Ran {
     /// 0 if the tests pass, and 1 if one fails.
     pub code: Option<i32>,
+    /// Output to show to the reader.
     pub said: String,
 }
 
-/// The run, and the earlier one that it is compared with.
-type Runs = (Run, Option<Run>);
+struct Runs {
+    current: Run,
+    /// The run that `current` is compared with.
+    earlier: Option<Run>,
+}
 
-/// The runs as they were read last, because a large one takes a second to read.
+impl Runs {
+    /// Returns the failure that a rerun starts from. That's the earlier run if the current one
+    /// passed, or is itself the result of a [`Change`].
+    fn original_failure(&self) -> &Run {
+        let trace = self.current.trace();
+        let is_changed = trace
+            .replay
+            .as_ref()
+            .is_some_and(|replay| replay.from.is_some() || replay.without.is_some());
+        match &self.earlier {
+            Some(earlier) if is_changed || trace.violation.is_none() => earlier,
+            _ => &self.current,
+        }
+    }
+}
+
+/// Handles the page's requests. It caches the parsed runs until the trace file changes, because a
+/// large trace takes a second to read.
 #[derive(Default)]
 pub struct Shown(Mutex<Option<(Stamp, Arc<Runs>)>>);
 
 impl Shown {
     /// The lab of the run that a page has asked for.
     pub fn lab(&self) -> Option<String> {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        known.as_ref().map(|(_, runs)| runs.0.trace().lab.clone())
+        let cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let (_, runs) = cache.as_ref()?;
+        Some(runs.current.trace().lab.clone())
     }
 
     /// The answer, if the path is one of the page's.
     pub fn answer(&self, request: &Request, tests: &dyn Tests) -> Option<Response> {
         match (request.method.as_str(), request.path.as_str()) {
-            ("GET" | "HEAD", path) => FILES
-                .iter()
-                .find(|it| it.0 == path)
-                .map(|it| Response::new(200, it.1, it.2)),
+            ("GET" | "HEAD", path) => {
+                let (_, content_type, contents) = FILES.iter().find(|(url, ..)| *url == path)?;
+                Some(Response::new(200, content_type, *contents))
+            }
             ("POST", "/.lab/replay") if request.is_own_post() => {
-                let answer = self
-                    .ask(&request.body, tests)
-                    .unwrap_or_else(|error| json!({ "error": error }));
-                Some(Response::new(200, JSON, answer.to_string()))
+                let body = self
+                    .handle_query(&request.body, tests)
+                    .unwrap_or_else(|err| json!({ "error": err }));
+                Some(Response::new(200, JSON, body.to_string()))
             }
             ("POST", "/.lab/replay") => Some(Response::text(
                 403,
@@ -111,98 +139,95 @@ impl Shown {
         }
     }
 
-    fn ask(&self, body: &[u8], tests: &dyn Tests) -> Result<Value, String> {
-        let question: Value = serde_json::from_slice(body).map_err(|it| it.to_string())?;
-        let (run, beside) = &*self.runs(tests.trace())?;
-        let trace = run.trace();
-        let task = match question["for"].as_str() {
+    fn handle_query(&self, body: &[u8], tests: &dyn Tests) -> Result<Value, String> {
+        let query: Value = serde_json::from_slice(body).map_err(|err| err.to_string())?;
+        let runs = self.load_runs(tests.trace())?;
+        let run = &runs.current;
+
+        match query["for"].as_str() {
             Some("story") => {
                 let selection: Selection =
-                    serde_json::from_value(question).map_err(|it| it.to_string())?;
-                return Ok(json!(Story::of(run, beside.as_ref(), &selection)));
+                    serde_json::from_value(query).map_err(|err| err.to_string())?;
+                Ok(json!(Story::of(run, runs.earlier.as_ref(), &selection)))
             }
             Some("step") => {
-                return step(
-                    run,
-                    question["number"].as_u64().unwrap_or(0) as usize,
-                    tests.root(),
-                );
+                let number = query["number"].as_u64().unwrap_or(0) as usize;
+                step_details(run, number, tests.root())
             }
             Some("run") => {
-                let is_changed = trace
-                    .replay
-                    .as_ref()
-                    .is_some_and(|it| it.from.or(it.without).is_some());
-                let failed = beside
-                    .as_ref()
-                    .filter(|_| is_changed || trace.violation.is_none());
-                Task::Again(
-                    failed.unwrap_or(run).file(),
-                    serde_json::from_value(question).map_err(|it| it.to_string())?,
-                )
+                let change = serde_json::from_value(query).map_err(|err| err.to_string())?;
+                run_task(tests, Task::Again(runs.original_failure().file(), change))
             }
-            Some("stage") => Task::All(trace),
-            Some("newest") => Task::Newest,
-            _ => {
-                return Err(
-                    "the page must ask for a story, a step, a run, a stage or the newest failure"
-                        .into(),
-                );
-            }
-        };
-        let before = stamp::file(tests.trace());
-        let Ran { code, said } = tests.run(task)?;
-        Ok(
-            json!({ "code": code, "said": said.trim(), "has_run": stamp::file(tests.trace()) != before }),
-        )
+            Some("stage") => run_task(tests, Task::All(run.trace())),
+            Some("newest") => run_task(tests, Task::Newest),
+            _ => Err(
+                "the page must ask for a story, a step, a run, a stage or the newest failure"
+                    .into(),
+            ),
+        }
     }
 
-    fn runs(&self, file: &Path) -> Result<Arc<Runs>, String> {
-        let (mut known, stamp) = (
-            self.0.lock().unwrap_or_else(PoisonError::into_inner),
-            stamp::file(file),
-        );
-        if let Some((_, runs)) = known.as_ref().filter(|it| it.0 == stamp) {
+    fn load_runs(&self, path: &Path) -> Result<Arc<Runs>, String> {
+        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let stamp = stamp::file(path);
+        if let Some((cached_stamp, runs)) = &*cache
+            && *cached_stamp == stamp
+        {
             return Ok(runs.clone());
         }
-        let run = read(file)?.ok_or(
+
+        let current = read_run(path)?.ok_or(
             "No failure has been recorded yet. After a test fails, press p in `cargo lab`.",
         )?;
-        let runs = Arc::new((run, read(&file.with_file_name("beside.json"))?));
-        *known = Some((stamp, runs.clone()));
+        let earlier = read_run(&path.with_file_name("beside.json"))?;
+        let runs = Arc::new(Runs { current, earlier });
+        *cache = Some((stamp, runs.clone()));
         Ok(runs)
     }
 }
 
-pub(crate) fn read(file: &Path) -> Result<Option<Run>, String> {
-    match fs::read_to_string(file) {
-        Ok(text) => Ok(Some(Run::new(
-            TraceFile::from_json(&text).map_err(|it| it.to_string())?,
-        ))),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(format!("cannot read {}: {error}", file.display())),
-    }
+/// Reads a trace file, or returns `None` if it doesn't exist.
+pub(crate) fn read_run(path: &Path) -> Result<Option<Run>, String> {
+    let json = match fs::read_to_string(path) {
+        Ok(json) => json,
+        Err(err) if err.kind() == ErrorKind::NotFound => return Ok(None),
+        Err(err) => return Err(format!("cannot read {}: {err}", path.display())),
+    };
+    let file = TraceFile::from_json(&json).map_err(|err| err.to_string())?;
+    Ok(Some(Run::new(file)))
 }
 
-/// One step with whole values, the nodes after it, and the text of each file that it names.
-fn step(run: &Run, number: usize, root: &Path) -> Result<Value, String> {
-    let told =
+/// Carries out `task`. In the result, `has_run` tells the page that there's a new trace to load.
+fn run_task(tests: &dyn Tests, task: Task<'_>) -> Result<Value, String> {
+    let old_stamp = stamp::file(tests.trace());
+    let result = tests.run(task)?;
+    let has_run = stamp::file(tests.trace()) != old_stamp;
+    Ok(json!({ "code": result.code, "said": result.said.trim(), "has_run": has_run }))
+}
+
+/// Returns a step with full values, the nodes' state after it, and each source file it refers to.
+fn step_details(run: &Run, number: usize, root: &Path) -> Result<Value, String> {
+    let step =
         Description::whole(run, number).ok_or_else(|| format!("this run has no step {number}"))?;
+
     let mut sources = json!({});
-    for (file, _) in told
-        .lines
-        .iter()
-        .chain([&told.head])
-        .filter_map(|it| it.at.rsplit_once(':'))
-    {
-        let is_inside = Path::new(file)
-            .components()
-            .all(|it| matches!(it, Component::Normal(_)));
-        if is_inside && file.ends_with(".rs") && sources[file].is_null() {
-            sources[file] = fs::read_to_string(root.join(file))
-                .unwrap_or_else(|it| format!("cannot read {file}: {it}"))
+    for line in step.lines.iter().chain([&step.head]) {
+        if let Some((path, _)) = line.at.rsplit_once(':')
+            && is_servable_source(path)
+            && sources[path].is_null()
+        {
+            sources[path] = fs::read_to_string(root.join(path))
+                .unwrap_or_else(|err| format!("cannot read {path}: {err}"))
                 .into();
         }
     }
-    Ok(json!({ "step": told, "nodes": states(run, number), "sources": sources }))
+    Ok(json!({ "step": step, "nodes": states(run, number), "sources": sources }))
+}
+
+/// Returns true if `path` names a Rust file, and is neither absolute nor has a `..` in it.
+fn is_servable_source(path: &str) -> bool {
+    path.ends_with(".rs")
+        && Path::new(path)
+            .components()
+            .all(|component| matches!(component, Component::Normal(_)))
 }

@@ -13,33 +13,36 @@ use std::{env, io};
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 pub struct CargoTests {
+    /// The directory of the crate under test.
     pub package: PathBuf,
     /// The compiler names source files from here.
     workspace: PathBuf,
     features: Vec<String>,
     /// The other files are beside this one.
     trace: PathBuf,
-    turn: Mutex<()>,
+    /// Allows one task at a time, since they all use the same files.
+    run_lock: Mutex<()>,
 }
 
 impl CargoTests {
-    pub fn here(features: Vec<String>) -> Result<Self> {
+    /// Prepares to test the crate that cargo is running this program from.
+    pub fn new(features: Vec<String>) -> Result<Self> {
         let package: PathBuf = env::var_os("CARGO_MANIFEST_DIR")
             .ok_or("start this program with `cargo replay`")?
             .into();
-        let folder = env::current_exe()?.with_file_name("replayed");
-        fs::create_dir_all(&folder)?;
+        let dir = env::current_exe()?.with_file_name("replayed");
+        fs::create_dir_all(&dir)?;
         Ok(CargoTests {
             workspace: workspace_of(&package)?,
             package,
             features,
-            trace: folder.join("last.json"),
-            turn: Mutex::default(),
+            trace: dir.join("last.json"),
+            run_lock: Mutex::default(),
         })
     }
 
-    /// The path of a file that does not exist now.
-    fn fresh(&self, name: &str) -> io::Result<PathBuf> {
+    /// Returns the path for `name` in the trace directory, after deleting any old file there.
+    fn fresh_path(&self, name: &str) -> io::Result<PathBuf> {
         let path = self.trace.with_file_name(name);
         if path.exists() {
             fs::remove_file(&path)?;
@@ -47,90 +50,98 @@ impl CargoTests {
         Ok(path)
     }
 
+    /// Returns a `cargo test` command. Any further arguments go to the test binaries.
     fn cargo_test(&self) -> Command {
         let mut command = cargo(&self.package);
         command
             .args(["test", "--quiet", "--tests"])
-            .args(self.features.iter().flat_map(|it| ["--features", it]))
+            .args(
+                self.features
+                    .iter()
+                    .flat_map(|feature| ["--features", feature]),
+            )
             .arg("--");
         command
     }
 
-    /// The full names of the tests. The error has the compiler's messages.
-    fn names(&self) -> Result<Vec<String>> {
-        let listed = self.cargo_test().arg("--list").output()?;
-        if !listed.status.success() {
-            return Err(String::from_utf8_lossy(&listed.stderr).into());
+    /// Returns the tests' full names. If they don't compile, the error has the compiler's output.
+    fn list_tests(&self) -> Result<Vec<String>> {
+        let output = self.cargo_test().arg("--list").output()?;
+        if !output.status.success() {
+            return Err(String::from_utf8_lossy(&output.stderr).into());
         }
-        Ok(String::from_utf8_lossy(&listed.stdout)
+        Ok(String::from_utf8_lossy(&output.stdout)
             .lines()
-            .filter_map(|it| it.strip_suffix(": test"))
+            .filter_map(|line| line.strip_suffix(": test"))
             .map(String::from)
             .collect())
     }
 
-    /// Runs one test, and returns whether it has passed, and its output. The simulator reads that output back, so it goes to a file.
-    fn test(
+    /// Runs one test. Returns whether it passed, and its output.
+    fn run_test(
         &self,
         name: &str,
-        settings: impl FnOnce(&mut Command) -> &mut Command,
+        configure: impl FnOnce(&mut Command) -> &mut Command,
     ) -> Result<(bool, String)> {
-        let path = self.fresh("output.txt")?;
-        let (output, mut command) = (File::create_new(&path)?, self.cargo_test());
+        // The simulator reads the test's output back, so it has to go to a file.
+        let path = self.fresh_path("output.txt")?;
+        let file = File::create_new(&path)?;
+
+        let mut command = self.cargo_test();
         command
             .args(["--exact", name, "--nocapture"])
             .env("LAB_TEST", name)
             .env("LAB_OUTPUT_IS_FILE", "1");
-        let status = settings(&mut command)
-            .stdout(output.try_clone()?)
-            .stderr(output)
+        let status = configure(&mut command)
+            .stdout(file.try_clone()?)
+            .stderr(file)
             .status()?;
-        Ok((
-            status.success(),
-            String::from_utf8_lossy(&fs::read(path)?).into(),
-        ))
+
+        let output = String::from_utf8_lossy(&fs::read(path)?).into();
+        Ok((status.success(), output))
     }
 
     /// Runs the tests until one fails, and keeps its run for [`Task::Newest`].
     pub fn find_failure(&self, filter: &str) -> Result<bool> {
-        let (names, failure) = (self.names()?, self.fresh("failure.json")?);
-        let is_exact = names.iter().any(|it| it == filter);
-        let chosen = Vec::from_iter(names.iter().filter(|it| {
-            if is_exact {
-                *it == filter
-            } else {
-                it.contains(filter)
-            }
-        }));
-        if chosen.is_empty() {
-            return Err(format!(
-                "no test's name contains {filter:?}. The tests are: {}",
-                names.join(", ")
-            )
-            .into());
+        let names = self.list_tests()?;
+        let failure = self.fresh_path("failure.json")?;
+
+        let is_exact = names.iter().any(|name| name == filter);
+        let matching: Vec<&String> = names
+            .iter()
+            .filter(|name| *name == filter || (!is_exact && name.contains(filter)))
+            .collect();
+        if matching.is_empty() {
+            let all = names.join(", ");
+            return Err(format!("no test's name contains {filter:?}. The tests are: {all}").into());
         }
-        for name in chosen {
-            // A report names a test without its module.
+
+        for name in matching {
+            // Failure reports print a test's name without its module, so accept that form too.
             let is_named = is_exact || name.ends_with(&format!("::{filter}"));
-            let ignored_too = is_named.then_some("--include-ignored");
-            match self.test(name, |it| it.args(ignored_too).env("LAB_FAILURE", &failure))? {
-                (true, _) => {}
-                _ if failure.exists() => return Ok(true),
-                (_, said) => {
-                    return Err(format!(
-                        "{name} fails, but not in a run that can be replayed:\n{said}"
-                    )
-                    .into());
-                }
+            let include_ignored = is_named.then_some("--include-ignored");
+            let (passed, output) = self.run_test(name, |command| {
+                command.args(include_ignored).env("LAB_FAILURE", &failure)
+            })?;
+            if passed {
+                continue;
             }
+            return if failure.exists() {
+                Ok(true)
+            } else {
+                Err(
+                    format!("{name} fails, but not in a run that can be replayed:\n{output}")
+                        .into(),
+                )
+            };
         }
         Ok(false)
     }
 
     /// The run of `failed` with these faults and all details.
     fn record(&self, failed: &Trace, kept: &[String], takeover: &[usize]) -> Result<TraceFile> {
-        let path = self.fresh("recorded.json")?;
-        let mut settings = vec![
+        let path = self.fresh_path("recorded.json")?;
+        let mut vars = vec![
             ("LAB_DETAILED", "1".to_string()),
             ("LAB_PART", failed.part.to_string()),
         ];
@@ -140,22 +151,23 @@ impl CargoTests {
             } else {
                 kept.join(",")
             };
-            settings.extend([("LAB_SEED", seed.to_string()), ("LAB_KEEP", keep)]);
+            vars.extend([("LAB_SEED", seed.to_string()), ("LAB_KEEP", keep)]);
         }
         if !takeover.is_empty() {
-            settings.push((
-                "LAB_TAKEOVER",
-                Vec::from_iter(takeover.iter().map(usize::to_string)).join(","),
-            ));
+            let numbers: Vec<String> = takeover.iter().map(usize::to_string).collect();
+            vars.push(("LAB_TAKEOVER", numbers.join(",")));
         }
-        let (_, said) = self.test(&failed.test, |it| {
-            it.arg("--include-ignored")
-                .envs(settings)
+
+        let (_, output) = self.run_test(&failed.test, |command| {
+            command
+                .arg("--include-ignored")
+                .envs(vars)
                 .env("LAB_TRACE", &path)
         })?;
         if !path.exists() {
-            return Err(said.into());
+            return Err(output.into());
         }
+
         let mut file = TraceFile::from_json(&fs::read_to_string(path)?)?;
         file.trace.replay = Some(Replay {
             can_take_over: true,
@@ -164,46 +176,48 @@ impl CargoTests {
         Ok(file)
     }
 
-    /// Shows the changed run, and returns whether it fails. `is_shown` compares it with the `earlier` run.
-    fn replay(
-        &self,
-        earlier: &TraceFile,
-        Change {
-            without,
-            from,
-            choices,
-            ..
-        }: Change,
-        is_shown: bool,
-    ) -> Result<bool> {
+    /// Reruns `earlier` with `change`, and makes the result the run that the page shows. If
+    /// `compare` is true, the page also shows where the two diverge. Returns true if the rerun
+    /// fails.
+    fn replay(&self, earlier: &TraceFile, change: Change, compare: bool) -> Result<bool> {
         let failed = &earlier.trace;
-        let kept = without.map_or(Ok(failed.kept.clone()), |it| failed.kept_without(it))?;
+        let kept = match change.without {
+            Some(fault) => failed.kept_without(fault)?,
+            None => failed.kept.clone(),
+        };
+
         let mut file = self.record(failed, &kept, &[])?;
-        if let Some(step) = from {
+        if let Some(step) = change.from {
+            // The simulator counts events instead of steps, so we need the first run to convert.
             let events = Run::new(file)
                 .events_until(step)
                 .ok_or("this run has no such step")?;
-            file = self.record(failed, &kept, &[&[events], &choices[..]].concat())?;
+            let takeover = [&[events], &change.choices[..]].concat();
+            file = self.record(failed, &kept, &takeover)?;
         }
+
         let replay = file.trace.replay.get_or_insert_default();
-        (replay.without, replay.from, replay.choices) = (without, from, choices);
-        let (beside, new) = (self.fresh("beside.json")?, self.fresh("new.json")?);
-        if is_shown && file.trace != *failed {
-            fs::write(beside, earlier.to_json())?;
+        replay.without = change.without;
+        replay.from = change.from;
+        replay.choices = change.choices;
+
+        let earlier_path = self.fresh_path("beside.json")?;
+        let temp_path = self.fresh_path("new.json")?;
+        if compare && file.trace != *failed {
+            fs::write(earlier_path, earlier.to_json())?;
         }
-        sim::files::replace(&self.trace, &new, &file.to_json())?;
+        sim::files::replace(&self.trace, &temp_path, &file.to_json())?;
         Ok(file.trace.violation.is_some())
     }
 
-    fn fails(&self, task: Task<'_>) -> Result<bool> {
+    /// Carries out `task`, and returns true if a test failed.
+    fn run_task(&self, task: Task<'_>) -> Result<bool> {
         match task {
             Task::Again(failed, change) => self.replay(failed, change, true),
             Task::All(_) => self.find_failure(""),
             Task::Newest => {
-                let failed = TraceFile::from_json(&fs::read_to_string(
-                    self.trace.with_file_name("failure.json"),
-                )?)?;
-                self.replay(&failed, Change::default(), false)
+                let json = fs::read_to_string(self.trace.with_file_name("failure.json"))?;
+                self.replay(&TraceFile::from_json(&json)?, Change::default(), false)
             }
         }
     }
@@ -216,14 +230,14 @@ fn cargo(package: &Path) -> Command {
 }
 
 fn workspace_of(package: &Path) -> Result<PathBuf> {
-    let located = cargo(package)
+    let output = cargo(package)
         .args(["locate-project", "--workspace", "--message-format=plain"])
         .output()?;
-    let manifest = String::from_utf8(located.stdout)?;
-    let folder = Path::new(manifest.trim_end()).parent();
-    Ok(folder
-        .ok_or_else(|| String::from_utf8_lossy(&located.stderr))?
-        .into())
+    let manifest = String::from_utf8(output.stdout)?;
+    let root = Path::new(manifest.trim_end())
+        .parent()
+        .ok_or_else(|| String::from_utf8_lossy(&output.stderr))?;
+    Ok(root.into())
 }
 
 impl Tests for CargoTests {
@@ -236,10 +250,10 @@ impl Tests for CargoTests {
     }
 
     fn run(&self, task: Task<'_>) -> std::result::Result<Ran, String> {
-        let _turn = self.turn.lock();
-        let fails = self.fails(task).map_err(|why| why.to_string())?;
+        let _guard = self.run_lock.lock();
+        let failed = self.run_task(task).map_err(|err| err.to_string())?;
         Ok(Ran {
-            code: Some(fails.into()),
+            code: Some(failed.into()),
             said: String::new(),
         })
     }
