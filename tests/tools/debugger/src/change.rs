@@ -1,4 +1,7 @@
-//! What the debugger asks of a [`Change`].
+//! Classifies the changes that a step makes to its node's fields.
+//!
+//! A [`Change`] is a path, such as `trips[7].phase`, with the old and new `Debug` text at that
+//! path. We don't know the field's type, so the methods here guess its meaning from the text.
 
 use crate::format::Change;
 use crate::parts::{entry, parts};
@@ -7,7 +10,7 @@ use crate::words::{
 };
 
 impl Change {
-    /// The old and the new value, as far as they exist.
+    /// Iterates over the old and the new value. An insertion or a removal only has one of them.
     pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
         self.was.iter().chain(&self.now).map(String::as_str)
     }
@@ -24,7 +27,7 @@ impl Change {
 
     /// Returns the path without its keys: `trips.phase` for `trips[7].phase`.
     pub(crate) fn field(&self) -> String {
-        // Every second piece stands in brackets.
+        // Every other piece is inside brackets.
         self.path.split(['[', ']']).step_by(2).collect()
     }
 
@@ -32,7 +35,7 @@ impl Change {
         keys_of(&self.path)
     }
 
-    /// Whether it changes the place `path`, a part of it, or the value around it.
+    /// Returns true if this changes the field at `path`, part of it, or a value that contains it.
     pub(crate) fn touches(&self, path: &str) -> bool {
         let changed = without_range(&self.path);
         let other = without_range(path);
@@ -152,7 +155,7 @@ impl Change {
     }
 }
 
-/// The keys on a path, without ranges: `7` for `trips[7].legs[2..]`.
+/// Iterates over the keys in a path, skipping ranges: `7` for `trips[7].legs[2..]`.
 pub(crate) fn keys_of(path: &str) -> impl Iterator<Item = &str> {
     path.split(['[', ']'])
         .skip(1)
@@ -160,7 +163,7 @@ pub(crate) fn keys_of(path: &str) -> impl Iterator<Item = &str> {
         .filter(|key| !key.ends_with(".."))
 }
 
-/// The keys and values of a struct or a map; `None` for the items of anything else.
+/// Parses each item as `key: value`, or returns `None` if they aren't from a struct or a map.
 pub(crate) fn entries<'t>(items: &[&'t str]) -> Option<Vec<(&'t str, &'t str)>> {
     items.iter().map(|item| entry(item)).collect()
 }
@@ -178,7 +181,7 @@ pub(crate) fn is_empty_value(value: &str) -> bool {
     matches!(value, "None" | "null" | "[]" | "{}")
 }
 
-/// `log` for `log[3..]`.
+/// Strips a trailing range from a path: `log` for `log[3..]`.
 pub(crate) fn without_range(path: &str) -> &str {
     let start = path.rfind('[').filter(|_| path.ends_with("..]"));
     &path[..start.unwrap_or(path.len())]

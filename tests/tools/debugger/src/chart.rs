@@ -1,4 +1,7 @@
-//! [`Chart`]: what a run has done over time.
+//! Counts a run's calls, responses, messages and syncs over time.
+//!
+//! When a run is overloaded or exceeds a budget, no single step is at fault, so its story includes
+//! this chart. Each column is a period of time, and each row counts one kind of event.
 
 use crate::format::{Event, Kind};
 use crate::run::Run;
@@ -6,28 +9,28 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 
-/// The most columns of a chart.
+/// The maximum number of columns.
 const MAX_PERIODS: u64 = 10;
-/// The most rows of one group.
+/// The maximum number of rows in a group.
 const MAX_SERIES: usize = 6;
 
-/// Counts for periods of equal length. The first begins at the time 0.
+/// Event counts for periods of equal length, starting at time 0.
 #[derive(Serialize)]
 pub struct Chart {
     /// The length of a period, in milliseconds.
     pub period_ms: u64,
-    /// Those of one group are next to each other.
+    /// The rows. Rows of the same group are adjacent.
     pub series: Vec<Series>,
 }
 
 /// One row of a chart.
 #[derive(Serialize)]
 pub struct Series {
-    /// What is counted: `answers`, `messages`.
+    /// The heading that this row goes under, such as `answers` or `messages`.
     pub group: &'static str,
     /// The kind that this row counts, such as `Busy`.
     pub name: String,
-    /// One for each period.
+    /// One value for each period.
     pub values: Vec<u64>,
 }
 
@@ -50,7 +53,7 @@ impl Chart {
     }
 }
 
-/// The events that a chart counts.
+/// A category of events, which gets its own heading in the chart.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Group {
     Responses,
@@ -80,7 +83,7 @@ impl Group {
     }
 }
 
-/// The time axis. It ends with the last operation or answer.
+/// The time axis. It ends at the last request or response, or at the last event if there are none.
 #[derive(Clone, Copy)]
 struct Periods {
     /// A round number: 1, 2 or 5 times a power of ten.
@@ -110,7 +113,7 @@ impl Periods {
         }
     }
 
-    /// The events within the axis, each with the index of its period.
+    /// Iterates over the events that fall on the axis, each with the index of its period.
     fn events(self, run: &Run) -> impl Iterator<Item = (&Event, usize)> {
         run.trace()
             .events

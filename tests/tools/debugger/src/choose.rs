@@ -1,7 +1,7 @@
-//! Chooses the steps of the default replay.
+//! Chooses the steps that a replay shows by default. The rest are folded away.
 //!
-//! The steps to look at, those with a listed fault and the verdict's answers are always shown. The other [findings](crate::look) follow
-//! in their order, as long as there is room.
+//! Faults, the violation's operations and the last steps that print are always shown. The
+//! [findings](crate::look) are then added, best first, until the replay is long enough.
 
 use crate::describe::Describer;
 use crate::focus::Focus;

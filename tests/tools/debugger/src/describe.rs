@@ -1,4 +1,13 @@
-//! [`Description`]: one step in words. `head.rs` writes its first line, and `effects.rs` and `writes.rs` the lines below it.
+//! Describes a single step in full, as a replay shows it:
+//!
+//! ```text
+//! #6    4.000 ms  server receives Add(1) from client (sent in #5)
+//!         counter: 1 → 2
+//!         sends Done to client (#7)  [server.rs:36]
+//! ```
+//!
+//! [`head`] writes the first line, this file lists the changed fields, and [`effects`] and
+//! [`writes`] add the rest. The shorter sentences under "Look at" come from [`crate::opening`].
 
 mod effects;
 mod head;
@@ -20,63 +29,65 @@ const VALUE_BYTES: usize = 100;
 const VERBOSE_VALUE_BYTES: usize = 30_000;
 /// How many changes are kept when a step has too many.
 const MAX_CHANGES: usize = 5;
-/// A step with more lines than this keeps only its first and last ones, and those about the subject.
+/// A step with more lines than this only keeps its first and last lines, printed output, and the
+/// lines about the subject.
 const MAX_LINES: usize = 15;
 const FIRST_LINES: usize = 7;
 const LAST_LINES: usize = 3;
 /// In a step with at least this many lines, even the ones about the subject are dropped.
 const HARD_LINE_LIMIT: usize = 50;
 
-/// One step for a reader.
+/// A step, described for a reader.
 #[derive(Serialize)]
 pub struct Description {
-    /// Its number in the whole run, from 1.
+    /// The step's position in the whole run, counting from 1.
     pub number: usize,
     /// True time in microseconds.
     pub t: u64,
-    /// The id of its node. A change of the links has none.
+    /// The ID of its node, or `None` if the step changes links.
     pub node: Option<u32>,
-    /// What has caused it: `desk receives Reply(…) from hotel`.
+    /// What triggered it, such as `desk receives Reply(…) from hotel`.
     pub head: Line,
-    /// The changes of the node's fields.
+    /// The changes to the node's fields.
     pub changes: Vec<String>,
-    /// What the handler has done, or what the crash has destroyed.
+    /// What the handler did, or what the crash destroyed.
     pub lines: Vec<Line>,
-    /// For each lane, the number of the last step there that has happened before this one, in Lamport's sense; 0 if there is none.
+    /// A vector clock: for each node, the number of its last step that happened before this one (or
+    /// is this one), or 0.
     pub clock: Vec<usize>,
 }
 
 impl Description {
-    /// The step with this number, with whole values; `None` if the run has no such step.
+    /// Describes step `number` with full values, or returns `None` if there's no such step.
     pub fn whole(run: &Run, number: usize) -> Option<Description> {
         let step = run.step_with_number(number)?;
         Some(Describer::verbose(run, &Subject::default()).step(step))
     }
 }
 
-/// One thing that happens in a step.
+/// One thing that happens in a step. Strings that don't apply are empty.
 #[derive(Serialize)]
 pub struct Line {
     /// The kind of its event.
     pub kind: Kind,
-    /// Long values are cut down.
+    /// The line itself, with long values shortened.
     pub text: String,
-    /// The message, operation, answer or timer in `text`, which the page shows in bold; empty if it has none.
+    /// The message, request, response or timer in `text`. The page shows it in bold.
     pub value: String,
-    /// The beginning of `text`, up to `value`.
+    /// The part of `text` before `value`.
     pub lead: String,
-    /// A part of `text` that the page's list of steps leaves out; empty if it has none.
+    /// A part of `text` that the page leaves out of its list of steps.
     pub aside: String,
-    /// Its message, operation, answer or saved changes in full; empty if it has none.
+    /// The full text of the message, request, response or saved changes.
     pub whole: String,
-    /// `file:line` of the code that has asked for it, or has set the timer that fires; empty if that is not known.
+    /// The `file:line` that requested the effect, or that set the timer that's firing.
     pub at: String,
-    /// Whether something has gone wrong: a loss, a delay, an answer to a client who has left.
+    /// True if something went wrong, such as a loss, a delay, or a response to a client that left.
     pub is_unusual: bool,
 }
 
 impl Line {
-    /// A line that stands for no single event.
+    /// Creates a line that has only text.
     fn plain(kind: Kind, text: String) -> Line {
         Line {
             kind,
@@ -91,13 +102,13 @@ impl Line {
     }
 }
 
-/// Puts steps and values into words.
+/// Formats the steps and values of a run.
 #[derive(Clone, Copy)]
 pub(crate) struct Describer<'r> {
     pub(crate) run: &'r Run,
-    /// Decides which parts of a long value or step stay.
+    /// When a value or a step has to be shortened, the parts about this subject are kept.
     pub(crate) subject: &'r Subject,
-    /// If set, nothing is left out of a step.
+    /// Show every line of a step, and only shorten huge values.
     pub(crate) is_verbose: bool,
 }
 
@@ -140,7 +151,8 @@ impl<'r> Describer<'r> {
         }
     }
 
-    /// What has not happened: a repair of a torn file, a save, the handling of a call.
+    /// Points out what didn't happen in a step: a torn file wasn't repaired, a durable field wasn't
+    /// saved, or a call wasn't handled.
     fn absences(&self, step: usize) -> Vec<String> {
         let run = self.run;
         let mut texts = Vec::new();
@@ -163,7 +175,7 @@ impl<'r> Describer<'r> {
         }
 
         for call in &run.file().facts.held_calls {
-            // A call without a label is the test's own.
+            // A call without a label is internal to the test.
             if !call.label.is_empty() && run.pause_of(call) == Some(step) {
                 let label = self.abridge(&call.label);
                 let id = call.id;
@@ -176,7 +188,7 @@ impl<'r> Describer<'r> {
         texts
     }
 
-    /// The changes of the node's fields, or of its view if the trace does not have the fields.
+    /// Describes the changes to the node's fields, or to its view if the trace has no fields.
     fn changes(&self, step: usize) -> Vec<String> {
         let head = self.run.head(step);
         let mut changes: Vec<String> = head
@@ -193,9 +205,9 @@ impl<'r> Describer<'r> {
         changes
     }
 
-    /// The first change of each field comes before the second of any. A change about the subject ranks second at worst.
+    /// Shortens a long list of changes, keeping as many different fields as possible.
     fn limit_changes(&self, changes: &mut Vec<String>) {
-        // The note on the hidden changes takes a line too.
+        // Hiding a single change wouldn't save anything, because saying so takes a line too.
         if changes.len() <= MAX_CHANGES + 1 {
             return;
         }
@@ -242,12 +254,12 @@ impl<'r> Describer<'r> {
         }
     }
 
-    /// The text with the names of nodes in the place of their addresses.
+    /// Replaces node addresses, such as `n3`, with the nodes' names.
     pub(crate) fn with_names(&self, text: &str) -> String {
         with_names(text, &self.run.trace().nodes)
     }
 
-    /// A value as it stands in a line.
+    /// Shortens a value for a line of the replay.
     pub(crate) fn abridge(&self, value: &str) -> String {
         self.abridge_to(VALUE_BYTES, value)
     }
@@ -263,7 +275,7 @@ impl<'r> Describer<'r> {
         self.with_names(&abridge(value, width, &matters))
     }
 
-    /// A value as it stands in a sentence. The id that begins the verdict says more than its other numbers.
+    /// Shortens a value to `width` columns for a sentence under "Look at".
     pub(crate) fn terse(&self, width: usize, value: &str) -> String {
         // If the value has the ID that the failure is about, that beats the subject's other values.
         let id = self
@@ -277,7 +289,7 @@ impl<'r> Describer<'r> {
         self.with_names(&terse(value, width, &matters))
     }
 
-    /// Such as `trips[7].phase: Held → Booked`.
+    /// Describes a change, as in `trips[7].phase: Held → Booked`.
     pub(crate) fn change(&self, change: &Change) -> String {
         let text = change_text(change, &|value| self.abridge(value));
         if change.path.is_empty() {
@@ -302,7 +314,7 @@ impl<'r> Describer<'r> {
         }
     }
 
-    /// A line that has the event's message, operation, answer or timer between `lead` and `rest`.
+    /// Creates a line that has the event's label between `lead` and `rest`.
     fn value_line(&self, event: &Event, lead: &str, rest: &str) -> Line {
         let value = self.abridge(self.run.source(event).label());
         let text = format!("{lead}{value}{rest}");
@@ -318,7 +330,8 @@ impl<'r> Describer<'r> {
         client.unwrap_or("the caller")
     }
 
-    /// What a call asks, and which call it is: `Read (call#8, try 2)`. It is empty if the trace does not have the call.
+    /// Describes a call, as in `Read (call#8, try 2)`. Returns an empty string if the trace doesn't
+    /// have it.
     fn request(&self, call: Option<u64>) -> String {
         match self.run.request(call) {
             Some(request) => self.abridge(request.label()) + &self.call_suffix(call),

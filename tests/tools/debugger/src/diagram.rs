@@ -1,44 +1,46 @@
-//! [`Diagram`]: what the page draws between the steps of a story. A place in it is the number of a step.
+//! The data for the replay page's time diagram: an arrow for each message, and a bar for each crash
+//! or pause. Positions are step numbers, which count from 1. The page converts them to pixels.
 
 use crate::format::{Event, Kind};
 use crate::run::Run;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// The arrows and the bands of the time diagram.
+/// Everything that the diagram draws between steps.
 #[derive(Default, Serialize)]
 pub struct Diagram {
-    /// Each message whose receipt is shown, or which a shown step sends in vain.
+    /// The messages that a shown step receives, and the lost messages that a shown step sends.
     pub arrows: Vec<Arrow>,
-    /// All crashes and pauses, shown or not.
+    /// All crashes and pauses, including those in folded steps.
     pub stops: Vec<Stop>,
 }
 
-/// One message.
+/// A message from one node to another.
 #[derive(Serialize)]
 pub struct Arrow {
-    /// The sender and the receiver.
+    /// The IDs of the sender and the receiver.
     pub nodes: (u32, u32),
-    /// The step that sends it.
+    /// The number of the step that sent it.
     pub sent: usize,
-    /// The step that receives it; `None` if it is lost.
+    /// The number of the step that received it, or `None` if it was lost.
     pub received: Option<usize>,
-    /// Its text without the values: `Cancel`.
+    /// Its label without any values, such as `Cancel`.
     pub kind: String,
-    /// Whether it is late, or a copy.
+    /// True if it's late or a duplicate.
     pub is_unusual: bool,
 }
 
-/// A stretch in which a node handles nothing.
+/// A period during which a node is down or paused.
 #[derive(Serialize)]
 pub struct Stop {
-    /// The node.
+    /// The node's ID.
     pub node: u32,
-    /// `crash` or `pause`.
+    /// Either [`Kind::Crash`] or [`Kind::Pause`].
     pub kind: Kind,
-    /// The step at which it begins.
+    /// The number of the step in which the node stopped.
     pub from: usize,
-    /// The step at which it ends, if any.
+    /// The number of the step that ended this period, or `None` if it lasts for the rest of the
+    /// run.
     pub to: Option<usize>,
 }
 
@@ -52,7 +54,8 @@ impl Diagram {
     }
 }
 
-/// A message is drawn for its receipt, or for its sending if it is lost.
+/// Returns the arrow for a delivery, or for the send of a lost message. Other sends get none, so
+/// that a message isn't drawn twice.
 fn arrow(run: &Run, event: &Event) -> Option<Arrow> {
     let message = run.message(event)?;
     if event.kind() == Kind::Send && !message.is_lost() {
@@ -75,7 +78,7 @@ fn stops(run: &Run) -> Vec<Stop> {
         let node = run.head(step).node();
         let kind = run.kind(step);
         let begins_stop = matches!(kind, Kind::Crash | Kind::Pause);
-        // A crash ends a pause.
+        // A paused node can crash, which ends one stop and begins another.
         let ends_stop = begins_stop || matches!(kind, Kind::Up | Kind::Resume);
 
         if ends_stop && let Some(last) = stops.iter_mut().rfind(|stop| stop.node == node) {

@@ -1,4 +1,7 @@
-//! What the debugger asks of an [`Event`]. Its fields have the short names of stored files, and several have a meaning for each kind.
+//! Readable accessors for an [`Event`].
+//!
+//! An event's fields have the short names that are stored in trace files, and several of them mean
+//! different things for different kinds of event. These methods give each meaning a name.
 
 use crate::format::{Change, Class, Detail, Event, Kind, Splice};
 use serde_json::Value;
@@ -10,7 +13,7 @@ impl Event {
         self.k
     }
 
-    /// True time in microseconds.
+    /// Returns the true time in microseconds, which can differ from the node's own clock.
     pub(crate) fn time(&self) -> u64 {
         self.t
     }
@@ -34,12 +37,12 @@ impl Event {
         self.n
     }
 
-    /// Its text for people: a message, a timer, a file or a note.
+    /// Returns the text to display: a message, a timer, a file name or a note.
     pub(crate) fn label(&self) -> &str {
         &self.m
     }
 
-    /// The whole message, operation, answer or timer, of which the label may be a summary.
+    /// Returns the complete message, request, response or timer. The label may only be a summary.
     pub(crate) fn full_text(&self) -> &str {
         non_empty(&self.details().whole).unwrap_or(self.label())
     }
@@ -63,34 +66,34 @@ impl Event {
         self.c == Some(Class::Refusal)
     }
 
-    /// The fields of the node's `View` that have changed.
+    /// Returns the new values of the fields that changed in the node's `View`.
     pub(crate) fn view_changes(&self) -> &BTreeMap<String, Value> {
         &self.s
     }
 
-    /// They are empty in a plain trace.
+    /// Returns what a detailed trace adds. In a plain trace, all the details are empty.
     pub(crate) fn details(&self) -> &Detail {
         static EMPTY: LazyLock<Detail> = LazyLock::new(Detail::default);
         self.d.as_deref().unwrap_or(&EMPTY)
     }
 
-    /// The changes of the node's fields. Of a write: those of the saved value.
+    /// Returns the changes to the node's fields or, for a write, to the saved value.
     pub(crate) fn changes(&self) -> &[Change] {
         &self.details().changes
     }
 
-    /// Of a node's first start: the text of all its fields.
+    /// For a node's first start, returns the node's complete `Debug` text.
     pub(crate) fn initial_fields(&self) -> Option<&str> {
         let Splice(_, _, text) = self.details().splices.first()?;
         Some(text)
     }
 
-    /// What is unusual about it.
+    /// Returns what's unusual about this event, such as `late` or `the client has left`.
     pub(crate) fn remark(&self) -> Option<&str> {
         non_empty(&self.details().remark)
     }
 
-    /// The client that asks an operation.
+    /// Returns the client's name, if this is a request.
     pub(crate) fn client(&self) -> Option<&str> {
         match self.kind() {
             Kind::Op => non_empty(&self.details().name),
@@ -98,7 +101,7 @@ impl Event {
         }
     }
 
-    /// The file that is written, synced, damaged or found.
+    /// Returns the file that this event writes, syncs, damages or finds after a restart.
     pub(crate) fn file(&self) -> Option<&str> {
         match self.kind() {
             Kind::Sync => Some(self.label()),
@@ -107,7 +110,7 @@ impl Event {
         }
     }
 
-    /// The call for which a client stops waiting.
+    /// Returns the call's ID, if this event is a client giving up on a call.
     pub(crate) fn abandoned_call(&self) -> Option<u64> {
         match self.kind() {
             Kind::Note => self.of,
@@ -115,7 +118,7 @@ impl Event {
         }
     }
 
-    /// Whether a crash has met writes that were not synced. Any other loss is an effect that the crash has prevented.
+    /// Returns true if this event says what a crash did to a file's unsynced writes.
     pub(crate) fn is_unsynced_loss(&self) -> bool {
         self.kind() == Kind::Loss && self.file().is_some()
     }
@@ -133,7 +136,7 @@ impl Event {
         matches!(self.kind(), Kind::Part | Kind::Heal)
     }
 
-    /// Whether it is what a handler was called with, or a fault of a machine.
+    /// Returns true if this event is a handler's input or a machine fault, rather than an effect.
     pub(crate) fn begins_step(&self) -> bool {
         match self.kind() {
             Kind::Recv | Kind::Timer | Kind::Op | Kind::Up => true,

@@ -1,4 +1,8 @@
-//! [`Focus`]: the operations and the values that a story is about.
+//! Works out what a failure is about: which client operations, and which values.
+//!
+//! For example, if a violation names a call to `Book { trip: 2082 }`, the focus has every try of
+//! that operation, and its [`Subject`] has the ID 2082. The rules use this to tell relevant steps
+//! from unrelated traffic.
 
 use crate::format::Event;
 use crate::run::{Call, Run};
@@ -9,27 +13,27 @@ use std::collections::BTreeMap;
 const MAX_RESPONSE_BYTES: usize = 60;
 
 pub(crate) struct Focus {
-    /// The values that the verdict and its operations name.
+    /// The values in the violation's message and in its operations.
     pub(crate) subject: Subject,
-    /// The ids of all tries of these operations, in ascending order.
+    /// The call IDs of every try of those operations, in ascending order.
     call_ids: Vec<u64>,
-    /// For each step, the values that it names.
+    /// What each step mentions, indexed by step.
     pub(crate) contents: Vec<Content>,
 }
 
-/// The first and the last try of an operation that a node has handled.
+/// A client's operation, given by the first and the last try that a node handled.
 pub(crate) struct Operation<'r> {
     pub(crate) first: &'r Call,
     pub(crate) last: &'r Call,
 }
 
 impl<'r> Operation<'r> {
-    /// The step of its last answer, or else of its last try.
+    /// Returns the step that answered the last try or, if none did, the step that received it.
     pub(crate) fn last_step(&self) -> usize {
         self.last.answered_in.unwrap_or(self.last.asked_in)
     }
 
-    /// With those that still wait at a paused node.
+    /// Counts the tries, including those that are still waiting at a paused node.
     pub(crate) fn tries(&self, run: &Run) -> usize {
         let handled = run.calls.values().map(|call| call.first_try);
         let unhandled = run.unhandled_calls().map(|call| call.first_try);
@@ -46,7 +50,8 @@ impl<'r> Operation<'r> {
         (reached_client && self.last.try_number == self.tries(run)).then_some(response)
     }
 
-    /// Whether it has no answer, or only one after which its client has retried before.
+    /// Returns true if the client is still waiting: it has no response, or only the same response
+    /// that made it retry before.
     pub(crate) fn is_open(&self, run: &'r Run) -> bool {
         let Some(response) = self.response(run) else {
             return true;
@@ -62,7 +67,8 @@ impl<'r> Operation<'r> {
 }
 
 impl Focus {
-    /// Finds the verdict's operations and subject. If `run` has passed, the verdict is that of the `earlier` run.
+    /// Finds the violation's operations and subject. If `run` passed, uses the violation of the
+    /// `earlier` run that it's being compared with.
     pub(crate) fn new(run: &Run, earlier: Option<&Run>) -> Focus {
         let earlier = earlier.filter(|_| run.violation().is_none());
         let call_ids = match earlier {
@@ -100,7 +106,7 @@ impl Focus {
         }
     }
 
-    /// Makes the values in a reader's filter the subject.
+    /// Replaces the subject with the values in a reader's filter.
     pub(crate) fn follow(&mut self, run: &Run, filter: &str) {
         self.contents = contents_of(run);
         self.subject = Subject::default();
@@ -108,7 +114,7 @@ impl Focus {
         self.subject.learn_words(&self.contents);
     }
 
-    /// The verdict's operations, in the order of their first tries.
+    /// Returns the violation's operations, ordered by their first tries.
     pub(crate) fn operations<'r>(&self, run: &'r Run) -> Vec<Operation<'r>> {
         let named = run.violation_calls();
         let mut operations = BTreeMap::new();
@@ -119,7 +125,7 @@ impl Focus {
                 last: call,
             });
             operation.last = call;
-            // A checker that names only a retry takes it for an operation of its own.
+            // A checker that only names a retry treats it as a separate operation.
             if named.contains(id) && !named.contains(&call.first_try) {
                 operation.first = call;
             }
@@ -145,7 +151,7 @@ fn contents_of(run: &Run) -> Vec<Content> {
         .collect()
 }
 
-/// The numbers in a verdict on load are measurements, so they are no subject.
+/// Returns the values in the violation's message, and the node that a wrong claim is about.
 pub(crate) fn violation_subject(failed: &Run) -> Subject {
     let mut subject = Subject::default();
     // The numbers in a violation about load are measurements, not IDs.
@@ -160,7 +166,8 @@ pub(crate) fn violation_subject(failed: &Run) -> Subject {
     subject
 }
 
-/// The first try of each operation that the verdict names. A verdict on load that names none is about the slowest.
+/// Returns the first call ID of each operation that the violation names. If a violation about load
+/// doesn't name any, it's about the slowest one.
 fn violation_operations(failed: &Run) -> Vec<u64> {
     let first_try = |id: &u64| match failed.calls.get(id) {
         Some(call) => Some(call.first_try),
@@ -181,7 +188,7 @@ fn violation_operations(failed: &Run) -> Vec<u64> {
     ids
 }
 
-/// The first try of the operation that has waited longest for an answer.
+/// Returns the first call ID of the operation that took longest to be answered.
 fn slowest_operation(run: &Run) -> Option<u64> {
     let latencies = run.calls.values().filter_map(|call| {
         let asked_at = run.request(Some(call.first_try))?.time();

@@ -1,6 +1,8 @@
-//! Recovers the facts of a file that has none, such as one that version 0.2.0 has stored.
+//! Recovers [`Facts`] from the text of an old trace file that has none, such as one from release
+//! 0.2.0.
 //!
-//! The phrases here are those of such files. They stay as they are when the simulator's words change.
+//! The phrases here have to match those old files, so don't update them when the simulator's
+//! wording changes.
 
 use crate::facts::{EventId, Facts, FaultImpact, Truncation};
 use crate::format::{Fault, Kind, Lane, Trace};
@@ -37,7 +39,7 @@ fn parse_fault(fault: &Fault, nodes: &[Lane]) -> FaultImpact {
     impact
 }
 
-/// The nodes that a clause of the text names before this verb.
+/// Returns the nodes named before `verb` in the first clause of `text` that has it.
 fn nodes_before(verb: &str, text: &str, nodes: &[Lane]) -> Vec<u32> {
     let Some((names, _)) = text.split("; ").find_map(|clause| clause.rsplit_once(verb)) else {
         return Vec::new();

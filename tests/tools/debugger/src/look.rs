@@ -1,22 +1,46 @@
-//! The rules that find the steps to look at. Each states facts of the run, and none knows a design.
+//! Guesses which steps explain a failure. The best guesses become the report's "Look at" list.
 //!
-//! | rule | finds |
+//! The guessing is done by *rules*. A rule is a function that searches a failed run (a [`Case`])
+//! for one common kind of mistake, and returns a ranked [`Finding`] for each step that would show
+//! it. Rules know nothing about the protocol, so they only state facts and never call a step wrong.
+//!
+//! | module | looks for |
 //! |---|---|
-//! | [`restart`] | what a node had before its crash and not after it, the step that had set it, and its last writes |
-//! | [`stale`] | the last late, copied, overtaken or outdated message that has changed its receiver |
-//! | [`transfer`] | a node that receives another node's state, and keeps its own |
-//! | [`named_key`] | the last changes of a key that a script's verdict names |
-//! | [`value`] | where the answered value comes from, the vote or news that has let its node answer, and a rollback |
-//! | [`lost`] | a lost message that never arrives, and what its sender does instead of repeating it |
-//! | [`wait`] | where an operation or a value waits, and the message that was ignored |
-//! | [`budget`] | the way of the slowest operation, or the most frequent messages |
-//! | [`news`] | a node's last news of the node that it is wrong about |
-//! | [`tasks`] | in async code, instead of the rules above: the calls before an answer or a write |
-//! | [`livelock`] | also instead of them: a field that is set and undone again and again while an operation waits |
-//! | [`verdict`] | the steps that it names, the answers that contradict each other, a request that causes no work, and their causes |
+//! | [`violation`] | the steps that the violation itself names, such as the wrong response |
+//! | [`news`] | the last thing a node heard about the node that it's wrong about |
+//! | [`budget`] | where the time or the messages went |
+//! | [`restart`] | state that a node lost in a crash |
+//! | [`transfer`] | a node that received another node's state but kept its own |
+//! | [`stale`] | a late, duplicate or outdated message that a node acted on |
+//! | [`value`] | where a wrong value came from, and what allowed the node to return it |
+//! | [`lost`] | a lost message, and what its sender did instead of resending it |
+//! | [`wait`] | where an operation or a value got stuck |
+//! | [`named_key`] | the last changes to a key that the violation names |
+//! | [`tasks`] | the service calls that led up to a response or a write in async code |
+//! | [`livelock`] | a field that's set and undone over and over |
 //!
-//! The findings are ordered by their [`Rank`], and then by their rule. The first four steps open a report, and the wrong answer is
-//! always among them. So is a step that has run the learner's task ([`own_step`]). The default replay shows as many as it has room for.
+//! # Adding a rule
+//!
+//! 1. Write a failing test in this crate's `src/tests/rules.rs`. Its `Sketch` builds a run step by
+//!    step and returns the "Look at" text. The last steps of a run tend to be listed anyway, so put
+//!    unrelated steps after the interesting one, as the `stale_read` helper does. Also test a
+//!    similar run that the rule should leave alone.
+//! 2. Write the rule, with an example in its doc comment. [`Case`] knows how a step relates to the
+//!    violation, and [`Run`] knows everything else about it. The step's sentence is generated for
+//!    you, and the fields of [`Finding`] steer it. A note has to be true even if the guess is
+//!    wrong.
+//!
+//!    ```ignore
+//!    pub(super) fn last_pause(case: &Case<'_>) -> Vec<Finding> {
+//!        let pause = case.backwards().find(|&step| case.run.kind(step) == Kind::Pause);
+//!        pause.map(|step| Rank::Lead.at(step)).into_iter().collect()
+//!    }
+//!    ```
+//!
+//! 3. Add it to [`RULES`], to the table above, and to the reference in `book/src/debugging.md`.
+//!    "Look at" only has room for four steps, so a new finding often pushes out another one.
+//! 4. Run `cargo test -p lab-debugger`. The jobs `proofs-sim`, `released-runs` and `screens` (see
+//!    `cargo jobs`) then check the reports of real simulated runs.
 
 mod budget;
 mod case;
@@ -63,7 +87,7 @@ const RULES: &[Rule] = &[
     value::last_change,
 ];
 
-/// What all rules find, the best first, with one finding for each step.
+/// Runs the rules and returns their findings, best first, with at most one for each step.
 pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
     let Some(case) = Case::new(run, focus) else {
         return Vec::new();

@@ -1,4 +1,14 @@
-//! [`Opening`]: what follows the verdict in a report, in the window, in a replay and on its page.
+//! The summary that follows the violation in a failure report, both in the terminal and on the
+//! replay page. It lists the steps to look at, the violation's operations, and the faults:
+//!
+//! ```text
+//! Look at
+//!   #33  server 3 restarts; value 101 → 0                                 boot
+//! reader B: Read (#22) → 0 (#39), 2 tries
+//! fault 1 (#30): at 405.380 ms, server 3 crashes
+//! ```
+//!
+//! [`crate::look`] chooses the steps, [`sentence`] words them, and [`lines`] lays them out.
 
 mod changes;
 mod effects;
@@ -24,41 +34,43 @@ const MAX_OPERATIONS: usize = 6;
 /// The width of a request or a response in the list of operations.
 const VALUE_COLUMNS: usize = 50;
 
-/// Where to begin with a failed run.
+/// A summary that tells a reader where to start with a failed run.
 #[derive(Serialize)]
 pub struct Opening {
-    /// At most four steps, in the order of the run. A run that passes has none.
+    /// At most four steps, in chronological order. Empty if the run passed.
     pub look_at: Vec<Pointer>,
     /// The operations that the verdict names, each with its first and its last step.
     pub operations: Vec<String>,
-    /// In the order of their numbers.
+    /// The trace's faults, starting with fault 1.
     pub faults: Vec<ListedFault>,
-    /// How to see more, if the trace lacks the nodes' fields.
+    /// A tip on how to see the nodes' fields, if the trace doesn't have them.
     pub advice: Option<&'static str>,
 }
 
-/// A step to look at.
+/// An entry under "Look at".
 #[derive(Serialize)]
 pub struct Pointer {
-    /// Its number.
+    /// The step's number, counting from 1.
     pub number: usize,
-    /// What happens in it, in one or two sentences.
+    /// What happens in the step, in one or two sentences.
     pub text: String,
-    /// `file:line` of its most telling effect, or else the name of its handler. It is empty for a step that runs no code.
+    /// The `file:line` of its most relevant effect, or else the name of its handler. Empty if the
+    /// step runs no code.
     pub place: String,
 }
 
 /// One fault of the run.
 #[derive(Serialize)]
 pub struct ListedFault {
-    /// The number of the step in which it shows; `None` for one that holds for the whole run.
+    /// The number of the step in which it takes effect, or `None` if it has no step, such as a
+    /// fault that lasts for the whole run.
     pub step: Option<usize>,
-    /// With its time.
+    /// What happened, and when.
     pub text: String,
 }
 
 impl Opening {
-    /// The opening alone. A [`Story`](crate::Story) has it too.
+    /// Builds only the opening. A [`Story`](crate::Story) includes one too.
     pub fn of(run: &Run) -> Opening {
         let focus = Focus::new(run, None);
         Opening::from_findings(run, &focus, &findings(run, &focus))
@@ -82,7 +94,7 @@ impl Opening {
         }
     }
 
-    /// The steps below their heading, with at most two lines of 76 columns for each.
+    /// Formats the "Look at" list, with at most two lines of 76 columns for each step.
     pub fn look_at_text(&self) -> String {
         if self.look_at.is_empty() {
             return String::new();
@@ -96,7 +108,7 @@ impl Opening {
         format!("Look at\n{steps}")
     }
 
-    /// The advice, the operations and the faults, with one line for each.
+    /// Formats the advice, the operations and the faults, one per line.
     pub fn context_text(&self) -> String {
         let mut lines = Vec::new();
         lines.extend(self.advice.map(String::from));

@@ -1,4 +1,9 @@
-//! The fields that a node could have decided by, such as its own term.
+//! Reconstructs a node's fields just before a step, and guesses which of them the step's decision
+//! should have depended on.
+//!
+//! For example, if a node with `term: 5` accepts `Append { term: 4 }`, then `term` is the field
+//! that shows the mistake. We only have `Debug` text to go on, so a field is matched with a value
+//! in the message by its name or by its type's name.
 
 use crate::change::{child_path, entries, is_empty_value, is_within, keys_of};
 use crate::format::{Change, Kind};
@@ -15,7 +20,7 @@ const MAX_MAP_BYTES: usize = 40;
 /// like the 3 in `Msg(3, Vote)`.
 const GENERATION_NAMES: [&str; 5] = ["term", "current_term", "epoch", "view", "view.number"];
 
-/// A part of a node or of a message.
+/// A value inside a node or a message.
 #[derive(Clone)]
 pub(crate) struct Part {
     /// Its location, such as `slots[4].promised`. An item of a tuple or a list has its parent's
@@ -65,7 +70,7 @@ impl Part {
         parse_pair(&self.value).or_else(|| Some([number.parse().ok()?, 0]))
     }
 
-    /// Its numbers and pairs, outside of collections.
+    /// Returns all the numbers and pairs in this value, except for those inside collections.
     fn numbers(&self) -> Vec<Part> {
         let mut numbers = Vec::new();
         if self.ordinal().is_some() {
@@ -96,11 +101,11 @@ impl Part {
     }
 }
 
-/// The fields of a node before a step, and the numbers in the step's input.
+/// A node's fields before a step, together with the numbers in that step's input.
 pub(crate) struct PriorState<'r> {
     run: &'r Run,
     step: usize,
-    /// Whether the verdict has a key, so that the entries of other keys do not matter.
+    /// The failure is about one key, so the entries for other keys don't matter.
     has_key: bool,
     /// The whole node.
     node: Part,
@@ -112,7 +117,7 @@ pub(crate) struct PriorState<'r> {
 }
 
 impl<'r> PriorState<'r> {
-    /// `key` is that of the verdict.
+    /// Reconstructs the state before `step`. `key` is the key that the failure is about, if any.
     pub(crate) fn before(run: &'r Run, step: usize, key: Option<&str>) -> Self {
         let head = run.head(step);
         let input = run.source(head);

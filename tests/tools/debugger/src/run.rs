@@ -1,4 +1,10 @@
-//! [`Run`]: a trace as steps, with the messages and the calls that connect them.
+//! Turns a trace's flat list of events into *steps*, which the rest of the debugger works with.
+//!
+//! A step is one call of a handler, or one fault. For example, the events "S1 receives `Put`", "S1
+//! writes its log" and "S1 sends `Ack`" form one step, whose *head* is the first of them.
+//!
+//! This file has the data and the basic lookups. [`build`] and [`marks`] construct a run, and the
+//! other submodules answer more involved questions about it.
 
 mod authors;
 mod build;
@@ -19,57 +25,58 @@ use std::sync::OnceLock;
 
 /// A trace whose events are grouped into steps.
 pub struct Run {
-    /// The record, up to the violation.
+    /// The trace and its facts, cut off at the violation.
     file: TraceFile,
     pub(crate) steps: Vec<Step>,
-    /// By their ids.
+    /// Keyed by message ID.
     pub(crate) messages: HashMap<u64, Message>,
-    /// By their ids.
+    /// Keyed by call ID.
     pub(crate) calls: HashMap<u64, Call>,
-    /// The nodes whose fields the trace has.
+    /// The nodes whose `Debug` text the trace records.
     pub(crate) nodes_with_fields: HashSet<u32>,
-    /// The nodes whose fields hold times of a clock that is off.
+    /// The nodes that store timestamps and have a faulty clock.
     pub(crate) nodes_with_drift: HashSet<u32>,
-    /// The kinds of messages that wrap several other kinds.
+    /// The message variants that wrap several other variants, like `Raft` in `Raft(Vote { … })`.
     envelopes: HashSet<String>,
-    /// See [`Run::is_ever_saved`].
+    /// The cache for [`Run::is_ever_saved`].
     saved_fields: OnceLock<BTreeSet<String>>,
 }
 
-/// One handler with its effects, one fault of a machine, or one change of the links.
+/// One handler call with its effects, one machine fault, or one change to the network's links.
 #[derive(Default)]
 pub(crate) struct Step {
-    /// Indices of the trace's events. The first is its *head*.
+    /// Indices into the trace's events, starting with the head. Never empty.
     pub(crate) events: Vec<usize>,
-    /// For a change of the links: those that are cut afterwards.
+    /// If this step changes links, every `(from, to)` link that's cut afterward.
     pub(crate) cut_links: Option<Vec<(u32, u32)>>,
-    /// The last earlier step that has changed the links.
+    /// The last earlier step that changed links.
     last_link_change: Option<usize>,
-    /// Its vector clock: for each lane, the number of the last step there that has happened before it, or 0.
+    /// A vector clock: for each node, the number of its last step that happened before this one (or
+    /// is this one), or 0.
     pub(crate) clock: Vec<usize>,
-    /// Whether its node had a pending timer before it or before its crash, and has none after it.
+    /// The node had a pending timer before this step (or before its crash), and has none afterward.
     pub(crate) ends_timers: bool,
-    /// The numbers of the faults that show in it.
+    /// The trace's faults that take effect in this step, numbered from 1.
     pub(crate) faults: Vec<usize>,
-    /// See [`Run::changes`].
+    /// The cache for [`Run::changes`].
     changes: OnceLock<Vec<Change>>,
 }
 
-/// The way of one message, or of one copy of it.
+/// What happened to a message. Each copy that the network makes is a message of its own.
 #[derive(Default)]
 pub(crate) struct Message {
-    /// The index of the event that sends it, or its original.
+    /// The index of the event that sent this message or, for a copy, the original.
     pub(crate) send_event: usize,
-    /// The step of that event.
+    /// The step that contains `send_event`.
     pub(crate) sent_in: usize,
-    /// The step that receives it.
+    /// The step that received it, if it arrived.
     pub(crate) received_in: Option<usize>,
-    /// The index of the event that loses it.
+    /// The index of the event that dropped it, if it was lost.
     pub(crate) drop_event: Option<usize>,
-    /// The ids of its copies.
+    /// The IDs of its copies.
     pub(crate) copies: Vec<u64>,
     pub(crate) is_copy: bool,
-    /// Whether a fault has delayed it, or it has taken several times as long as most.
+    /// A fault delayed it, or it took several times as long as the median message.
     pub(crate) is_late: bool,
 }
 
@@ -83,17 +90,17 @@ impl Message {
     }
 }
 
-/// One try of an operation.
+/// One try of a client's operation. Each retry is a new call with a new ID.
 pub(crate) struct Call {
-    /// The id of the operation's first call.
+    /// The ID of the operation's first call.
     pub(crate) first_try: u64,
     /// Which try this is, counting from 1.
     pub(crate) try_number: usize,
     /// The step in which the node received the call.
     pub(crate) asked_in: usize,
-    /// The indices of the events that answer it.
+    /// The indices of the events that respond to it.
     pub(crate) responses: Vec<usize>,
-    /// The step of the last answer.
+    /// The step with the last response.
     pub(crate) answered_in: Option<usize>,
 }
 
@@ -107,22 +114,23 @@ pub(crate) struct Input<'r> {
 }
 
 impl Run {
-    /// The trace and its facts, up to the violation.
+    /// Returns the trace and its facts, up to the violation.
     pub fn file(&self) -> &TraceFile {
         &self.file
     }
 
-    /// The trace, up to the violation.
+    /// Returns the trace, up to the violation.
     pub fn trace(&self) -> &Trace {
         &self.file.trace
     }
 
-    /// The number of its steps.
+    /// Returns the number of steps.
     pub fn length(&self) -> usize {
         self.steps.len()
     }
 
-    /// How many events of the trace have happened after the step with this number; `None` if there is no such step.
+    /// Returns how many events have happened by the end of step `number`, or `None` if there's no
+    /// such step.
     pub fn events_until(&self, number: usize) -> Option<usize> {
         let step = self.step_with_number(number)?;
         Some(self.steps[step].events.last()? + 1)
@@ -223,13 +231,14 @@ impl Run {
         (!head.changes_link()).then_some(head.node())
     }
 
-    /// The index of the step's node among the lanes.
+    /// Returns the index of the step's node in the trace's list of nodes.
     pub(crate) fn lane(&self, step: usize) -> Option<usize> {
         let node = self.node(step)?;
         self.trace().nodes.iter().position(|lane| lane.id == node)
     }
 
-    /// Whether the step is a fault of a machine or of the links, the end of such a fault, or a first start.
+    /// Returns true if the step is a machine or link fault, the end of one, or a node's first
+    /// start.
     pub(crate) fn is_fault_or_start(&self, step: usize) -> bool {
         use Kind::{Clock, Crash, Heal, Part, Pause, Resume, Up};
         matches!(
@@ -253,7 +262,7 @@ impl Run {
             || self.events_of_kind(step, Kind::Write).any(changes_file)
     }
 
-    /// Whether the lab has chosen one of the step's events for the story.
+    /// Returns true if the lab marked one of the step's events as relevant, as the capstone does.
     pub(crate) fn is_chosen_by_lab(&self, step: usize) -> bool {
         self.events(step).any(|event| event.details().chosen)
     }
@@ -262,7 +271,7 @@ impl Run {
         self.all_steps().any(|step| self.is_chosen_by_lab(step))
     }
 
-    /// The message that an event sends or receives.
+    /// Returns the message that `event` sends or receives.
     pub(crate) fn message(&self, event: &Event) -> Option<&Message> {
         match event.kind() {
             Kind::Send | Kind::Recv => self.messages.get(&event.id?),
@@ -270,13 +279,14 @@ impl Run {
         }
     }
 
-    /// The event that has the text of this one: for a receipt, that is the sending.
+    /// Returns the event that has the text for `event`: the send for a delivery, and otherwise
+    /// `event` itself.
     pub(crate) fn source<'r>(&'r self, event: &'r Event) -> &'r Event {
         self.message(event)
             .map_or(event, |message| self.event(message.send_event))
     }
 
-    /// The step that has sent the message which this step handles.
+    /// Returns the step that sent the message that `step` handles.
     pub(crate) fn cause(&self, step: usize) -> Option<usize> {
         let head = self.head(step);
         match head.kind() {
@@ -290,13 +300,14 @@ impl Run {
         std::iter::successors(self.cause(step), |&sent| self.cause(sent))
     }
 
-    /// The event in which a call is asked.
+    /// Returns the event in which a node received the call with this ID.
     pub(crate) fn request(&self, call: Option<u64>) -> Option<&Event> {
         let call = self.calls.get(&call?)?;
         Some(self.head(call.asked_in))
     }
 
-    /// The step of an event. What the network does to a message counts for the step before.
+    /// Finds the step that contains an event. Drops and duplications aren't part of any step, so
+    /// they map to the preceding one.
     pub(crate) fn step_of_event(&self, kind: Kind, id: EventId) -> Option<usize> {
         let (index, _) = self
             .trace()
@@ -312,13 +323,13 @@ impl Run {
             .checked_sub(1)
     }
 
-    /// Whether the step is a planned switch-off, which the trace records as a crash.
+    /// Returns true if the step is a planned shutdown, which the trace records as a crash.
     pub(crate) fn is_retirement(&self, step: usize) -> bool {
         let mut retirements = self.file.facts.retirements.iter();
         retirements.any(|id| self.step_of_event(Kind::Crash, *id) == Some(step))
     }
 
-    /// What the write with this index truncates, if it does.
+    /// Returns the truncation that the event at index `write` performs, if any.
     pub(crate) fn truncation(&self, write: usize) -> Option<&Truncation> {
         let id = EventId::of(self.event(write), self.trace().events[..write].iter());
         let truncations = &self.file.facts.truncations;

@@ -1,4 +1,8 @@
-//! [`states`]: the nodes after one step.
+//! Reconstructs the nodes' fields and timers at any point in a run.
+//!
+//! A detailed trace stores each node's `Debug` text once, followed by the edits ([`Splice`]s) that
+//! each step made to it. Replaying those edits gives the state that the replay page shows next to a
+//! step, and that the terminal prints at the end of a story.
 
 use crate::describe::Describer;
 use crate::format::{Change, Event, Kind, Splice};
@@ -16,51 +20,52 @@ const FIELD_BYTES: usize = 100;
 const MAX_FIELDS: usize = 30;
 const KEPT_FIELDS: usize = 6;
 
-/// Whether a node handles events. The page shows the serialised form beside the node's name.
+/// Whether a node is handling events. The page shows the serialized form next to the node's name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
-    /// It does.
+    /// The node is up.
     #[default]
     #[serde(rename = "")]
     Running,
-    /// Its events wait until it resumes.
+    /// The node's events are queued until it resumes.
     Paused,
-    /// It has crashed, and has not restarted.
+    /// The node crashed and hasn't restarted.
     Down,
 }
 
-/// One node after a step.
+/// A node's state after a step, formatted for a reader.
 #[derive(Serialize)]
 pub struct NodeState {
-    /// Its id in the trace.
+    /// The node's ID in the trace.
     pub id: u32,
-    /// What a reader calls it.
+    /// Its display name, such as `server 1`.
     pub name: String,
-    /// A node that is down has the fields that it had before the crash.
+    /// Whether it's running. A node that's down still shows its fields from before the crash.
     pub status: Status,
-    /// Its fields, or else those of its `View`.
+    /// Its fields or, if the trace doesn't have them, the fields of its `View`.
     pub fields: Vec<Field>,
-    /// Its pending timers: `Retry, set to 100.000 ms in #12`.
+    /// Its pending timers, such as `Retry, set to 100.000 ms in #12`.
     pub timers: Vec<String>,
-    /// Whether the trace has its timers at all.
+    /// False if the trace doesn't record timers, in which case an empty `timers` means nothing.
     pub knows_timers: bool,
 }
 
 /// One field of a node.
 #[derive(Default, Serialize)]
 pub struct Field {
-    /// Empty if the node's `Debug` names no fields.
+    /// The field's name. Empty if the node's `Debug` text has no named fields.
     pub name: String,
-    /// In the notation of `Debug`.
+    /// The field's `Debug` text.
     pub value: String,
-    /// The items of a collection, or the fields of a struct. Empty for any other value.
+    /// The value's items or fields, for the page to list. Empty if there are fewer than two, or if
+    /// values are being shortened.
     pub items: Vec<String>,
-    /// What the step has changed in it.
+    /// The changes that the step made to this field.
     pub changes: Vec<String>,
 }
 
-/// The nodes after the step with this number, with whole values; `None` if the run has no such step.
+/// Returns every node's full state after step `number`, or `None` if there's no such step.
 pub fn states(run: &Run, number: usize) -> Option<Vec<NodeState>> {
     let step = run.step_with_number(number)?;
     let subject = Subject::default();
@@ -73,7 +78,7 @@ pub fn states(run: &Run, number: usize) -> Option<Vec<NodeState>> {
     Some(nodes)
 }
 
-/// The nodes after the last step, with long values cut down.
+/// Returns every node's state at the end of the run, with long values shortened.
 pub(crate) fn final_states(describer: Describer<'_>) -> Vec<NodeState> {
     let Some(last) = describer.run.all_steps().last() else {
         return Vec::new();
@@ -88,12 +93,13 @@ pub(crate) fn final_states(describer: Describer<'_>) -> Vec<NodeState> {
     nodes
 }
 
-/// The `Debug` text of a node after a step; empty if the trace does not have it.
+/// Returns a node's `Debug` text after `step`, or an empty string if the trace doesn't have it.
 pub(crate) fn fields_after(run: &Run, node: u32, step: usize) -> String {
     Snapshot::after(run, node, step).text
 }
 
-/// A service of the capstone has one field for each key. Those about the subject stay, and then the largest.
+/// Shortens a very long list of fields, as in a capstone service, which has one for each key. Keeps
+/// the fields about the subject, and then the largest ones.
 fn limit_fields(fields: &mut Vec<Field>, subject: &Subject) {
     if fields.len() <= MAX_FIELDS {
         return;
@@ -154,7 +160,7 @@ fn field(name: &str, value: &str, with_items: bool, format_value: FormatValue<'_
     }
 }
 
-/// Notes in each field what the step has changed in it. The changes of a write belong to a file.
+/// Attaches each of the step's changes to the field that it affects.
 fn add_changes(describer: Describer<'_>, step: usize, node: &mut NodeState) {
     // A write's changes apply to a file, not to the node.
     let changes = describer
@@ -171,13 +177,13 @@ fn add_changes(describer: Describer<'_>, step: usize, node: &mut NodeState) {
     }
 }
 
-/// `trips` for a change of `trips[7].phase`.
+/// Returns `trips` for a change to `trips[7].phase`.
 fn outermost_field(change: &Change) -> &str {
     let path = change.path.trim_start_matches('[');
     path.split(['.', '[', ']']).next().unwrap_or_default()
 }
 
-/// A node as its events so far describe it.
+/// A node's raw state, built up by applying its events in order.
 #[derive(Default)]
 struct Snapshot<'r> {
     /// The node's `Debug` text. Empty if the trace doesn't have it.
@@ -186,7 +192,7 @@ struct Snapshot<'r> {
     view: BTreeMap<&'r str, String>,
     status: Status,
     knows_timers: bool,
-    /// By their values.
+    /// The pending timers, keyed by their full text, since different timers can share a label.
     timers: BTreeMap<&'r str, PendingTimer<'r>>,
 }
 
@@ -212,7 +218,7 @@ impl<'r> Snapshot<'r> {
         let details = event.details();
         for Splice(start, length, inserted) in &details.splices {
             let range = *start..start.saturating_add(*length);
-            // A damaged file must not end the program.
+            // Skip an invalid range, so that a corrupt trace file can't cause a panic.
             if self.text.get(range.clone()).is_some() {
                 self.text.replace_range(range, inserted);
             }
@@ -244,7 +250,7 @@ impl<'r> Snapshot<'r> {
         }
     }
 
-    /// The name and the value of each field. A value without a name has an empty one.
+    /// Returns each field as `(name, value)`. The name is empty if the value has none.
     fn fields(&self) -> Vec<(&str, &str)> {
         if self.text.is_empty() {
             return self

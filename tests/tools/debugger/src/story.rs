@@ -1,4 +1,7 @@
-//! [`Story`]: all that the terminal prints and the page draws of a run.
+//! Assembles the complete explanation of a run, which we call its *story*.
+//!
+//! [`Story::of`] is the crate's main entry point. The terminal prints the result with
+//! [`Story::text`]. The replay page gets it as JSON, so its JavaScript depends on the field names.
 
 mod compare;
 mod rows;
@@ -21,41 +24,43 @@ use crate::words::with_names;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// A run for a reader.
+/// Everything that a replay shows about a run.
 #[derive(Serialize)]
 pub struct Story {
     /// The trace without its events: the title, the seed, the faults and the nodes.
     pub head: Trace,
-    /// What the page draws between the rows.
+    /// The messages and outages for the page's time diagram.
     pub diagram: Diagram,
-    /// `None` if the run has passed.
+    /// The violation, or `None` if the run passed.
     pub verdict: Option<Verdict>,
-    /// Where to begin.
+    /// The summary, with the steps to look at first.
     pub opening: Opening,
-    /// Whether the debugger has chosen the steps. The text then leaves out routine lines too.
+    /// True if the debugger chose the steps, rather than the reader. The text then also leaves out
+    /// routine lines.
     pub is_brief: bool,
-    /// The number of all steps.
+    /// The number of steps in the run, including folded ones.
     pub length: usize,
-    /// In order.
+    /// The shown steps and the folds between them, in chronological order.
     pub rows: Vec<Row>,
-    /// Where the run leaves the one that it is compared with; `None` if they are the same, or if there is no other run.
+    /// Where this run diverges from the earlier one, if there is one and they differ.
     pub parting: Option<Parting>,
-    /// For a failure of a budget or of overload.
+    /// Event counts over time, if the failure is an exceeded budget or an overload.
     pub chart: Option<Chart>,
-    /// The nodes after the last step. Long values are cut down.
+    /// The nodes' state after the last step, with long values shortened.
     pub end: Vec<NodeState>,
 }
 
-/// A broken invariant.
+/// The run's violation, formatted for a reader.
 #[derive(Serialize)]
 pub struct Verdict {
     /// True time in microseconds.
     pub t: u64,
-    /// Its name, without a code.
+    /// The invariant's name, without a code such as `D-I2`.
     pub invariant: String,
-    /// What was seen.
+    /// What went wrong, with node names instead of addresses.
     pub message: String,
-    /// For each operation that it names, the step with its last answer, or else with its last try.
+    /// For each operation that the violation names, the number of the step that answered its last
+    /// try or, if none did, that received it.
     pub steps: BTreeSet<usize>,
 }
 

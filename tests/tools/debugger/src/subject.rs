@@ -1,7 +1,8 @@
-//! [`Subject`]: the values that a verdict is about, such as trip 2082, and whether a step names one of them.
+//! Tracks the values that a failure is about (its *subject*), and recognizes them in a run's steps.
 //!
-//! No design is known, so this compares texts. A large number or a compound id means the same wherever it stands. A small number
-//! counts only after certain words: `voucher 4` is in `vouchers: [3, 4]`, and not in `round: 4`.
+//! We don't know the protocol's types, so this works on text. An ID, such as the large number in
+//! `trip 2082`, is assumed to mean the same thing wherever it appears. A small number only counts
+//! after the right word: `voucher 4` matches `vouchers: [3, 4]`, but not `round: 4`.
 
 mod content;
 mod mention;
@@ -16,28 +17,29 @@ use mention::{Mention, mentions};
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 
-/// How often the words that were learnt are used to learn further ones.
+/// Each round of [`Subject::learn_words`] can build on the words from the previous one.
 const LEARNING_ROUNDS: usize = 2;
 /// A word is only learned if at least one in this many of its steps also has a known word.
 const MAX_STEPS_PER_CONFIRMATION: usize = 4;
 
-/// The ids and small numbers that a verdict is about.
+/// The IDs and small numbers that a failure is about.
 #[derive(Default)]
 pub(crate) struct Subject {
-    /// Large numbers and quoted texts.
+    /// Values that count anywhere, such as large numbers and quoted strings.
     ids: HashSet<String>,
-    /// Ids of several parts: `Id(3, 7)`.
+    /// IDs with several parts, such as `Id(3, 7)`.
     compound_ids: HashSet<String>,
-    /// The other values, each with a word after which it counts.
+    /// Values that only count after a particular word.
     small_numbers: HashSet<Mention>,
-    /// What the operations work on: their first small number with a name, such as `key: 3`, or else the id that begins the verdict.
+    /// What the operations work on: a request's first numeric field if it's small, such as
+    /// `key: 3`, or else the ID at the start of the violation's message.
     key: Option<Mention>,
-    /// The address and the name of the node that a [`Claim`](crate::look::Claim) is about.
+    /// The address and the name of a [`Claim`](crate::run::Claim)'s target.
     node_names: Vec<String>,
 }
 
 impl Subject {
-    /// Adds the values of an operation, and takes its key.
+    /// Adds the values in a request. If the request has a key, that becomes the subject's key.
     pub(crate) fn add_operation(&mut self, text: &str) {
         self.add_value(text);
 
@@ -52,7 +54,7 @@ impl Subject {
         }
     }
 
-    /// The key under which a node may keep the subject.
+    /// Returns the map key under which a node might store the subject.
     pub(crate) fn key(&self) -> Option<&str> {
         let key = self.key.as_ref().map(|mention| &mention.value);
         self.node_names.first().or(key).map(String::as_str)
@@ -76,19 +78,20 @@ impl Subject {
         })
     }
 
-    /// Adds the values of an operation, or of a short answer.
+    /// Adds the values in the `Debug` text of a request or a response.
     pub(crate) fn add_value(&mut self, text: &str) {
         let mut rest = text.to_string();
         for value in values_of(text).filter(|value| is_compound_id(value)) {
             self.compound_ids.insert(value.to_string());
-            // The small parts of a compound id mean nothing by themselves.
+            // The small numbers inside a compound ID mean nothing on their own.
             self.add(mentions(value).into_iter().filter(Mention::is_id));
             rest = rest.replace(value, "");
         }
         self.add(mentions(&rest));
     }
 
-    /// Adds the values of a verdict or of a filter. The number in a node's name is no value.
+    /// Adds the values in a violation's message or a reader's filter. If the text starts with
+    /// something like `trip 2082`, that becomes the key.
     pub(crate) fn add_sentence(&mut self, run: &Run, text: &str) {
         // The 2 in `cache 2` isn't a value, so remove the nodes' names. Start with the longest,
         // because another node could be named `cache`.
@@ -106,7 +109,8 @@ impl Subject {
         self.add(mentions(&rest));
     }
 
-    /// Adds a node. This decides which items of a long value are shown, and not which steps.
+    /// Makes a node part of the subject. This affects [`Subject::key`] and [`Subject::may_be_in`],
+    /// but not which steps count as mentioning the subject.
     pub(crate) fn add_node(&mut self, run: &Run, node: u32) {
         self.node_names = vec![address(node), run.name(node).to_string()];
     }
@@ -121,7 +125,8 @@ impl Subject {
         }
     }
 
-    /// Learns the design's words for the subject. A step that names `voucher 4` and removes a 4 from `stock` adds the word `stock`.
+    /// Learns the words that the protocol uses for the subject. For example, if a step mentions
+    /// `voucher 4` and removes a 4 from `stock`, then `stock 4` becomes part of the subject.
     pub(crate) fn learn_words(&mut self, contents: &[Content]) {
         for _ in 0..LEARNING_ROUNDS {
             for (candidate, confirmations) in self.candidate_words(contents) {
@@ -153,12 +158,12 @@ impl Subject {
         counts
     }
 
-    /// Whether a step names any of the values.
+    /// Returns true if a step mentions any of the subject's values.
     pub(crate) fn is_in(&self, content: &Content) -> bool {
         self.has_id_in(content) || self.has_number_in(content)
     }
 
-    /// Whether a step names one of the ids.
+    /// Returns true if a step mentions one of the IDs, simple or compound.
     pub(crate) fn has_id_in(&self, content: &Content) -> bool {
         let is_id = |mention: &Mention| self.ids.contains(&mention.value);
         content.mentions.iter().any(is_id) || self.has_compound_id_in(&content.text)
@@ -180,14 +185,16 @@ impl Subject {
         self.compound_ids.iter().any(|id| text.contains(id))
     }
 
-    /// Whether an item of a collection may be about the subject.
+    /// Returns true if a fragment of a value might be about the subject. This is more lenient than
+    /// [`Subject::is_in`], because a fragment may have lost the word before its number.
     pub(crate) fn may_be_in(&self, item: &str) -> bool {
         mentions(item).iter().any(|mention| self.may_match(mention))
             || self.has_compound_id_in(item)
             || self.node_names.iter().any(|name| has_phrase(item, name))
     }
 
-    /// Whether a key on the change's path, or an item that it adds or removes, may be about the subject.
+    /// Returns true if a key in the change's path, or an item that it adds or removes, might be
+    /// about the subject.
     pub(crate) fn is_changed_by(&self, change: &Change) -> bool {
         // A counter passes through every small number, so matching one means nothing.
         let is_small_counter =
@@ -216,7 +223,7 @@ impl Subject {
     }
 }
 
-/// The numbers and the quoted texts of a value.
+/// Returns the numbers, IDs and quoted strings in `text`.
 pub(crate) fn values_in(text: &str) -> Vec<String> {
     mentions(text)
         .into_iter()

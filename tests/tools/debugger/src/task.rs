@@ -1,37 +1,41 @@
-//! [`Task`]: what async code does for one request, or in the background.
+//! Reconstructs what async code did for one request, or in the background.
 //!
-//! Such code has no fields to show, so its calls and their results are all that explains a decision. The lab names the task at
-//! the end of each call's label: `get plan/hall (for ann-1)`.
+//! Async code has no fields that we can show, so its service calls and their results are all we
+//! have to explain a decision. The lab puts the task's name at the end of each call's label, as in
+//! `get plan/hall (for ann-1)`.
 
 use crate::format::{Event, Kind};
 use crate::run::Run;
 use crate::words::hyphenated_words;
 use std::collections::HashSet;
 
-/// The calls of one task up to a step.
+/// The calls that one task made up to some step.
 pub(crate) struct Task<'r> {
-    /// Such as `for ann-1`.
+    /// For example, `for ann-1` or `in the background`.
     pub(crate) name: &'r str,
-    /// Whether a request has started it.
+    /// A client's request started this task.
     pub(crate) is_request: bool,
-    /// In order, and never empty. Several tasks share the background, so it has only the calls that the verdict is about.
+    /// Oldest first, and never empty. All background tasks share one name, so for them, this only
+    /// has the calls that relate to the violation.
     pub(crate) calls: Vec<ServiceCall<'r>>,
 }
 
 pub(crate) struct ServiceCall<'r> {
-    /// Without the task's name.
+    /// The call's label, without the task's name.
     pub(crate) label: &'r str,
     pub(crate) sent_in: usize,
-    /// The service's step.
+    /// The step in which the service handled the call.
     pub(crate) served_in: Option<usize>,
-    /// The label of the reply; `None` if the run ends before it.
+    /// The reply's label, `no reply` or `no reply yet`. `None` if the call was just made and the
+    /// run has no reply to it.
     pub(crate) result: Option<&'r str>,
-    /// Whether the call before it is left out.
+    /// The previous call was left out of [`Task::calls`].
     pub(crate) follows_gap: bool,
 }
 
 impl<'r> Task<'r> {
-    /// The task that acts in a step; `None` unless the step runs async code that has called a service.
+    /// Returns the task that runs in `step`. Returns `None` if that isn't async code that has
+    /// called a service, or if it's background work whose last call is unrelated to the violation.
     pub(crate) fn at(run: &'r Run, step: usize) -> Option<Task<'r>> {
         if run.has_fields(step) || !run.has_chosen_steps() {
             return None;

@@ -1,4 +1,7 @@
-//! Small traces that are written by hand. `tests/proofs/sim` tests the debugger on those of the simulator.
+//! Unit tests on small, hand-written traces. The tests in this file spell out their events as JSON,
+//! and the submodules use the builder in [`sketch`].
+//!
+//! The tests on real simulated runs are in `tests/proofs/sim`.
 
 mod authors;
 mod rules;
@@ -8,7 +11,7 @@ mod sketch;
 use crate::{Opening, Row, Run, Selection, Story, TraceFile};
 use serde_json::{Value, json};
 
-/// The file of a run of server 1 and server 12, without facts.
+/// Returns a trace file without facts, for a passing run of "server 1" and "server 12".
 fn file(faults: Value, events: Value) -> Value {
     let nodes = [1, 12].map(|id| json!({"id": id, "name": format!("server {id}"), "role": ""}));
     json!({"v": 1, "lab": "", "title": "", "seed": 1, "kept": [], "violation": null,

@@ -1,4 +1,7 @@
-//! A story as a terminal shows it.
+//! Formats a [`Story`] as plain text for the terminal.
+//!
+//! The text has the violation and its opening, the chart if there is one, the steps, and the nodes'
+//! final state. If the reader has taken over the run, it ends with their choices.
 
 use crate::chart::Chart;
 use crate::describe::{Description, MARGIN, MAX_COLUMNS};
@@ -10,20 +13,20 @@ use crate::words::{format_time, has_phrase, wrap};
 
 /// How many nodes' final state a brief story shows.
 const MAX_NODES: usize = 3;
-/// The most entries in the list of a node's timers.
+/// The maximum length of a node's list of timers, counting "and 3 more".
 const MAX_TIMERS: usize = 4;
-/// The columns for the name of a chart's row.
+/// The width of a row's name in a chart.
 const NAME_COLUMNS: usize = 17;
-/// The columns for each of its values.
+/// The width of each value in a chart.
 const VALUE_COLUMNS: usize = 6;
 
 impl Story {
-    /// The verdict with its opening, the run, and the nodes at its end.
+    /// Formats the story for a wide terminal.
     pub fn text(&self) -> String {
         self.text_within(MAX_COLUMNS)
     }
 
-    /// The same for a terminal of this width.
+    /// Formats the story for a terminal that's `columns` wide. Only a brief story is wrapped.
     pub fn text_within(&self, columns: usize) -> String {
         let mut text = self.opening_text();
         if let Some(chart) = &self.chart {
@@ -82,7 +85,8 @@ impl Story {
             .any(|pointer| pointer.number == step.number)
     }
 
-    /// A brief story of a failure has only the nodes of the steps to look at, then those that they or the verdict name, each as one paragraph.
+    /// Formats the nodes' final state. A brief story of a failure only has the most relevant nodes,
+    /// each as one paragraph.
     fn end_text(&self) -> String {
         let mut text = format!("\n  After the last step, #{}:\n", self.length);
         if !self.is_brief || self.verdict.is_none() {
@@ -189,7 +193,7 @@ fn timers_text(timers: &[String]) -> String {
     format!("{}; and {} more", shown.join("; "), hidden.len())
 }
 
-/// One line for each subject, with the numbers of its offers.
+/// Lists the reader's numbered choices, with one line for each thing that they can act on.
 fn offers_text(offers: &[Offer]) -> String {
     let mut text = String::from("\n  What can happen next:\n");
     let mut number = 0;

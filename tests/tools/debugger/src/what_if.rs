@@ -1,10 +1,13 @@
-//! What a test must be told to play a run again with a change.
+//! Helpers for rerunning a failure with different faults.
+//!
+//! A random run is identified by its seed and by the keys of the faults that it keeps, which
+//! `--keep` takes as a comma-separated list. To switch off a fault, we rerun without its keys.
 
 use crate::{Trace, TraceFile};
 use std::collections::BTreeSet;
 
 impl TraceFile {
-    /// Whether this value of `--keep` names the faults of this run.
+    /// Returns true if `keep`, an argument of `--keep`, selects exactly this run's faults.
     pub fn has_keys(&self, keep: &str) -> bool {
         let wanted: BTreeSet<&str> = keep.split(',').filter(|key| *key != "none").collect();
         let matches = |keys: &[String]| wanted == keys.iter().map(String::as_str).collect();
@@ -13,7 +16,8 @@ impl TraceFile {
 }
 
 impl Trace {
-    /// The keys of this run without its fault `number`, or why there is no such run.
+    /// Returns the keys to keep in order to rerun without fault `number`, counting from 1. The
+    /// error is a message for the learner.
     pub fn kept_without(&self, number: usize) -> Result<Vec<String>, String> {
         if self.seed.is_none() {
             return Err("the test scripted this run, so you can't switch off its faults".into());

@@ -1,4 +1,8 @@
-//! Small functions on texts: times, whole words, the kinds of values, and the names of nodes.
+//! Text helpers for the whole crate: formatting times, wrapping lines, searching for whole words,
+//! and picking apart `Debug` text.
+//!
+//! There are two ways to shorten a value. [`abridge()`] is for the replay, which has room for most
+//! of it, and [`terse()`] is for the two-line sentences under "Look at".
 
 mod abridge;
 mod terse;
@@ -9,7 +13,7 @@ pub(crate) use terse::{terse, without_newtype};
 use crate::format::Lane;
 use crate::parts::{end_of_string, entry, parts};
 
-/// What the `Debug` text of a `node::LocalTime` ends with.
+/// The end of a `node::LocalTime`'s `Debug` text.
 const LOCAL_TIME_SUFFIX: &str = "(own clock)";
 /// How many words [`first_words`] takes from a label.
 const MAX_KIND_WORDS: usize = 2;
@@ -21,7 +25,7 @@ pub(crate) fn format_time(micros: u64) -> String {
     format!("{}.{:03} ms", micros / 1000, micros % 1000)
 }
 
-/// The same in whole milliseconds: `402 ms`.
+/// Formats microseconds as whole milliseconds, rounding down: `402 ms`.
 pub(crate) fn format_millis(micros: u64) -> String {
     format!("{} ms", micros / 1000)
 }
@@ -33,7 +37,7 @@ pub(crate) fn short_location(location: &str) -> &str {
         .map_or(location, |(_, rest)| rest)
 }
 
-/// Breaks each line between words at `width` characters. A step continues below its text, and any other line a little indented.
+/// Wraps each line at `width` characters, between words where possible.
 pub(crate) fn wrap(text: &str, width: usize) -> String {
     let width = width.max(1);
     let mut output = String::new();
@@ -71,7 +75,7 @@ pub(crate) fn columns(text: &str) -> usize {
     text.chars().count()
 }
 
-/// The places of `pattern` that are in no brackets and in no quotes.
+/// Returns the byte offsets at which `pattern` occurs outside brackets, strings and backticks.
 pub(crate) fn outside_brackets(text: &str, pattern: &str) -> Vec<usize> {
     let mut offsets = Vec::new();
     let mut is_quoted = false;
@@ -92,7 +96,7 @@ pub(crate) fn outside_brackets(text: &str, pattern: &str) -> Vec<usize> {
     offsets
 }
 
-/// The whole words and values at the beginning of a text that fit into `width` columns.
+/// Truncates `text` to `width` columns, without cutting through a word or a bracketed value.
 pub(crate) fn leading_words(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_string();
@@ -105,7 +109,7 @@ pub(crate) fn leading_words(text: &str, width: usize) -> String {
         .unwrap_or("…".into())
 }
 
-/// A number with its noun in the singular or plural: `1 step`, `2 steps`.
+/// Formats a count with its noun: `1 step`, `2 steps`.
 pub(crate) fn pluralize(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
@@ -127,7 +131,7 @@ pub(crate) fn has_phrase(text: &str, phrase: &str) -> bool {
     phrase_offsets(&text, &phrase).next().is_some()
 }
 
-/// Removes `phrase` wherever it stands as whole words.
+/// Removes every whole-word occurrence of `phrase`.
 pub(crate) fn without_phrase(text: &str, phrase: &str) -> String {
     let mut output = String::new();
     let mut copied = 0;
@@ -138,7 +142,8 @@ pub(crate) fn without_phrase(text: &str, phrase: &str) -> String {
     output + &text[copied..]
 }
 
-/// The places of `phrase` as whole words. So `server 1` is not in `server 12`, and `8` is not in `call#8`.
+/// Returns the byte offsets at which `phrase` occurs as whole words. For example, `server 1`
+/// doesn't occur in `server 12`, and `8` doesn't occur in `call#8`.
 pub(crate) fn phrase_offsets(text: &str, phrase: &str) -> impl Iterator<Item = usize> {
     let continues_word = |ch| is_ident_char(ch) || ch == '#';
     let starts = text.match_indices(phrase).map(|(start, _)| start);
@@ -152,12 +157,12 @@ pub(crate) fn phrase_offsets(text: &str, phrase: &str) -> impl Iterator<Item = u
     })
 }
 
-/// Whether a value holds a time of its node's own clock.
+/// Returns true if `value` contains a timestamp from a node's own clock.
 pub(crate) fn has_local_time(value: &str) -> bool {
     value.contains(LOCAL_TIME_SUFFIX)
 }
 
-/// The direct parts of a value, without their names or keys.
+/// Returns the values directly inside `value`, without their field names or keys.
 pub(crate) fn values_of(value: &str) -> impl DoubleEndedIterator<Item = &str> {
     let items = parts(value).map_or(Vec::new(), |parts| parts.items);
     items
@@ -165,7 +170,7 @@ pub(crate) fn values_of(value: &str) -> impl DoubleEndedIterator<Item = &str> {
         .map(|item| entry(item).map_or(item, |(_, value)| value))
 }
 
-/// The first word of a value: `Reply` for `Reply(7, Booked)`.
+/// Returns the name that a value starts with: `Reply` for `Reply(7, Booked)`.
 pub(crate) fn outer_variant(value: &str) -> &str {
     let end = value.find(|ch| !is_ident_char(ch));
     &value[..end.unwrap_or(value.len())]
@@ -179,7 +184,7 @@ pub(crate) fn is_variant_name(word: &str) -> bool {
 /// Returns the last variant directly inside a value: `Booked` for `Reply(7, Booked)`.
 pub(crate) fn inner_variant(value: &str) -> Option<&str> {
     values_of(value)
-        // A tuple without a name is no level.
+        // Look through plain tuples.
         .flat_map(|part| {
             if part.starts_with('(') {
                 values_of(part).collect()
@@ -191,7 +196,8 @@ pub(crate) fn inner_variant(value: &str) -> Option<&str> {
         .rfind(|word| is_variant_name(word))
 }
 
-/// The first words of a label, without its values and a leading condition: `not swapped`.
+/// Returns the first words of a hand-written label, skipping a leading condition and stopping at
+/// the first value. For example, `if rev 3: swap plan/hall` becomes `swap`.
 pub(crate) fn first_words(label: &str) -> String {
     if label == "()" {
         return label.into();
@@ -217,7 +223,7 @@ pub(crate) fn first_words(label: &str) -> String {
     }
 }
 
-/// The `Debug` text of a node's address.
+/// Returns the `Debug` text of a node's address, such as `n3`.
 pub(crate) fn address(node: u32) -> String {
     format!("n{node}")
 }
@@ -227,7 +233,8 @@ pub(crate) fn is_address(text: &str) -> bool {
         .is_some_and(|id| id.parse::<u32>().is_ok())
 }
 
-/// The numbers of a named pair such as `Ballot(2, n1)`, which is compared as a whole.
+/// Parses a *pair*: a named value with exactly two numbers or addresses, such as `Ballot(2, n1)`.
+/// The debugger treats a pair as a single ordered value.
 pub(crate) fn parse_pair(value: &str) -> Option<[u64; 2]> {
     if outer_variant(value).is_empty() {
         return None;
@@ -238,7 +245,7 @@ pub(crate) fn parse_pair(value: &str) -> Option<[u64; 2]> {
     numbers.try_into().ok()
 }
 
-/// Replaces each address outside of strings, such as `n3`, with the name of its node. `hotel (n3)` becomes `hotel`.
+/// Replaces each address, such as `n3`, with its node's name, except inside strings.
 pub(crate) fn with_names(text: &str, nodes: &[Lane]) -> String {
     let mut output = String::new();
     let mut rest = text;

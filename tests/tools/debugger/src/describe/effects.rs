@@ -1,4 +1,5 @@
-//! The lines below a step: what its handler has sent, written, answered and printed.
+//! Describes a step's effects: what its handler sent, wrote, answered and printed, or what a crash
+//! destroyed. Each effect becomes a line such as `sends Vote to S2 (#14), S3 (lost)`.
 
 use super::{Describer, Line, VALUE_BYTES};
 use crate::format::{Event, Kind};
@@ -29,7 +30,7 @@ impl Describer<'_> {
             .collect()
     }
 
-    /// `group` has the indices of the events that [share a line](share_a_line).
+    /// Describes the events at the indices in `group`, which [share a line](share_a_line).
     fn group_line(&self, step: usize, group: &[usize]) -> Line {
         let events: Vec<&Event> = group.iter().map(|index| self.run.event(*index)).collect();
         let first = events[0];
@@ -48,7 +49,8 @@ impl Describer<'_> {
         line
     }
 
-    /// A reader who counts the writes that a crash has met would overlook a truncation.
+    /// Returns a note if one of the unsynced writes in a crash was a truncation. A reader who
+    /// counts those writes would otherwise miss it.
     fn truncation_note(&self, step: usize, loss: &Event) -> Option<String> {
         let file = loss.file().filter(|_| loss.is_unsynced_loss())?;
         let (step, _) = self
@@ -62,7 +64,7 @@ impl Describer<'_> {
         ))
     }
 
-    /// For an effect that has waited for a sync or a pause, the step whose handler has asked for it.
+    /// If `effect` had to wait for a sync or a pause, returns the step whose handler requested it.
     fn deferred_from(&self, step: usize, effect: &Event) -> Option<usize> {
         let run = self.run;
         let requested_at = effect.details().asked?;
@@ -88,7 +90,7 @@ impl Describer<'_> {
         }
     }
 
-    /// What becomes of a message and of its copies.
+    /// Describes what happened to a message and its copies, as in `late, #14; a copy in #20`.
     fn delivery_text(&self, message: &Message) -> String {
         let mut text = match (message.received_in, message.drop_event) {
             (Some(step), _) if message.is_late => format!("late, #{}", step + 1),

@@ -1,4 +1,5 @@
-//! The first line of a step: what has caused it.
+//! Writes the first line of a step, which says what triggered it. For example:
+//! `S2 receives Vote from S1 (late, 80.000 ms after #4) (fault 1)`.
 
 use super::{Describer, Line};
 use crate::format::{Change, Event, Kind};
@@ -149,7 +150,8 @@ impl Describer<'_> {
         }
     }
 
-    /// What the node's own clock shows, if that is not the true time and the node works with such times.
+    /// Returns the time on the node's own clock if it differs from the true time, and the node
+    /// works with timestamps.
     fn relevant_local_time(&self, head: &Event) -> Option<u64> {
         let local = head.local_time()?;
         if !head.begins_step() || local == head.time() {

@@ -1,11 +1,12 @@
-//! The line for a write to the disk.
+//! Describes a write to disk: what was written, and whether it became durable. For example: `saves
+//! "vote", changing: term: 1 → 2, and syncs it`.
 
 use super::{Describer, Line, MAX_CHANGES};
 use crate::format::{Change, Event, Kind};
 use crate::words::pluralize;
 
 impl Describer<'_> {
-    /// The line of the write with this index. `sync` is the sync of its file, if that follows directly.
+    /// Describes the write at event `index`. `sync` is the sync of its file, if that comes next.
     pub(super) fn write_line(&self, step: usize, index: usize, sync: Option<&Event>) -> Line {
         let write = self.run.event(index);
         let mut line = self.line(write, self.write_text(step, index));
@@ -106,7 +107,7 @@ impl Describer<'_> {
     }
 }
 
-/// What `node::append_record` has written.
+/// Returns the record, if `write` came from `node::append_record`.
 fn appended_record(write: &Event) -> Option<&str> {
     match write.changes() {
         [change] if !write.details().is_save => change.now.as_deref(),

@@ -1,4 +1,5 @@
-//! For a budget: where the time or the messages go.
+//! The rule for a run that exceeded a budget. No single step is wrong in such a run, so this shows
+//! where the time or the messages went.
 
 use super::Rank::{Lead, Support};
 use super::{Case, Finding};
@@ -15,7 +16,11 @@ pub(super) fn over_budget(case: &Case<'_>) -> Vec<Finding> {
     }
 }
 
-/// The slowest operation, the timer that it has waited for, and the message that had come before and was ignored.
+/// Follows the slowest operation back from its response to whatever it was waiting for.
+///
+/// For example, a backup ignores update 2 because it arrives before update 1, so the write only
+/// finishes after the primary's retry timer fires, 40 ms later. This reports the request, the
+/// ignored update, the timer and the response.
 fn slow_operation(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let operations = case.focus.operations(run);

@@ -1,4 +1,8 @@
-//! For progress: the nodes are busy, and keep undoing their work for the operations that wait.
+//! The rule for a livelock: an operation never finishes because the nodes keep undoing its work.
+//!
+//! For example, a client waits for `Pay(4000)`. S1 keeps setting a lock on S3 to `Some(4000)`, and
+//! S2 keeps clearing it. This rule reports one round of that: S1 sends `Lock`, S2 sends `Unlock`,
+//! and S3 clears the lock.
 
 use super::Rank::Lead;
 use super::{Case, Finding};
@@ -9,7 +13,7 @@ use std::collections::BTreeMap;
 /// How many times a field has to be undone before we call it a livelock.
 const MIN_UNDOS: usize = 10;
 
-/// The last round: the messages that set a field and undo that, and the undoing itself.
+/// Reports the last round of a livelock, or returns `None` if the run doesn't look like one.
 pub(super) fn livelock(case: &Case<'_>) -> Option<Vec<Finding>> {
     let run = case.run;
     let operation = case.waiting_operation()?;
@@ -45,7 +49,7 @@ fn most_undone_field<'r>(case: &Case<'r>, since: usize) -> Option<Vec<(usize, &'
 
     let mut by_field: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for step in recent(Kind::Recv) {
-        // An entry counts as a whole, and `Run::changes` would take long to split it.
+        // `Run::changes` would split each entry into its fields, which is slow and not needed here.
         for change in run.head(step).changes() {
             let field = (run.node(step), &change.path);
             by_field.entry(field).or_default().push((step, change));

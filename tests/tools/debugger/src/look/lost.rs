@@ -1,4 +1,8 @@
-//! A lost message that never arrives, and what its sender does instead of repeating it.
+//! The rule that blames a lost message, and shows what its sender did instead of resending it.
+//!
+//! For example, a client asks S1 to `Add`, S1's `Append` messages are lost, and its next timer only
+//! sends a `Ping`, so the client waits forever. This rule reports the step that sent the `Append`,
+//! and the timer that could have sent it again.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};

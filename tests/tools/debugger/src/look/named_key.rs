@@ -1,4 +1,9 @@
-//! For a verdict without operations that names a key by a word, as in "the copy of price is missing".
+//! The rule for a violation that has no operations, but names a key in plain words.
+//!
+//! For example, a test fails with "the copy of price is missing" in a run that changes both
+//! `copies[price]` and `copies[row]`. This rule reports the last changes to `copies[price]`, and
+//! demotes what the other rules found about `row`. They can't tell the two apart, because they only
+//! recognize values such as numbers and quoted strings.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
@@ -44,7 +49,7 @@ pub(super) fn prioritize(case: &Case<'_>, findings: &mut Vec<Finding>) {
     findings.splice(..0, last_mention.into_iter().chain(last_changes));
 }
 
-/// The words under which the nodes keep entries. A single letter could be an article in the verdict.
+/// Returns the keys of all changed map entries that are words, such as `price`.
 fn word_keys<'r>(case: &Case<'r>) -> BTreeSet<&'r str> {
     // A single letter could match the article "a" in the violation's message.
     let is_word = |key: &str| {

@@ -1,6 +1,9 @@
-//! Explains a verdict on what one node has said about another, such as "server 5 reports server 1 as dead".
+//! The rule for a node that's wrong about another node, as in "S1 reports S2 as dead".
 //!
-//! Gossip makes all steps look alike, so no other rule singles one out. What matters is when the first node last had news of the second.
+//! In a gossip protocol, all steps look alike, so the other rules can't single one out. What
+//! matters is when the *observer* (S1) last learned something about the *target* (S2). For example,
+//! if S1 received a `Beat` from S2 but didn't update any field about S2, this rule reports that
+//! step with the note "It changes nothing about S2".
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};

@@ -1,4 +1,8 @@
-//! Makes sure that the steps to look at include one that has run the learner's task, if a rule has found any.
+//! Tries to include at least one step under "Look at" that ran the learner's own code.
+//!
+//! For example, the learner's task is to advance a commit index, but the best findings are all
+//! reads and writes that other code handled. If a weaker finding shows their code changing `commit`
+//! from 1 to 2, it's moved up into the list.
 
 use super::{Case, Finding, MAX_POINTERS, Rank, shown_count};
 

@@ -1,4 +1,11 @@
-//! Lost in a restart: what a node had before its crash, and does not have after it.
+//! The rule that blames a restart: a node had something before it crashed, and doesn't afterward.
+//!
+//! For example, a primary handles `Write(700)`, crashes, restarts with the value 0, and returns
+//! that to a reader. This rule reports the write and the restart. If the primary saved the value
+//! but didn't sync it, [`lost_write`] finds those steps. If it never saved it, [`lost_field`] does.
+//!
+//! The *changes* of a restart are the differences between the node's fields before the crash and
+//! after booting.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};

@@ -1,11 +1,20 @@
-//! The last late, copied, overtaken or outdated message that has changed its receiver.
+//! The rule that blames a stale message: one that arrived late, twice, out of order or after a
+//! restart, and that its receiver acted on anyway.
+//!
+//! For example, a backup applies update 2, and then update 1 arrives and overwrites it. This rule
+//! reports the step that received update 1, the step that had applied update 2, and the step that
+//! sent update 1.
+//!
+//! Most runs are full of harmless stale messages, so most of this module is about choosing between
+//! them.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, Rank};
 use crate::run::Run;
 use std::cmp::Reverse;
 
-/// In a run with more faults, many of them have only affected the timing.
+/// In a run with at most this many faults, we assume that each one helped to cause the failure.
+/// When there are more, many of them only shifted the timing.
 const FEW_FAULTS: usize = 3;
 
 /// The number of messages that [`find_outdated`] compares with their receiver's state.

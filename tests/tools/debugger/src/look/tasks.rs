@@ -1,4 +1,9 @@
-//! For async code: the [`Task`]s that have answered the verdict's requests, or have changed a service.
+//! The rule for async code, which has no fields for the other rules to inspect. It picks the
+//! [`Task`]s that answered the violation's requests or changed a service.
+//!
+//! For example, a test fails with "ann-1 has no seat in hall". This rule finds the last step in
+//! which a service dropped `ann-1`, and reports the background task that made that call. The step's
+//! sentence then lists the task's last calls and their results.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
@@ -9,7 +14,7 @@ use crate::words::{has_phrase, hyphenated_words};
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
-/// The most tasks that are followed.
+/// The maximum number of tasks to report.
 const MAX_TASKS: usize = 4;
 /// How many recent responses and writes, and how many recent calls, are searched for tasks.
 const MAX_SEARCHED_STEPS: usize = 60;

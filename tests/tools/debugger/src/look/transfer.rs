@@ -1,4 +1,8 @@
-//! A node receives another node's state and reacts to it, but keeps its own.
+//! The rule for a state transfer that the receiver acts on but doesn't install.
+//!
+//! For example, a node with `store: Store { applied: 6 }` receives `State(Store { applied: 3 })`.
+//! It sets `has_state` to true, but leaves `store` alone. This rule reports that step with the note
+//! "It keeps store = Store{applied: 6}".
 
 use super::Rank::Lead;
 use super::{Case, Finding};
@@ -10,7 +14,8 @@ const MAX_COMPARISONS: usize = 40;
 /// The width of the kept value in the note.
 const VALUE_COLUMNS: usize = 36;
 
-/// The last message that is a value for one field, and that changes only other fields. The answering node comes first.
+/// Reports the last message that carried a value for one of its receiver's fields, but only changed
+/// other fields. Messages to the failing node take priority.
 pub(super) fn kept_state(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let mut deliveries: Vec<usize> = case

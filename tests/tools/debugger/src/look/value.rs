@@ -1,4 +1,6 @@
-//! Where the answered value comes from.
+//! Four rules that work backward from a wrong response. [`last_change`] and [`rollback`] ask where
+//! the value came from. [`last_decision`] and [`first_news`] ask why the node thought that it was
+//! allowed to respond.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
@@ -11,7 +13,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::iter::once;
 
-/// A field that advances more than this many times as often as it goes back is meant to advance.
+/// If a field advances more than this many times for each time it goes back, we assume that it's
+/// only meant to advance.
 const ADVANCES_PER_ROLLBACK: usize = 3;
 
 /// A change, and the step that made it.

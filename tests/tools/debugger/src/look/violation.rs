@@ -1,4 +1,5 @@
-//! The steps of the verdict itself, and those that have led to them.
+//! The rules that start from what the violation itself names: steps, requests and responses. They
+//! find something in almost any run, even if no other rule does.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding, MAX_POINTERS, Rank};
@@ -15,7 +16,9 @@ const MAX_REPEATS: usize = 2;
 /// Once this many steps mention one of the violation's IDs, [`history`] drops the unrelated ones.
 const ENOUGH_STEPS_WITH_ID: usize = 10;
 
-/// The steps that the verdict's sentence names by their node and time: `Unlock sent by teller 1 at 703.239 ms`.
+/// Reports the steps that the violation's message identifies by node and time.
+///
+/// For example, "it is gone (Unlock sent by S2 at 4.000 ms)" points to the step that sent `Unlock`.
 pub(super) fn named_steps(case: &Case<'_>) -> Vec<Finding> {
     with_names(case.run.violation_message(), &case.run.trace().nodes)
         .split_inclusive(" ms")
@@ -169,7 +172,8 @@ pub(super) fn promote_wrong_response(case: &Case<'_>, findings: &mut Vec<Finding
     findings.insert(index.min(MAX_POINTERS - 1), response);
 }
 
-/// The messages that have led to the answers, the requests, the last changes of the subject, and the last steps.
+/// Returns background to fill the replay with: the messages that led to the last two responses, the
+/// violation's requests, and other recent steps.
 pub(super) fn history(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let mut steps: Vec<usize> = run.causes(case.end).take(MAX_CAUSES).collect();

@@ -1,4 +1,8 @@
-//! For progress: follows one operation to where it waits.
+//! Two rules for something that never happened: an operation got no response
+//! ([`unanswered_operation`]), or a value didn't reach a node ([`missing_value`]).
+//!
+//! The mistake is a missing step, so these rules point to where that step could have been, such as
+//! a message that was ignored or a timer that wasn't set again.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};

@@ -1,4 +1,5 @@
-//! What a sentence says about its node's fields.
+//! The clauses of a [`Sentence`] that are about the node's fields: what changed (`term 1 → 2`),
+//! that nothing did (`it does nothing`), or what the node knew beforehand (`It had term = 3`).
 
 use super::sentence::Sentence;
 use crate::change::{is_empty_value, without_range};
@@ -71,7 +72,7 @@ impl Sentence<'_> {
         })
     }
 
-    /// The parts that the `other` value lacks stay longest. Two ballots need no name.
+    /// Shortens `value`, preferring to keep the parts that differ from `other`.
     fn difference(&self, path: &str, value: &str, other: &str) -> String {
         let value = match (parse_pair(value), parse_pair(other)) {
             // Two ballots can be compared without their type's name.
@@ -86,7 +87,7 @@ impl Sentence<'_> {
         self.describer.with_names(&text)
     }
 
-    /// Several items of a collection have no brackets around them.
+    /// Shortens a list of items, which a change records without brackets.
     fn items(&self, items: &str) -> String {
         self.value(&format!("[{items}]"))
     }

@@ -1,4 +1,5 @@
-//! What a sentence says about its step's messages, answers, timers and writes.
+//! The clauses of a [`Sentence`] that are about the step's effects: what it sent or answered, and
+//! what then happened to its messages and writes. A clause is `None` if it doesn't apply.
 
 use super::sentence::{NAME_ONLY, Sentence};
 use crate::duration::duration_text;
@@ -10,7 +11,7 @@ use std::collections::BTreeSet;
 const HELD_UP_MICROS: u64 = 50_000;
 
 impl Sentence<'_> {
-    /// The most telling message or answer.
+    /// Picks the one message or response that the sentence reports. The first one wins a tie.
     pub(super) fn best_output(&self) -> Option<&Event> {
         let subject = self.describer.subject;
         let priority = |output: &Event| {
@@ -193,7 +194,7 @@ impl Sentence<'_> {
         Some(format!("An unsynced write to {:?} is lost", write.file()?))
     }
 
-    /// The writes that a restart does not find, with their steps. A start that has truncated its file can do so again.
+    /// Returns the writes that were lost in the crash before `restart`, each with its step.
     fn lost_writes(&self, restart: usize) -> impl Iterator<Item = (usize, &Event)> {
         let run = self.run;
         let crash = run.crash_before(restart).unwrap_or(restart);

@@ -1,4 +1,7 @@
-//! Chooses the field that a sentence names after "It had".
+//! Chooses the field for a sentence's "It had …" remark, which shows what a node knew when it made
+//! a decision.
+//!
+//! For example, "backup gets Update{version: 1}" only looks wrong once we add "It had version = 2".
 
 use crate::describe::Describer;
 use crate::format::Kind;

@@ -1,4 +1,5 @@
-//! The beginning of a sentence: who acts, and on what.
+//! The first clause of a [`Sentence`], which says which node acted and what it was reacting to. For
+//! example: `at 120 ms, S2 gets Vote from S1 (overtaken by #9)`.
 
 use super::sentence::Sentence;
 use crate::duration::duration_text;
@@ -37,7 +38,7 @@ impl Sentence<'_> {
         self.time_prefix() + &clause
     }
 
-    /// Whether a message could come from, or go to, more than one node.
+    /// Returns false if the run has at most two nodes, so that senders and receivers are obvious.
     pub(super) fn has_several_peers(&self) -> bool {
         self.run.trace().nodes.len() > 2
     }

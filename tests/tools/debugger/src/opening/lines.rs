@@ -1,19 +1,25 @@
-//! [`Lines`]: a step's sentence and its place on at most two lines. A line ends only after a clause.
+//! Lays out an entry under "Look at" on at most two lines, breaking only between clauses. The
+//! source location is right-aligned on the first line that has room for it:
+//!
+//! ```text
+//!   #4  server gets Request{amount: 1}; counter 0 → 1             server.rs:36
+//!       Its Reply is lost.
+//! ```
 
 use super::Pointer;
 use crate::words::{columns, outside_brackets};
 
-/// A window of 80 columns has these for the list.
+/// The width that's left for the list in an 80-column terminal.
 const COLUMNS: usize = 76;
-/// What stands before and after a step's number, and at least before its place.
+/// The padding around a step's number, and the minimum padding before its location.
 const GAP: &str = "  ";
 /// Where a line can be broken, in order of preference.
 const CLAUSE_ENDS: [&str; 2] = [". ", "; "];
 
-/// The layout of one list of steps.
+/// The layout that all entries in a list share.
 #[derive(Clone, Copy)]
 pub(super) struct LineLayout {
-    /// Those of the highest number.
+    /// The number of digits in the highest step number.
     digits: usize,
 }
 
@@ -23,7 +29,7 @@ impl LineLayout {
         LineLayout { digits }
     }
 
-    /// The columns of a line after the number.
+    /// Returns how many columns are left after the step's number.
     pub(super) fn width(self) -> usize {
         COLUMNS - self.label(0).len()
     }

@@ -1,6 +1,12 @@
-//! [`Sentence`]: who acts in a step, on what, and the fact for which the step was chosen.
+//! Words one entry under "Look at". A sentence has up to three parts:
 //!
-//! It has an *input* (`server gets Request`), a *deed* (`counter 0 → 1`) and at most one *remark* (`Its Reply is lost.`).
+//! ```text
+//! server gets Request; counter 0 → 1. Its Reply is lost.
+//! └───── input ─────┘  └─ outcome ─┘  └──── remark ────┘
+//! ```
+//!
+//! It has to fit on two lines, so [`pointer()`] tries shorter and shorter versions until one does.
+//! This file decides which clauses to use, and the sibling modules write them.
 
 use super::Pointer;
 use super::fields::prior_field;
@@ -36,7 +42,7 @@ const fn brevity(input_columns: usize, value_columns: usize, has_context: bool) 
     }
 }
 
-/// From the longest form to the shortest.
+/// The versions to try, most detailed first.
 const BREVITIES: [Brevity; 14] = [
     brevity(54, 54, true),
     brevity(54, 36, true),
@@ -64,7 +70,7 @@ pub(super) struct Sentence<'r> {
     pub(super) step: usize,
     pub(super) describer: Describer<'r>,
     pub(super) finding: &'r Finding,
-    /// The findings above it in the list.
+    /// The findings that are listed above this one.
     pub(super) earlier: &'r [Finding],
     pub(super) brevity: Brevity,
     /// The failure is about timing, so times and timers are worth mentioning.
@@ -73,7 +79,7 @@ pub(super) struct Sentence<'r> {
     pub(super) prior_field: Option<&'r Part>,
 }
 
-/// The longest form of a finding that fits on two lines.
+/// Returns the most detailed entry for `finding` that fits `layout`.
 pub(super) fn pointer(
     describer: Describer<'_>,
     finding: &Finding,
@@ -153,7 +159,7 @@ impl Sentence<'_> {
         }
     }
 
-    /// Whether what the step sends or answers says more than what it changes.
+    /// Returns true if the outcome should be what the step sent or answered, not what it changed.
     pub(super) fn describes_output(&self) -> bool {
         let finding = self.finding;
         let Some(output) = self.best_output() else {
@@ -193,7 +199,8 @@ impl Sentence<'_> {
         self.describer.terse(self.brevity.value_columns, text)
     }
 
-    /// A message, an operation, an answer or a timer. A label in words is quoted, because it would run into the sentence.
+    /// Shortens an event's label. A label in plain words is quoted, so that it stands out from the
+    /// sentence around it.
     pub(super) fn label(&self, width: usize, event: &Event) -> String {
         let text = self.describer.terse(width, event.label());
         if text.starts_with(char::is_lowercase) || !outside_brackets(&text, " ").is_empty() {

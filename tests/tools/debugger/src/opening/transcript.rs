@@ -1,4 +1,9 @@
-//! The sentence for a step of async code: the last calls of its task, with their results.
+//! Words an entry under "Look at" for async code. There are no fields to report, so it lists the
+//! task's last service calls and their results:
+//!
+//! ```text
+//! shop-1 for ann-1: …; void payment/ann-1 → Paid(25); it answers Failed
+//! ```
 
 use super::sentence::Sentence;
 use crate::format::Kind;
@@ -8,7 +13,7 @@ use crate::task::{ServiceCall, Task};
 const VERSIONS: [(usize, usize); 6] = [(3, 50), (3, 30), (2, 50), (2, 30), (1, 40), (1, 0)];
 
 impl Sentence<'_> {
-    /// Such as `shop-1 for ann-1: …; void payment/ann-1 → Paid(25); it answers Failed`, the longest form first.
+    /// Returns every version of the task's transcript, most detailed first.
     pub(super) fn transcripts(&self, task: &Task<'_>) -> Vec<String> {
         VERSIONS
             .map(|(calls, width)| self.transcript(task, calls, width))

@@ -1,20 +1,24 @@
-//! Whose code a step has run. A trace only knows the lines that asked for effects and timers, so a function without any is unseen.
+//! Tells the learner's code from the code that we provide, so that reports can point at theirs.
+//!
+//! A trace only records the source lines that requested an effect or changed a timer, so a function
+//! that does neither is invisible here.
 
 use super::Run;
 use crate::format::Event;
 
 impl Run {
-    /// Whether the line that asked for this effect is in a file with a task of the test's stage.
+    /// Returns true if `effect` comes from a file that has one of the current stage's tasks.
     pub(crate) fn is_in_task(&self, effect: &Event) -> bool {
         comes_from(effect, &self.file.facts.task_files) && !self.is_provided(effect)
     }
 
-    /// Whether a file with a task of the test's stage has asked for one of the step's effects or timers.
+    /// Returns true if any of the step's effects comes from one of the current stage's task files.
     pub(crate) fn runs_task(&self, step: usize) -> bool {
         self.events(step).any(|event| self.is_in_task(event))
     }
 
-    /// Whether that line is certainly ours: in a `given` module, in a test, in another lab's solution, or in a provided file.
+    /// Returns true if `effect` definitely comes from our code: a `given` module, a graded test,
+    /// another lab's solution, or a file that's listed as provided.
     pub(crate) fn is_provided(&self, effect: &Event) -> bool {
         let components: Vec<&str> = source_file(effect).split('/').collect();
         let has_provided_path = components.windows(2).any(|pair| match *pair {

@@ -1,4 +1,7 @@
-//! Makes a [`Run`] of a trace: groups the events into steps, and connects the events of each message and call.
+//! Builds a [`Run`] from a trace.
+//!
+//! One pass over the events groups them into steps, and links each send to its delivery and each
+//! call to its responses. The passes in [`super::marks`] then add what depends on the whole run.
 
 use super::{Call, Message, Run, Step};
 use crate::TraceFile;
@@ -7,7 +10,7 @@ use crate::words::{has_local_time, inner_variant, outer_variant};
 use std::collections::{HashMap, HashSet};
 
 impl Run {
-    /// Groups the trace's events into steps, and drops those after the violation.
+    /// Groups the trace's events into steps. Everything after the violation is discarded.
     pub fn new(mut file: TraceFile) -> Run {
         let trace = &mut file.trace;
         if let Some(violation) = &trace.violation {
@@ -44,19 +47,20 @@ impl Run {
     }
 }
 
-/// The state of one pass over the events.
+/// The steps, messages and calls in the events seen so far.
 #[derive(Default)]
 struct Builder {
-    /// The last one may still grow.
+    /// The last step may still get more events.
     steps: Vec<Step>,
     messages: HashMap<u64, Message>,
     calls: HashMap<u64, Call>,
-    /// The links that are cut at present.
+    /// The `(from, to)` links that are currently cut.
     cut_links: Vec<(u32, u32)>,
 }
 
 impl Builder {
-    /// Puts an event into the last step or into a new one. What the network does to one message is in no step.
+    /// Adds the event at `index` to the last step, or starts a new step with it. Drops and
+    /// duplications happen in the network, so they aren't part of any step.
     fn add_to_step(&mut self, index: usize, events: &[Event]) {
         let event = &events[index];
         let link = (event.node(), event.to.unwrap_or_default());
@@ -86,7 +90,9 @@ impl Builder {
         self.steps.push(step);
     }
 
-    /// Adds an event to its message or its call. A lab may have left out the beginning of either.
+    /// Records `event` in its message or call. Call this after [`Builder::add_to_step`].
+    ///
+    /// A lab can remove events from its traces, so the send or the request may be missing.
     fn connect(&mut self, index: usize, event: &Event) {
         let Some(id) = event.id else { return };
         // A copy refers to the original message, and a retry to the first try.
@@ -180,7 +186,8 @@ fn nodes_with_drift(events: &[Event]) -> HashSet<u32> {
     &with_timestamps & &with_clock_faults
 }
 
-/// The outer variants that are sent with more than one inner variant.
+/// Returns the message variants that wrap more than one other variant. For example, `Raft` is an
+/// envelope if the run has both `Raft(Vote { … })` and `Raft(Append { … })`.
 fn envelopes(events: &[Event]) -> HashSet<String> {
     let mut first_inner = HashMap::new();
     let mut envelopes = HashSet::new();

@@ -1,4 +1,5 @@
-//! What a [`Run`] works out about its steps and messages once it has them all.
+//! The passes that finish a new [`Run`] once all of its steps exist. They number the retries,
+//! compute vector clocks, and mark late messages, stopped timers and faults.
 
 use super::{Message, Run};
 use crate::facts::FaultImpact;
@@ -11,7 +12,8 @@ const LATE_FACTOR: u64 = 5;
 const MIN_MEDIAN_MICROS: u64 = 1_000;
 
 impl Run {
-    /// A paused node handles a try late or never, so tries are counted in the order of their ids.
+    /// Numbers the tries of each operation. A paused node handles a try late or never, so this goes
+    /// by call ID instead of by step.
     pub(super) fn number_tries(&mut self) {
         let handled = self.calls.iter().map(|(id, call)| (*id, call.first_try));
         let unhandled = self.unhandled_calls().map(|call| (call.id, call.first_try));
@@ -42,13 +44,14 @@ impl Run {
         let limit = LATE_FACTOR * median.max(MIN_MEDIAN_MICROS);
 
         for message in self.messages.values_mut() {
-            // A sending has a remark only if a fault delays it.
+            // A send only has a remark if a fault delayed it.
             let is_delayed = events[message.send_event].remark().is_some();
             message.is_late = is_delayed || delay(message).is_some_and(|delay| delay > limit);
         }
     }
 
-    /// A step follows its node's last step, the sending of its message, and the last answer to its client.
+    /// Computes each step's vector clock. A step happens after its node's previous step, after the
+    /// step that sent its message, and after the previous response to its client.
     pub(super) fn set_vector_clocks(&mut self) {
         let lane_count = self.trace().nodes.len();
         let mut last_step_of_lane = vec![None; lane_count];
@@ -74,7 +77,8 @@ impl Run {
         }
     }
 
-    /// An answer with a remark has not reached its client.
+    /// Returns the clients that get a response from `step`. A response with a remark never reached
+    /// its client.
     fn answered_clients(&self, step: usize) -> impl Iterator<Item = &str> {
         self.events_of_kind(step, Kind::Ret)
             .filter(|response| response.remark().is_none())
@@ -119,13 +123,14 @@ impl Run {
         }
     }
 
-    /// A fault of a message shows where the message arrives, or else where it is sent.
+    /// Returns the step that received a message or, if it never arrived, the step that sent it.
     fn step_of_message(&self, id: u64) -> Option<usize> {
         let message = self.messages.get(&id)?;
         Some(message.received_in.unwrap_or(message.sent_in))
     }
 
-    /// Any other fault shows in its own event, and in the crashes and pauses that it causes at its moment.
+    /// Returns the steps for a fault that doesn't target a message: the step with the fault's own
+    /// event, and the crashes and pauses that it caused at the same instant.
     fn steps_of_impact(&self, fault: &Fault) -> Vec<usize> {
         let matches_fault =
             |impact: &&FaultImpact| impact.time == fault.t && impact.key == fault.key;
@@ -155,7 +160,7 @@ fn merge_clock(clock: &mut [usize], other: &[usize]) {
 
 fn is_caused_by(impact: &FaultImpact, event: &Event) -> bool {
     match event.kind() {
-        // The facts of earlier releases name no event.
+        // Only needed for traces from older releases, whose facts don't name the fault's event.
         Kind::Part | Kind::Heal => impact.cuts_links && impact.event.is_none(),
         Kind::Crash => impact.crashed.contains(&event.node()),
         Kind::Pause => impact.paused.contains(&event.node()),

@@ -1,4 +1,7 @@
-//! How a step relates to earlier ones: its crash, the message that has overtaken its own, and what it has changed.
+//! Questions about a step that take more than a lookup, grouped by topic: what it changed, and how
+//! it relates to the messages, timers, crashes and disk writes around it.
+//!
+//! Many of these scan the run, so they take time proportional to its length.
 
 use super::{Message, Run};
 use crate::facts::{Damage, HeldCall};

@@ -1,21 +1,25 @@
-//! Finds the step at which two runs part.
+//! Finds the first step at which two runs diverge.
+//!
+//! After a learner edits their code or switches off a fault, the replay compares the new run with
+//! the one that failed, to show where the change first made a difference.
 
 use crate::describe::{Describer, Description};
 use crate::format::{Event, Kind};
 use crate::run::Run;
 use serde::Serialize;
 
-/// The first step in which two runs differ in what a node receives, sends, answers, writes or waits for.
+/// The first step in which two runs differ in what a node receives, sends, answers, writes or waits
+/// for.
 #[derive(Serialize)]
 pub struct Parting {
-    /// Its number.
+    /// The step's number, counting from 1.
     pub number: usize,
-    /// That step of the other run; `None` if the other run has ended before.
+    /// What the other run did in that step, or `None` if it had already ended.
     pub other: Option<Description>,
 }
 
 impl Parting {
-    /// Compares the describer's run with `other`; `None` if they do not part.
+    /// Compares the describer's run with `other`, and returns `None` if they don't diverge.
     pub(super) fn find(describer: Describer<'_>, other: &Run) -> Option<Parting> {
         let step = first_difference(describer.run, other)?;
         let describer = Describer {
@@ -41,7 +45,8 @@ fn first_difference(run: &Run, other: &Run) -> Option<usize> {
     (has_ended && run.length() != other.length()).then_some(common)
 }
 
-/// What is compared of an event. Ids and lines of code are not, because they shift with any change.
+/// The parts of an event that we compare. IDs and source lines are left out, because they shift
+/// after almost any edit.
 #[derive(PartialEq)]
 struct Observed<'r> {
     kind: Kind,
@@ -49,9 +54,9 @@ struct Observed<'r> {
     node: u32,
     /// The other end of a message or a link.
     to: Option<u32>,
-    /// Its whole text. Of a write, only the file.
+    /// The full text, except that a write only has its file, and a timer only its label.
     text: &'r str,
-    /// Whether it sends a message that is lost at once.
+    /// The event sends a message that's dropped immediately.
     is_lost: bool,
 }
 
@@ -72,7 +77,7 @@ fn observe<'r>(run: &'r Run, event: &'r Event) -> Observed<'r> {
         to: event.to,
         text: match event.kind() {
             Kind::Write => event.file().unwrap_or_default(),
-            // The traces of earlier releases have only the label of a timer.
+            // Traces from older releases don't have a timer's full text.
             Kind::Timer | Kind::Set | Kind::Unset => event.label(),
             _ => run.source(event).full_text(),
         },

@@ -1,4 +1,5 @@
-//! [`Row`]: the shown steps, and a summary of the steps between them.
+//! Turns a selection of steps into the rows of a story. Each selected step gets a row, and each gap
+//! between them is *folded* into a one-line summary.
 
 use crate::describe::{Describer, Description};
 use crate::format::Kind;
@@ -9,21 +10,21 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// The most kinds of steps that a summary names.
+/// How many kinds of step a fold's summary lists.
 const MAX_KINDS: usize = 4;
 
-/// A step that is shown, or several that are not.
+/// A step that's shown, or a range of hidden steps.
 #[derive(Serialize)]
 #[serde(tag = "row", rename_all = "lowercase")]
 #[expect(clippy::large_enum_variant, reason = "most rows are steps")]
 pub enum Row {
-    /// One step.
+    /// A step that's shown.
     Step(Description),
-    /// The steps from one number up to and including another.
+    /// Consecutive steps that are hidden.
     Fold {
-        /// The first.
+        /// The number of the first hidden step, counting from 1.
         from: usize,
-        /// The last.
+        /// The number of the last hidden step.
         to: usize,
         /// A summary of the hidden steps, such as `14 steps: 9 × Tick, 5 × Ack`.
         text: String,

@@ -1,4 +1,5 @@
-//! [`Selection`]: the steps that a reader has asked for.
+//! Decides which steps a story shows, based on the reader's options. Those come from flags such as
+//! `--whole` and `--only`, or as JSON from the replay page.
 
 use crate::choose::choose;
 use crate::describe::Describer;
@@ -17,17 +18,17 @@ const MAX_TAKEOVER_STEPS: usize = 20;
 /// A filter with more words than this is only matched as text, not as a value like `voucher 4`.
 const MAX_VALUE_WORDS: usize = 2;
 
-/// Which steps a reader wants. By default, those that explain the verdict.
+/// The steps that a reader wants to see. The default is the steps that explain the failure.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct Selection {
-    /// Every step.
+    /// Show every step, with full values.
     pub whole: bool,
-    /// Unless it is empty, only the steps that name this: `2082`, `voucher 4`.
+    /// If not empty, only show the steps that mention this text, such as `2082` or `voucher 4`.
     pub only: String,
-    /// Also the steps from one number up to and including another.
+    /// Inclusive ranges of step numbers to show in addition.
     pub unfolded: Vec<(usize, usize)>,
-    /// If set, at most this number of steps: the last ones.
+    /// The maximum number of steps to show. If there are more, the earliest are dropped.
     pub most: Option<usize>,
 }
 
@@ -37,7 +38,8 @@ impl Selection {
         (!only.is_empty()).then_some(only)
     }
 
-    /// `parting` is the first step that differs from the run that this one is compared with.
+    /// Returns the indices of the steps to show. `parting` is the step at which this run diverges
+    /// from the one that it's compared with.
     pub(super) fn steps(
         &self,
         describer: Describer<'_>,
@@ -65,7 +67,8 @@ impl Selection {
     }
 }
 
-/// Where the run leaves the earlier one, and what the reader has chosen since.
+/// Returns the step at which the run diverges from the earlier one, and the latest steps since the
+/// reader took over.
 fn what_if_steps(run: &Run, parting: Option<usize>) -> BTreeSet<usize> {
     let mut shown = BTreeSet::new();
     if let Some(step) = parting
@@ -88,7 +91,8 @@ fn step_range(run: &Run, from: usize, to: usize) -> Range<usize> {
     from.saturating_sub(1)..to.min(run.length())
 }
 
-/// Whether a step has these words, names this value as a verdict would, or involves the node or client of this name.
+/// Returns true if the step contains the filter's words, mentions its value, or involves a node or
+/// a client with that name. `focus` must already [follow](Focus::follow) the filter.
 fn matches_filter(run: &Run, focus: &Focus, step: usize, filter: &str) -> bool {
     let content = &focus.contents[step];
     let is_value = filter.split_whitespace().count() <= MAX_VALUE_WORDS;
@@ -99,7 +103,7 @@ fn matches_filter(run: &Run, focus: &Focus, step: usize, filter: &str) -> bool {
         || participants(run, step).any(|name| name.eq_ignore_ascii_case(filter))
 }
 
-/// The names of a step's node, of the senders and receivers of its messages, and of its client.
+/// Returns the names of the step's node, its client, and its messages' senders and receivers.
 fn participants(run: &Run, step: usize) -> impl Iterator<Item = &str> {
     run.events(step)
         .flat_map(|event| [Some(event.node()), event.to, Some(run.source(event).node())])

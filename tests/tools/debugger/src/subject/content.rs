@@ -1,4 +1,7 @@
-//! [`Content`]: the texts and the values of one step.
+//! Collects what a step mentions, so that it can be matched against a subject or a reader's filter.
+//!
+//! Only the part of a change that differs counts. For example, `stock: [3, 4] → [3]` mentions
+//! `stock 4`, but not `stock 3`.
 
 use super::mention::{Mention, mentions, mentions_after};
 use crate::format::{Change, Event, Kind};
@@ -6,11 +9,11 @@ use crate::run::Run;
 use crate::words::{has_phrase, is_ident_char};
 use std::collections::HashSet;
 
-/// All that a step receives, changes and sends. Of a change, only the part that differs counts.
+/// Everything that a step receives, changes and sends.
 #[derive(Default)]
 pub(crate) struct Content {
     pub(super) mentions: Vec<Mention>,
-    /// The texts, each on a line of its own.
+    /// The step's messages, changed items and paths, one per line.
     pub(super) text: String,
 }
 
@@ -42,7 +45,8 @@ impl Content {
         has_phrase(&self.text, phrase)
     }
 
-    /// The letter case counts here, because the key `row` is not the variant `Row`.
+    /// Returns true if any of `keys` appears as a word. This is case-sensitive, so that the key
+    /// `row` doesn't match the variant `Row`.
     pub(crate) fn has_key(&self, keys: &[&str]) -> bool {
         self.text
             .split(|ch| !is_ident_char(ch))

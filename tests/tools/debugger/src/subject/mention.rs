@@ -1,4 +1,8 @@
-//! [`Mention`]: finds the numbers and the quoted texts in a sentence or in the `Debug` text of a value.
+//! Extracts the values from a sentence or from `Debug` text, each with the last word before it.
+//!
+//! For example, `Give { vouchers: [3, 4], to: "ann" }` has the mentions `voucher 3`, `voucher 4`
+//! and `to "ann"`. Words are normalized, so that the first of those matches "Voucher 3" in a
+//! violation's message.
 
 use crate::words::is_ident_char;
 
@@ -6,20 +10,20 @@ use crate::words::is_ident_char;
 const MIN_NUMERIC_ID: u64 = 100;
 /// Other values of at least this length, including any quotes, are assumed to be IDs.
 const MIN_ID_BYTES: usize = 4;
-/// The most bytes between the quotes of a `char`. A single quote without a partner so near is an apostrophe.
+/// The maximum length of a `char`. A single quote that isn't closed by then is an apostrophe.
 const MAX_CHAR_BYTES: usize = 4;
 
 /// A value with the word before it.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Mention {
-    /// In lower case and without a plural `s`. It is empty if no word comes before the value.
+    /// In lowercase, without a plural `s`. Empty if no word comes before the value.
     pub(super) word: String,
-    /// A number, or a text with its quotes.
+    /// A number, a request ID, or a string with its quotes.
     pub(super) value: String,
 }
 
 impl Mention {
-    /// Whether the value identifies something without its word.
+    /// Returns true if the value is distinctive enough to identify something without its word.
     pub(super) fn is_id(&self) -> bool {
         match self.value.parse::<u64>() {
             Ok(number) => number >= MIN_NUMERIC_ID,
@@ -27,18 +31,18 @@ impl Mention {
         }
     }
 
-    /// The values 0 and 1 stand beside each other by chance in most steps.
+    /// Returns true for 0 and 1, which appear in most steps by coincidence.
     pub(super) fn is_too_common(&self) -> bool {
         matches!(self.value.as_str(), "0" | "1")
     }
 }
 
-/// The values in a text. Times and durations are no values.
+/// Returns the values in `text`, except for times and durations.
 pub(super) fn mentions(text: &str) -> Vec<Mention> {
     mentions_after("", text)
 }
 
-/// As [`mentions`], for a text that follows `word`.
+/// Returns the values in `text` as if it came after `word`, such as a field's name.
 pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
     let mut found = Vec::new();
     let mut word = stem(word);
@@ -86,7 +90,8 @@ fn next_token(text: &str) -> Option<(&str, &str)> {
     Some((token.trim_end_matches('.'), after))
 }
 
-/// The length of the quotation that begins the text, with both quotes; 1 if the first quote has no partner.
+/// Returns the length of the quoted string at the start of `text`, including both quotes, or 1 if
+/// the quote is never closed.
 fn quoted_length(text: &str, quote: char) -> usize {
     match text[1..].find(quote) {
         Some(inner) if quote == '"' || inner <= MAX_CHAR_BYTES => inner + 2,
@@ -98,7 +103,8 @@ fn is_quote(ch: char) -> bool {
     matches!(ch, '"' | '\'')
 }
 
-/// In `holder: Some(4)`, the word of 4 is `holder`.
+/// Returns true if `token` can name a value. `Some` can't, so the word in `holder: Some(4)` is
+/// `holder`.
 fn is_word(token: &str) -> bool {
     let is_alphabetic = |ch: char| ch.is_alphabetic() || ch == '_';
     token != "Some" && token.chars().all(is_alphabetic)

@@ -1,4 +1,5 @@
-//! "Look at" prefers the learner's steps and lines, and leaves out what says nothing.
+//! Tests that "Look at" prefers the learner's own steps and source lines, and skips uninformative
+//! ones.
 
 use super::sketch::{Sketch, assert_contains, assert_omits};
 use serde_json::json;

@@ -1,10 +1,12 @@
-//! Each rule finds its step, although later steps are nearer to the verdict.
+//! Tests for the rules in `look`. Each test sketches a failed run, and checks that "Look at" has
+//! the step that explains it, even if other steps are closer to the violation.
 
 use super::sketch::{Sketch, assert_contains, assert_omits};
 use crate::{Selection, Story};
 use serde_json::json;
 
-/// S1 confirms a write. After what happens `between`, S2 does other work, and then answers a read without that write.
+/// Returns the "Look at" text for a stale read. S1 acknowledges a write, and `between` adds the
+/// steps under test. S2 then does some unrelated work, and answers a read without that write.
 fn stale_read(fields: &str, between: impl FnOnce(&mut Sketch)) -> String {
     let mut run = Sketch::with_fields(fields);
     run.step(1, "op", "Write(700)").answer("Done");

@@ -1,4 +1,5 @@
-//! Runs in which a careless sentence would be false.
+//! Tests that the debugger only says what the trace proves. Most of these runs tempt it to say
+//! something false, such as calling a message lost when a copy of it arrived.
 
 use super::sketch::{Sketch, assert_contains, assert_omits};
 use serde_json::json;

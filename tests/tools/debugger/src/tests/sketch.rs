@@ -1,9 +1,16 @@
-//! [`Sketch`]: writes a detailed trace step by step. Each step takes a millisecond.
+//! A builder for detailed traces, so that a test can describe a run without the simulator:
+//!
+//! ```ignore
+//! let mut run = Sketch::with_fields("Node { count: 0 }");
+//! run.step(1, "op", "Add").send(2, "Add");
+//! run.deliver().change("count", "0", "1");
+//! assert_contains(&run.look_at("the count is wrong"), "count 0 → 1");
+//! ```
 
 use crate::{Opening, Run, Selection, Story, TraceFile};
 use serde_json::{Value, json};
 
-/// A run of the nodes S1, S2 and S3. The id of a message or a call is the index of its event.
+/// A scripted run of the nodes S1, S2 and S3. A message's or a call's ID is the index of its event.
 #[derive(Default)]
 pub(super) struct Sketch {
     events: Vec<Value>,
@@ -16,7 +23,7 @@ pub(super) struct Sketch {
 }
 
 impl Sketch {
-    /// Each node starts with these fields, in the steps 1 to 3.
+    /// Starts all three nodes with `fields` as their `Debug` text. This takes steps 1 to 3.
     pub(super) fn with_fields(fields: &str) -> Sketch {
         let mut sketch = Sketch::default();
         for node in 1..=3 {
@@ -51,7 +58,7 @@ impl Sketch {
         self.effect("send", message).set("to", to)
     }
 
-    /// Delivers the last message.
+    /// Begins a step that receives the last message.
     pub(super) fn deliver(&mut self) -> &mut Self {
         let id = self.last("send");
         let to = self.events[id]["to"].as_u64().unwrap();
@@ -137,7 +144,7 @@ impl Sketch {
             .collect()
     }
 
-    /// The replay with all steps.
+    /// Returns the text of the replay, with every step shown.
     pub(super) fn replay(&self) -> String {
         let selection = Selection {
             whole: true,

@@ -1,4 +1,7 @@
-//! Cuts long values down to what matters. All widths are in bytes.
+//! Shortens long `Debug` text for the replay, while keeping its structure.
+//!
+//! A struct keeps all of its fields, each shortened in turn. A collection drops items instead, as
+//! in `[1, …40 more…, 42, 43]`. Widths are in bytes, and the result can exceed them.
 
 use crate::boundaries::{ceil_char_boundary, floor_char_boundary};
 use crate::format::Change;
@@ -8,16 +11,16 @@ use crate::parts::{entry, parts};
 const MAX_UNPARSED_WIDTH: usize = 24;
 /// The width that's reserved for a value's name and brackets.
 const BRACKETS_WIDTH: usize = 12;
-/// A long field gets at least this width, if its whole value has as much.
+/// A long field gets at least this width, as long as its whole struct has that much.
 const MIN_FIELD_WIDTH: usize = 48;
-/// If a change adds or removes more items than this, it says how many.
+/// If a change adds or removes more items than this, its description includes their count.
 const MAX_UNCOUNTED_ITEMS: usize = 5;
 const SEPARATOR: &str = ", ";
 
-/// Whether an item of a collection should stay.
+/// Returns true for the items of a collection that should be kept first.
 type Matters<'f> = &'f dyn Fn(&str) -> bool;
 
-/// Cuts a value down to about `width`. Of a collection, each item that `matters` stays, then the last and the first ones.
+/// Shortens a value, or a `key: value` entry, to about `width`.
 pub(crate) fn abridge(text: &str, width: usize, matters: Matters<'_>) -> String {
     if text.len() <= width {
         return text.to_string();
@@ -123,7 +126,8 @@ pub(crate) fn change_text(change: &Change, shorten: &dyn Fn(&str) -> String) -> 
     }
 }
 
-/// Says that a number has got smaller, if it has too many digits for a reader to notice.
+/// Returns a suffix like ` (down by 723)` if a number decreased, but has too many digits for a
+/// reader to notice. Otherwise, returns an empty string.
 pub(crate) fn decrease_note(change: &Change) -> String {
     const MAX_READABLE_DIGITS: usize = 4;
     let is_long = change
@@ -135,7 +139,7 @@ pub(crate) fn decrease_note(change: &Change) -> String {
     }
 }
 
-/// Shortens items that have commas between them and no brackets around them.
+/// Shortens comma-separated items that have no brackets around them.
 fn items_text(items: &str, shorten: &dyn Fn(&str) -> String) -> String {
     // Add brackets so that `shorten` treats the items as a collection.
     let list = format!("[{items}]");

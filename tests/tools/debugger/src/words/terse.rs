@@ -1,4 +1,11 @@
-//! Writes a value in few columns, for a sentence. It leaves out whole fields and items, and never a part of one.
+//! Squeezes a value into a few columns, for a sentence under "Look at". It drops wrappers and whole
+//! fields or items, but never cuts through a number or a word. For example, in 20 columns:
+//!
+//! | value | result |
+//! |---|---|
+//! | `Peer(Vote(Ballot { round: 2, node: 1 }))` | `Vote(Ballot{2, 1})` |
+//! | `[Entry { term: 1 }, Entry { term: 4 }]` | `[…, Entry{term: 4}]` |
+//! | `vote granted · term 1234567` | `vote granted …` |
 
 use super::{
     LOCAL_TIME_SUFFIX, columns, leading_words, outer_variant, outside_brackets, parse_pair,
@@ -6,19 +13,21 @@ use super::{
 };
 use crate::parts::{Parts, entry, parts};
 
-/// Variants that only carry a value. In a `Peer`, a design's own messages travel beside the given ones.
+/// Variants that add no information. `Peer` wraps a learner's own messages, to separate them from
+/// the provided ones.
 const WRAPPERS: [&str; 2] = ["Some", "Peer"];
-/// What divides the parts of a text that is written by hand.
+/// The places where a hand-written label can be cut.
 const SEPARATORS: [&str; 4] = [" · ", ", ", "; ", " + "];
 /// A hand-written label has no name to fall back on, so it always gets at least this width.
 const MIN_PHRASE_COLUMNS: usize = 20;
 /// How many of a value's fields or items we try to fit.
 const MAX_ITEMS: usize = 12;
 
-/// Whether a field or an item should stay.
+/// Returns true for the fields and items that should be kept first.
 type Matters<'f> = &'f dyn Fn(&str) -> bool;
 
-/// As much of a value as fits into `width` columns, and at least its name.
+/// Returns as much of `value` as fits in `width` columns. If nothing fits, returns its name, which
+/// can be wider than that.
 pub(crate) fn terse(value: &str, width: usize, matters: Matters<'_>) -> String {
     if let Some(text) = fit(value, width, matters) {
         return text;
@@ -40,7 +49,7 @@ pub(crate) fn terse(value: &str, width: usize, matters: Matters<'_>) -> String {
 fn fit(text: &str, width: usize, matters: Matters<'_>) -> Option<String> {
     let text = strip_wrappers(text);
     let short = match (parts(text), entry(text)) {
-        // Half a ballot says nothing.
+        // Half a ballot is useless, so drop a pair's field names and keep both numbers.
         (Some(value), _) if parse_pair(text).is_some() && columns(text) > width => {
             bracketed(&value, &values_of(text).collect::<Vec<_>>().join(", "))
         }
@@ -104,7 +113,7 @@ fn elide_contents(item: &str) -> Option<String> {
     Some(bracketed(&value, "…"))
 }
 
-/// A `Debug` that is written by hand may join its fields with a plus.
+/// Splits `a + b`, which is how some hand-written `Debug` implementations join their fields.
 fn summands(item: &str) -> Vec<&str> {
     if item.contains(['(', '[', '{', '"']) {
         vec![item]
@@ -113,7 +122,7 @@ fn summands(item: &str) -> Vec<&str> {
     }
 }
 
-/// The beginning of a text that is written by hand, up to the end of one of its parts.
+/// Truncates a hand-written label at the last separator that fits, or else between words.
 fn leading_phrases(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.into();
