@@ -1,4 +1,8 @@
-//! As much of HTTP/1.1 as one reader's browser needs.
+//! A minimal HTTP/1.1 server layer, with only what a learner's own browser needs.
+//!
+//! Each connection carries one request: call [`Request::read`], and then [`Response::write`].
+//! There's no keep-alive and no chunked encoding. Any website can make a browser send requests to
+//! localhost, so servers should check [`Request::is_from_here`] and [`Request::is_own_post`].
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -19,7 +23,7 @@ const IO_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub struct Request {
     pub method: String,
-    /// Decoded, without the query.
+    /// The percent-decoded path, without the query. It can still contain `..`.
     pub path: String,
     /// The `Host` header, or an empty string if there's none.
     pub host: String,
@@ -33,7 +37,7 @@ pub struct Response {
     /// The `Content-Type`.
     pub kind: &'static str,
     pub body: Vec<u8>,
-    /// Only the head is asked for.
+    /// Send the headers without the body, in response to a `HEAD` request.
     pub head_only: bool,
 }
 
@@ -98,7 +102,8 @@ impl Request {
         })
     }
 
-    /// Whether the browser believes that it talks to this machine. The port may be another: a tunnel changes it.
+    /// Returns true if the `Host` header names this machine. Any port is fine, since a tunnel can
+    /// change it.
     pub fn is_from_here(&self) -> bool {
         let name = match self.host.rsplit_once(':') {
             Some((name, port)) if port.chars().all(|ch| ch.is_ascii_digit()) => name,
@@ -107,7 +112,7 @@ impl Request {
         matches!(name, "127.0.0.1" | "localhost" | "[::1]")
     }
 
-    /// Whether a page of this server sent it, and no page of another site.
+    /// Returns true if this is a `POST` from one of this server's own pages, not from another site.
     pub fn is_own_post(&self) -> bool {
         self.method == "POST" && self.origin.as_deref() == Some(&format!("http://{}", self.host))
     }
@@ -161,7 +166,7 @@ impl Response {
         Self::new(status, "text/plain; charset=utf-8", format!("{message}\n"))
     }
 
-    /// Sends the response. It is not an error if the browser has disconnected.
+    /// Sends the response. Errors are ignored, because the browser is free to disconnect.
     pub fn write(&self, mut stream: &TcpStream) {
         let head = head(
             self.status,

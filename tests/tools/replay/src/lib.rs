@@ -1,6 +1,8 @@
-//! The replay page. `lab_debugger` tells a run, `page.rs` answers the page's questions, and `page/replay.js` draws the story.
+//! The replay page, which lets a learner step through a failed run in a browser.
 //!
-//! The book's server shows it for the labs. With the feature `own-system`, `own_system.rs` shows it for any crate whose tests use `sim`.
+//! `lab_debugger` explains the run, [`page`] serves that explanation as JSON, and `page/replay.js`
+//! draws it. Two servers host the page: the book's server does so for the labs, and `own_system`
+//! (behind the `own-system` feature) does so for any crate whose tests use `sim`.
 
 #![allow(missing_docs)] // Only the workbook's own tools use this crate's items.
 

@@ -1,4 +1,7 @@
-//! `cargo replay`: finds a failure of a crate's tests, tells it, and serves its page. It needs no workbook.
+//! The `cargo replay` command for a learner's own crate, outside the workbook.
+//!
+//! It runs the crate's tests until one fails, and reruns that one to record a detailed trace. It
+//! then prints the run, or serves the replay page for it.
 
 #[path = "../../lab/src/browser.rs"]
 mod browser;
@@ -39,7 +42,8 @@ const THEME_JS: &str = concat!(
 const THEME_CSS: &str = include_str!("../../../../book/theme/elements.css");
 const HTML_JS: &str = include_str!("../../../../book/src/assets/live/html.js");
 
-/// The whole program. The exit code is 0 if no test fails, 1 after a printed failure, and 2 for an error.
+/// Runs the command. The exit code is 0 if no test fails, 1 after printing a failure, and 2 on an
+/// error.
 pub fn main() -> ExitCode {
     run().unwrap_or_else(|err| {
         eprintln!("error: {err}");

@@ -1,4 +1,16 @@
-//! The page's files, and the answers to its questions.
+//! The server side of the replay page: its static files, and the JSON API that it calls.
+//!
+//! The page posts an object to `/.lab/replay`, whose `for` field says what it wants:
+//!
+//! | `for` | other fields | effect |
+//! |---|---|---|
+//! | `story` | a [`Selection`] | returns the run's [`Story`] |
+//! | `step` | `number` | returns that step, the nodes' state after it, and its source files |
+//! | `run` | a [`Change`] | runs [`Task::Again`] |
+//! | `stage` | | runs [`Task::All`] |
+//! | `newest` | | runs [`Task::Newest`] |
+//!
+//! If that fails, the response is `{"error": "…"}`, still with status 200.
 
 use crate::http::{JSON, Request, Response, SCRIPT, STYLE};
 use crate::stamp::{self, Stamp};
@@ -42,42 +54,43 @@ pub const BODY: &str = "<link rel=\"stylesheet\" href=\"/.lab/replay.css\">\
     Without it, <code>cargo lab replay</code> prints the run as text.</p></noscript></lab-replay>\
     <script src=\"/.lab/replay.js\" type=\"module\"></script>";
 
-/// The tests whose runs the page shows.
+/// What the page needs from the server that hosts it: a trace, and a way to run tests.
 pub trait Tests {
-    /// The paths of the source files begin here.
+    /// Returns the directory that the source paths in a trace are relative to.
     fn root(&self) -> &Path;
-    /// The file of the shown run. The run that it is compared with is `beside.json` in the same folder.
+    /// Returns the path of the trace to show. If there's a `beside.json` in the same directory, the
+    /// page compares the two runs.
     fn trace(&self) -> &Path;
     /// Carries out `task`. To show a new run, it replaces the file at [`Tests::trace`].
     fn run(&self, task: Task<'_>) -> Result<Ran, String>;
 }
 
 pub enum Task<'t> {
-    /// Plays this failed run on today's code, and shows it.
+    /// Repeat this failed run on the current code, and show the result.
     Again(&'t TraceFile, Change),
-    /// Runs all tests that belong with this run.
+    /// Run the whole stage or test suite that this run belongs to.
     All(&'t Trace),
-    /// Shows the last failure.
+    /// Show the most recent failure.
     Newest,
 }
 
-/// The reader's "what if".
+/// How the reader wants a rerun to differ from the failed run.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct Change {
     /// The number of a fault to leave out.
     pub without: Option<usize>,
-    /// The step after which the reader makes the `choices`.
+    /// The number of the step after which the reader takes over.
     pub from: Option<usize>,
     /// What the reader chose at each point since then, as numbers that count from 1.
     pub choices: Vec<usize>,
-    /// The name under which the run is kept as a test.
+    /// Save the run as a test with this name.
     pub save: Option<String>,
 }
 
 /// The result of a [`Task`].
 pub struct Ran {
-    /// 0 if the tests pass, and 1 if one fails.
+    /// The exit code: 0 if the tests passed, and 1 if one failed.
     pub code: Option<i32>,
     /// Output to show to the reader.
     pub said: String,
@@ -111,14 +124,14 @@ impl Runs {
 pub struct Shown(Mutex<Option<(Stamp, Arc<Runs>)>>);
 
 impl Shown {
-    /// The lab of the run that a page has asked for.
+    /// Returns the lab of the run that was loaded last, if any.
     pub fn lab(&self) -> Option<String> {
         let cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (_, runs) = cache.as_ref()?;
         Some(runs.current.trace().lab.clone())
     }
 
-    /// The answer, if the path is one of the page's.
+    /// Handles `request`, or returns `None` if it isn't for the replay page.
     pub fn answer(&self, request: &Request, tests: &dyn Tests) -> Option<Response> {
         match (request.method.as_str(), request.path.as_str()) {
             ("GET" | "HEAD", path) => {

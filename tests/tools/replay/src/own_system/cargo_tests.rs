@@ -1,4 +1,11 @@
-//! [`CargoTests`]: runs a crate's tests with cargo, and tells the simulator through the environment which run to record.
+//! Runs a crate's tests for the replay page, using plain `cargo test`. Environment variables
+//! (`LAB_…`) tell the simulator which run to repeat and where to write its trace.
+//!
+//! The traces go in a `replayed` directory next to this executable:
+//!
+//! - `failure.json` is the last failure that the tests found.
+//! - `last.json` is the detailed rerun that the page shows.
+//! - `beside.json`, if it exists, is the earlier run that the page compares it with.
 
 use crate::page::{Change, Ran, Task, Tests};
 use lab_debugger::format::Replay;
@@ -15,10 +22,10 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 pub struct CargoTests {
     /// The directory of the crate under test.
     pub package: PathBuf,
-    /// The compiler names source files from here.
+    /// The workspace's root, which the source paths in a trace are relative to.
     workspace: PathBuf,
     features: Vec<String>,
-    /// The other files are beside this one.
+    /// The path of `last.json`.
     trace: PathBuf,
     /// Allows one task at a time, since they all use the same files.
     run_lock: Mutex<()>,
@@ -101,7 +108,8 @@ impl CargoTests {
         Ok((status.success(), output))
     }
 
-    /// Runs the tests until one fails, and keeps its run for [`Task::Newest`].
+    /// Runs the tests that match `filter` until one fails, and saves its trace for
+    /// [`Task::Newest`]. Returns false if they all pass.
     pub fn find_failure(&self, filter: &str) -> Result<bool> {
         let names = self.list_tests()?;
         let failure = self.fresh_path("failure.json")?;
@@ -138,7 +146,8 @@ impl CargoTests {
         Ok(false)
     }
 
-    /// The run of `failed` with these faults and all details.
+    /// Reruns `failed` with only the faults in `kept`, and returns a detailed trace. `takeover` is
+    /// either empty, or the number of events to replay followed by the reader's choices.
     fn record(&self, failed: &Trace, kept: &[String], takeover: &[usize]) -> Result<TraceFile> {
         let path = self.fresh_path("recorded.json")?;
         let mut vars = vec![
