@@ -2,7 +2,7 @@
 //! the step that explains it, even if other steps are closer to the violation.
 
 use super::sketch::{Sketch, assert_contains, assert_omits};
-use crate::{Selection, Story};
+use crate::{Opening, Run, Selection, Story};
 use serde_json::json;
 
 /// Returns the "Look at" text for a stale read. S1 acknowledges a write, and `between` adds the
@@ -207,4 +207,59 @@ fn the_default_replay_folds_repeated_restarts_and_shows_a_cancelled_timer() {
     assert_contains(&text, "it sends nothing, and sets no timer");
     assert_contains(&text, "cancels the timer Retry");
     assert_eq!(text.matches("ms  S1 restarts").count(), 2, "{text}");
+}
+
+#[test]
+fn a_drop_is_only_shown_in_a_number_that_normally_rises() {
+    for (peak, is_shown) in [(4, true), (3, false)] {
+        let text = stale_read("Node { commit: 0 }", |run| {
+            for old in 0..peak {
+                run.step(3, "timer", "Commit").change(
+                    "commit",
+                    &old.to_string(),
+                    &(old + 1).to_string(),
+                );
+            }
+            run.step(3, "timer", "Reset")
+                .change("commit", &peak.to_string(), "2");
+        });
+        assert_eq!(text.contains("Reset fires"), is_shown, "{text}");
+    }
+}
+
+#[test]
+fn a_read_that_joins_an_older_fetch_is_shown() {
+    let mut run = Sketch::with_fields("Node { sum: 0 }");
+    run.step(2, "timer", "Refresh").send(1, "Fetch");
+    run.deliver().send(2, "Value(0)");
+    run.step(1, "op", "Write(700)").answer("Done");
+    run.step(2, "op", "Read");
+    run.deliver().answer("Value(0)");
+
+    assert_contains(&run.look_at(""), "S2 is asked Read");
+}
+
+#[test]
+fn the_ignored_message_with_a_missing_value_is_shown() {
+    let mut run = Sketch::with_fields("Node { values: [] }");
+    run.step(1, "timer", "Add").change("values", "[]", "[700]");
+    run.send(2, "Gossip([700])").deliver();
+    run.step(2, "op", "Read").answer("Values([])");
+
+    let text = run.look_at("700 is missing");
+    assert_contains(&text, "values [] → [700]");
+    assert_contains(&text, "S2 gets Gossip([700]) from S1; it does nothing");
+}
+
+#[test]
+fn an_exceeded_budget_shows_the_most_frequent_message() {
+    let mut run = Sketch::with_fields("Node { sum: 0 }");
+    for _ in 0..9 {
+        run.step(1, "timer", "Tick").send(2, "Ping").deliver();
+    }
+    let mut file = run.run("too many messages").file().clone();
+    file.trace.violation.as_mut().unwrap().is_about_load = true;
+
+    let text = Opening::of(&Run::new(file)).look_at_text();
+    assert_contains(&text, "Of 9 such messages, 9 change no state");
 }
