@@ -17,7 +17,7 @@ mod runner;
 mod watch;
 
 use lab_replay::http;
-use lab_replay::page::Shown;
+use lab_replay::page::ReplayPage;
 use std::io;
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::PathBuf;
@@ -54,7 +54,7 @@ struct Site {
     live: Live,
     engines: engines::Engines,
     /// The state of the replay page.
-    shown: Shown,
+    replay_page: ReplayPage,
     /// Held for writing while mdBook empties and refills `out`, and for reading while we serve a
     /// file from it.
     out_lock: RwLock<()>,
@@ -94,7 +94,7 @@ pub fn serve(options: Options) -> Result<(), String> {
         root,
         live: Live::default(),
         engines: engines::Engines::default(),
-        shown: Shown::default(),
+        replay_page: ReplayPage::default(),
         out_lock: RwLock::new(()),
     });
 
@@ -188,7 +188,7 @@ fn accept_loop(listener: &TcpListener, site: &Arc<Site>) {
 /// Serves a single request. Local connections are cheap, so keep-alive would only tie up a thread.
 fn handle_connection(stream: &TcpStream, site: &Site) {
     match http::Request::read(stream) {
-        Ok(request) if request.path.starts_with("/.lab/events") && request.is_from_here() => {
+        Ok(request) if request.path.starts_with("/.lab/events") && request.has_local_host() => {
             live::stream(stream, site, &request.path)
         }
         Ok(request) => answer::respond(&request, site).write(stream),

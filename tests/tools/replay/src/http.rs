@@ -2,7 +2,7 @@
 //!
 //! Each connection carries one request: call [`Request::read`], and then [`Response::write`].
 //! There's no keep-alive and no chunked encoding. Any website can make a browser send requests to
-//! localhost, so servers should check [`Request::is_from_here`] and [`Request::is_own_post`].
+//! localhost, so servers should check [`Request::has_local_host`] and [`Request::is_same_origin_post`].
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -35,7 +35,7 @@ pub struct Request {
 pub struct Response {
     pub status: u16,
     /// The `Content-Type`.
-    pub kind: &'static str,
+    pub content_type: &'static str,
     pub body: Vec<u8>,
     /// Send the headers without the body, in response to a `HEAD` request.
     pub head_only: bool,
@@ -104,7 +104,7 @@ impl Request {
 
     /// Returns true if the `Host` header names this machine. Any port is fine, since a tunnel can
     /// change it.
-    pub fn is_from_here(&self) -> bool {
+    pub fn has_local_host(&self) -> bool {
         let name = match self.host.rsplit_once(':') {
             Some((name, port)) if port.chars().all(|ch| ch.is_ascii_digit()) => name,
             _ => &self.host,
@@ -113,7 +113,7 @@ impl Request {
     }
 
     /// Returns true if this is a `POST` from one of this server's own pages, not from another site.
-    pub fn is_own_post(&self) -> bool {
+    pub fn is_same_origin_post(&self) -> bool {
         self.method == "POST" && self.origin.as_deref() == Some(&format!("http://{}", self.host))
     }
 }
@@ -156,7 +156,7 @@ impl Response {
     pub fn new(status: u16, kind: &'static str, body: impl Into<Vec<u8>>) -> Self {
         Self {
             status,
-            kind,
+            content_type: kind,
             body: body.into(),
             head_only: false,
         }
@@ -170,7 +170,7 @@ impl Response {
     pub fn write(&self, mut stream: &TcpStream) {
         let head = head(
             self.status,
-            self.kind,
+            self.content_type,
             &format!("Content-Length: {}\r\n", self.body.len()),
         );
         let body: &[u8] = if self.head_only { &[] } else { &self.body };
@@ -230,7 +230,7 @@ mod tests {
             ("", false),
         ] {
             assert_eq!(
-                parse_request(&format!("GET / HTTP/1.1\r\nHost: {host}")).is_from_here(),
+                parse_request(&format!("GET / HTTP/1.1\r\nHost: {host}")).has_local_host(),
                 is_local,
                 "{host}"
             );
@@ -242,14 +242,14 @@ mod tests {
         let own = parse_request(
             "POST /.lab/hint HTTP/1.1\r\nHost: localhost:1\r\nOrigin: http://localhost:1",
         );
-        assert!(own.is_own_post());
+        assert!(own.is_same_origin_post());
         for other in ["http://book.example", "http://localhost:2", "null"] {
             let post = parse_request(&format!(
                 "POST / HTTP/1.1\r\nHost: localhost:1\r\nOrigin: {other}"
             ));
-            assert!(!post.is_own_post(), "{other}");
+            assert!(!post.is_same_origin_post(), "{other}");
         }
-        assert!(!parse_request("POST / HTTP/1.1\r\nHost: localhost:1").is_own_post());
+        assert!(!parse_request("POST / HTTP/1.1\r\nHost: localhost:1").is_same_origin_post());
     }
 
     #[test]

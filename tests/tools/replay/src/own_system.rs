@@ -8,7 +8,7 @@ mod browser;
 mod cargo_tests;
 
 use crate::http::{HTML, Request, Response, SCRIPT, STYLE};
-use crate::page::{self, BODY, Shown, Task, Tests};
+use crate::page::{self, BODY, ReplayPage, Task, Tests};
 use crate::stamp;
 use cargo_tests::CargoTests;
 use lab_debugger::{Selection, Story};
@@ -125,20 +125,20 @@ fn serve(tests: &CargoTests, port: u16, open_browser: bool) -> Result<ExitCode, 
     };
     println!("The failure is at {url} ({hint}). Ctrl-C stops this server.");
 
-    let shown = &Shown::default();
+    let replay_page = &ReplayPage::default();
     thread::scope(|scope| {
         loop {
             let (stream, _) = listener.accept()?;
             scope.spawn(move || match Request::read(&stream) {
-                Ok(request) => route(&request, shown, tests).write(&stream),
+                Ok(request) => route(&request, replay_page, tests).write(&stream),
                 Err(rejection) => rejection.write(&stream),
             });
         }
     })
 }
 
-fn route(request: &Request, shown: &Shown, tests: &CargoTests) -> Response {
-    if !request.is_from_here() {
+fn route(request: &Request, replay_page: &ReplayPage, tests: &CargoTests) -> Response {
+    if !request.has_local_host() {
         return Response::text(421, "open this page as 127.0.0.1 or localhost");
     }
 
@@ -156,8 +156,8 @@ fn route(request: &Request, shown: &Shown, tests: &CargoTests) -> Response {
             let dirs = ["src", "tests"].map(|dir| tests.package.join(dir));
             Response::text(200, &format!("{:?}", stamp::below(dirs.into())))
         }
-        _ => shown
-            .answer(request, tests)
+        _ => replay_page
+            .handle(request, tests)
             .unwrap_or_else(|| Response::text(404, "there is no such page")),
     }
 }

@@ -62,7 +62,7 @@ pub trait Tests {
     /// page compares the two runs.
     fn trace(&self) -> &Path;
     /// Carries out `task`. To show a new run, it replaces the file at [`Tests::trace`].
-    fn run(&self, task: Task<'_>) -> Result<Ran, String>;
+    fn run(&self, task: Task<'_>) -> Result<TaskResult, String>;
 }
 
 pub enum Task<'t> {
@@ -89,11 +89,11 @@ pub struct Change {
 }
 
 /// The result of a [`Task`].
-pub struct Ran {
+pub struct TaskResult {
     /// The exit code: 0 if the tests passed, and 1 if one failed.
     pub code: Option<i32>,
     /// Output to show to the reader.
-    pub said: String,
+    pub output: String,
 }
 
 struct Runs {
@@ -121,9 +121,9 @@ impl Runs {
 /// Handles the page's requests. It caches the parsed runs until the trace file changes, because a
 /// large trace takes a second to read.
 #[derive(Default)]
-pub struct Shown(Mutex<Option<(Stamp, Arc<Runs>)>>);
+pub struct ReplayPage(Mutex<Option<(Stamp, Arc<Runs>)>>);
 
-impl Shown {
+impl ReplayPage {
     /// Returns the lab of the run that was loaded last, if any.
     pub fn lab(&self) -> Option<String> {
         let cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -132,13 +132,13 @@ impl Shown {
     }
 
     /// Handles `request`, or returns `None` if it isn't for the replay page.
-    pub fn answer(&self, request: &Request, tests: &dyn Tests) -> Option<Response> {
+    pub fn handle(&self, request: &Request, tests: &dyn Tests) -> Option<Response> {
         match (request.method.as_str(), request.path.as_str()) {
             ("GET" | "HEAD", path) => {
                 let (_, content_type, contents) = FILES.iter().find(|(url, ..)| *url == path)?;
                 Some(Response::new(200, content_type, *contents))
             }
-            ("POST", "/.lab/replay") if request.is_own_post() => {
+            ("POST", "/.lab/replay") if request.is_same_origin_post() => {
                 let body = self
                     .handle_query(&request.body, tests)
                     .unwrap_or_else(|err| json!({ "error": err }));
@@ -215,7 +215,7 @@ fn run_task(tests: &dyn Tests, task: Task<'_>) -> Result<Value, String> {
     let old_stamp = stamp::file(tests.trace());
     let result = tests.run(task)?;
     let has_run = stamp::file(tests.trace()) != old_stamp;
-    Ok(json!({ "code": result.code, "said": result.said.trim(), "has_run": has_run }))
+    Ok(json!({ "code": result.code, "said": result.output.trim(), "has_run": has_run }))
 }
 
 /// Returns a step with full values, the nodes' state after it, and each source file it refers to.

@@ -23,7 +23,7 @@ pub fn respond(request: &Request, site: &Site) -> Response {
     response.head_only = request.method == "HEAD";
 
     // The error page doesn't load the book's scripts, which ours depends on.
-    if response.kind == HTML && response.status == 200 {
+    if response.content_type == HTML && response.status == 200 {
         response.body =
             with_live_script(&String::from_utf8_lossy(&response.body), last_event_id).into_bytes();
     }
@@ -31,7 +31,7 @@ pub fn respond(request: &Request, site: &Site) -> Response {
 }
 
 fn route(request: &Request, site: &Site) -> Response {
-    if !request.is_from_here() {
+    if !request.has_local_host() {
         let message = format!(
             "this server only serves its own machine, but it was reached as {:?}: open it as \
              127.0.0.1 or localhost",
@@ -48,7 +48,7 @@ fn route(request: &Request, site: &Site) -> Response {
     }
 
     match (request.method.as_str(), request.path.as_str()) {
-        ("POST", "/.lab/hint") if request.is_own_post() => hint(&request.body, site),
+        ("POST", "/.lab/hint") if request.is_same_origin_post() => hint(&request.body, site),
         ("POST", "/.lab/hint") => Response::text(
             403,
             "you can only ask for a hint from a page of this book, not from another site",

@@ -53,7 +53,7 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
         }
         ("POST", path) => {
             let lab = lab_after(OURS_PREFIX, path).or(lab_after(YOURS_PREFIX, path))?;
-            if !request.is_own_post() {
+            if !request.is_same_origin_post() {
                 return Some(Response::text(
                     403,
                     "you can only play an interactive diagram from a page of this book, not from \

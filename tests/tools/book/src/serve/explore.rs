@@ -40,7 +40,7 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
             let lab = path
                 .strip_prefix("/.lab/explore/")
                 .filter(|lab| is_lab_name(lab))?;
-            if !request.is_own_post() {
+            if !request.is_same_origin_post() {
                 return Some(Response::text(
                     403,
                     "you can only explore from a page of this book, not from another site",

@@ -7,7 +7,7 @@ use super::frame::framed;
 use super::http::{Request, Response};
 use super::{Site, runner};
 use lab_replay::Trace;
-use lab_replay::page::{BODY, Change, Ran, Task, Tests};
+use lab_replay::page::{BODY, Change, Task, TaskResult, Tests};
 use std::path::Path;
 use std::process::Stdio;
 
@@ -15,7 +15,7 @@ use std::process::Stdio;
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     match (request.method.as_str(), request.path.as_str()) {
         ("GET" | "HEAD", "/replay.html") => Some(framed(site, "Replay", BODY)),
-        _ => site.shown.answer(request, site),
+        _ => site.replay_page.handle(request, site),
     }
 }
 
@@ -28,7 +28,7 @@ impl Tests for Site {
         &self.trace
     }
 
-    fn run(&self, task: Task<'_>) -> Result<Ran, String> {
+    fn run(&self, task: Task<'_>) -> Result<TaskResult, String> {
         let mut command = runner::command(self);
         match task {
             Task::Again(failed, change) => command
@@ -52,9 +52,9 @@ impl Tests for Site {
         } else {
             &output.stdout
         };
-        Ok(Ran {
+        Ok(TaskResult {
             code: output.status.code(),
-            said: String::from_utf8_lossy(printed).into(),
+            output: String::from_utf8_lossy(printed).into(),
         })
     }
 }

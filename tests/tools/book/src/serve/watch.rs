@@ -63,7 +63,7 @@ fn update(stamp: &mut Stamp, new: Stamp) -> bool {
 
 /// Returns the lab whose run the replay page shows, and the stamp of its sources.
 fn replayed_code(site: &Site, hunt_dir: Option<&Path>) -> Option<(String, Stamp)> {
-    let lab = site.shown.lab()?;
+    let lab = site.replay_page.lab()?;
     let dir = hunt_dir.map_or_else(|| site.root.join("labs").join(&lab), PathBuf::from);
     Some((lab, stamp::below(vec![dir.join("src")])))
 }

@@ -7,7 +7,7 @@
 //! - `last.json` is the detailed rerun that the page shows.
 //! - `beside.json`, if it exists, is the earlier run that the page compares it with.
 
-use crate::page::{Change, Ran, Task, Tests};
+use crate::page::{Change, Task, TaskResult, Tests};
 use lab_debugger::format::Replay;
 use lab_debugger::{Run, Trace, TraceFile};
 use std::error::Error;
@@ -258,12 +258,12 @@ impl Tests for CargoTests {
         &self.trace
     }
 
-    fn run(&self, task: Task<'_>) -> std::result::Result<Ran, String> {
+    fn run(&self, task: Task<'_>) -> std::result::Result<TaskResult, String> {
         let _guard = self.run_lock.lock();
         let failed = self.run_task(task).map_err(|err| err.to_string())?;
-        Ok(Ran {
+        Ok(TaskResult {
             code: Some(failed.into()),
-            said: String::new(),
+            output: String::new(),
         })
     }
 }

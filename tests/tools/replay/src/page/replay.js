@@ -8,7 +8,7 @@ import { offerPanel, sourcePanel, statePanel, stepPanel } from './replay/panels.
 import { steps } from './replay/steps.js';
 import { chart, verdict } from './replay/verdict.js';
 
-/** @typedef {import('./replay/types.js').Ran} Ran */
+/** @typedef {import('./replay/types.js').TaskResult} TaskResult */
 /** @typedef {import('./replay/types.js').Selected} Selected */
 /** @typedef {import('./replay/types.js').Story} Story */
 /** @typedef {{without?: number | null, from?: number | null, choices?: number[], save?: string}} Change */
@@ -264,10 +264,10 @@ class LabReplay extends HTMLElement {
   /**
    * Asks the server to run tests. It can only run one task at a time, so this waits for the previous one.
    * @param {object} query
-   * @returns {Promise<Ran>}
+   * @returns {Promise<TaskResult>}
    */
   runTask(query) {
-    /** @type {Promise<Ran>} */
+    /** @type {Promise<TaskResult>} */
     const result = Promise.allSettled([this.lastTask]).then(() => post(query));
     this.lastTask = result;
     return result;

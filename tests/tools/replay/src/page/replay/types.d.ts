@@ -92,7 +92,7 @@ export interface Selected {
 }
 
 /** The result of running tests: the exit code, the output, and whether there's a new trace to load. */
-export interface Ran {
+export interface TaskResult {
   code: number | null;
   said: string;
   has_run: boolean;
