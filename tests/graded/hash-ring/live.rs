@@ -31,18 +31,18 @@ fn balancer() -> BalancerConfig {
 
 /// The ring of all backends, and the keys. `at` is a share of the circle, and `label` is how calls and messages name a key.
 fn ring(cfg: &BalancerConfig, scenario: &Scenario<Cast>) -> Value {
-    let share = |position: u64| position as f64 / cfg.space.positions() as f64;
+    let fraction = |position: u64| position as f64 / cfg.space.positions() as f64;
     let mut ring = Ring::new(cfg.space, cfg.points);
     for backend in WEBS {
         ring.insert(id(backend), 1);
     }
     let points = ring.points().map(|point| {
         let node = WEBS.into_iter().find(|backend| id(*backend) == point.member);
-        json!({ "member": point.member, "node": node.map(|node| node.0), "at": share(point.position) })
+        json!({ "member": point.member, "node": node.map(|node| node.0), "at": fraction(point.position) })
     });
     let keys = (0..KEYS).map(|key| {
         let request = (scenario.show.op)(&get(key));
-        json!({ "label": request.rsplit(' ').next(), "at": share(cfg.space.position(spread(key))) })
+        json!({ "label": request.rsplit(' ').next(), "at": fraction(cfg.space.position(spread(key))) })
     });
     json!({ "points": points.collect::<Vec<_>>(), "keys": keys.collect::<Vec<_>>() })
 }

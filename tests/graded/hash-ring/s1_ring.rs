@@ -16,9 +16,9 @@ fn a_hash_has_a_slot() {
     grade("B-I1 SetDeterminism", |t| {
         for slots in [1, 2, 3, 10, 12, 1_000] {
             for hash in [0, 1, 2, 7, 1_000_003, i32::MAX] {
-                let wanted = hash as u32 % slots;
-                let seen = slot(hash, count_of(slots));
-                t.check_eq(seen, wanted, format!("the slot of hash {hash} with {slots} slots"));
+                let expected = hash as u32 % slots;
+                let actual = slot(hash, count_of(slots));
+                t.check_eq(actual, expected, format!("the slot of hash {hash} with {slots} slots"));
             }
         }
     });
@@ -34,9 +34,9 @@ fn a_negative_hash_has_a_slot_too() {
         for slots in [1, 2, 3, 7, 10, 64, 1_000_003, u32::MAX] {
             for hash in [hash, i32::MIN + 1, -1_000_003, -3, -2, -1] {
                 // Clearing the sign bit is the same as adding 2^31 to a negative number.
-                let wanted = (i64::from(hash) + (1 << 31)) % i64::from(slots);
-                let seen = i64::from(slot(hash, count_of(slots)));
-                t.check_eq(seen, wanted, format!("the slot of hash {hash} with {slots} slots"));
+                let expected = (i64::from(hash) + (1 << 31)) % i64::from(slots);
+                let actual = i64::from(slot(hash, count_of(slots)));
+                t.check_eq(actual, expected, format!("the slot of hash {hash} with {slots} slots"));
             }
         }
     });
@@ -48,23 +48,23 @@ fn a_ring_gives_each_key_to_one_of_its_members() {
         let keys = keys(1_000);
         let mut ring = Ring::new(Space::FULL, count_of(40));
         ring.insert(web(1), 1);
-        let all = keys.iter().all(|key| ring.owner(*key) == Some(&web(1)));
-        t.check(all, "the ring has one member, but it does not own every key");
+        let owns_every_key = keys.iter().all(|key| ring.owner(*key) == Some(&web(1)));
+        t.check(owns_every_key, "the ring has one member, but it does not own every key");
         ring.insert(web(2), 1);
         ring.insert(web(3), 1);
         let first = owners(&ring, &keys);
         t.check(first == owners(&ring, &keys), "the same key has two different owners");
         for member in webs(3) {
-            let some = first.contains(&Some(member.clone()));
+            let owns_a_key = first.contains(&Some(member.clone()));
             t.check(
-                some,
+                owns_a_key,
                 format!("the ring has three members, but {member} owns none of 1,000 keys"),
             );
         }
         t.check(!first.contains(&None), "the ring has three members, but a key has no owner");
         let empty = Ring::new(Space::FULL, count_of(40));
-        let nobody = keys.iter().all(|key| empty.owner(*key).is_none());
-        t.check(nobody, "the ring is empty, but a key has an owner");
+        let no_owners = keys.iter().all(|key| empty.owner(*key).is_none());
+        t.check(no_owners, "the ring is empty, but a key has an owner");
     });
 }
 
@@ -77,10 +77,10 @@ fn a_key_belongs_to_the_next_point_clockwise() {
         let points: BTreeSet<u64> = circle.all().iter().map(|(position, _)| *position).collect();
         // On each point, just before it and just after it, before the first and after the last.
         for key in circle.edges().into_iter().chain(keys(300)) {
-            let (seen, wanted) = (ring.owner(key), circle.owner(key));
-            let place =
+            let (actual, expected) = (ring.owner(key), circle.owner(key));
+            let note =
                 if points.contains(&key) { " (there is a point at this position)" } else { "" };
-            t.check_eq(seen, wanted, format!("the owner of the key at position {key}{place}"));
+            t.check_eq(actual, expected, format!("the owner of the key at position {key}{note}"));
         }
     });
 }
@@ -96,22 +96,22 @@ fn every_point_of_a_heavy_member_stands_where_its_number_says() {
             ring.insert(member.clone(), *weight);
             circle.weights.insert(member.clone(), *weight);
         }
-        let mut wanted = circle.all();
-        wanted.sort_unstable();
-        let mut seen = ring.points().map(|point| (point.position, &point.member));
-        let wrong = wanted.iter().position(|point| seen.next() != Some(*point));
-        let text = format!(
-            "three members have 1,000, 3,000 and 70,000 points, but with the points sorted by position, point {wrong:?} is wrong"
+        let mut expected = circle.all();
+        expected.sort_unstable();
+        let mut actual = ring.points().map(|point| (point.position, &point.member));
+        let mismatch = expected.iter().position(|point| actual.next() != Some(*point));
+        let message = format!(
+            "three members have 1,000, 3,000 and 70,000 points, but with the points sorted by position, point {mismatch:?} is wrong"
         );
-        t.check(wrong.is_none() && seen.next().is_none(), text);
+        t.check(mismatch.is_none() && actual.next().is_none(), message);
         for (member, weight) in &weights {
             t.check(
                 ring.remove(member),
                 format!("{member} was a member, but remove returned false"),
             );
             let left = ring.points().filter(|point| point.member == *member).count();
-            let text = format!("points left after removing {member}, which had {weight},000");
-            t.check_eq(left, 0, text);
+            let message = format!("points left after removing {member}, which had {weight},000");
+            t.check_eq(left, 0, message);
         }
     });
 }
@@ -128,10 +128,10 @@ fn behind_the_last_point_the_circle_goes_on_with_the_first() {
         );
         for from in 0..sorted.len() {
             let key = sorted[from].position;
-            let seen: Vec<&Point> = ring.clockwise(key).collect();
-            let wanted: Vec<&Point> = [&sorted[from..], &sorted[..from]].concat();
-            let text = format!("all points clockwise from point {from} of 12");
-            t.check(seen == wanted, format!("{text}: {}", parting(&seen, &wanted)));
+            let actual: Vec<&Point> = ring.clockwise(key).collect();
+            let expected: Vec<&Point> = [&sorted[from..], &sorted[..from]].concat();
+            let message = format!("all points clockwise from point {from} of 12");
+            t.check(actual == expected, format!("{message}: {}", parting(&actual, &expected)));
         }
         let first = ring.clockwise(u64::MAX).next();
         t.check_eq(first, sorted.first().copied(), "the first point after the last position");
@@ -147,15 +147,15 @@ fn members_may_join_in_any_order() {
         t.check(points.len() < 12, "this test needs two points at one position");
         let keys: Vec<u64> = (0..256).map(|position| position << 56).collect();
         for order in orders(&four()) {
-            let wrong = difference(&ring_of(small(), 3, &order), &circle, &keys);
-            let text = wrong.as_deref().unwrap_or_default();
+            let mismatch = difference(&ring_of(small(), 3, &order), &circle, &keys);
+            let message = mismatch.as_deref().unwrap_or_default();
             t.check(
-                wrong.is_none(),
-                format!("the members joined in the order {order:?}, and {text}"),
+                mismatch.is_none(),
+                format!("the members joined in the order {order:?}, and {message}"),
             );
         }
-        let (one, other) = (four(), four().into_iter().rev().collect::<Vec<_>>());
-        let same = ring_of(small(), 3, &one) == ring_of(small(), 3, &other);
+        let (forward, backward) = (four(), four().into_iter().rev().collect::<Vec<_>>());
+        let same = ring_of(small(), 3, &forward) == ring_of(small(), 3, &backward);
         t.check(same, "two rings have the same members, but aren't equal, because the members joined in a different order");
     });
 }
@@ -164,9 +164,9 @@ fn members_may_join_in_any_order() {
 fn no_history_of_four_members_leaves_a_trace() {
     grade("B-I1 SetDeterminism", |t| {
         let keys = Circle::of(small(), 3, &four()).edges();
-        let mut all = Histories { keys, known: BTreeMap::new() };
+        let mut histories = Histories { keys, known: BTreeMap::new() };
         let (ring, circle) = (Ring::new(small(), count_of(3)), Circle::new(small(), 3));
-        let wrong = all.wrong(&ring, &circle, 5);
+        let wrong = histories.wrong(&ring, &circle, 5);
         t.check(wrong.is_none(), wrong.unwrap_or_default());
     });
 }
@@ -179,16 +179,16 @@ fn a_member_that_joins_takes_keys_only_for_itself() {
         let before = owners(&ring, &keys);
         ring.insert(web(11), 1);
         let after = owners(&ring, &keys);
-        let moved: Vec<_> = before.iter().zip(&after).filter(|(b, a)| b != a).collect();
+        let moved: Vec<_> = before.iter().zip(&after).filter(|(old, new)| old != new).collect();
         let share = percent(moved.len(), keys.len());
-        let strangers = moved.iter().filter(|(_, to)| *to != &Some(web(11))).count();
+        let misplaced = moved.iter().filter(|(_, to)| *to != &Some(web(11))).count();
         t.check(
-            strangers == 0,
-            format!("web-11 joins ten other members: {share:.1}% of the keys move, but {strangers} of them do not go to web-11"),
+            misplaced == 0,
+            format!("web-11 joins ten other members: {share:.1}% of the keys move, but {misplaced} of them do not go to web-11"),
         );
-        let some = (4.0..=16.0).contains(&share);
+        let is_fair_share = (4.0..=16.0).contains(&share);
         t.check(
-            some,
+            is_fair_share,
             format!("an eleventh member should get about 9% of the keys, but it gets {share:.1}%"),
         );
     });
@@ -198,28 +198,29 @@ fn a_member_that_joins_takes_keys_only_for_itself() {
 fn a_member_that_leaves_gives_up_only_its_own_keys() {
     grade("B-I2 MinimalDisruption", |t| {
         let keys = keys(1_000);
-        for leaves in webs(10) {
+        for removed in webs(10) {
             let mut ring = ring_of(Space::FULL, 40, &webs(10));
             let before = owners(&ring, &keys);
             t.check(
-                ring.remove(&leaves),
-                format!("{leaves} was a member, but remove returned false"),
+                ring.remove(&removed),
+                format!("{removed} was a member, but remove returned false"),
             );
             t.check(
-                !ring.contains(&leaves),
-                format!("{leaves} was removed, but is still a member"),
+                !ring.contains(&removed),
+                format!("{removed} was removed, but is still a member"),
             );
             t.check(
-                !ring.remove(&leaves),
-                format!("{leaves} was removed before, but remove returned true again"),
+                !ring.remove(&removed),
+                format!("{removed} was removed before, but remove returned true again"),
             );
             let after = owners(&ring, &keys);
-            let others =
-                |(b, a): &(&Option<Member>, &Option<Member>)| b != a && *b != &Some(leaves.clone());
-            let moved = before.iter().zip(&after).filter(others).count();
+            let moved_needlessly = |(old, new): &(&Option<Member>, &Option<Member>)| {
+                old != new && *old != &Some(removed.clone())
+            };
+            let moved = before.iter().zip(&after).filter(moved_needlessly).count();
             t.check(
                 moved == 0,
-                format!("{leaves} is removed, but {moved} keys of other members move too"),
+                format!("{removed} is removed, but {moved} keys of other members move too"),
             );
         }
     });
@@ -229,20 +230,21 @@ fn a_member_that_leaves_gives_up_only_its_own_keys() {
 fn a_point_that_two_members_share_stays_with_the_other() {
     grade("B-I2 MinimalDisruption", |t| {
         let keys: Vec<u64> = (0..256).map(|position| position << 56).collect();
-        for leaves in four() {
+        for removed in four() {
             for order in orders(&four()) {
                 let mut ring = ring_of(small(), 3, &order);
                 let before = owners(&ring, &keys);
-                let all = before.iter().all(Option::is_some);
-                t.check(all, "the ring has four members, but a key has no owner");
-                ring.remove(&leaves);
+                let all_owned = before.iter().all(Option::is_some);
+                t.check(all_owned, "the ring has four members, but a key has no owner");
+                ring.remove(&removed);
                 let after = owners(&ring, &keys);
                 let mut pairs = before.iter().zip(&after).enumerate();
-                let wrong = pairs.find(|(_, (b, a))| b != a && *b != &Some(leaves.clone()));
-                let text = wrong.map(|(at, (before, after))| {
-                    format!("{leaves} is removed, but the key at position {at} moves from {before:?} to {after:?}")
+                let wrong =
+                    pairs.find(|(_, (old, new))| old != new && *old != &Some(removed.clone()));
+                let message = wrong.map(|(position, (before, after))| {
+                    format!("{removed} is removed, but the key at position {position} moves from {before:?} to {after:?}")
                 });
-                t.check(text.is_none(), text.unwrap_or_default());
+                t.check(message.is_none(), message.unwrap_or_default());
             }
         }
     });
@@ -256,20 +258,20 @@ fn copies_of_a_key_are_on_different_members() {
             (ring_of(Space::FULL, 8, &members), Circle::of(Space::FULL, 8, &members));
         for key in keys(200) {
             for count in 0..=5 {
-                let seen = ring.replicas(key, count);
-                let different: BTreeSet<&Member> = seen.iter().copied().collect();
-                let text = format!(
-                    "the number of different members in {seen:?}, for {count} copies on a ring with three members"
+                let actual = ring.replicas(key, count);
+                let distinct: BTreeSet<&Member> = actual.iter().copied().collect();
+                let message = format!(
+                    "the number of different members in {actual:?}, for {count} copies on a ring with three members"
                 );
-                t.check_eq(different.len(), count.min(3), text);
-                let wanted: Vec<&Member> = circle.walk(key).into_iter().take(count).collect();
-                t.check_eq(seen, wanted, format!("the first {count} members clockwise"));
+                t.check_eq(distinct.len(), count.min(3), message);
+                let expected: Vec<&Member> = circle.walk(key).into_iter().take(count).collect();
+                t.check_eq(actual, expected, format!("the first {count} members clockwise"));
             }
         }
-        let none = Ring::new(Space::FULL, count_of(8));
-        t.check_eq(none.replicas(7, 3).len(), 0, "the number of copies on an empty ring");
-        let many = ring_of(Space::FULL, 2, &webs(300));
-        let copies = many.replicas(7, 299).into_iter().collect::<BTreeSet<_>>().len();
+        let empty = Ring::new(Space::FULL, count_of(8));
+        t.check_eq(empty.replicas(7, 3).len(), 0, "the number of copies on an empty ring");
+        let large = ring_of(Space::FULL, 2, &webs(300));
+        let copies = large.replicas(7, 299).into_iter().collect::<BTreeSet<_>>().len();
         t.check_eq(
             copies,
             299,
@@ -287,18 +289,24 @@ fn a_walk_meets_each_member_once() {
             let (ring, circle) =
                 (ring_of(space, points, &members), Circle::of(space, points, &members));
             for key in circle.edges() {
-                let seen: Vec<&Member> = ring.walk(key).collect();
-                if let Some(at) = (1..seen.len()).find(|at| seen[..*at].contains(&seen[*at])) {
-                    let (member, begin) = (seen[at], &seen[..=at]);
-                    let harm = format!(
+                let actual: Vec<&Member> = ring.walk(key).collect();
+                if let Some(index) =
+                    (1..actual.len()).find(|index| actual[..*index].contains(&actual[*index]))
+                {
+                    let (member, prefix) = (actual[index], &actual[..=index]);
+                    let consequence = format!(
                         "two copies of the key would be on {member}, and one crash would lose both"
                     );
                     t.check(
                         false,
-                        format!("the walk from {key:#x} starts with {begin:?}, so {harm}"),
+                        format!("the walk from {key:#x} starts with {prefix:?}, so {consequence}"),
                     );
                 }
-                t.check_eq(seen, circle.walk(key), format!("the members clockwise from {key:#x}"));
+                t.check_eq(
+                    actual,
+                    circle.walk(key),
+                    format!("the members clockwise from {key:#x}"),
+                );
                 t.check_eq(
                     ring.walk(key).next(),
                     ring.owner(key),
@@ -317,14 +325,14 @@ fn more_points_make_the_parts_more_even() {
             let members: Vec<Member> = (1..=500).map(|n| Member::new(format!("node{n}"))).collect();
             let (ring, circle) =
                 (ring_of(Space::FULL, points, &members), Circle::of(Space::FULL, points, &members));
-            let parts = arcs(&ring, &circle);
-            let (seen, n) = (spread(&parts), 500.0);
+            let shares = arcs(&ring, &circle);
+            let (actual, n) = (spread(&shares), 500.0);
             let theory = ((n - 1.0) / (n * f64::from(points) + 1.0)).sqrt();
-            for (wanted, whose) in [(theory, "theory"), (published, "the published table")] {
-                let text = format!(
-                    "500 members have {points} points each: the relative standard deviation of their shares is {seen:.4}, but {whose} says {wanted:.4}"
+            for (expected, source) in [(theory, "theory"), (published, "the published table")] {
+                let message = format!(
+                    "500 members have {points} points each: the relative standard deviation of their shares is {actual:.4}, but {source} says {expected:.4}"
                 );
-                t.check((seen / wanted - 1.0).abs() < 0.08, text);
+                t.check((actual / expected - 1.0).abs() < 0.08, message);
             }
         }
     });
@@ -336,17 +344,21 @@ fn ten_members_of_160_points_share_the_circle_evenly() {
         let members = webs(10);
         let (ring, circle) =
             (ring_of(Space::FULL, 160, &members), Circle::of(Space::FULL, 160, &members));
-        let parts = arcs(&ring, &circle);
-        let largest = parts.iter().fold(0.0, |a: f64, b| a.max(*b)) * 10.0;
+        let shares = arcs(&ring, &circle);
+        let largest = shares.iter().fold(0.0, |a: f64, b| a.max(*b)) * 10.0;
         t.check(
             largest < 1.3,
             format!("ten members have 160 points each, but the largest share is {largest:.2} times the mean instead of less than 1.3 times"),
         );
-        let said: Vec<f64> = ring.shares().into_values().collect();
-        let same = said.iter().zip(&parts).all(|(said, part)| (said - part).abs() < 1e-9);
-        t.check(same && said.len() == 10, "shares() does not agree with the owners of the arcs");
-        let whole: f64 = said.iter().sum();
-        t.check((whole - 1.0).abs() < 1e-9, format!("the shares add up to {whole} instead of 1"));
+        let reported: Vec<f64> = ring.shares().into_values().collect();
+        let same =
+            reported.iter().zip(&shares).all(|(reported, share)| (reported - share).abs() < 1e-9);
+        t.check(
+            same && reported.len() == 10,
+            "shares() does not agree with the owners of the arcs",
+        );
+        let total: f64 = reported.iter().sum();
+        t.check((total - 1.0).abs() < 1e-9, format!("the shares add up to {total} instead of 1"));
     });
 }
 
@@ -359,8 +371,11 @@ fn a_heavier_member_has_more_of_the_circle() {
             ring.insert(member.clone(), weight);
             circle.weights.insert(member, weight);
         }
-        let wrong = difference(&ring, &circle, &circle.edges());
-        t.check(wrong.is_none(), format!("members with the weights 1, 2, 4 and 0: {wrong:?}"));
+        let mismatch = difference(&ring, &circle, &circle.edges());
+        t.check(
+            mismatch.is_none(),
+            format!("members with the weights 1, 2, 4 and 0: {mismatch:?}"),
+        );
         t.check(ring.contains(&web(4)), "a member of weight 0 was added, but is not a member");
         t.check_eq(ring.len(), 4, "the number of members, including the one of weight 0");
         t.check_eq(
@@ -368,8 +383,8 @@ fn a_heavier_member_has_more_of_the_circle() {
             3,
             "the number of members in a walk, if three of four have points",
         );
-        let part = arcs(&ring, &circle)[2] * 7.0 / 4.0;
-        t.check((0.7..1.3).contains(&part), format!("a member has 4 of 7 units of weight, but its share is {part:.2} times the expected 4/7"));
+        let ratio = arcs(&ring, &circle)[2] * 7.0 / 4.0;
+        t.check((0.7..1.3).contains(&ratio), format!("a member has 4 of 7 units of weight, but its share is {ratio:.2} times the expected 4/7"));
     });
 }
 
@@ -382,10 +397,10 @@ fn a_new_weight_replaces_the_old_one() {
             ring.insert(web(2), old);
             ring.insert(web(2), new);
             circle.weights.insert(web(2), new);
-            let wrong = difference(&ring, &circle, &circle.edges());
+            let mismatch = difference(&ring, &circle, &circle.edges());
             t.check(
-                wrong.is_none(),
-                format!("web-2 had weight {old} and now has weight {new}: {wrong:?}"),
+                mismatch.is_none(),
+                format!("web-2 had weight {old} and now has weight {new}: {mismatch:?}"),
             );
             let points = ring.points().filter(|point| point.member == web(2)).count();
             t.check_eq(
@@ -393,18 +408,23 @@ fn a_new_weight_replaces_the_old_one() {
                 new as usize * 10,
                 format!("the number of points that web-2 has with weight {new}"),
             );
-            let text = format!("the result of remove for web-2, which is a member of weight {new}");
-            t.check_eq(ring.remove(&web(2)), true, text);
+            let message =
+                format!("the result of remove for web-2, which is a member of weight {new}");
+            t.check_eq(ring.remove(&web(2)), true, message);
             let left = ring.points().filter(|point| point.member == web(2)).count();
             t.check_eq(
                 left,
                 0,
                 format!("points left after removing web-2, which had weight {new}"),
             );
-            let there = ring.contains(&web(2));
-            t.check(!there, format!("web-2 was removed with weight {new}, but is still a member"));
-            let text = format!("the result of a second remove for web-2, which had weight {new}");
-            t.check_eq(ring.remove(&web(2)), false, text);
+            let is_member = ring.contains(&web(2));
+            t.check(
+                !is_member,
+                format!("web-2 was removed with weight {new}, but is still a member"),
+            );
+            let message =
+                format!("the result of a second remove for web-2, which had weight {new}");
+            t.check_eq(ring.remove(&web(2)), false, message);
         }
         // On 256 positions, two points of one member are often at the same position. One of them is removed, and the other stays.
         for member in webs(200) {
@@ -414,11 +434,11 @@ fn a_new_weight_replaces_the_old_one() {
                 ring.insert(member.clone(), old);
                 ring.insert(member.clone(), new);
                 circle.weights.insert(member.clone(), new);
-                let wrong = difference(&ring, &circle, &circle.edges());
-                let text = format!(
-                    "{member} had weight {old} and now has weight {new}, on a small circle: {wrong:?}"
+                let mismatch = difference(&ring, &circle, &circle.edges());
+                let message = format!(
+                    "{member} had weight {old} and now has weight {new}, on a small circle: {mismatch:?}"
                 );
-                t.check(wrong.is_none(), text);
+                t.check(mismatch.is_none(), message);
             }
         }
     });

@@ -15,8 +15,8 @@ fn what_was_deregistered_stays_so() {
                 WEB1,
                 "an operator deregistered it, and its agent only repeated its old registration",
             );
-            let text = "the agent was told that web-1 was removed, but still has it";
-            w.expect(!agent(w).services.contains(&id(WEB1)), text);
+            let message = "the agent was told that web-1 was removed, but still has it";
+            w.expect(!agent(w).services.contains(&id(WEB1)), message);
             comes(w, AGENT, WEB1);
             beats(w, AGENT, WEB2, SYNC * 2);
             passes(w, WEB2, "only web-1 was deregistered");
@@ -48,8 +48,8 @@ fn an_old_message_is_no_new_wish() {
             beats(w, AGENT, WEB3, SYNC * 2);
             told(w, REGISTRY, deregister(WEB3), Reply::Done, "an operator deregisters web-3");
             w.run_for(SYNC * 2);
-            let text = "an operator deregistered it after its agent had synced, and no program has registered it since";
-            is_gone(w, WEB3, text);
+            let message = "an operator deregistered it after its agent had synced, and no program has registered it since";
+            is_gone(w, WEB3, message);
         });
     });
 }
@@ -68,9 +68,9 @@ fn the_reaper_sees_what_no_agent_knows() {
                 "it was registered without an agent, so the agent must not remove it",
             );
             w.run_for(TTL * 2 + REAP);
-            let text =
+            let message =
                 "it was registered without an agent, and hasn't sent a heartbeat for a long time";
-            is_gone(w, WEB1, text);
+            is_gone(w, WEB1, message);
             is_gone(
                 w,
                 WEB2,
@@ -101,9 +101,10 @@ fn a_deregistration_survives_a_partition_and_a_restart() {
             w.restart(AGENT);
             w.run_for(ms(50));
             let view = agent(w);
-            let knows = view.leaving.contains(&id(WEB1)) && view.services.is_empty();
-            let text = "the agent accepted web-1's deregistration, but forgot it after a restart";
-            w.expect(knows, text);
+            let remembers = view.leaving.contains(&id(WEB1)) && view.services.is_empty();
+            let message =
+                "the agent accepted web-1's deregistration, but forgot it after a restart";
+            w.expect(remembers, message);
             w.heal();
             w.run_for(SYNC * 2);
             is_gone(w, WEB1, "the partition has ended, and the agent has synced");
@@ -131,10 +132,10 @@ fn a_partition_ends_and_the_living_are_back() {
             is_gone(w, WEB1, "the registry got no heartbeats, so it was critical for a second");
             w.heal();
             beats(w, AGENT, WEB1, SYNC * 2);
-            let heard = ask(w, AGENT, beat(WEB1));
-            let text =
+            let reply = ask(w, AGENT, beat(WEB1));
+            let message =
                 "the reply to a heartbeat after the registry removed web-1, which should make its program register again";
-            w.expect_eq(heard, Ret::Told(Reply::Unknown), text);
+            w.expect_eq(reply, Ret::Told(Reply::Unknown), message);
             comes(w, AGENT, WEB1);
         });
     });
@@ -179,14 +180,14 @@ fn an_agent_that_lost_its_disk_counts_on() {
             w.crash(AGENT);
             w.restart_with_amnesia(AGENT);
             // When the program registers, the agent's first query has not been answered.
-            let again =
+            let message =
                 "the program registers with another port, and the agent counts from 1 again";
-            told(w, AGENT, register_as(moved(WEB1), check()), Reply::Done, again);
+            told(w, AGENT, register_as(moved(WEB1), check()), Reply::Done, message);
             beats(w, AGENT, WEB1, SYNC * 2);
-            let at = instances(w).remove(&id(WEB1)).map(|known| known.at);
-            let text =
+            let at = instances(w).remove(&id(WEB1)).map(|entry| entry.at);
+            let message =
                 "web-1 has a new port, and its agent has synced: its address in the registry";
-            w.expect_eq(at, Some("node:7".to_string()), text);
+            w.expect_eq(at, Some("node:7".to_string()), message);
             passes(w, WEB1, "it has sent its heartbeats");
             told(w, AGENT, deregister(WEB1), Reply::Done, "the program exits");
             w.run_for(SYNC * 2);
@@ -234,79 +235,83 @@ fn successes_are_in_a_row_or_they_do_not_count() {
 fn anti_entropy_asks_for_the_difference() {
     grade("B-I6 RegistryTruth", |t| {
         let me = AgentName::new("machine-21");
-        let local = |addr, life, leaving| {
+        let local = |addr, incarnation, leaving| {
             let (instance, check) = (instance(addr), Some(check()));
-            let incarnation = Incarnation(life);
+            let incarnation = Incarnation(incarnation);
             (id(addr), Local { instance, check, incarnation, leaving })
         };
-        let there = |addr, life| OfAgent {
+        let remote = |addr, incarnation| OfAgent {
             instance: instance(addr),
             check: Some(check()),
-            incarnation: Incarnation(life),
+            incarnation: Incarnation(incarnation),
         };
-        let by = |life| By::Agent(me.clone(), Incarnation(life));
-        let registers = |addr, life| Request::Register {
+        let by = |incarnation| By::Agent(me.clone(), Incarnation(incarnation));
+        let registers = |addr, incarnation| Request::Register {
             instance: instance(addr),
             check: Some(check()),
-            by: by(life),
+            by: by(incarnation),
         };
-        let removes = |addr, life| Request::Deregister { id: id(addr), by: by(life) };
+        let removes = |addr, incarnation| Request::Deregister { id: id(addr), by: by(incarnation) };
 
-        let mut mine = BTreeMap::from([local(WEB1, 1, false), local(WEB2, 2, false)]);
-        let same = reconcile(&me, &mut mine, &[there(WEB1, 1), there(WEB2, 2)]);
-        t.check_eq(same, vec![], "both sides agree: the requests");
-        let asked = reconcile(&me, &mut mine, &[there(WEB1, 1)]);
+        let mut locals = BTreeMap::from([local(WEB1, 1, false), local(WEB2, 2, false)]);
+        let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), remote(WEB2, 2)]);
+        t.check_eq(requests, vec![], "both sides agree: the requests");
+        let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1)]);
         t.check_eq(
-            asked,
+            requests,
             vec![registers(WEB2, 2)],
             "the registry does not have web-2: the requests",
         );
         let tagged = Instance { tags: vec!["v1".to_string()], ..instance(WEB2) };
         let heavy = Instance { weight: 3, ..instance(WEB2) };
         let meta = BTreeMap::from([("zone".to_string(), "b".to_string())]);
-        let free = Instance { meta, ..instance(WEB2) };
-        let all = [(moved(WEB2), "port"), (tagged, "tag"), (heavy, "weight"), (free, "meta field")];
-        for (instance, what) in all {
-            let other = OfAgent { instance, ..there(WEB2, 2) };
-            let asked = reconcile(&me, &mut mine, &[there(WEB1, 1), other]);
-            let text = format!("the registry has web-2 with a different {what}: the requests");
-            t.check_eq(asked, vec![registers(WEB2, 2)], text);
+        let with_meta = Instance { meta, ..instance(WEB2) };
+        let variants =
+            [(moved(WEB2), "port"), (tagged, "tag"), (heavy, "weight"), (with_meta, "meta field")];
+        for (instance, what) in variants {
+            let other = OfAgent { instance, ..remote(WEB2, 2) };
+            let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), other]);
+            let message = format!("the registry has web-2 with a different {what}: the requests");
+            t.check_eq(requests, vec![registers(WEB2, 2)], message);
         }
         let slow = CheckSpec { failures_before_critical: 9, ..check() };
         for (check, what) in [(None, "without its check"), (Some(slow), "with a different check")] {
-            let other = OfAgent { check, ..there(WEB2, 2) };
-            let asked = reconcile(&me, &mut mine, &[there(WEB1, 1), other]);
-            let text = format!("the registry has web-2 {what}: the requests");
-            t.check_eq(asked, vec![registers(WEB2, 2)], text);
+            let other = OfAgent { check, ..remote(WEB2, 2) };
+            let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), other]);
+            let message = format!("the registry has web-2 {what}: the requests");
+            t.check_eq(requests, vec![registers(WEB2, 2)], message);
         }
-        let before = OfAgent { instance: moved(WEB2), ..there(WEB2, 1) };
-        let asked = reconcile(&me, &mut mine, &[there(WEB1, 1), before]);
-        let text = "the registry has web-2 with another port and incarnation 1, and the agent has incarnation 2: the requests";
-        t.check_eq(asked, vec![registers(WEB2, 2)], text);
-        let asked = reconcile(&me, &mut mine, &[there(WEB1, 1), there(WEB2, 1)]);
-        let text = "the registry has an identical web-2 with incarnation 1, and the agent has incarnation 2: the requests";
-        t.check_eq(asked, vec![registers(WEB2, 2)], text);
-        let asked = reconcile(&me, &mut mine, &[]);
+        let outdated = OfAgent { instance: moved(WEB2), ..remote(WEB2, 1) };
+        let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), outdated]);
+        let message = "the registry has web-2 with another port and incarnation 1, and the agent has incarnation 2: the requests";
+        t.check_eq(requests, vec![registers(WEB2, 2)], message);
+        let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), remote(WEB2, 1)]);
+        let message = "the registry has an identical web-2 with incarnation 1, and the agent has incarnation 2: the requests";
+        t.check_eq(requests, vec![registers(WEB2, 2)], message);
+        let requests = reconcile(&me, &mut locals, &[]);
         let both = [registers(WEB1, 1), registers(WEB2, 2)];
         t.check(
-            asked.len() == 2 && both.iter().all(|request| asked.contains(request)),
-            format!("the registry has neither web-1 nor web-2, but the requests are {asked:?}"),
+            requests.len() == 2 && both.iter().all(|request| requests.contains(request)),
+            format!("the registry has neither web-1 nor web-2, but the requests are {requests:?}"),
         );
-        let asked = reconcile(&me, &mut mine, &[there(WEB1, 1), there(WEB2, 2), there(WEB3, 9)]);
-        let text = "the registry has web-3 from this agent, which no longer knows it: the requests";
-        t.check_eq(asked, vec![removes(WEB3, 9)], text);
-        let asked = reconcile(&me, &mut BTreeMap::new(), &[there(WEB2, 7), there(WEB3, 9)]);
-        let both = [removes(WEB2, 7), removes(WEB3, 9)].iter().all(|one| asked.contains(one));
+        let requests =
+            reconcile(&me, &mut locals, &[remote(WEB1, 1), remote(WEB2, 2), remote(WEB3, 9)]);
+        let message =
+            "the registry has web-3 from this agent, which no longer knows it: the requests";
+        t.check_eq(requests, vec![removes(WEB3, 9)], message);
+        let requests = reconcile(&me, &mut BTreeMap::new(), &[remote(WEB2, 7), remote(WEB3, 9)]);
+        let both =
+            [removes(WEB2, 7), removes(WEB3, 9)].iter().all(|request| requests.contains(request));
         t.check(both, "the registry has two instances that the agent no longer knows, but they are not both deregistered");
 
-        let mut mine = BTreeMap::from([local(WEB1, 4, true), local(WEB2, 2, true)]);
-        let text =
+        let mut locals = BTreeMap::from([local(WEB1, 4, true), local(WEB2, 2, true)]);
+        let message =
             "web-1 is leaving with incarnation 4, and the registry still has it: the requests";
-        for known in [there(WEB1, 3), OfAgent { instance: moved(WEB1), ..there(WEB1, 4) }] {
-            let asked = reconcile(&me, &mut mine, &[known]);
-            t.check_eq(asked, vec![removes(WEB1, 4)], text);
+        for known in [remote(WEB1, 3), OfAgent { instance: moved(WEB1), ..remote(WEB1, 4) }] {
+            let requests = reconcile(&me, &mut locals, &[known]);
+            t.check_eq(requests, vec![removes(WEB1, 4)], message);
         }
-        let left: Vec<_> = mine.keys().cloned().collect();
+        let left: Vec<_> = locals.keys().cloned().collect();
         t.check_eq(
             left,
             vec![id(WEB1)],
@@ -320,7 +325,7 @@ fn a_check_that_the_program_has_dropped_is_a_difference(t: &mut Test) {
     let (me, incarnation) = (AgentName::new("machine-21"), Incarnation(2));
     let local = Local { instance: instance(WEB1), check: None, incarnation, leaving: false };
     let by = By::Agent(me.clone(), incarnation);
-    let wanted = vec![Request::Register { instance: instance(WEB1), check: None, by }];
+    let expected = vec![Request::Register { instance: instance(WEB1), check: None, by }];
     for (instance, check, what) in [
         (instance(WEB1), Some(check()), "with a check that the program doesn't want"),
         (
@@ -334,8 +339,8 @@ fn a_check_that_the_program_has_dropped_is_a_difference(t: &mut Test) {
             "in a different service",
         ),
     ] {
-        let mut mine = BTreeMap::from([(id(WEB1), local.clone())]);
-        let asked = reconcile(&me, &mut mine, &[OfAgent { instance, check, incarnation }]);
-        t.check_eq(&asked, &wanted, format!("the registry has web-1 {what}: the requests"));
+        let mut locals = BTreeMap::from([(id(WEB1), local.clone())]);
+        let requests = reconcile(&me, &mut locals, &[OfAgent { instance, check, incarnation }]);
+        t.check_eq(&requests, &expected, format!("the registry has web-1 {what}: the requests"));
     }
 }

@@ -50,20 +50,20 @@ fn a_query_waits_no_longer_than_it_may() {
             answered(w, query, &[WEB1], "1,600 ms plus the longest random delay have passed");
             let (index, _) = now(w);
             let minutes = |minutes: u64| ms(minutes * 60_000);
-            let ask = |wait| {
+            let query_with = |wait| {
                 let (service, passing) = (web(), true);
                 Op::Ask(Request::Health { service, passing, index, wait })
             };
-            let usual = w.op(REGISTRY, ask(None));
+            let default = w.op(REGISTRY, query_with(None));
             // The random time that the test chooses is too long, so it becomes the longest possible one.
             w.next_within(REGISTRY, &[minutes(60)]);
-            let longest = w.op(REGISTRY, ask(Some(minutes(1_000))));
-            let began = w.now();
+            let longest = w.op(REGISTRY, query_with(Some(minutes(1_000))));
+            let start = w.now();
             w.run_for(minutes(5) - ms(10));
-            silent(w, usual, "the time limit is 5 minutes if the query doesn't specify one");
+            silent(w, default, "the time limit is 5 minutes if the query doesn't specify one");
             w.run_for(minutes(5) / 16 + ms(20));
-            answered(w, usual, &[WEB1], "5 minutes plus the longest random delay have passed");
-            w.run_for(minutes(10) + ms(30_000) - w.now().since(began));
+            answered(w, default, &[WEB1], "5 minutes plus the longest random delay have passed");
+            w.run_for(minutes(10) + ms(30_000) - w.now().since(start));
             silent(
                 w,
                 longest,
@@ -96,8 +96,8 @@ fn another_service_wakes_nobody() {
             answered(w, query, &[WEB1, WEB2], "web-2 has registered");
             let (index, list) = now(w);
             let newest = list.iter().map(|known| known.modified).max().unwrap_or_default();
-            let text = "web-2 registered last, so web should have the index of that change";
-            w.expect_eq(index, newest, text);
+            let message = "web-2 registered last, so web should have the index of that change";
+            w.expect_eq(index, newest, message);
         });
     });
 }
@@ -186,12 +186,12 @@ fn everybody_who_waits_is_woken_once() {
     grade("B-I7 WatchConvergence", |t| {
         t.script(&watched(blocking()), judged(), |w| {
             let (index, _) = now(w);
-            let all: Vec<OpId> =
+            let queries: Vec<OpId> =
                 (0..50).map(|_| w.op(REGISTRY, health(index, ms(60_000)))).collect();
-            let gone = all[7];
-            w.cancel(gone);
+            let canceled = queries[7];
+            w.cancel(canceled);
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
-            for query in all.iter().filter(|query| **query != gone) {
+            for query in queries.iter().filter(|query| **query != canceled) {
                 answered(
                     w,
                     *query,
@@ -200,7 +200,7 @@ fn everybody_who_waits_is_woken_once() {
                 );
             }
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers");
-            let twice = all.iter().filter(|query| w.answers(**query).len() > 1).count();
+            let twice = queries.iter().filter(|query| w.answers(**query).len() > 1).count();
             w.expect_eq(twice, 0, "the number of queries that were answered twice");
             w.run_for(ms(10));
             let held = registry(w).held;
@@ -221,7 +221,7 @@ fn each_query_that_waits_has_its_own_answer() {
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers");
             told(w, REGISTRY, report(WEB2, Report::Fail), Reply::Done, "web-2 reports a failure");
             let (index, _) = now(w);
-            let ask = |passing| {
+            let query_with = |passing| {
                 let (service, wait) = (web(), Some(ms(60_000)));
                 Op::Ask(Request::Health { service, passing, index, wait })
             };
@@ -229,26 +229,26 @@ fn each_query_that_waits_has_its_own_answer() {
             let (service, wait) = (Service::new("mail"), Some(ms(60_000)));
             let mail = Request::Health { service, passing: true, index: Index::FIRST, wait };
             let mail = w.op(REGISTRY, Op::Ask(mail));
-            let all = [false, true, false].map(|passing| w.op(REGISTRY, ask(passing)));
+            let queries = [false, true, false].map(|passing| w.op(REGISTRY, query_with(passing)));
             // Several programs on one machine can send queries. Here one program has restarted since its first query.
             w.run_for(ms(10));
             w.crash(WATCHER);
             w.restart(WATCHER);
             w.run_for(ms(20));
-            let answers = |w: &Play| {
-                let is_answer = |msg: &Msg| matches!(msg, Msg::Tell(_, Reply::Instances { .. }));
-                w.count_sent(REGISTRY, WATCHER, is_answer)
+            let count_replies = |w: &Play| {
+                let is_reply = |msg: &Msg| matches!(msg, Msg::Tell(_, Reply::Instances { .. }));
+                w.count_sent(REGISTRY, WATCHER, is_reply)
             };
-            let before = answers(w);
+            let before = count_replies(w);
             told(w, REGISTRY, there(WEB3), Reply::Done, "web-3 registers");
             w.run_for(ms(0));
-            let text = "web-3 has registered, and two queries from one node are waiting for that: the number of replies";
-            w.expect_eq(answers(w) - before, 2, text);
-            let (every, well) = ([WEB1, WEB2, WEB3], [WEB1, WEB3]);
-            let text = "web-3 has registered, web-2 is critical, and the query was for";
-            answered(w, all[0], &every, &format!("{text} all instances"));
-            answered(w, all[1], &well, &format!("{text} passing instances"));
-            answered(w, all[2], &every, &format!("{text} all instances"));
+            let prefix = "web-3 has registered, and two queries from one node are waiting for that: the number of replies";
+            w.expect_eq(count_replies(w) - before, 2, prefix);
+            let (all_instances, healthy) = ([WEB1, WEB2, WEB3], [WEB1, WEB3]);
+            let prefix = "web-3 has registered, web-2 is critical, and the query was for";
+            answered(w, queries[0], &all_instances, &format!("{prefix} all instances"));
+            answered(w, queries[1], &healthy, &format!("{prefix} passing instances"));
+            answered(w, queries[2], &all_instances, &format!("{prefix} all instances"));
             silent(w, mail, "the query was for mail, and only web has changed");
         });
         each_query_has_its_own_timer(t);
@@ -278,8 +278,8 @@ fn each_query_has_its_own_timer(t: &mut Test) {
         told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
         answered(w, woken, &[WEB1], "web-1 has registered");
         let timers = w.timers(REGISTRY).into_iter().filter(|t| matches!(t, Timer::Hold(_))).count();
-        let text = "two of four queries were answered: (waiting queries, their timers)";
-        w.expect_eq((registry(w).held, timers), (2, 2), text);
+        let message = "two of four queries were answered: (waiting queries, their timers)";
+        w.expect_eq((registry(w).held, timers), (2, 2), message);
 
         w.run_for(ms(270));
         silent(w, late, "this query has waited for 470 ms, and its time limit is 480 ms");
@@ -295,15 +295,15 @@ fn a_query_that_does_not_wait_is_answered_as_it_asks(t: &mut Test) {
     t.script(&with_registry(scene_of("A registry"), blocking()), (), |w| {
         told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
         told(w, REGISTRY, register(WEB2), Reply::Done, "web-2 registers and is critical at first");
-        let (present, _) = now(w);
-        for (index, wait) in [(Index::NONE, 60_000), (Index::FIRST, 60_000), (present, 0)] {
-            for (passing, wanted) in [(true, &[WEB1][..]), (false, &[WEB1, WEB2])] {
+        let (current, _) = now(w);
+        for (index, wait) in [(Index::NONE, 60_000), (Index::FIRST, 60_000), (current, 0)] {
+            for (passing, expected) in [(true, &[WEB1][..]), (false, &[WEB1, WEB2])] {
                 let (service, wait) = (web(), Some(ms(wait)));
                 let request = Request::Health { service, passing, index, wait };
-                let why = format!("the index of web is {}, and {request:?} arrives", present.0);
+                let reason = format!("the index of web is {}, and {request:?} arrives", current.0);
                 let query = w.op(REGISTRY, Op::Ask(request));
                 w.run_for(ms(1));
-                answered(w, query, wanted, &why);
+                answered(w, query, expected, &reason);
             }
         }
     });
@@ -317,18 +317,18 @@ fn askers_do_not_come_back_together() {
             let (index, _) = now(w);
             // The last random time that the test chooses is too long, so it becomes the longest possible one.
             w.next_within(REGISTRY, &[ms(1_605), ms(1_640), ms(1_699), ms(3_600_000)]);
-            let all: Vec<OpId> = (0..4).map(|_| w.op(REGISTRY, health(index, ms(1_600)))).collect();
-            let mut seen = Vec::new();
+            let queries: Vec<OpId> = (0..4).map(|_| w.op(REGISTRY, health(index, ms(1_600)))).collect();
+            let mut actual = Vec::new();
             for _ in 0..4 {
-                let back = all.iter().filter(|query| w.answer(**query).is_some()).count();
-                seen.push(back);
-                let next = [ms(1_604), ms(16), ms(40), ms(50)][seen.len() - 1];
+                let back = queries.iter().filter(|query| w.answer(**query).is_some()).count();
+                actual.push(back);
+                let next = [ms(1_604), ms(16), ms(40), ms(50)][actual.len() - 1];
                 w.run_for(next);
             }
-            let back = all.iter().filter(|query| w.answer(**query).is_some()).count();
-            seen.push(back);
-            let text = "four queries have a time limit of 1,600 ms, and the random delays are 5, 40, 99 and 100 ms: the number of replies at 0, 1,604, 1,620, 1,660 and 1,710 ms";
-            w.expect_eq(seen, vec![0, 0, 1, 2, 4], text);
+            let back = queries.iter().filter(|query| w.answer(**query).is_some()).count();
+            actual.push(back);
+            let message = "four queries have a time limit of 1,600 ms, and the random delays are 5, 40, 99 and 100 ms: the number of replies at 0, 1,604, 1,620, 1,660 and 1,710 ms";
+            w.expect_eq(actual, vec![0, 0, 1, 2, 4], message);
         });
     });
 }

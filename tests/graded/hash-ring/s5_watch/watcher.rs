@@ -8,7 +8,7 @@ fn a_watcher_follows() {
         t.script(&watched(blocking()), judged(), |w| {
             w.run_for(ms(10));
             knows(w, &[], "no instance is registered");
-            for (op, wanted) in [
+            for (op, expected) in [
                 (there(WEB1), &[WEB1][..]),
                 (there(WEB2), &[WEB1, WEB2]),
                 (report(WEB1, Report::Fail), &[WEB2]),
@@ -17,14 +17,14 @@ fn a_watcher_follows() {
             ] {
                 told(w, REGISTRY, op, Reply::Done, "the registry gets a request that changes web");
                 w.run_for(ms(10));
-                knows(w, wanted, "the list has changed, and the watcher was waiting for this");
+                knows(w, expected, "the list has changed, and the watcher was waiting for this");
             }
             let before = asked(w);
             w.run_for(WAIT * 4);
             knows(w, &[WEB1], "nothing has changed for four time limits");
             let polls = asked(w) - before;
-            let text = format!("the time limit of a query is 800 ms, but the watcher has sent {polls} queries in 3,200 ms without a change");
-            w.expect(polls <= 5, text);
+            let message = format!("the time limit of a query is 800 ms, but the watcher has sent {polls} queries in 3,200 ms without a change");
+            w.expect(polls <= 5, message);
         });
     });
 }
@@ -60,7 +60,7 @@ fn an_index_that_went_back_is_heard() {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             stumbles_often(w);
             w.run_for(ms(10));
-            let news = w.op(WATCHER, Op::Watch);
+            let listener = w.op(WATCHER, Op::Watch);
             // The next query is on its way while the registry restarts. So no answer is lost, and only the smaller index shows
             // that the registry has restarted.
             w.hold(WATCHER, REGISTRY);
@@ -77,15 +77,15 @@ fn an_index_that_went_back_is_heard() {
             w.hold(WATCHER, REGISTRY);
             w.run_for(WAIT + ms(100));
             knows(w, &[WEB1, WEB2], "the registry has sent a new list with a smaller index");
-            let last = w.answers(news).last().map(|ret| names(&ids_of(ret)));
-            let text = "the last list that the listener received, which had a smaller index but new content";
-            w.expect_eq(last.as_deref(), Some("web-1, web-2"), text);
+            let last = w.answers(listener).last().map(|result| names(&ids_of(result)));
+            let message = "the last list that the listener received, which had a smaller index but new content";
+            w.expect_eq(last.as_deref(), Some("web-1, web-2"), message);
             w.release(WATCHER, REGISTRY);
             w.run_for(POLL);
             knows(w, &[WEB1, WEB2], "the registry has restarted with a smaller index, and a time limit has passed");
             hears_at_once(w, "and the watcher has received a smaller index");
             // The index goes back again, and the same two instances are registered.
-            let lists = w.answers(news).len();
+            let lists = w.answers(listener).len();
             w.hold(WATCHER, REGISTRY);
             told(w, REGISTRY, register(WEB3), Reply::Done, "web-3 registers and is critical at first");
             w.run_for(ms(10));
@@ -96,7 +96,7 @@ fn an_index_that_went_back_is_heard() {
             }
             w.release(WATCHER, REGISTRY);
             w.run_for(POLL);
-            hears(w, news, lists, "only the index went back, and the content of the list is the same");
+            hears(w, listener, lists, "only the index went back, and the content of the list is the same");
         });
     });
 }
@@ -113,13 +113,13 @@ fn an_older_state_comes_back() {
             w.crash(REGISTRY);
             w.restart(REGISTRY);
             let (index, list) = now(w);
-            let text = "the registry was restored from its snapshot, which contains only web-1: the number of instances";
-            w.expect_eq(list.len(), 1, text);
+            let message = "the registry was restored from its snapshot, which contains only web-1: the number of instances";
+            w.expect_eq(list.len(), 1, message);
             w.run_for(POLL);
-            let text = "the registry was restored from an older snapshot, and a time limit has passed";
-            knows(w, &[WEB1], text);
-            let text = "the watcher uses an index that this registry has never sent";
-            w.expect(watcher(w).index <= index, text);
+            let message = "the registry was restored from an older snapshot, and a time limit has passed";
+            knows(w, &[WEB1], message);
+            let message = "the watcher uses an index that this registry has never sent";
+            w.expect(watcher(w).index <= index, message);
         });
     });
 }
@@ -166,8 +166,9 @@ fn a_registry_that_knows_nobody_is_believed() {
             w.crash(REGISTRY);
             w.restart(REGISTRY);
             w.run_for(POLL);
-            let text = "the registry has restarted without instances, and has sent an empty list";
-            knows(w, &[], text);
+            let message =
+                "the registry has restarted without instances, and has sent an empty list";
+            knows(w, &[], message);
         });
     });
 }
@@ -183,19 +184,19 @@ fn failures_make_pauses() {
             let mut gaps = Vec::new();
             let mut sent = asked(w);
             while gaps.len() < 70 {
-                let more = w.run_until(ms(5_000), |w| asked(w) > sent);
-                w.expect(more, "a query has failed, but the watcher has not sent another one for 5 s");
+                let retried = w.run_until(ms(5_000), |w| asked(w) > sent);
+                w.expect(retried, "a query has failed, but the watcher has not sent another one for 5 s");
                 gaps.push(w.now().since(last).as_millis() as u64);
                 (last, sent) = (w.now(), asked(w));
                 knows(w, &[WEB1], "the registry does not answer, but the instances may still be running");
             }
             // Between two queries there are the time limit, its sixteenth, 50 ms of patience, and the pause.
             let pauses: Vec<u64> = gaps[1..].iter().map(|gap| gap.saturating_sub(900)).collect();
-            let text = "the pauses from the second failure on, in ms. The first pause should be 50 ms, doubling up to 400 ms";
-            w.expect_eq(pauses[..6].to_vec(), vec![100, 200, 400, 400, 400, 400], text);
-            let other = pauses[2..].iter().find(|pause| **pause != 400);
-            let text = "of 70 failures in a row, from the fourth on: the first pause that isn't 400 ms";
-            w.expect_eq(other, None, text);
+            let message = "the pauses from the second failure on, in ms. The first pause should be 50 ms, doubling up to 400 ms";
+            w.expect_eq(pauses[..6].to_vec(), vec![100, 200, 400, 400, 400, 400], message);
+            let wrong_pause = pauses[2..].iter().find(|pause| **pause != 400);
+            let message = "of 70 failures in a row, from the fourth on: the first pause that isn't 400 ms";
+            w.expect_eq(wrong_pause, None, message);
             w.restart(REGISTRY);
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers with the restarted registry");
             w.run_for(POLL);
@@ -216,9 +217,9 @@ fn a_watcher_that_knows_nobody_yet_pauses_too() {
             w.cut_link(REGISTRY, WATCHER);
             w.crash(WATCHER);
             w.restart(WATCHER);
-            let seen = pauses(w, 3);
-            let text = "the pauses of a watcher without a list after its second, third and fourth failure in a row, in ms. The first pause should be 30 ms, doubling up to 100 ms";
-            w.expect_eq(seen, vec![60, 100, 100], text);
+            let actual = pauses(w, 3);
+            let message = "the pauses of a watcher without a list after its second, third and fourth failure in a row, in ms. The first pause should be 30 ms, doubling up to 100 ms";
+            w.expect_eq(actual, vec![60, 100, 100], message);
         });
         the_pause_doubles_as_often_as_it_must(t);
     });
@@ -230,11 +231,11 @@ fn the_pause_doubles_as_often_as_it_must(t: &mut Test) {
     t.script(&scene.node(WATCHER, "watcher", "watcher", CastConfig::Watcher(cfg)), (), |w| {
         told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
         w.run_for(SOON);
-        let news = w.op(WATCHER, Op::Watch);
-        let seen = pauses(w, 11);
-        let text = "the pauses after eleven failures in a row, in ms. They should start at 1 ms and double up to 1,000 ms";
-        w.expect_eq(seen, vec![1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_000], text);
-        hears(w, news, 1, "the queries have failed, and the list is the same");
+        let listener = w.op(WATCHER, Op::Watch);
+        let actual = pauses(w, 11);
+        let message = "the pauses after eleven failures in a row, in ms. They should start at 1 ms and double up to 1,000 ms";
+        w.expect_eq(actual, vec![1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_000], message);
+        hears(w, listener, 1, "the queries have failed, and the list is the same");
     });
 }
 
@@ -247,11 +248,11 @@ fn an_answer_ends_a_row_of_failures() {
             for before in
                 ["there was no failure", "there were two failures and a reply with the same list"]
             {
-                let text = format!(
+                let message = format!(
                     "the pauses after two failures in a row, in ms, if {before} before them"
                 );
-                let seen = pauses(w, 2);
-                w.expect_eq(seen, vec![50, 100], text);
+                let actual = pauses(w, 2);
+                w.expect_eq(actual, vec![50, 100], message);
             }
         });
     });
@@ -293,8 +294,8 @@ fn an_index_that_came_again_is_heard() {
             );
             w.release(WATCHER, REGISTRY);
             w.run_for(POLL);
-            let text = "the reply has a different list with the same index as before";
-            knows(w, &[WEB2, WEB3], text);
+            let message = "the reply has a different list with the same index as before";
+            knows(w, &[WEB2, WEB3], message);
         });
     });
 }
@@ -306,22 +307,22 @@ fn another_place_is_news() {
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
-            let news = w.op(WATCHER, Op::Watch);
+            let listener = w.op(WATCHER, Op::Watch);
             let moved = Instance { port: 7, ..instance(WEB1) };
             let tagged = Instance { tags: vec!["v2".to_string()], ..moved.clone() };
             let heavy = Instance { weight: 3, ..tagged.clone() };
             for (nth, (instance, what)) in
                 [(moved, "port"), (tagged, "tag"), (heavy, "weight")].into_iter().enumerate()
             {
-                let text = format!("web-1 has a new {what}");
-                told(w, REGISTRY, there_as(instance.clone()), Reply::Done, &text);
+                let message = format!("web-1 has a new {what}");
+                told(w, REGISTRY, there_as(instance.clone()), Reply::Done, &message);
                 w.run_for(SOON);
-                hears(w, news, nth + 2, &text);
-                let told = w.answers(news).last().map(|ret| told_instances(ret));
+                hears(w, listener, nth + 2, &message);
+                let received = w.answers(listener).last().map(|result| told_instances(result));
                 w.expect_eq(
-                    told,
+                    received,
                     Some(vec![instance]),
-                    format!("{text}: the last list that the listener received"),
+                    format!("{message}: the last list that the listener received"),
                 );
             }
         });
@@ -333,11 +334,11 @@ fn each_other_list_is_news_whatever_its_index(t: &mut Test) {
     t.script(&watched(blocking()), (), |w| {
         told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
         w.run_for(SOON);
-        let news = w.op(WATCHER, Op::Watch);
+        let listener = w.op(WATCHER, Op::Watch);
         w.hold(WATCHER, REGISTRY);
         told(w, REGISTRY, deregister(WEB1), Reply::Done, "web-1 deregisters");
         w.run_for(SOON);
-        hears(w, news, 2, "the first list contained web-1, and the second is empty");
+        hears(w, listener, 2, "the first list contained web-1, and the second is empty");
 
         // The registry restarts and reaches the same index again before the next query arrives.
         w.crash(REGISTRY);
@@ -348,7 +349,7 @@ fn each_other_list_is_news_whatever_its_index(t: &mut Test) {
         w.run_for(POLL);
         hears(
             w,
-            news,
+            listener,
             3,
             "the third list has the same index as the second, and different instances",
         );
@@ -360,7 +361,7 @@ fn each_other_list_is_news_whatever_its_index(t: &mut Test) {
         w.run_for(POLL);
         hears(
             w,
-            news,
+            listener,
             4,
             "a query has failed, and the reply to the next one doesn't include web-2",
         );
@@ -401,7 +402,7 @@ fn news_are_told_and_wake_ups_are_not() {
             told(w, REGISTRY, beat(WEB2), Reply::Done, "web-2 sends a heartbeat");
             w.run_for(SOON);
             hears(w, early, 3, "web-2 is passing");
-            let last = w.answers(early).last().map(|ret| names(&ids_of(ret)));
+            let last = w.answers(early).last().map(|result| names(&ids_of(result)));
             w.expect_eq(
                 last.as_deref(),
                 Some("web-1, web-2"),
@@ -428,21 +429,21 @@ fn an_answer_to_an_older_question_is_old() {
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
-            let news = w.op(WATCHER, Op::Watch);
+            let listener = w.op(WATCHER, Op::Watch);
             w.hold(REGISTRY, WATCHER);
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers, and the reply to the watcher is delayed");
             w.run_for(WAIT + ms(200));
             told(w, REGISTRY, deregister(WEB2), Reply::Done, "web-2 deregisters");
             let without_web2 = |msg: &Msg| matches!(msg, Msg::Tell(_, Reply::Instances { list, .. }) if list.len() == 1);
-            let newest = |w: &Play| w.waiting().iter().any(|(_, _, msg)| without_web2(msg));
-            let asked = w.run_until(ms(1_500), newest);
-            w.expect(asked, "the watcher hasn't had a reply for two time limits, but has not sent another query");
+            let has_newest_reply = |w: &Play| w.waiting().iter().any(|(_, _, msg)| without_web2(msg));
+            let retried = w.run_until(ms(1_500), has_newest_reply);
+            w.expect(retried, "the watcher hasn't had a reply for two time limits, but has not sent another query");
             // The newest answer overtakes the others.
             w.deliver(REGISTRY, WATCHER, without_web2);
             w.release(REGISTRY, WATCHER);
             w.run_for(ms(10));
             knows(w, &[WEB1], "web-2 has left, and the replies that contain it are older");
-            hears(w, news, 1, "the list contains web-1, and nothing has changed since");
+            hears(w, listener, 1, "the list contains web-1, and nothing has changed since");
         });
     });
 }

@@ -50,11 +50,11 @@ fn failures_in_a_row_eject() {
         );
         for eject_after in [1, 2, 5] {
             let mut ejections = Ejections::default();
-            let by = (1..=9).find(|_| ejections.failed(&web1, 4, eject_after));
-            let text = format!(
+            let failures = (1..=9).find(|_| ejections.failed(&web1, 4, eject_after));
+            let message = format!(
                 "how many failures in a row it takes to eject a backend, with eject_after = {eject_after}"
             );
-            t.check_eq(by, Some(eject_after), text);
+            t.check_eq(failures, Some(eject_after), message);
         }
     });
 }
@@ -69,9 +69,9 @@ fn half_of_them_stay_in() {
                     ejections.failed(&id(Addr(nth)), count as usize, 3);
                 }
             }
-            let text =
+            let message =
                 format!("all {count} backends have failed five times: the number of ejected ones");
-            t.check_eq(ejections.out.len(), out, text);
+            t.check_eq(ejections.out.len(), out, message);
         }
         // The number of members becomes smaller.
         let mut ejections = Ejections::default();
@@ -80,10 +80,10 @@ fn half_of_them_stay_in() {
                 ejections.failed(&id(Addr(nth)), 4, 3);
             }
         }
-        let left = members(&[WEB1, WEB2]);
-        let back = ejections.keep(|member| left.contains(member), 2);
+        let remaining = members(&[WEB1, WEB2]);
+        let readmitted = ejections.keep(|member| remaining.contains(member), 2);
         t.check_eq(
-            back.len(),
+            readmitted.len(),
             1,
             "two of four backends were ejected, and the other two have left: the number of readmitted ones",
         );
@@ -101,11 +101,11 @@ fn who_was_spared_is_out_with_its_next_failure() {
             for nth in order {
                 ejections.failed(&id(Addr(nth)), 2, 3);
             }
-            let text = "two backends have failed three times each, and one of them must stay: the ejected ones";
-            t.check_eq(ejections.out.clone(), members(&[WEB1]), text);
+            let message = "two backends have failed three times each, and one of them must stay: the ejected ones";
+            t.check_eq(ejections.out.clone(), members(&[WEB1]), message);
             t.check(ejections.readmit(&web1), "web-1 was ejected, but readmit() returned false");
-            let text = "web-2 has failed four times in a row, and web-1 is back, but web-2 was not ejected";
-            t.check(ejections.failed(&web2, 2, 3), text);
+            let message = "web-2 has failed four times in a row, and web-1 is back, but web-2 was not ejected";
+            t.check(ejections.failed(&web2, 2, 3), message);
         }
     });
 }
@@ -113,11 +113,11 @@ fn who_was_spared_is_out_with_its_next_failure() {
 #[test]
 fn all_failures_count_and_only_an_answer_ends_the_row() {
     grade("B-I4 Capacity", |t| {
-        let ways = [(Answering::Refusing, get as fn(u64) -> Op), (Answering::Silent, post)];
-        for (how, ask) in ways {
+        let cases = [(Answering::Refusing, get as fn(u64) -> Op), (Answering::Silent, post)];
+        for (how, request) in cases {
             t.script(&scene(), all(), |w| {
                 begins(w);
-                is_ejected(w, WEB1, how, ask);
+                is_ejected(w, WEB1, how, request);
             });
         }
         t.script(&scene(), all(), |w| {
@@ -134,13 +134,14 @@ fn all_failures_count_and_only_an_answer_ends_the_row() {
             are_out(w, &[], "web-1 has failed twice, answered, and failed twice again");
             // A cancelled request is not an answer.
             w.hold(WEB1, FRONT);
-            let gone = w.op(FRONT, get(key));
-            w.cancel(gone);
+            let canceled = w.op(FRONT, get(key));
+            w.cancel(canceled);
             w.release(WEB1, FRONT);
             w.run_for(ms(10));
             fails(w, 1);
-            let text = "web-1 has failed twice, a request was canceled, and web-1 has failed again";
-            are_out(w, &[WEB1], text);
+            let message =
+                "web-1 has failed twice, a request was canceled, and web-1 has failed again";
+            are_out(w, &[WEB1], message);
         });
         t.script(&scene(), all(), |w| {
             begins(w);
@@ -155,8 +156,8 @@ fn all_failures_count_and_only_an_answer_ends_the_row() {
                 reply(w, FRONT, get(key), ms(50));
             }
             let name = id(next);
-            let text = format!("web-1 refused three requests and answered others in between. Each retry went to {name}, which refused all three");
-            are_out(w, &[next], &text);
+            let message = format!("web-1 refused three requests and answered others in between. Each retry went to {name}, which refused all three");
+            are_out(w, &[next], &message);
         });
         random_requests::only_a_failed_try_counts_against_its_backend(t);
     });
@@ -178,9 +179,9 @@ fn a_late_answer_readmits_nobody() {
             }
             is_ejected(w, WEB1, Answering::Refusing, get);
             w.run_for(ms(45));
-            let ret = w.answer(early).cloned();
-            let text = "the response to the request that was sent before the failures";
-            w.expect_eq(ret, Some(Ret::Served { by: id(WEB1), tries: 1 }), text);
+            let result = w.answer(early).cloned();
+            let message = "the response to the request that was sent before the failures";
+            w.expect_eq(result, Some(Ret::Served { by: id(WEB1), tries: 1 }), message);
             are_out(w, &[WEB1], "a late response arrived, and no probe has been answered");
         });
     });
@@ -202,12 +203,12 @@ fn out_after_three_and_back_by_a_probe() {
                 goes_elsewhere(w, WEB1, get(key), 1, "web-1 is ejected, and the others are healthy");
             }
             w.run_for(ms(1_000));
-            let text = "the number of requests sent to web-1, which is ejected and doesn't answer probes";
-            w.expect_eq(sent(w, WEB1), before, text);
+            let message = "the number of requests sent to web-1, which is ejected and doesn't answer probes";
+            w.expect_eq(sent(w, WEB1), before, message);
             are_out(w, &[WEB1], "web-1 doesn't answer probes");
             let probes = probed(w, WEB1);
-            let text = format!("an ejected backend should be probed every 200 ms, but there were {probes} probes in a little more than a second");
-            w.expect((3..=9).contains(&probes), text);
+            let message = format!("an ejected backend should be probed every 200 ms, but there were {probes} probes in a little more than a second");
+            w.expect((3..=9).contains(&probes), message);
             set(w, WEB1, Answering::Yes);
             w.run_for(ms(300));
             are_out(w, &[], "web-1 has answered a probe");
@@ -235,14 +236,14 @@ fn a_probe_that_failed_changes_nothing() {
             let before = probed(w, WEB1);
             w.run_for(ms(600));
             let probes = probed(w, WEB1) - before;
-            let text = format!("web-1 is ejected and does not answer, so it should be probed every 12 ms, but there were {probes} probes in 600 ms");
-            w.expect((45..=55).contains(&probes), text);
+            let message = format!("web-1 is ejected and does not answer, so it should be probed every 12 ms, but there were {probes} probes in 600 ms");
+            w.expect((45..=55).contains(&probes), message);
             set(w, WEB1, Answering::Yes);
             w.run_for(ms(16));
             are_out(w, &[], "web-1 has answered a probe");
-            let out = w.run_until(ms(60), |w| !balancer(w, FRONT).ejected.is_empty());
-            let text = "web-1 has answered a probe, but was ejected again when older probes timed out";
-            w.expect(!out, text);
+            let ejected_again = w.run_until(ms(60), |w| !balancer(w, FRONT).ejected.is_empty());
+            let message = "web-1 has answered a probe, but was ejected again when older probes timed out";
+            w.expect(!ejected_again, message);
         });
         each_ejected_backend_has_its_own_probes(t);
     });
@@ -280,8 +281,8 @@ fn each_failure_is_on_the_right_account() {
             set(w, WEB1, Answering::Refusing);
             for (times, out) in [(1, &[][..]), (2, &[]), (3, &[WEB1])] {
                 reply(w, FRONT, get(key_of(WEB1)), ms(50));
-                let text = format!("web-1 has failed {times} times since it was readmitted");
-                are_out(w, out, &text);
+                let message = format!("web-1 has failed {times} times since it was readmitted");
+                are_out(w, out, &message);
             }
         });
         // The key's own backend is full, and the next one refuses the requests that it gets instead.
@@ -292,20 +293,20 @@ fn each_failure_is_on_the_right_account() {
             let is_next = |addr: &Addr| ring.walk(spread(key)).nth(1) == Some(&id(*addr));
             let next = WEBS.into_iter().find(is_next).unwrap_or(WEB2);
             w.hold(WEB1, FRONT);
-            let under_way = w.op(FRONT, get(key));
+            let in_flight = w.op(FRONT, get(key));
             w.run_for(ms(2));
             set(w, next, Answering::Refusing);
             (0..3).for_each(|_| drop(reply(w, FRONT, get(key), ms(10))));
-            let text = format!(
+            let message = format!(
                 "web-1 is full, and {} has refused three requests for web-1's key",
                 id(next)
             );
-            are_out(w, &[next], &text);
+            are_out(w, &[next], &message);
             w.release(WEB1, FRONT);
             w.run_for(ms(5));
-            let ret = w.answer(under_way).cloned();
-            let text = "the result of the request that web-1 was handling";
-            w.expect_eq(ret, Some(Ret::Served { by: id(WEB1), tries: 1 }), text);
+            let result = w.answer(in_flight).cloned();
+            let message = "the result of the request that web-1 was handling";
+            w.expect_eq(result, Some(Ret::Served { by: id(WEB1), tries: 1 }), message);
         });
         a_failure_counts_also_without_a_retry(t);
         an_answered_retry_ends_a_row_of_failures(t);
@@ -318,36 +319,40 @@ fn each_try_counts_once_in_a_long_history(t: &mut Test, seed: u64) {
     let cfg = BalancerConfig { tries: [2, 3, 5][seed as usize % 3], ..roomy() };
     t.script(&four(cfg.clone()), (), |w| {
         w.run_for(SOON);
-        let (mut wanted, mut story) = (Ejections::default(), Vec::new());
+        let (mut model, mut history) = (Ejections::default(), Vec::new());
         for step in 0..40 {
             let draw = sim::key::Draw::new(seed, step);
-            let out: Vec<Addr> = FOUR.into_iter().filter(|it| !wanted.is_in(&id(*it))).collect();
-            let refuses = |addr: Addr| out.contains(&addr) || draw.again(addr.0.into()).chance(0.7);
+            let ejected: Vec<Addr> =
+                FOUR.into_iter().filter(|addr| !model.is_in(&id(*addr))).collect();
+            let refuses =
+                |addr: Addr| ejected.contains(&addr) || draw.again(addr.0.into()).chance(0.7);
             for addr in FOUR {
                 set(w, addr, if refuses(addr) { Answering::Refusing } else { Answering::Yes });
             }
-            if let Some(back) = out.get(draw.below(6) as usize) {
-                set(w, *back, Answering::Yes);
+            if let Some(recovered) = ejected.get(draw.below(6) as usize) {
+                set(w, *recovered, Answering::Yes);
                 w.run_for(cfg.probe_every + ms(50));
-                wanted.readmit(&id(*back));
-                story.push(format!("{} answers a probe", id(*back)));
+                model.readmit(&id(*recovered));
+                history.push(format!("{} answers a probe", id(*recovered)));
             } else {
-                let way = way_of(step, &FOUR);
-                let before: Vec<usize> = way.iter().map(|addr| sent(w, *addr)).collect();
+                let route = way_of(step, &FOUR);
+                let before: Vec<usize> = route.iter().map(|addr| sent(w, *addr)).collect();
                 reply(w, FRONT, get(step), ms(50));
-                for (addr, _) in way.into_iter().zip(before).filter(|(it, old)| sent(w, *it) > *old)
+                for (addr, _) in
+                    route.into_iter().zip(before).filter(|(addr, old)| sent(w, *addr) > *old)
                 {
                     match refuses(addr) {
-                        true => _ = wanted.failed(&id(addr), FOUR.len(), cfg.eject_after),
-                        false => wanted.answered(&id(addr)),
+                        true => _ = model.failed(&id(addr), FOUR.len(), cfg.eject_after),
+                        false => model.answered(&id(addr)),
                     }
                     let verb = if refuses(addr) { "refuses" } else { "answers" };
-                    story.push(format!("{} {verb}", id(addr)));
+                    history.push(format!("{} {verb}", id(addr)));
                 }
             }
-            let out: Vec<Addr> = FOUR.into_iter().filter(|it| !wanted.is_in(&id(*it))).collect();
-            let last = story[story.len().saturating_sub(10)..].join(", ");
-            are_out(w, &out, &format!("the last tries and probes: {last}"));
+            let ejected: Vec<Addr> =
+                FOUR.into_iter().filter(|addr| !model.is_in(&id(*addr))).collect();
+            let recent = history[history.len().saturating_sub(10)..].join(", ");
+            are_out(w, &ejected, &format!("the last tries and probes: {recent}"));
         }
     });
 }
@@ -364,12 +369,12 @@ fn a_failure_counts_also_without_a_retry(t: &mut Test) {
 fn an_answered_retry_ends_a_row_of_failures(t: &mut Test) {
     t.script(&balanced(blocking(), roomy()), (), |w| {
         begins(w);
-        let way = way_of(1, &WEBS);
-        refuses(w, way[1], key_of(way[1]), 2);
-        refuses(w, way[0], 1, 1);
-        refuses(w, way[1], key_of(way[1]), 2);
-        let why =
-            format!("{} has failed twice, answered a retry, and failed twice again", id(way[1]));
-        are_out(w, &[], &why);
+        let route = way_of(1, &WEBS);
+        refuses(w, route[1], key_of(route[1]), 2);
+        refuses(w, route[0], 1, 1);
+        refuses(w, route[1], key_of(route[1]), 2);
+        let reason =
+            format!("{} has failed twice, answered a retry, and failed twice again", id(route[1]));
+        are_out(w, &[], &reason);
     });
 }

@@ -4,8 +4,8 @@ use super::*;
 
 /// The registration of web-1 changes, and the balancer learns of this.
 #[track_caller]
-fn changes(w: &mut Play, instance: Instance, why: &str) {
-    told(w, REGISTRY, register_as(instance, check()), Reply::Done, why);
+fn reregister(w: &mut Play, instance: Instance, reason: &str) {
+    told(w, REGISTRY, register_as(instance, check()), Reply::Done, reason);
     w.run_for(SOON);
 }
 
@@ -16,21 +16,25 @@ fn another_weight_takes_another_share() {
             begins(w);
             let before = ring_of_all();
             let after = ring_of(&[(WEB1, 4), (WEB2, 1), (WEB3, 1)]);
-            let serves = |w: &mut Play, ring: &Ring, why: &str| {
+            let expect_routing = |w: &mut Play, ring: &Ring, reason: &str| {
                 let owner = |key| Some((key, ring.owner(spread(key))?.clone()));
-                let wanted: BTreeMap<u64, Member> = (0..40).filter_map(owner).collect();
-                let seen = owners(w, FRONT, 40);
-                are_served_by(w, &seen, &wanted, why);
+                let expected: BTreeMap<u64, Member> = (0..40).filter_map(owner).collect();
+                let actual = owners(w, FRONT, 40);
+                are_served_by(w, &actual, &expected, reason);
             };
-            serves(w, &before, "all backends have weight 1");
+            expect_routing(w, &before, "all backends have weight 1");
             let heavy = Instance { weight: 4, ..instance(WEB1) };
-            changes(w, heavy, "web-1 registers with weight 4");
-            serves(w, &after, "web-1 has weight 4 now");
-            changes(w, Instance { weight: 0, ..instance(WEB1) }, "web-1 registers with weight 0");
-            let without = ring_of(&[(WEB2, 1), (WEB3, 1)]);
-            serves(w, &without, "web-1 has weight 0 now");
-            changes(w, instance(WEB1), "web-1 registers with weight 1 again");
-            serves(w, &before, "web-1 has weight 1 again");
+            reregister(w, heavy, "web-1 registers with weight 4");
+            expect_routing(w, &after, "web-1 has weight 4 now");
+            reregister(
+                w,
+                Instance { weight: 0, ..instance(WEB1) },
+                "web-1 registers with weight 0",
+            );
+            let without_web1 = ring_of(&[(WEB2, 1), (WEB3, 1)]);
+            expect_routing(w, &without_web1, "web-1 has weight 0 now");
+            reregister(w, instance(WEB1), "web-1 registers with weight 1 again");
+            expect_routing(w, &before, "web-1 has weight 1 again");
         });
     });
 }
@@ -41,9 +45,10 @@ fn who_stays_keeps_what_is_known_of_it() {
         t.script(&scene(), (), |w| {
             begins(w);
             is_ejected(w, WEB1, Answering::Refusing, get);
-            let text = "web-1 has registered with a different weight, and hasn't answered a probe";
-            changes(w, Instance { weight: 2, ..instance(WEB1) }, text);
-            are_out(w, &[WEB1], text);
+            let message =
+                "web-1 has registered with a different weight, and hasn't answered a probe";
+            reregister(w, Instance { weight: 2, ..instance(WEB1) }, message);
+            are_out(w, &[WEB1], message);
             goes_elsewhere(w, WEB1, get(key_of(WEB1)), 1, "web-1 is ejected");
             leaves(w, WEB3);
             are_out(w, &[WEB1], "web-3 has left, and web-1 hasn't answered a probe");
@@ -76,18 +81,18 @@ fn who_stays_keeps_what_is_known_of_it() {
         t.script(&scene(), (), |w| {
             begins(w);
             let moved = Instance { port: instance(WEB2).port, ..instance(WEB1) };
-            changes(w, moved, "web-1 has registered with the address of web-2");
+            reregister(w, moved, "web-1 has registered with the address of web-2");
             let before = (sent(w, WEB1), sent(w, WEB2));
-            let ret = reply(w, FRONT, get(key_of(WEB1)), ms(50));
+            let result = reply(w, FRONT, get(key_of(WEB1)), ms(50));
             w.expect_eq(
-                ret,
+                result,
                 Ret::Served { by: id(WEB1), tries: 1 },
                 "the result of a request for one of web-1's keys",
             );
-            let seen = (sent(w, WEB1) - before.0, sent(w, WEB2) - before.1);
-            let text =
+            let actual = (sent(w, WEB1) - before.0, sent(w, WEB2) - before.1);
+            let message =
                 "the number of requests that were sent to the old and to the new address of web-1";
-            w.expect_eq(seen, (0, 1), text);
+            w.expect_eq(actual, (0, 1), message);
         });
     });
 }
@@ -99,7 +104,7 @@ fn who_moves_keeps_what_is_known_of_it() {
             begins(w);
             let moved = Instance { port: instance(WEB2).port, ..instance(WEB1) };
             is_ejected(w, WEB1, Answering::Refusing, get);
-            changes(w, moved, "web-1 has registered with the address of web-2");
+            reregister(w, moved, "web-1 has registered with the address of web-2");
             are_out(
                 w,
                 &[WEB1],
@@ -112,13 +117,13 @@ fn who_moves_keeps_what_is_known_of_it() {
                 w.op(FRONT, get(key_of(WEB1)));
             }
             let before = balancer(w, FRONT).in_flight;
-            changes(
+            reregister(
                 w,
                 instance(WEB1),
                 "web-1 registers with its old address while it's handling requests",
             );
-            let text = "the requests in flight after web-1 has changed its address";
-            w.expect_eq(balancer(w, FRONT).in_flight, before, text);
+            let message = "the requests in flight after web-1 has changed its address";
+            w.expect_eq(balancer(w, FRONT).in_flight, before, message);
             release_answers(w);
             w.run_for(ms(10));
             rests(w, "after all were answered");
@@ -135,12 +140,12 @@ fn a_changed_backend_keeps_its_failures(t: &mut Test) {
         t.script(&balanced(blocking(), roomy()), (), |w| {
             begins(w);
             refuses(w, WEB1, key_of(WEB1), 2);
-            changes(w, changed, "web-1 registers again");
+            reregister(w, changed, "web-1 registers again");
             refuses(w, WEB1, key_of(WEB1), 1);
-            let why = format!(
+            let reason = format!(
                 "web-1 has failed twice, has registered with a different {what}, and has failed again"
             );
-            are_out(w, &[WEB1], &why);
+            are_out(w, &[WEB1], &reason);
         });
     }
 }
@@ -153,8 +158,8 @@ fn new_lists_do_not_delay_a_probe(t: &mut Test) {
             leaves(w, WEB3);
             returns(w, WEB3);
         }
-        let why = "web-1 answers again, and its probe was due 200 ms after its ejection, however often the list has changed";
-        are_out(w, &[], why);
+        let reason = "web-1 answers again, and its probe was due 200 ms after its ejection, however often the list has changed";
+        are_out(w, &[], reason);
     });
 }
 
@@ -165,27 +170,27 @@ fn a_backend_that_leaves_finishes_its_work() {
             begins(w);
             let key = key_of(WEB1);
             w.delay(WEB1, FRONT, ms(40));
-            let under_way = w.op(FRONT, get(key));
+            let request = w.op(FRONT, get(key));
             w.run_for(ms(5));
             leaves(w, WEB1);
             are_known(w, &[WEB2, WEB3], "web-1 has deregistered");
-            let working = balancer(w, FRONT).in_flight.get(&id(WEB1)).copied();
-            let text = "the number of requests in flight at web-1, which has deregistered but is still handling one";
-            w.expect_eq(working, Some(1), text);
+            let in_flight = balancer(w, FRONT).in_flight.get(&id(WEB1)).copied();
+            let message = "the number of requests in flight at web-1, which has deregistered but is still handling one";
+            w.expect_eq(in_flight, Some(1), message);
             let before = sent(w, WEB1);
             for key in [key, 1, 2, 3, 4] {
                 goes_elsewhere(w, WEB1, get(key), 1, "web-1 has left");
             }
             w.expect_eq(sent(w, WEB1), before, "the number of requests that were sent to web-1, which has left");
             w.run_for(ms(20));
-            let ret = w.answer(under_way).cloned();
-            let wanted = Ret::Served { by: id(WEB1), tries: 1 };
-            let text = "the result of the request that was in flight when web-1 left";
-            w.expect_eq(ret, Some(wanted.clone()), text);
+            let result = w.answer(request).cloned();
+            let expected = Ret::Served { by: id(WEB1), tries: 1 };
+            let message = "the result of the request that was in flight when web-1 left";
+            w.expect_eq(result, Some(expected.clone()), message);
             rests(w, "after all were answered");
             returns(w, WEB1);
-            let ret = reply(w, FRONT, get(key), ms(100));
-            w.expect_eq(ret, wanted, "web-1 is back, and the key belongs to it: the result");
+            let result = reply(w, FRONT, get(key), ms(100));
+            w.expect_eq(result, expected, "web-1 is back, and the key belongs to it: the result");
         });
     });
 }
@@ -202,8 +207,8 @@ fn what_is_under_way_counts_until_it_ends() {
             let before = balancer(w, FRONT).in_flight;
             leaves(w, WEB1);
             returns(w, WEB1);
-            let text = "the requests in flight after web-1 has left and come back, and is still handling its old ones";
-            w.expect_eq(balancer(w, FRONT).in_flight, before, text);
+            let message = "the requests in flight after web-1 has left and come back, and is still handling its old ones";
+            w.expect_eq(balancer(w, FRONT).in_flight, before, message);
             release_answers(w);
             w.run_for(ms(5));
             rests(w, "after all were answered");
@@ -225,9 +230,9 @@ fn what_is_under_way_counts_until_it_ends() {
             set(w, WEB1, Answering::Yes);
             w.run_for(ms(12));
             are_out(w, &[], "web-1 has answered a probe");
-            let text =
+            let message =
                 "the requests in flight after web-1 was readmitted, and is still handling an old one";
-            w.expect_eq(balancer(w, FRONT).in_flight, before, text);
+            w.expect_eq(balancer(w, FRONT).in_flight, before, message);
             w.run_for(ms(20));
             rests(w, "after all were answered");
         });
@@ -241,15 +246,15 @@ fn a_request_counts_whatever_weight_its_backend_gets(t: &mut Test) {
             begins(w);
             hold_answers(w);
             w.op(FRONT, get(key_of(WEB1)));
-            changes(
+            reregister(
                 w,
                 Instance { weight, ..instance(WEB1) },
                 "web-1 registers with a different weight",
             );
-            let text = format!(
+            let message = format!(
                 "the requests in flight after web-1 got weight {weight}, and is still handling one"
             );
-            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(id(WEB1), 1)]), text);
+            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(id(WEB1), 1)]), message);
             release_answers(w);
             w.run_for(ms(5));
             rests(w, "after all were answered");
@@ -284,13 +289,14 @@ fn two_may_leave_at_once() {
             returns(w, WEB3);
             w.release(FRONT, REGISTRY);
             w.run_for(SOON);
-            let text = "web-1 has left and web-3 has come back, and one list contains both changes";
-            are_known(w, &[WEB2, WEB3], text);
+            let message =
+                "web-1 has left and web-3 has come back, and one list contains both changes";
+            are_known(w, &[WEB2, WEB3], message);
             let used: BTreeSet<_> = owners(w, FRONT, 40).into_values().collect();
             w.expect_eq(
                 used,
                 members(&[WEB2, WEB3]),
-                format!("{text}: the backends that answered 40 keys"),
+                format!("{message}: the backends that answered 40 keys"),
             );
         });
     });
@@ -318,16 +324,18 @@ fn a_backend_that_comes_back_has_no_failures(t: &mut Test) {
             begins(w);
             refuses(w, WEB1, key_of(WEB1), failures);
             match loses_its_weight {
-                true => changes(w, Instance { weight: 0, ..instance(WEB1) }, "web-1 has weight 0"),
+                true => {
+                    reregister(w, Instance { weight: 0, ..instance(WEB1) }, "web-1 has weight 0")
+                }
                 false => leaves(w, WEB1),
             }
             returns(w, WEB1);
             refuses(w, WEB1, key_of(WEB1), 1);
             let what = if loses_its_weight { "had weight 0" } else { "was not in the list" };
-            let why = format!(
+            let reason = format!(
                 "web-1 failed {failures} times, {what} for a while, and has failed once since"
             );
-            are_out(w, &[], &why);
+            are_out(w, &[], &reason);
         });
     }
 }
@@ -339,17 +347,17 @@ fn whoever_has_no_weight_is_no_half() {
             begins(w);
             is_ejected(w, WEB1, Answering::Refusing, get);
             for addr in [WEB2, WEB3] {
-                changes(
+                reregister(
                     w,
                     Instance { weight: 0, ..instance(addr) },
                     "the backend registers with weight 0",
                 );
             }
-            let text =
+            let message =
                 "web-1 is the only backend with a weight above 0, and half of those must stay";
-            are_out(w, &[], text);
+            are_out(w, &[], message);
             set(w, WEB1, Answering::Yes);
-            serves(w, WEB1, key_of(WEB1), text);
+            serves(w, WEB1, key_of(WEB1), message);
         });
         // A failure at a backend without weight ejects no backend, and does not stop the ejection of another one.
         let roomy = BalancerConfig { epsilon_permille: 100_000, ..balancing() };
@@ -360,7 +368,11 @@ fn whoever_has_no_weight_is_no_half() {
                 w.op(FRONT, get(key_of(WEB3)));
             }
             w.run_for(ms(5));
-            changes(w, Instance { weight: 0, ..instance(WEB3) }, "web-3 registers with weight 0");
+            reregister(
+                w,
+                Instance { weight: 0, ..instance(WEB3) },
+                "web-3 registers with weight 0",
+            );
             w.run_for(ms(40));
             are_out(w, &[], "web-3 has weight 0");
             is_ejected(w, WEB1, Answering::Refusing, get);
@@ -399,8 +411,8 @@ fn who_goes_away_counts_no_more() {
             begins(w);
             let key = key_of(WEB1);
             hold_answers(w);
-            let asked: Vec<OpId> = (0..10).map(|_| w.op(FRONT, get(key))).collect();
-            for op in asked {
+            let requests: Vec<OpId> = (0..10).map(|_| w.op(FRONT, get(key))).collect();
+            for op in requests {
                 w.cancel(op);
             }
             rests(w, "after all users have canceled their requests");
@@ -418,8 +430,9 @@ fn an_agent_restarts_and_no_key_moves() {
         // A new instance needs three good heartbeats before it is passing.
         let slow = CheckSpec { success_before_passing: 3, ..check() };
         let scene = with_agent(with_registry(scene_of("An agent restarts"), blocking()), AGENT);
-        let scene =
-            WEBS.into_iter().fold(scene, |s, addr| checked_backend(s, addr, AGENT, slow.clone()));
+        let scene = WEBS
+            .into_iter()
+            .fold(scene, |scene, addr| checked_backend(scene, addr, AGENT, slow.clone()));
         t.script(&with_front(scene, FRONT, balancing()), (all(), Served::default()), |w| {
             w.run_for(ms(500));
             let before = owners(w, FRONT, 40);
@@ -435,9 +448,9 @@ fn an_agent_restarts_and_no_key_moves() {
             w.run_for(ms(10));
             for _ in 0..4 {
                 let after = owners(w, FRONT, 40);
-                let text =
+                let message =
                     "the agent has restarted within the TTL, and the backends have registered again";
-                are_served_by(w, &after, &before, text);
+                are_served_by(w, &after, &before, message);
                 w.run_for(ms(50));
             }
         });
@@ -448,7 +461,7 @@ fn an_agent_restarts_and_no_key_moves() {
 fn who_was_missing_is_back_with_its_next_heartbeat() {
     grade("B-I6 RegistryTruth", |t| {
         let scene = with_agent(with_registry(scene_of("Missing"), blocking()), AGENT);
-        let scene = WEBS.into_iter().fold(scene, |s, addr| with_backend(s, addr, AGENT));
+        let scene = WEBS.into_iter().fold(scene, |scene, addr| with_backend(scene, addr, AGENT));
         t.script(&with_front(scene, FRONT, balancing()), all(), |w| {
             begins(w);
             let before = owners(w, FRONT, 40);
@@ -459,8 +472,8 @@ fn who_was_missing_is_back_with_its_next_heartbeat() {
             w.heal();
             w.run_for(BEAT + SOON);
             let after = owners(w, FRONT, 40);
-            let text = "the partition has ended, all three backends have sent a heartbeat, and none of them was removed";
-            are_served_by(w, &after, &before, text);
+            let message = "the partition has ended, all three backends have sent a heartbeat, and none of them was removed";
+            are_served_by(w, &after, &before, message);
         });
     });
 }

@@ -43,10 +43,10 @@ fn retries_are_a_share_of_the_requests() {
         );
         // The first 25 requests are more than a window ago, and the 5 retries are not.
         let left = budget.left(&cfg, at(1_050));
-        let text = format!(
+        let message = format!(
             "with 34 requests, the budget allows 3 retries in this window, but {left} are left"
         );
-        t.check(left <= 3, text);
+        t.check(left <= 3, message);
         t.check_eq(
             budget.left(&cfg, at(2_000)),
             3,
@@ -58,17 +58,17 @@ fn retries_are_a_share_of_the_requests() {
                 budget.spend(&cfg, at(2_000)),
                 "the reserve of 3 is not used up, but spend returned false",
             );
-            let text = "retries left in a window without requests, after part of the reserve of 3 was used";
-            t.check_eq(budget.left(&cfg, at(2_000)), left, text);
+            let message = "retries left in a window without requests, after part of the reserve of 3 was used";
+            t.check_eq(budget.left(&cfg, at(2_000)), left, message);
         }
         // Other percentages. For some of them the reserve of 3 is more.
         for (percent, allowed) in [(30, 59), (150, 298), (1, 3), (0, 3)] {
             let cfg = BudgetConfig { percent, ..cfg.clone() };
             let mut budget = Budget::default();
             (0..199).for_each(|_| budget.request(&cfg, at(0)));
-            let text =
+            let message =
                 format!("retries left after 199 requests, with {percent}% and a reserve of 3");
-            t.check_eq(budget.left(&cfg, at(0)), allowed, text);
+            t.check_eq(budget.left(&cfg, at(0)), allowed, message);
         }
     });
 }
@@ -81,17 +81,17 @@ fn a_retry_goes_on_round_the_ring() {
             let ring = ring_of_all();
             for addr in WEBS {
                 set(w, addr, Answering::Refusing);
-                let its = |key: &u64| ring.owner(spread(*key)) == Some(&id(addr));
-                for key in (0..200).filter(its).take(2) {
+                let is_owned = |key: &u64| ring.owner(spread(*key)) == Some(&id(addr));
+                for key in (0..200).filter(is_owned).take(2) {
                     let second = ring.walk(spread(key)).nth(1).cloned();
-                    let ret = reply(w, FRONT, get(key), ms(50));
-                    let by = match &ret {
+                    let result = reply(w, FRONT, get(key), ms(50));
+                    let by = match &result {
                         Ret::Served { by, tries: 2 } => Some(by.clone()),
                         _ => None,
                     };
                     let owner = id(addr);
-                    let text = format!("{owner} has key {key} and refuses the connection, so the second try goes to the next backend clockwise. The result is {ret:?}: the backend that answered the second try");
-                    w.expect_eq(by, second, text);
+                    let message = format!("{owner} has key {key} and refuses the connection, so the second try goes to the next backend clockwise. The result is {result:?}: the backend that answered the second try");
+                    w.expect_eq(by, second, message);
                 }
                 set(w, addr, Answering::Yes);
                 // An answer ends the row of failures, and a new window of the budget begins.
@@ -117,9 +117,9 @@ fn a_retry_needs_room_too() {
             w.run_for(ms(10));
             let loads = balancer(w, FRONT).in_flight;
             w.expect_eq(loads.values().sum(), 12, "the number of requests in flight");
-            let most = loads.values().max().copied().unwrap_or_default();
-            let text = format!("web-1 refused its share of 12 requests. Each of the other two may have 8, a quarter more than the mean, but one has {most}");
-            w.expect(most <= 8, text);
+            let max_load = loads.values().max().copied().unwrap_or_default();
+            let message = format!("web-1 refused its share of 12 requests. Each of the other two may have 8, a quarter more than the mean, but one has {max_load}");
+            w.expect(max_load <= 8, message);
         });
         a_retry_counts_once_for_the_cap(t);
         each_retry_starts_at_the_key(t);
@@ -129,16 +129,16 @@ fn a_retry_needs_room_too() {
 fn a_retry_counts_once_for_the_cap(t: &mut Test) {
     t.script(&balanced(blocking(), BalancerConfig { epsilon_permille: 0, ..roomy() }), (), |w| {
         begins(w);
-        let way = way_of(1, &WEBS);
-        w.hold(way[1], FRONT);
-        w.hold(way[2], FRONT);
-        w.op(FRONT, get(key_of(way[1])));
-        set(w, way[0], Answering::Refusing);
+        let route = way_of(1, &WEBS);
+        w.hold(route[1], FRONT);
+        w.hold(route[2], FRONT);
+        w.op(FRONT, get(key_of(route[1])));
+        set(w, route[0], Answering::Refusing);
         w.op(FRONT, get(1));
         w.run_for(ms(5));
-        let text = format!("{} has refused a request. With its retry, there are two requests for two backends, so the cap is 1: the requests in flight", id(way[0]));
-        let wanted = BTreeMap::from([(id(way[1]), 1), (id(way[2]), 1)]);
-        w.expect_eq(balancer(w, FRONT).in_flight, wanted, text);
+        let message = format!("{} has refused a request. With its retry, there are two requests for two backends, so the cap is 1: the requests in flight", id(route[0]));
+        let expected = BTreeMap::from([(id(route[1]), 1), (id(route[2]), 1)]);
+        w.expect_eq(balancer(w, FRONT).in_flight, expected, message);
     });
 }
 
@@ -147,15 +147,15 @@ fn each_retry_starts_at_the_key(t: &mut Test) {
     t.script(&four(cfg), (), |w| {
         w.run_for(SOON);
         for key in 0..12 {
-            let way = way_of(key, &FOUR);
-            for (nth, addr) in way.iter().enumerate() {
+            let route = way_of(key, &FOUR);
+            for (nth, addr) in route.iter().enumerate() {
                 set(w, *addr, if nth < 2 { Answering::Refusing } else { Answering::Yes });
             }
-            let ret = reply(w, FRONT, get(key), TRY);
-            let text = format!(
+            let result = reply(w, FRONT, get(key), TRY);
+            let message = format!(
                 "the first two of four backends clockwise from key {key} refuse it: the result"
             );
-            w.expect_eq(ret, Ret::Served { by: id(way[2]), tries: 3 }, text);
+            w.expect_eq(result, Ret::Served { by: id(route[2]), tries: 3 }, message);
         }
     });
 }
@@ -168,28 +168,28 @@ fn what_may_be_done_once_stays_so_when_it_is_sent_again() {
             begins(w);
             let key = key_of(WEB1);
             let ring = ring_of_all();
-            let way: Vec<Member> = ring.walk(spread(key)).cloned().collect();
-            let place = |nth: usize| WEBS.into_iter().find(|addr| way.get(nth) == Some(&id(*addr)));
-            let [Some(first), Some(second), Some(third)] = [0, 1, 2].map(place) else {
+            let route: Vec<Member> = ring.walk(spread(key)).cloned().collect();
+            let backend_at = |nth: usize| WEBS.into_iter().find(|addr| route.get(nth) == Some(&id(*addr)));
+            let [Some(first), Some(second), Some(third)] = [0, 1, 2].map(backend_at) else {
                 return w.expect(false, "the ring does not have three backends");
             };
             set(w, first, Answering::Refusing);
             set(w, second, Answering::Silent);
             let before = sent_to_all(w);
-            let ret = reply(w, FRONT, post(key), ms(300));
-            let text = "the first backend has refused the POST, and the second may have handled it, so it must not go to the third: the result";
-            w.expect_eq(ret, Ret::Failed(GiveUp::NotIdempotent), text);
-            let text = "a POST that a backend refused was never sent (`NotSent`), so it's safe to retry: the number of tries";
-            w.expect_eq(sent_to_all(w) - before, 2, text);
+            let result = reply(w, FRONT, post(key), ms(300));
+            let message = "the first backend has refused the POST, and the second may have handled it, so it must not go to the third: the result";
+            w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
+            let message = "a POST that a backend refused was never sent (`NotSent`), so it's safe to retry: the number of tries";
+            w.expect_eq(sent_to_all(w) - before, 2, message);
             set(w, second, Answering::Refusing);
             set(w, third, Answering::Silent);
-            let ret = reply(w, FRONT, post(key), ms(300));
-            let text = "two backends have refused the POST, and the third may have handled it: the result, which is the first reason that applies";
-            w.expect_eq(ret, Ret::Failed(GiveUp::NotIdempotent), text);
+            let result = reply(w, FRONT, post(key), ms(300));
+            let message = "two backends have refused the POST, and the third may have handled it: the result, which is the first reason that applies";
+            w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
             set(w, third, Answering::Refusing);
-            let ret = reply(w, FRONT, post(key), ms(50));
-            let text = "three backends have refused the POST, and three tries are allowed: the result";
-            w.expect_eq(ret, Ret::Failed(GiveUp::TooManyTries), text);
+            let result = reply(w, FRONT, post(key), ms(50));
+            let message = "three backends have refused the POST, and three tries are allowed: the result";
+            w.expect_eq(result, Ret::Failed(GiveUp::TooManyTries), message);
             rests(w, "after giving up on three requests");
         });
     });
@@ -223,8 +223,8 @@ fn a_backend_dies_under_load() {
             let done = w.history().iter().filter(|call| call.node == FRONT).all(|call| call.done);
             w.expect(done, "one backend of three has crashed, but a request was never answered");
             let view = balancer(w, FRONT);
-            let spared = view.ejected.contains(&id(WEB2)) || !view.members.contains(&id(WEB2));
-            w.expect(spared, "web-2 has crashed, but still gets requests");
+            let is_avoided = view.ejected.contains(&id(WEB2)) || !view.members.contains(&id(WEB2));
+            w.expect(is_avoided, "web-2 has crashed, but still gets requests");
         });
     });
 }
@@ -237,15 +237,16 @@ fn what_may_be_done_once_is_sent_once() {
             let key = key_of(WEB1);
             set(w, WEB1, Answering::Silent);
             let before = sent_to_all(w);
-            let lost = reply(w, FRONT, post(key), ms(300));
-            let text = "web-1 may have handled the POST, so it must not be sent again: the result";
-            w.expect_eq(lost, Ret::Failed(GiveUp::NotIdempotent), text);
+            let result = reply(w, FRONT, post(key), ms(300));
+            let message =
+                "web-1 may have handled the POST, so it must not be sent again: the result";
+            w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
             w.expect_eq(sent_to_all(w) - before, 1, "the number of tries");
             // A request that was certainly not sent can go to another backend.
             set(w, WEB1, Answering::Refusing);
-            let why =
+            let reason =
                 "web-1 refused the connection, which means that it never got the POST (`NotSent`)";
-            goes_elsewhere(w, WEB1, post(key), 2, why);
+            goes_elsewhere(w, WEB1, post(key), 2, reason);
         });
     });
 }
@@ -257,24 +258,24 @@ fn each_try_goes_to_another_backend() {
             begins(w);
             let key = key_of(WEB1);
             set(w, WEB1, Answering::Silent);
-            let ret = reply(w, FRONT, get(key), ms(300));
-            let second = match ret {
+            let result = reply(w, FRONT, get(key), ms(300));
+            let second = match result {
                 Ret::Served { by, tries: 2 } => by,
                 other => {
-                    let text = format!("web-1 does not answer, so the second try should be answered, but the result is {other:?}");
-                    return w.expect(false, text);
+                    let message = format!("web-1 does not answer, so the second try should be answered, but the result is {other:?}");
+                    return w.expect(false, message);
                 }
             };
             let other = WEBS.into_iter().find(|addr| id(*addr) == second).unwrap_or(WEB1);
             set(w, other, Answering::Refusing);
-            let ret = reply(w, FRONT, get(key), ms(300));
-            let third = matches!(&ret, Ret::Served { tries: 3, .. });
-            let text = format!("two of three backends do not answer, so the third try should be answered, but the result is {ret:?}");
-            w.expect(third, text);
+            let result = reply(w, FRONT, get(key), ms(300));
+            let third = matches!(&result, Ret::Served { tries: 3, .. });
+            let message = format!("two of three backends do not answer, so the third try should be answered, but the result is {result:?}");
+            w.expect(third, message);
             let last = WEBS.into_iter().find(|addr| ![WEB1, other].contains(addr)).unwrap_or(WEB1);
             set(w, last, Answering::Silent);
-            let ret = reply(w, FRONT, get(key), ms(500));
-            w.expect_eq(ret, Ret::Failed(GiveUp::TooManyTries), "none of three backends answers: the result");
+            let result = reply(w, FRONT, get(key), ms(500));
+            w.expect_eq(result, Ret::Failed(GiveUp::TooManyTries), "none of three backends answers: the result");
         });
     });
 }
@@ -284,17 +285,18 @@ fn a_request_is_sent_as_often_as_configured() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
         use GiveUp::{NoBackend, TooManyTries};
-        for (tries, wanted) in [(1, (TooManyTries, 1)), (2, (TooManyTries, 2)), (5, (NoBackend, 3))]
+        for (tries, expected) in
+            [(1, (TooManyTries, 1)), (2, (TooManyTries, 2)), (5, (NoBackend, 3))]
         {
             let cfg = BalancerConfig { tries, ..balancing() };
             t.script(&balanced(blocking(), cfg.clone()), judged(&cfg), |w| {
                 begins(w);
                 WEBS.into_iter().for_each(|addr| set(w, addr, Answering::Refusing));
                 let before = sent_to_all(w);
-                let ret = reply(w, FRONT, get(key_of(WEB1)), ms(50));
-                let seen = (ret, sent_to_all(w) - before);
-                let text = format!("all three backends refuse connections, and {tries} tries are allowed: the result and the number of tries");
-                w.expect_eq(seen, (Ret::Failed(wanted.0), wanted.1), text);
+                let result = reply(w, FRONT, get(key_of(WEB1)), ms(50));
+                let actual = (result, sent_to_all(w) - before);
+                let message = format!("all three backends refuse connections, and {tries} tries are allowed: the result and the number of tries");
+                w.expect_eq(actual, (Ret::Failed(expected.0), expected.1), message);
             });
         }
         a_try_counts_even_if_its_backend_has_left(t);
@@ -304,15 +306,15 @@ fn a_request_is_sent_as_often_as_configured() {
 fn a_try_counts_even_if_its_backend_has_left(t: &mut Test) {
     t.script(&balanced(blocking(), BalancerConfig { tries: 2, ..roomy() }), (), |w| {
         begins(w);
-        let way = way_of(1, &WEBS);
-        set(w, way[0], Answering::Refusing);
-        set(w, way[1], Answering::Silent);
-        let asked = w.op(FRONT, get(1));
+        let route = way_of(1, &WEBS);
+        set(w, route[0], Answering::Refusing);
+        set(w, route[1], Answering::Silent);
+        let request = w.op(FRONT, get(1));
         w.run_for(ms(5));
-        leaves(w, way[0]);
+        leaves(w, route[0]);
         w.run_for(TRY);
-        let text = "both allowed tries failed, and the first try's backend left in the meantime: the result";
-        w.expect_eq(w.answer(asked).cloned(), Some(Ret::Failed(GiveUp::TooManyTries)), text);
+        let message = "both allowed tries failed, and the first try's backend left in the meantime: the result";
+        w.expect_eq(w.answer(request).cloned(), Some(Ret::Failed(GiveUp::TooManyTries)), message);
     });
 }
 
@@ -326,9 +328,10 @@ fn nobody_is_left_to_try() {
             for addr in [WEB2, WEB3] {
                 set(w, addr, Answering::Refusing);
             }
-            let ret = reply(w, FRONT, get(key_of(WEB2)), ms(50));
-            let text = "web-1 is ejected, and the two others have refused the request: the result";
-            w.expect_eq(ret, Ret::Failed(GiveUp::NoBackend), text);
+            let result = reply(w, FRONT, get(key_of(WEB2)), ms(50));
+            let message =
+                "web-1 is ejected, and the two others have refused the request: the result";
+            w.expect_eq(result, Ret::Failed(GiveUp::NoBackend), message);
         });
         a_try_that_fails_late_is_retried_too(t);
     });
@@ -339,17 +342,17 @@ fn a_try_that_fails_late_is_retried_too(t: &mut Test) {
         t.script(&balanced(blocking(), roomy()), (), |w| {
             begins(w);
             set(w, WEB1, Answering::Silent);
-            let asked = w.op(FRONT, get(key_of(WEB1)));
+            let request = w.op(FRONT, get(key_of(WEB1)));
             w.run_for(ms(5));
             match leaves_the_list {
                 true => leaves(w, WEB1),
                 false => is_ejected(w, WEB1, Answering::Refusing, get),
             }
             w.run_for(TRY);
-            let ret = w.answer(asked).cloned();
+            let result = w.answer(request).cloned();
             let what = if leaves_the_list { "has left" } else { "was ejected" };
-            let text = format!("web-1 {what} while a request was in flight there, and that try then failed. Another backend should answer the second try, but the result is {ret:?}");
-            w.expect(matches!(ret, Some(Ret::Served { tries: 2, .. })), text);
+            let message = format!("web-1 {what} while a request was in flight there, and that try then failed. Another backend should answer the second try, but the result is {result:?}");
+            w.expect(matches!(result, Some(Ret::Served { tries: 2, .. })), message);
             rests(w, "after all were answered");
         });
     }
@@ -374,10 +377,10 @@ fn a_storm_of_retries_is_held() {
             }
             w.run_for(ms(300));
             let sent = sent_to_all(w) - before;
-            let text = format!("400 requests fail, and a tenth of them may be retried, which makes 440 tries, but there were {sent}");
-            w.expect(sent <= 440, text);
-            let text = format!("about a tenth of 400 failed requests should be retried, but only {} were", sent - 400);
-            w.expect(sent >= 430, text);
+            let message = format!("400 requests fail, and a tenth of them may be retried, which makes 440 tries, but there were {sent}");
+            w.expect(sent <= 440, message);
+            let message = format!("about a tenth of 400 failed requests should be retried, but only {} were", sent - 400);
+            w.expect(sent >= 430, message);
         });
     });
 }
@@ -390,24 +393,24 @@ fn a_budget_is_for_all_users() {
             set(w, WEB1, Answering::Refusing);
             set(w, WEB2, Answering::Refusing);
             w.run_for(ms(1));
-            let mut spent = 0;
+            let mut over_budget = 0;
             for key in 0..60 {
                 match reply(w, FRONT, get(key), ms(50)) {
-                    Ret::Failed(GiveUp::NoBudget) => spent += 1,
-                    Ret::Failed(why) => {
-                        w.expect(false, format!("web-3 is healthy, but a request failed for a reason other than the budget: {why:?}"));
+                    Ret::Failed(GiveUp::NoBudget) => over_budget += 1,
+                    Ret::Failed(reason) => {
+                        w.expect(false, format!("web-3 is healthy, but a request failed for a reason other than the budget: {reason:?}"));
                     }
                     _ => {}
                 }
             }
-            let text = format!("two of three backends refuse connections, and the budget allows only a few retries, so more than 5 requests should fail for this reason, but {spent} did");
-            w.expect(spent > 5, text);
+            let message = format!("two of three backends refuse connections, and the budget allows only a few retries, so more than 5 requests should fail for this reason, but {over_budget} did");
+            w.expect(over_budget > 5, message);
             // More than a second later, the next window has begun.
             w.run_for(ms(2_500));
             let is_served = |key: &u64| !matches!(reply(w, FRONT, get(*key), ms(50)), Ret::Failed(_));
-            let again = (0..4).filter(is_served).count();
-            let text = "how many of four requests were answered in a new window with a reserve of 5";
-            w.expect_eq(again, 4, text);
+            let served = (0..4).filter(is_served).count();
+            let message = "how many of four requests were answered in a new window with a reserve of 5";
+            w.expect_eq(served, 4, message);
         });
     });
 }
@@ -425,12 +428,12 @@ fn only_a_retry_is_paid_for() {
                 let before = sent_to_all(w);
                 (reply(w, FRONT, get(key), ms(50)), sent_to_all(w) - before)
             };
-            let seen: Vec<_> = (0..5).map(&mut ask).collect();
+            let actual: Vec<_> = (0..5).map(&mut ask).collect();
             let twice = (Ret::Failed(GiveUp::TooManyTries), 2);
-            let mut wanted = vec![twice; 4];
-            wanted.push((Ret::Failed(GiveUp::NoBudget), 1));
-            let text = "five requests may be sent twice each, and they share a budget of four retries: the results and the numbers of tries";
-            w.expect_eq(seen, wanted, text);
+            let mut expected = vec![twice; 4];
+            expected.push((Ret::Failed(GiveUp::NoBudget), 1));
+            let message = "five requests may be sent twice each, and they share a budget of four retries: the results and the numbers of tries";
+            w.expect_eq(actual, expected, message);
         });
         each_retry_is_paid_for_and_nothing_else(t);
     });
@@ -441,27 +444,27 @@ fn each_retry_is_paid_for_and_nothing_else(t: &mut Test) {
     let cfg = BalancerConfig { budget, eject_after: 100, ..roomy() };
     t.script(&balanced(blocking(), cfg), (), |w| {
         begins(w);
-        let way = way_of(1, &WEBS);
+        let route = way_of(1, &WEBS);
         // None of these three is sent again.
-        serves(w, way[0], 1, "all backends are healthy");
-        set(w, way[0], Answering::Silent);
-        let cancelled = w.op(FRONT, get(1));
-        w.cancel(cancelled);
+        serves(w, route[0], 1, "all backends are healthy");
+        set(w, route[0], Answering::Silent);
+        let canceled = w.op(FRONT, get(1));
+        w.cancel(canceled);
         reply(w, FRONT, post(1), TRY * 2);
 
-        set(w, way[0], Answering::Refusing);
-        set(w, way[1], Answering::Refusing);
-        let why = "the budget had four retries, and only requests that two backends refuse need any";
+        set(w, route[0], Answering::Refusing);
+        set(w, route[1], Answering::Refusing);
+        let reason = "the budget had four retries, and only requests that two backends refuse need any";
         for op in [get(1), post(1)] {
-            goes_elsewhere(w, way[0], op, 3, why);
+            goes_elsewhere(w, route[0], op, 3, reason);
         }
-        let ret = reply(w, FRONT, get(1), TRY);
-        let text = "two requests each used two of the four retries: the result of the next request";
-        w.expect_eq(ret, Ret::Failed(GiveUp::NoBudget), text);
+        let result = reply(w, FRONT, get(1), TRY);
+        let message = "two requests each used two of the four retries: the result of the next request";
+        w.expect_eq(result, Ret::Failed(GiveUp::NoBudget), message);
 
-        set(w, way[0], Answering::Silent);
-        let ret = reply(w, FRONT, post(1), TRY * 2);
-        let text = "a POST may have been handled, and no retry is left: the result, which is the first reason that applies";
-        w.expect_eq(ret, Ret::Failed(GiveUp::NotIdempotent), text);
+        set(w, route[0], Answering::Silent);
+        let result = reply(w, FRONT, post(1), TRY * 2);
+        let message = "a POST may have been handled, and no retry is left: the result, which is the first reason that applies";
+        w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
     });
 }

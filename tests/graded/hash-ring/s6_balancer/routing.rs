@@ -11,10 +11,10 @@ fn a_full_backend_is_passed_over_as_configured() {
             (0..8).for_each(|_| drop(load.place(&ring, spread(key), how)));
             load.loads().clone()
         };
-        let ways = [Overflow::Clockwise, Overflow::RandomJump];
-        let differs = |key: &u64| loads(*key, ways[0]) != loads(*key, ways[1]);
+        let strategies = [Overflow::Clockwise, Overflow::RandomJump];
+        let differs = |key: &u64| loads(*key, strategies[0]) != loads(*key, strategies[1]);
         let key = (0..1_000).find(differs).unwrap_or_default();
-        for overflow in ways {
+        for overflow in strategies {
             let cfg = BalancerConfig { overflow, ..balancing() };
             t.script(&balanced(blocking(), cfg.clone()), judged(&cfg), |w| {
                 begins(w);
@@ -22,8 +22,8 @@ fn a_full_backend_is_passed_over_as_configured() {
                 for _ in 0..8 {
                     w.op(FRONT, get(key));
                 }
-                let text = format!("the requests at each backend after 8 requests for one key, if full backends are skipped by {overflow:?}");
-                w.expect_eq(balancer(w, FRONT).in_flight, loads(key, overflow), text);
+                let message = format!("the requests at each backend after 8 requests for one key, if full backends are skipped by {overflow:?}");
+                w.expect_eq(balancer(w, FRONT).in_flight, loads(key, overflow), message);
                 release_answers(w);
                 w.run_for(ms(10));
                 rests(w, "after all were answered");
@@ -52,20 +52,20 @@ fn two_balancers_agree() {
         let scene = with_front(scene(), SECOND, balancing());
         t.script(&scene, Served::default(), |w| {
             begins(w);
-            let one = owners(w, FRONT, 40);
-            let two = owners(w, SECOND, 40);
-            are_served_by(w, &two, &one, "two balancers know the same backends");
+            let at_first = owners(w, FRONT, 40);
+            let at_second = owners(w, SECOND, 40);
+            are_served_by(w, &at_second, &at_first, "two balancers know the same backends");
             // The second balancer starts later, and learns of the backends in another order.
             w.crash(SECOND);
             leaves(w, WEB2);
             w.restart(SECOND);
             w.run_for(SOON);
             returns(w, WEB2);
-            let one = owners(w, FRONT, 40);
-            let two = owners(w, SECOND, 40);
-            let text =
+            let at_first = owners(w, FRONT, 40);
+            let at_second = owners(w, SECOND, 40);
+            let message =
                 "two balancers know the same backends, but learned of them at different times";
-            are_served_by(w, &two, &one, text);
+            are_served_by(w, &at_second, &at_first, message);
         });
     });
 }
@@ -77,15 +77,15 @@ fn nobody_has_more_than_its_share() {
             begins(w);
             hold_answers(w);
             // All requests have the same key. They go round the ring when backends are full.
-            let asked: Vec<OpId> = (0..30).map(|_| w.op(FRONT, get(7))).collect();
+            let requests: Vec<OpId> = (0..30).map(|_| w.op(FRONT, get(7))).collect();
             let loads = balancer(w, FRONT).in_flight;
             w.expect_eq(loads.values().sum(), 30, "the number of requests in flight");
-            let most = loads.values().max().copied().unwrap_or_default();
-            let text = "the largest number of requests at one backend. There are 30 at three backends, and the cap is a quarter more than the mean, rounded up";
-            w.expect_eq(most, 13, text);
+            let max_load = loads.values().max().copied().unwrap_or_default();
+            let message = "the largest number of requests at one backend. There are 30 at three backends, and the cap is a quarter more than the mean, rounded up";
+            w.expect_eq(max_load, 13, message);
             release_answers(w);
             w.run_for(ms(10));
-            let done = asked.iter().filter(|op| w.answer(**op).is_some()).count();
+            let done = requests.iter().filter(|op| w.answer(**op).is_some()).count();
             w.expect_eq(done, 30, "the number of answered requests");
             rests(w, "after all were answered");
         });
@@ -121,23 +121,23 @@ fn each_request_gives_back_one_place() {
         // There is so much room that all requests for a key go to its own backend.
         let roomy = BalancerConfig { epsilon_permille: 100_000, ..balancing() };
         let once = BalancerConfig { tries: 1, ..roomy.clone() };
-        let poor = BudgetConfig { percent: 0, reserve: 0, ..balancing().budget };
-        let poor = BalancerConfig { budget: poor, ..roomy.clone() };
-        let refused = [
+        let no_retries = BudgetConfig { percent: 0, reserve: 0, ..balancing().budget };
+        let no_retries = BalancerConfig { budget: no_retries, ..roomy.clone() };
+        let cases = [
             (once, "it may be sent only once"),
-            (poor, "there is no retry left for it"),
+            (no_retries, "there is no retry left for it"),
             (roomy.clone(), "another backend answers it"),
         ];
-        let two = |w: &mut Play, why: &str| {
-            let text = format!(
-                "web-1 is handling two requests, a third failed there, and {why}: the requests in flight"
+        let expect_two_in_flight = |w: &mut Play, reason: &str| {
+            let message = format!(
+                "web-1 is handling two requests, a third failed there, and {reason}: the requests in flight"
             );
-            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(id(WEB1), 2)]), text);
+            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(id(WEB1), 2)]), message);
             release_answers(w);
             w.run_for(ms(5));
             rests(w, "after all were answered");
         };
-        for (cfg, why) in refused {
+        for (cfg, reason) in cases {
             t.script(&balanced(blocking(), cfg), (), |w| {
                 begins(w);
                 w.hold(WEB1, FRONT);
@@ -150,7 +150,7 @@ fn each_request_gives_back_one_place() {
                 w.run_for(ms(2));
                 w.deliver(WEB1, FRONT, |msg| matches!(msg, Msg::Refused(_)));
                 w.run_for(ms(5));
-                two(w, why);
+                expect_two_in_flight(w, reason);
             });
         }
         t.script(&balanced(blocking(), roomy), (), |w| {
@@ -164,7 +164,7 @@ fn each_request_gives_back_one_place() {
                 w.op(FRONT, get(key_of(WEB1)));
             }
             w.run_for(TRY / 2 + ms(5));
-            two(w, "it is not idempotent");
+            expect_two_in_flight(w, "it is not idempotent");
         });
         a_retry_gives_back_the_place_of_its_present_try(t);
         an_ejected_backend_has_no_share(t);
@@ -172,26 +172,26 @@ fn each_request_gives_back_one_place() {
 }
 
 fn a_retry_gives_back_the_place_of_its_present_try(t: &mut Test) {
-    for is_cancelled in [false, true] {
+    for is_canceled in [false, true] {
         t.script(&balanced(blocking(), roomy()), (), |w| {
             begins(w);
-            let way = way_of(1, &WEBS);
+            let route = way_of(1, &WEBS);
             hold_answers(w);
             w.op(FRONT, get(1));
             w.run_for(ms(2));
-            set(w, way[0], Answering::Refusing);
+            set(w, route[0], Answering::Refusing);
             let retried = w.op(FRONT, get(1));
             w.run_for(ms(2));
-            w.deliver(way[0], FRONT, |msg| matches!(msg, Msg::Refused(_)));
+            w.deliver(route[0], FRONT, |msg| matches!(msg, Msg::Refused(_)));
             w.run_for(ms(2));
-            match is_cancelled {
+            match is_canceled {
                 true => w.cancel(retried),
-                false => w.release(way[1], FRONT),
+                false => w.release(route[1], FRONT),
             }
             w.run_for(ms(2));
-            let (first, next) = (id(way[0]), id(way[1]));
-            let text = format!("{first} is handling one request and refused another, whose retry at {next} has ended: the requests in flight");
-            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(first, 1)]), text);
+            let (first, next) = (id(route[0]), id(route[1]));
+            let message = format!("{first} is handling one request and refused another, whose retry at {next} has ended: the requests in flight");
+            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(first, 1)]), message);
         });
     }
 }
@@ -204,8 +204,8 @@ fn an_ejected_backend_has_no_share(t: &mut Test) {
         for _ in 0..20 {
             w.op(FRONT, get(key_of(WEB2)));
         }
-        let text = "web-1 is ejected, and 20 requests are for a key that web-2 owns. The cap is a quarter more than the mean of two backends, rounded up: the requests in flight";
-        let wanted = BTreeMap::from([(id(WEB2), 13), (id(WEB3), 7)]);
-        w.expect_eq(balancer(w, FRONT).in_flight, wanted, text);
+        let message = "web-1 is ejected, and 20 requests are for a key that web-2 owns. The cap is a quarter more than the mean of two backends, rounded up: the requests in flight";
+        let expected = BTreeMap::from([(id(WEB2), 13), (id(WEB3), 7)]);
+        w.expect_eq(balancer(w, FRONT).in_flight, expected, message);
     });
 }

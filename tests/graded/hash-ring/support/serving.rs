@@ -44,8 +44,8 @@ pub fn ring_of_all() -> Ring {
 /// The first key that belongs to `addr` if all three backends are on the ring.
 pub fn key_of(addr: Addr) -> u64 {
     let ring = ring_of_all();
-    let its = |key: &u64| ring.owner(spread(*key)) == Some(&id(addr));
-    (0..1_000).find(its).unwrap_or_default()
+    let is_owned = |key: &u64| ring.owner(spread(*key)) == Some(&id(addr));
+    (0..1_000).find(is_owned).unwrap_or_default()
 }
 
 /// Waits until the balancer knows all three backends.
@@ -56,22 +56,25 @@ pub fn begins(w: &mut Play) {
 }
 /// The balancer must know exactly these backends.
 #[track_caller]
-pub fn are_known(w: &mut Play, addrs: &[Addr], why: &str) {
-    let (seen, wanted) = (balancer(w, FRONT).members, members(addrs));
-    let text =
-        format!("{why}, but the balancer's list is {} instead of {}", names(&seen), names(&wanted));
-    w.expect(seen == wanted, text);
+pub fn are_known(w: &mut Play, addrs: &[Addr], reason: &str) {
+    let (actual, expected) = (balancer(w, FRONT).members, members(addrs));
+    let message = format!(
+        "{reason}, but the balancer's list is {} instead of {}",
+        names(&actual),
+        names(&expected)
+    );
+    w.expect(actual == expected, message);
 }
 /// Exactly these backends must be ejected.
 #[track_caller]
-pub fn are_out(w: &mut Play, addrs: &[Addr], why: &str) {
-    let (seen, wanted) = (balancer(w, FRONT).ejected, members(addrs));
-    let text = format!(
-        "{why}, but the list of ejected backends is {} instead of {}",
-        names(&seen),
-        names(&wanted)
+pub fn are_out(w: &mut Play, addrs: &[Addr], reason: &str) {
+    let (actual, expected) = (balancer(w, FRONT).ejected, members(addrs));
+    let message = format!(
+        "{reason}, but the list of ejected backends is {} instead of {}",
+        names(&actual),
+        names(&expected)
     );
-    w.expect(seen == wanted, text);
+    w.expect(actual == expected, message);
 }
 /// The balancer must not store any request.
 #[track_caller]
@@ -119,21 +122,24 @@ pub fn release_answers(w: &mut Play) {
 /// Sends a request, and returns the answer, which must arrive within `limit`.
 #[track_caller]
 pub fn reply(w: &mut Play, front: Addr, op: Op, limit: Duration) -> Ret {
-    let asked = w.op(front, op);
-    w.run_until(limit, |w| w.answer(asked).is_some());
-    let answer = w.answer(asked).cloned();
-    let text = format!("a request was not answered within {} ms", limit.as_millis());
-    w.expect(answer.is_some(), text);
+    let request = w.op(front, op);
+    w.run_until(limit, |w| w.answer(request).is_some());
+    let answer = w.answer(request).cloned();
+    let message = format!("a request was not answered within {} ms", limit.as_millis());
+    w.expect(answer.is_some(), message);
     answer.unwrap_or(Ret::NotHere)
 }
 /// Sends a request with this key. `addr` must answer it at once, in the first try.
 #[track_caller]
-pub fn serves(w: &mut Play, addr: Addr, key: u64, why: &str) {
-    let ret = reply(w, FRONT, get(key), ms(20));
-    let wanted = Ret::Served { by: id(addr), tries: 1 };
-    let text =
-        format!("{why}, but the result is \"{}\" instead of \"{}\"", said(&ret), said(&wanted));
-    w.expect(ret == wanted, text);
+pub fn serves(w: &mut Play, addr: Addr, key: u64, reason: &str) {
+    let result = reply(w, FRONT, get(key), ms(20));
+    let expected = Ret::Served { by: id(addr), tries: 1 };
+    let message = format!(
+        "{reason}, but the result is \"{}\" instead of \"{}\"",
+        said(&result),
+        said(&expected)
+    );
+    w.expect(result == expected, message);
 }
 /// Three healthy backends must answer. Tests in which no request is answered start with this, because a balancer that
 /// never sends a request could not fail them.
@@ -149,18 +155,18 @@ pub fn a_backend_serves(t: &mut Test) {
         );
     });
 }
-/// Sends a request. Another backend than `addr` must answer it, in try number `wanted`.
+/// Sends a request. Another backend than `addr` must answer it, in try number `expected`.
 #[track_caller]
-pub fn goes_elsewhere(w: &mut Play, addr: Addr, op: Op, wanted: u32, why: &str) {
-    let limit = if wanted == 1 { ms(10) } else { ms(300) };
-    let ret = reply(w, FRONT, op, limit);
+pub fn goes_elsewhere(w: &mut Play, addr: Addr, op: Op, expected_tries: u32, reason: &str) {
+    let limit = if expected_tries == 1 { ms(10) } else { ms(300) };
+    let result = reply(w, FRONT, op, limit);
     let elsewhere =
-        matches!(&ret, Ret::Served { by, tries } if *by != id(addr) && *tries == wanted);
-    let text = format!(
-        "{why}, so another backend should answer on try {wanted}, but the result is \"{}\"",
-        said(&ret)
+        matches!(&result, Ret::Served { by, tries } if *by != id(addr) && *tries == expected_tries);
+    let message = format!(
+        "{reason}, so another backend should answer on try {expected_tries}, but the result is \"{}\"",
+        said(&result)
     );
-    w.expect(elsewhere, text);
+    w.expect(elsewhere, message);
 }
 /// Three requests in a row fail at `addr`, which must be ejected then.
 #[track_caller]
@@ -178,34 +184,35 @@ pub fn is_ejected(w: &mut Play, addr: Addr, how: Answering, ask: fn(u64) -> Op) 
 pub fn owners(w: &mut Play, front: Addr, keys: u64) -> BTreeMap<u64, Member> {
     let mut owners = BTreeMap::new();
     for key in 0..keys {
-        let ret = reply(w, front, get(key), ms(10));
-        let text = format!(
+        let result = reply(w, front, get(key), ms(10));
+        let message = format!(
             "all backends are healthy, but the request with key {key} wasn't answered on the first try: the result is \"{}\"",
-            said(&ret)
+            said(&result)
         );
-        w.expect(matches!(ret, Ret::Served { tries: 1, .. }), text);
-        if let Ret::Served { by, .. } = ret {
+        w.expect(matches!(result, Ret::Served { tries: 1, .. }), message);
+        if let Ret::Served { by, .. } = result {
             owners.insert(key, by);
         }
     }
     owners
 }
 
-/// Each key must have the same backend as in `wanted`. The message names the first one that differs.
+/// Each key must have the same backend as in `expected`. The message names the first one that differs.
 #[track_caller]
 pub fn are_served_by(
     w: &mut Play,
-    seen: &BTreeMap<u64, Member>,
-    wanted: &BTreeMap<u64, Member>,
-    why: &str,
+    actual: &BTreeMap<u64, Member>,
+    expected: &BTreeMap<u64, Member>,
+    reason: &str,
 ) {
-    let others: Vec<_> = wanted.iter().filter(|(key, by)| seen.get(key) != Some(by)).collect();
-    let text = others.first().map(|(key, by)| {
-        let by_whom = seen.get(key).map_or("no backend", Member::as_str);
-        let (count, all) = (others.len(), wanted.len());
-        format!("{why}, but {count} of {all} keys went to the wrong backend: key {key} was answered by {by_whom} instead of {by}")
+    let misrouted: Vec<_> =
+        expected.iter().filter(|(key, by)| actual.get(key) != Some(by)).collect();
+    let message = misrouted.first().map(|(key, by)| {
+        let actual_backend = actual.get(key).map_or("no backend", Member::as_str);
+        let (count, total) = (misrouted.len(), expected.len());
+        format!("{reason}, but {count} of {total} keys went to the wrong backend: key {key} was answered by {actual_backend} instead of {by}")
     });
-    w.expect(text.is_none(), text.unwrap_or_default());
+    w.expect(message.is_none(), message.unwrap_or_default());
 }
 
 /// The number of requests that were sent to `addr`.

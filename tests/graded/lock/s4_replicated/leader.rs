@@ -10,21 +10,21 @@ fn a_leader_on_the_register_grants_renews_and_releases() {
             w.run_for(TTL * 3);
             holds(w, A, "A renews");
             let lease = match w.view(ONE) {
-                Some(View::Server(server)) => server.leases.first().map(|l| l.token),
+                Some(View::Server(server)) => server.leases.first().map(|lease| lease.token),
                 _ => None,
             };
-            let text =
+            let message =
                 format!("a renewed grant keeps its token, {token}, but the leader shows another");
-            w.expect(lease == Some(token), text);
+            w.expect(lease == Some(token), message);
             is_refused(w, B, "A holds the lock");
-            let no = |m: &Msg| matches!(m, Msg::Reply(_, Reply::Refused));
-            let said = w.count_sent(ONE, B, no) > 0;
-            w.expect(said, "the leader should have answered B with Refused, but it didn't");
+            let is_rejection = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Refused));
+            let rejected = w.count_sent(ONE, B, is_rejection) > 0;
+            w.expect(rejected, "the leader should have answered B with Refused, but it didn't");
             unlocks(w, A);
             let owner = registered_owner(w);
-            let text =
+            let message =
                 format!("A has unlocked, so the record should be free, but it has {owner:?}");
-            w.expect(owner.is_none(), text);
+            w.expect(owner.is_none(), message);
             takes(w, B, "A has released the lock");
         });
     });
@@ -51,14 +51,14 @@ fn a_renewal_waits_for_the_register_too() {
         // What is asked while the leader cannot reach the register is not answered.
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
-            let yes = |m: &Msg| matches!(m, Msg::Reply(_, Reply::Done));
+            let is_done = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Done));
             w.run_for(ms(315));
-            let before = w.count_sent(ONE, A, yes);
+            let before = w.count_sent(ONE, A, is_done);
             w.cut_link(ONE, REGISTER);
             w.run_for(ms(15));
-            let said = w.count_sent(ONE, A, yes) - before;
+            let confirmed = w.count_sent(ONE, A, is_done) - before;
             w.expect(
-                said == 0,
+                confirmed == 0,
                 "A's renewal is not in the register, but it was answered with Done",
             );
         });
@@ -71,12 +71,12 @@ fn a_renewal_waits_for_the_register_too() {
             w.run_for(ms(40));
             w.crash(ONE);
             leads(w, TWO);
-            let mut second = false;
+            let mut b_got_lock = false;
             for _ in 0..10 {
                 let id = asks_for(w, B, ms(100));
-                second |= locked(w.answer(id));
+                b_got_lock |= locked(w.answer(id));
             }
-            w.expect(second, "A's lease has expired, but B never got the lock");
+            w.expect(b_got_lock, "A's lease has expired, but B never got the lock");
         });
     });
 }
@@ -87,12 +87,12 @@ fn a_release_waits_for_the_register_too() {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
             w.hold(ONE, REGISTER);
-            let back = w.op(A, unlock());
+            let release = w.op(A, unlock());
             w.run_for(ms(10));
-            waits(w, back, "the release is not in the register yet");
+            waits(w, release, "the release is not in the register yet");
             w.release(ONE, REGISTER);
             w.run_for(ms(60));
-            told(w, back, Ret::Unlocked, "the release is in the register now");
+            told(w, release, Ret::Unlocked, "the release is in the register now");
         });
     });
 }
@@ -123,12 +123,12 @@ fn a_holder_asks_again_and_gets_the_same_grant() {
             w.drop_next(ONE, A, 1);
             let first = asks_for(w, A, ms(150));
             let token = granted(w, first, "the first reply was lost, and A asked again");
-            let grants = |m: &Msg| matches!(m, Msg::Reply(_, Reply::Granted { .. }));
-            let same =
-                |m: &Msg| matches!(m, Msg::Reply(_, Reply::Granted { token: t }) if *t == token);
-            let all_same = w.count_sent(ONE, A, grants) == w.count_sent(ONE, A, same);
-            let text = "A asked again for the lock that it holds, but got a different token";
-            w.expect(all_same, text);
+            let is_grant = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { .. }));
+            let is_same_grant =
+                |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { token: t }) if *t == token);
+            let all_same = w.count_sent(ONE, A, is_grant) == w.count_sent(ONE, A, is_same_grant);
+            let message = "A asked again for the lock that it holds, but got a different token";
+            w.expect(all_same, message);
         });
     });
 }
@@ -144,9 +144,9 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
             takes(w, B, "A crashed more than a TTL ago");
             w.restart(A);
             is_refused(w, A, "B holds the lock");
-            let not_mine = w.op(A, unlock());
+            let release = w.op(A, unlock());
             w.run_for(ms(10));
-            told(w, not_mine, Ret::NotHeld, "A unlocks a lock that B holds");
+            told(w, release, Ret::NotHeld, "A unlocks a lock that B holds");
             w.run_for(ms(500));
             holds(w, B, "A's unlock must not change B's lease");
         });
@@ -178,7 +178,7 @@ fn an_ended_lease_is_none_to_a_leader() {
                 w.run_for(ms(980));
                 w.hold(ONE, REGISTER);
                 w.run_for(ms(15));
-                let before = w.count_sent(ONE, A, |m| matches!(m, Msg::Reply(_, Reply::Done)));
+                let before = w.count_sent(ONE, A, |msg| matches!(msg, Msg::Reply(_, Reply::Done)));
                 if renewal {
                     w.release(A, ONE);
                 }
@@ -186,9 +186,12 @@ fn an_ended_lease_is_none_to_a_leader() {
                 w.run_for(ms(5));
                 w.release(ONE, REGISTER);
                 w.run_for(ms(20));
-                let yes =
-                    w.count_sent(ONE, A, |m| matches!(m, Msg::Reply(_, Reply::Done))) - before;
-                w.expect(yes == 0, "A's lease had expired, but its renewal was answered with Done");
+                let confirmed =
+                    w.count_sent(ONE, A, |msg| matches!(msg, Msg::Reply(_, Reply::Done))) - before;
+                w.expect(
+                    confirmed == 0,
+                    "A's lease had expired, but its renewal was answered with Done",
+                );
                 granted(w, id, "A's lease has expired, and only its record is left");
             });
         }
@@ -208,11 +211,11 @@ fn a_late_renewal_is_refused_by_a_leader() {
                 if taken {
                     takes(w, B, "A's renewals have not arrived, and its lease has expired");
                 }
-                let no = |m: &Msg| matches!(m, Msg::Reply(_, Reply::Missing));
-                let before = w.count_sent(ONE, A, no);
+                let is_missing = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Missing));
+                let before = w.count_sent(ONE, A, is_missing);
                 w.release(A, ONE);
                 w.run_for(ms(10));
-                let refused = w.count_sent(ONE, A, no) > before;
+                let refused = w.count_sent(ONE, A, is_missing) > before;
                 w.expect(
                     refused,
                     "A's lease has expired, but its renewal wasn't answered with Missing",
@@ -226,11 +229,11 @@ fn a_late_renewal_is_refused_by_a_leader() {
             w.cut_link(A, TWO);
             w.hold(A, ONE);
             w.run_for(ms(900));
-            let back = w.op(A, unlock());
+            let release = w.op(A, unlock());
             w.run_for(ms(130));
             w.release(A, ONE);
             w.run_for(ms(10));
-            told(w, back, Ret::NotHeld, "A's lease had expired before its release arrived");
+            told(w, release, Ret::NotHeld, "A's lease had expired before its release arrived");
         });
     });
 }
@@ -309,7 +312,7 @@ fn a_leader_renews_for_the_time_that_it_is_asked_for() {
 fn a_late_renewal_makes_nobody_elses_lease_longer() {
     grade("D-I4 ReleaseLiveness", |t| {
         // Neither at this leader nor, if it crashes, at the next one.
-        for dies in [false, true] {
+        for leader_crashes in [false, true] {
             t.script(&registered(&[A, B, C]), OneHolder, |w| {
                 a_holds_at_one(w);
                 w.cut_link(A, TWO);
@@ -320,7 +323,7 @@ fn a_late_renewal_makes_nobody_elses_lease_longer() {
                 w.run_for(ms(900));
                 w.release(A, ONE);
                 w.run_for(ms(10));
-                if dies {
+                if leader_crashes {
                     w.crash(ONE);
                     leads(w, TWO);
                 }
@@ -348,10 +351,11 @@ fn a_leader_refuses_what_it_does_not_do() {
         t.script(&scene, OneHolder, |w| {
             leads(w, ONE);
             asks(w, A);
-            let asked = w.count_sent(A, ONE, |m| matches!(m, Msg::Request(_, Request::Set { .. })));
-            let refused = w.count_sent(ONE, A, |m| matches!(m, Msg::Reply(_, Reply::Refused)));
-            let text = "a leader should answer a `Set` with Refused, but it didn't";
-            w.expect(refused == asked, text);
+            let asked =
+                w.count_sent(A, ONE, |msg| matches!(msg, Msg::Request(_, Request::Set { .. })));
+            let refused = w.count_sent(ONE, A, |msg| matches!(msg, Msg::Reply(_, Reply::Refused)));
+            let message = "a leader should answer a `Set` with Refused, but it didn't";
+            w.expect(refused == asked, message);
         });
         requests::a_leader_refuses_each_raw_command(t);
     });
@@ -370,22 +374,22 @@ fn a_grant_that_has_ended_is_not_made_again() {
             w.op(A, lock());
             w.run_for(ms(10));
             let token = match w.view(ONE) {
-                Some(View::Server(server)) => server.leases.first().map(|l| l.token),
+                Some(View::Server(server)) => server.leases.first().map(|lease| lease.token),
                 _ => None,
             };
             w.hold(A, ONE);
             w.run_for(ms(980));
             w.hold(ONE, REGISTER);
             w.run_for(ms(15));
-            let first =
-                |m: &Msg| matches!(m, Msg::Reply(_, Reply::Granted { token: t }) if Some(*t) == token);
-            let before = w.count_sent(ONE, A, first);
+            let is_first_grant =
+                |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { token: t }) if Some(*t) == token);
+            let before = w.count_sent(ONE, A, is_first_grant);
             w.expect(before > 0, "the lock was free, but A was not granted it");
-            w.deliver(A, ONE, |m| matches!(m, Msg::Request(_, Request::Acquire { .. })));
+            w.deliver(A, ONE, |msg| matches!(msg, Msg::Request(_, Request::Acquire { .. })));
             w.release(ONE, REGISTER);
             w.run_for(ms(10));
-            let again = w.count_sent(ONE, A, first) - before;
-            w.expect(again == 0, "A's lease has expired, but the leader has granted it again");
+            let regranted = w.count_sent(ONE, A, is_first_grant) - before;
+            w.expect(regranted == 0, "A's lease has expired, but the leader has granted it again");
         });
     });
 }

@@ -5,16 +5,16 @@ use super::*;
 #[test]
 fn a_grant_after_a_wait_is_rechecked() {
     grade("D-I5 ConservativeClient", |t| {
-        let all = (ServiceMutex::default(), ConservativeClient::default());
-        t.script(&sessions(&MANY), all, |w| {
+        let checkers = (ServiceMutex::default(), ConservativeClient::default());
+        t.script(&sessions(&MANY), checkers, |w| {
             let ids = line_up(w, &[B]);
             w.delay(SERVER, B, ms(200));
             let before = renewals(w, B);
             w.op(A, unlock());
             w.run_for(ms(250));
             waits(w, ids[0], "B was granted the lock, but can't know yet when its lease started");
-            let asked = renewals(w, B) > before;
-            w.expect(asked, "B was granted the lock after a wait, but it has not renewed it");
+            let renewed = renewals(w, B) > before;
+            w.expect(renewed, "B was granted the lock after a wait, but it has not renewed it");
             w.run_for(ms(250));
             granted(w, ids[0], "B's renewal was answered");
         });
@@ -25,8 +25,8 @@ fn a_grant_after_a_wait_is_rechecked() {
 fn a_recheck_counts_from_its_own_sending() {
     grade("D-I5 ConservativeClient", |t| {
         // The first is answered slowly; those that B sends in the meantime are lost.
-        let all = (ServiceMutex::default(), ConservativeClient::default());
-        t.script(&sessions(&[A, B]), all.clone(), |w| {
+        let checkers = (ServiceMutex::default(), ConservativeClient::default());
+        t.script(&sessions(&[A, B]), checkers.clone(), |w| {
             let ids = line_up(w, &[B]);
             w.hold(B, SERVER);
             a_unlocks(w);
@@ -38,7 +38,7 @@ fn a_recheck_counts_from_its_own_sending() {
             doubts(w, B, "only B's first renewal has reached the server, more than a TTL ago");
         });
         // The next renewal is due a third of the TTL after the sending, so that one may be lost.
-        t.script(&patient(sessions(&[A, B])), all, |w| {
+        t.script(&patient(sessions(&[A, B])), checkers, |w| {
             let ids = line_up(w, &[B]);
             w.delay(SERVER, B, ms(280));
             w.op(A, unlock());
@@ -83,8 +83,8 @@ fn a_grant_that_came_too_late_is_no_grant() {
 #[test]
 fn a_lost_grant_is_asked_for_again() {
     grade("D-I6 NoHerd", |t| {
-        let all = (ServiceMutex::default(), NoHerd::default());
-        t.script(&sessions(&MANY), all, |w| {
+        let checkers = (ServiceMutex::default(), NoHerd::default());
+        t.script(&sessions(&MANY), checkers, |w| {
             let ids = line_up(w, &[B, C]);
             w.drop_next(SERVER, B, 1);
             w.op(A, unlock());
@@ -98,13 +98,13 @@ fn a_lost_grant_is_asked_for_again() {
 #[test]
 fn a_lost_recheck_is_sent_again() {
     grade("D-I8 KeepAlive", |t| {
-        let all = (ServiceMutex::default(), ConservativeClient::default());
-        t.script(&sessions(&MANY), all, |w| {
+        let checkers = (ServiceMutex::default(), ConservativeClient::default());
+        t.script(&sessions(&MANY), checkers, |w| {
             let ids = line_up(w, &[B]);
             w.hold(B, SERVER);
             a_unlocks(w);
-            let lose = w.waiting().iter().any(|(_, _, m)| is_renewal(m));
-            w.expect(lose, "B was granted the lock after a wait, but it has not renewed it");
+            let renewed = w.waiting().iter().any(|(_, _, msg)| is_renewal(msg));
+            w.expect(renewed, "B was granted the lock after a wait, but it has not renewed it");
             w.lose(B, SERVER, is_renewal);
             w.release(B, SERVER);
             w.run_for(ms(100));
@@ -116,18 +116,18 @@ fn a_lost_recheck_is_sent_again() {
 #[test]
 fn an_unlock_while_confirming_gives_the_lock_back() {
     grade("D-I4 ReleaseLiveness", |t| {
-        let all = (ServiceMutex::default(), OneHolder);
-        t.script(&sessions(&MANY), all, |w| {
+        let checkers = (ServiceMutex::default(), OneHolder);
+        t.script(&sessions(&MANY), checkers, |w| {
             let ids = line_up(w, &[B]);
             w.hold(SERVER, B);
             a_unlocks(w);
-            let grant = |m: &Msg| matches!(m, Msg::Reply(_, Reply::Granted { .. }));
-            w.deliver(SERVER, B, grant);
+            let is_grant = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { .. }));
+            w.deliver(SERVER, B, is_grant);
             w.run_for(ms(5));
             waits(w, ids[0], "B's renewal is not answered yet");
-            let back = w.op(B, unlock());
+            let release = w.op(B, unlock());
             told(w, ids[0], Ret::NotHeld, "B unlocked before it knew that it had the lock");
-            told(w, back, Ret::Unlocked, "B unlocks a lock that it's still waiting for");
+            told(w, release, Ret::Unlocked, "B unlocks a lock that it's still waiting for");
             w.run_for(ms(10));
             w.release(SERVER, B);
             w.run_for(ms(10));
@@ -215,7 +215,7 @@ fn a_second_grant_revives_nothing() {
             a_unlocks(w);
             holds(w, B, "A has unlocked and B was next");
             w.hold(SERVER, B);
-            let back = w.op(B, unlock());
+            let release = w.op(B, unlock());
             w.run_for(ms(80));
             doubts(w, B, "B is releasing the lock, and a duplicate of its grant has arrived");
             w.release(SERVER, B);
@@ -223,7 +223,7 @@ fn a_second_grant_revives_nothing() {
             doubts(w, B, "B has released the lock");
             told(
                 w,
-                back,
+                release,
                 Ret::Unlocked,
                 "B has unlocked the lock that it held; a duplicate of its grant doesn't matter",
             );
@@ -233,13 +233,13 @@ fn a_second_grant_revives_nothing() {
 }
 
 fn a_further_grant_changes_nothing_for_a_holder(t: &mut Test) {
-    let (mut a, _, asked) = confirming(t);
+    let (mut a, _, acquire) = confirming(t);
     let check = a.last(t, is_renewal, "a check of the grant");
     a.reply(check, Reply::Done);
     for phase in ["holds the lock", "is releasing the lock"] {
         for token in [Token(1), Token(2)] {
             let what = format!("A {phase} with token 1, and a grant with token {token} arrives");
-            a.ignores(t, SERVER, Msg::Reply(asked, Reply::Granted { token }), &what);
+            a.ignores(t, SERVER, Msg::Reply(acquire, Reply::Granted { token }), &what);
         }
         a.op(unlock());
     }
@@ -255,9 +255,9 @@ fn a_confirmation_that_came_too_late_is_none() {
             let id = w.op(A, Op::Lock { name, ttl, wait });
             w.run_for(ms(2_000));
             not_granted(w, id, "each reply takes 150 ms, and the lease lasts for 100 ms");
-            let back = w.count_sent(A, SERVER, is_release);
+            let releases = w.count_sent(A, SERVER, is_release);
             w.expect(
-                back > 0,
+                releases > 0,
                 "A isn't using the grant, so it should have released the lock, but it didn't",
             );
         });
@@ -307,21 +307,21 @@ fn the_check_that_is_answered_decides(t: &mut Test) {
         a.run_to(260);
         let checks = a.requests(is_renewal);
         let times: Vec<_> = checks.iter().map(|(at, _)| *at).collect();
-        let text =
+        let message =
             "the grant arrived at 100 ms, and `retry_after` is 50 ms: the times of A's checks";
-        t.check_eq(times, [100, 150, 200, 250].map(moment).to_vec(), text);
+        t.check_eq(times, [100, 150, 200, 250].map(moment).to_vec(), message);
 
         let (sent, id) = checks[nth];
         a.reply(id, Reply::Done);
-        let why = format!("only the check sent at {sent:?} was answered");
+        let reason = format!("only the check sent at {sent:?} was answered");
         let token = Token(1);
-        t.check_eq(a.answers(op), vec![Ret::Locked { token }], format!("{why}: the answers"));
-        let wanted = Some((token, deadline(sent, TTL, DRIFT_PPM)));
-        t.check_eq(a.lease(&name()), wanted, format!("{why}: A's token and deadline"));
+        t.check_eq(a.answers(op), vec![Ret::Locked { token }], format!("{reason}: the answers"));
+        let expected = Some((token, deadline(sent, TTL, DRIFT_PPM)));
+        t.check_eq(a.lease(&name()), expected, format!("{reason}: A's token and deadline"));
         let due = sent.as_micros() / 1_000 + 334;
         a.run_to(due);
-        let text = format!("{why}, so a renewal is due by {due} ms: renewals sent by then");
-        t.check_eq(a.requests(is_renewal).len() - checks.len(), 1, text);
+        let message = format!("{reason}, so a renewal is due by {due} ms: renewals sent by then");
+        t.check_eq(a.requests(is_renewal).len() - checks.len(), 1, message);
     }
 }
 
@@ -336,8 +336,8 @@ fn whoever_was_granted_it_and_hears_no_more_is_told() {
             a_unlocks(w);
             waits(w, id, "B was granted the lock, and its renewal was lost");
             w.run_for(ms(600));
-            let why = "B's wait (200 ms) and its `patience` (300 ms) have both run out";
-            told(w, id, Ret::Unknown, why);
+            let reason = "B's wait (200 ms) and its `patience` (300 ms) have both run out";
+            told(w, id, Ret::Unknown, reason);
         });
     });
 }
@@ -351,30 +351,30 @@ fn an_older_grant_that_comes_late_brings_no_token() {
             // B receives nothing for so long that its lease expires; it asks again and has a second one.
             w.hold(SERVER, B);
             a_unlocks(w);
-            let token = |m: &Msg| match m {
+            let token = |msg: &Msg| match msg {
                 Msg::Reply(_, Reply::Granted { token }) => *token,
                 _ => Token::NONE,
             };
             let newest = |w: &Script<Cast>| {
                 let waiting = w.waiting().into_iter();
-                waiting.map(|(_, _, m)| token(m)).max().unwrap_or_default()
+                waiting.map(|(_, _, msg)| token(msg)).max().unwrap_or_default()
             };
             let first = newest(w);
-            let again = w.run_until(TTL * 2, |w| newest(w) > first);
+            let regranted = w.run_until(TTL * 2, |w| newest(w) > first);
             w.expect(
-                again,
+                regranted,
                 "B's first lease has expired, but its retried request didn't get a second grant",
             );
             let second = newest(w);
-            w.deliver(SERVER, B, |m| token(m) == second);
+            w.deliver(SERVER, B, |msg| token(msg) == second);
             w.release(SERVER, B);
             w.run_for(ms(20));
-            let seen = granted(w, id, "B has renewed its second grant");
-            let text = format!(
+            let actual = granted(w, id, "B has renewed its second grant");
+            let message = format!(
                 "B's second grant has token {second}, and then the first grant arrived. B's token \
-                 should still be {second}, but it's {seen}"
+                 should still be {second}, but it's {actual}"
             );
-            w.expect(seen == second, text);
+            w.expect(actual == second, message);
         });
     });
 }
@@ -383,22 +383,22 @@ fn an_older_grant_that_comes_late_brings_no_token() {
 fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B, C]), Fencing::default(), |w| {
-            let (id, between) = b_misses_its_turn(w);
+            let (id, c_token) = b_misses_its_turn(w);
             // The old question brings B a second grant. Then its last renewal arrives.
-            while w.waiting().iter().filter(|(_, _, m)| is_renewal(m)).count() > 1 {
+            while w.waiting().iter().filter(|(_, _, msg)| is_renewal(msg)).count() > 1 {
                 w.lose(B, SERVER, is_renewal);
             }
             w.hold(SERVER, B);
             w.release(B, SERVER);
             w.run_for(ms(5));
             // B receives the answer to the renewal before the second grant.
-            w.deliver(SERVER, B, |m| !matches!(m, Msg::Reply(_, Reply::Granted { .. })));
-            let seen = w.answer(id).cloned();
-            let old = matches!(seen, Some(Ret::Locked { token }) if token < between);
-            let text = format!(
-                "B's first grant had expired before C got token {between}, but B's answer is {seen:?}"
+            w.deliver(SERVER, B, |msg| !matches!(msg, Msg::Reply(_, Reply::Granted { .. })));
+            let actual = w.answer(id).cloned();
+            let is_stale = matches!(actual, Some(Ret::Locked { token }) if token < c_token);
+            let message = format!(
+                "B's first grant had expired before C got token {c_token}, but B's answer is {actual:?}"
             );
-            w.expect(!old, text);
+            w.expect(!is_stale, message);
         });
     });
 }
@@ -436,21 +436,21 @@ fn a_no_to_an_earlier_grant_ends_no_later_one() {
 }
 
 fn only_an_answer_about_the_present_grant_counts(t: &mut Test) {
-    let (mut a, op, asked) = confirming(t);
+    let (mut a, op, acquire) = confirming(t);
     let old = a.last(t, is_renewal, "a check of the grant");
     a.run_to(120);
-    a.reply(asked, Reply::Granted { token: Token(2) });
+    a.reply(acquire, Reply::Granted { token: Token(2) });
     let new = a.last(t, is_renewal, "a check of the second grant");
-    for (id, reply) in [(old, Reply::Done), (old, Reply::Missing), (asked, Reply::Refused)] {
-        let text = format!(
+    for (id, reply) in [(old, Reply::Done), (old, Reply::Missing), (acquire, Reply::Refused)] {
+        let message = format!(
             "A checks its second grant, and {reply:?} arrives for an earlier request: the answers"
         );
         a.reply(id, reply);
-        t.check_eq(a.answers(op), vec![], text);
+        t.check_eq(a.answers(op), vec![], message);
     }
     a.reply(new, Reply::Done);
-    let text = "the check of the second grant was answered: the answers";
-    t.check_eq(a.answers(op), vec![Ret::Locked { token: Token(2) }], text);
+    let message = "the check of the second grant was answered: the answers";
+    t.check_eq(a.answers(op), vec![Ret::Locked { token: Token(2) }], message);
 }
 
 #[test]
@@ -476,7 +476,7 @@ fn one_no_is_enough_for_whoever_has_waited() {
             w.hold(B, SERVER);
             a_unlocks(w);
             w.lose(B, SERVER, is_renewal);
-            w.run_until(ms(100), |w| w.waiting().iter().any(|(_, _, m)| is_renewal(m)));
+            w.run_until(ms(100), |w| w.waiting().iter().any(|(_, _, msg)| is_renewal(msg)));
             w.crash(SERVER);
             w.restart(SERVER);
             w.release(B, SERVER);
