@@ -17,19 +17,20 @@ use std::time::Duration;
 use support::*;
 
 const WORDING: &str = include_str!("invariants.md");
-/// How many different keys the requests have.
+/// The number of distinct keys that users request.
 const KEYS: u64 = 12;
 
 const CAPACITY: &str = "B-I4 Capacity";
 const REGISTRY_TRUTH: &str = "B-I6 RegistryTruth";
 const SAFE_RETRY: &str = "B-I9 SafeRetry";
 
-/// A balancer with so few points that a reader can see each of them.
+/// Configures a balancer with few enough points that the reader can see each one.
 fn balancer() -> BalancerConfig {
     BalancerConfig { points: NonZeroU32::new(5).expect("it is not 0"), ..balancing() }
 }
 
-/// The ring of all backends, and the keys. `at` is a share of the circle, and `label` is how calls and messages name a key.
+/// Describes the ring's points and the keys for the diagram. `at` is a position as a fraction of
+/// the circle, and `label` is the key's name in calls and messages.
 fn ring(cfg: &BalancerConfig, scenario: &Scenario<Cast>) -> Value {
     let fraction = |position: u64| position as f64 / cfg.space.positions() as f64;
     let mut ring = Ring::new(cfg.space, cfg.points);
@@ -47,7 +48,8 @@ fn ring(cfg: &BalancerConfig, scenario: &Scenario<Cast>) -> Value {
     json!({ "points": points.collect::<Vec<_>>(), "keys": keys.collect::<Vec<_>>() })
 }
 
-/// Adds a user who requests one key after the other. A check fails quickly, so the keys of a crashed backend soon move.
+/// Adds a user who keeps requesting random keys. Also shortens the health check's TTL, so that a
+/// crashed backend's keys move soon.
 fn browsing(scenario: Scenario<Cast>) -> Scenario<Cast> {
     let scenario = scenario.configured(|_, cfg| {
         if let hash_ring::CastConfig::Backend(cfg) = cfg {
@@ -61,7 +63,7 @@ fn browsing(scenario: Scenario<Cast>) -> Scenario<Cast> {
 }
 
 fn scene(name: &str, scenario: Scenario<Cast>) -> AnyScene {
-    // The reader may delay a message or a node for any time.
+    // The reader can delay a message or a node for as long as they like.
     let members = OnlyMembers::of(REGISTRY, web(), Duration::from_secs(3_600));
     let checkers = (
         Capacity::of(balancer().epsilon_permille),
@@ -80,7 +82,7 @@ fn scene(name: &str, scenario: Scenario<Cast>) -> AnyScene {
         .erased()
 }
 
-/// The first scene is the diagram on the lab's first page.
+/// Returns all the scenes, starting with the diagram on the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
     [scene("browsing", browsing(balanced(blocking(), balancer())))]
         .into_iter()

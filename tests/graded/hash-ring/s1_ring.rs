@@ -1,4 +1,6 @@
-//! Stage 1: the points on the circle, and the owner of a key.
+//! Stage 1: placing points on the circle, and finding the owner of a key.
+//!
+//! Many of these tests compare your `Ring` with `Circle`, a simple model in `support/model.rs`.
 
 use crate::support::compare::*;
 use crate::support::model::*;
@@ -6,7 +8,7 @@ use hash_ring::{Member, Point, Ring, Space, slot};
 use sim::grade;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The owners of these keys.
+/// Returns the owner of each key, in the order of `keys`.
 fn owners(ring: &Ring, keys: &[u64]) -> Vec<Option<Member>> {
     keys.iter().map(|key| ring.owner(*key).cloned()).collect()
 }
@@ -75,7 +77,8 @@ fn a_key_belongs_to_the_next_point_clockwise() {
         let (ring, circle) =
             (ring_of(Space::FULL, 4, &members), Circle::of(Space::FULL, 4, &members));
         let points: BTreeSet<u64> = circle.all().iter().map(|(position, _)| *position).collect();
-        // On each point, just before it and just after it, before the first and after the last.
+        // `edges` has keys on, just before and just after each point, and at both ends of the
+        // range.
         for key in circle.edges().into_iter().chain(keys(300)) {
             let (actual, expected) = (ring.owner(key), circle.owner(key));
             let note =
@@ -320,7 +323,8 @@ fn a_walk_meets_each_member_once() {
 #[test]
 fn more_points_make_the_parts_more_even() {
     grade("B-I3 Balance", |t| {
-        // Points for each member, and the standard error in the table of Lamping and Veach (arXiv 1406.2294).
+        // Each pair is the number of points per member, and the standard error that Lamping and
+        // Veach report for it (arXiv 1406.2294).
         for (points, published) in [(1, 0.997_9), (10, 0.315_2), (100, 0.099_7)] {
             let members: Vec<Member> = (1..=500).map(|n| Member::new(format!("node{n}"))).collect();
             let (ring, circle) =
@@ -426,7 +430,8 @@ fn a_new_weight_replaces_the_old_one() {
                 format!("the result of a second remove for web-2, which had weight {new}");
             t.check_eq(ring.remove(&web(2)), false, message);
         }
-        // On 256 positions, two points of one member are often at the same position. One of them is removed, and the other stays.
+        // With only 256 positions, two of a member's points often collide. Removing one of them
+        // must leave the other in place.
         for member in webs(200) {
             for (old, new) in [(2, 1), (1, 2)] {
                 let mut ring = ring_of(small(), 3, &four());

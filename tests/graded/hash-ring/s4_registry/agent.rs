@@ -1,4 +1,5 @@
-//! The agent, and anti-entropy.
+//! Stage 4: the agent, which registers instances for the programs on its machine, and anti-entropy,
+//! which brings the registry back in sync with the agent.
 
 use super::*;
 
@@ -41,7 +42,8 @@ fn an_old_message_is_no_new_wish() {
             told(w, AGENT, deregister(WEB2), Reply::Done, "web-2 deregisters, and this message arrives first");
             w.run_for(ms(60));
             is_gone(w, WEB2, "its deregistration overtook its registration");
-            // The second registration is lost. If the registry kept the first incarnation, its tombstone would not stop the second.
+            // The second registration is lost. If the registry kept the first incarnation, its
+            // tombstone would not stop the second.
             comes(w, AGENT, WEB3);
             w.drop_next(AGENT, REGISTRY, 1);
             told(w, AGENT, register(WEB3), Reply::Done, "web-3 registers again, and its agent's message is lost");
@@ -126,7 +128,7 @@ fn a_partition_ends_and_the_living_are_back() {
             w.heal();
             beats(w, AGENT, WEB1, BEAT + SYNC);
             passes(w, WEB1, "the partition has ended");
-            // The same for longer than the registry keeps a critical instance.
+            // This time, the partition lasts longer than the registry keeps a critical instance.
             w.partition(&[&[AGENT], &[REGISTRY]]);
             beats(w, AGENT, WEB1, TTL * 2 + REAP + ms(100));
             is_gone(w, WEB1, "the registry got no heartbeats, so it was critical for a second");
@@ -179,7 +181,7 @@ fn an_agent_that_lost_its_disk_counts_on() {
             }
             w.crash(AGENT);
             w.restart_with_amnesia(AGENT);
-            // When the program registers, the agent's first query has not been answered.
+            // The program registers before the agent gets a reply to its first query.
             let message =
                 "the program registers with another port, and the agent counts from 1 again";
             told(w, AGENT, register_as(moved(WEB1), check()), Reply::Done, message);

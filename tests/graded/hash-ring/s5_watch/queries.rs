@@ -1,4 +1,5 @@
-//! Blocking queries at the registry.
+//! Stage 5: blocking queries, which the registry holds until the service changes or the query's
+//! time limit passes.
 
 use super::*;
 
@@ -29,7 +30,7 @@ fn a_query_waits_for_a_change() {
             silent(w, query, "nothing has changed for 5 s, and the time limit is a minute");
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             let index = answered(w, query, &[WEB1], "web-1 has registered");
-            // A change between two queries is not missed.
+            // A change that happens between two queries must not be missed.
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers");
             let late = w.op(REGISTRY, health(index, ms(60_000)));
             w.run_for(ms(1));
@@ -55,7 +56,7 @@ fn a_query_waits_no_longer_than_it_may() {
                 Op::Ask(Request::Health { service, passing, index, wait })
             };
             let default = w.op(REGISTRY, query_with(None));
-            // The random time that the test chooses is too long, so it becomes the longest possible one.
+            // Force the next random duration to its maximum, by choosing one that's out of range.
             w.next_within(REGISTRY, &[minutes(60)]);
             let longest = w.op(REGISTRY, query_with(Some(minutes(1_000))));
             let start = w.now();
@@ -155,7 +156,7 @@ fn each_real_change_wakes() {
             let query = waits(w, ms(60_000));
             told(w, REGISTRY, beat(WEB1), Reply::Done, "web-1 sends a good heartbeat");
             answered(w, query, &[WEB1], "web-1 is passing again");
-            // The instance changes its service, so `web` has one less.
+            // Moving the instance to another service removes it from `web`.
             let query = waits(w, ms(60_000));
             let mail = Instance { service: Service::new("mail"), ..instance(WEB1) };
             told(w, REGISTRY, there_as(mail), Reply::Done, "web-1 registers for mail");
@@ -163,7 +164,7 @@ fn each_real_change_wakes() {
             let query = waits(w, ms(60_000));
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers for web again");
             answered(w, query, &[WEB1], "web-1 belongs to web again");
-            // Missed heartbeats, and then the removal.
+            // web-2 misses its heartbeats, and is eventually removed.
             told(w, REGISTRY, register(WEB2), Reply::Done, "web-2 registers");
             told(w, REGISTRY, beat(WEB2), Reply::Done, "web-2 sends a heartbeat");
             let query = waits(w, ms(60_000));
@@ -225,12 +226,13 @@ fn each_query_that_waits_has_its_own_answer() {
                 let (service, wait) = (web(), Some(ms(60_000)));
                 Op::Ask(Request::Health { service, passing, index, wait })
             };
-            // There are no instances of `mail`, and nothing changes there. This query arrives before the others.
+            // The first query to arrive is for `mail`, which has no instances and never changes.
             let (service, wait) = (Service::new("mail"), Some(ms(60_000)));
             let mail = Request::Health { service, passing: true, index: Index::FIRST, wait };
             let mail = w.op(REGISTRY, Op::Ask(mail));
             let queries = [false, true, false].map(|passing| w.op(REGISTRY, query_with(passing)));
-            // Several programs on one machine can send queries. Here one program has restarted since its first query.
+            // One machine can have several queries waiting. Here, the watcher restarts and sends a
+            // second one.
             w.run_for(ms(10));
             w.crash(WATCHER);
             w.restart(WATCHER);
@@ -256,7 +258,7 @@ fn each_query_that_waits_has_its_own_answer() {
     });
 }
 
-/// A query for `service` with the index of a service that has never changed.
+/// Returns a query that waits up to `wait` ms for the first change to `service`.
 fn first_query(service: &str, wait: u64) -> Op {
     let (service, wait) = (Service::new(service), Some(ms(wait)));
     Op::Ask(Request::Health { service, passing: true, index: Index::FIRST, wait })
@@ -273,7 +275,8 @@ fn each_query_has_its_own_timer(t: &mut Test) {
             &[],
             "the time limit of 160 ms plus the longest random delay has passed",
         );
-        // This one arrives when the first has left, and the two others still wait.
+        // A fourth query arrives after the first was answered, while the other two are still
+        // waiting.
         let last = w.op(REGISTRY, first_query("mail", 480));
         told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
         answered(w, woken, &[WEB1], "web-1 has registered");
@@ -315,7 +318,8 @@ fn askers_do_not_come_back_together() {
         t.script(&watched(blocking()), WakeUps::of(REGISTRY, web()), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             let (index, _) = now(w);
-            // The last random time that the test chooses is too long, so it becomes the longest possible one.
+            // Choose the next four random durations. The last is out of range, so it's clamped to
+            // the maximum.
             w.next_within(REGISTRY, &[ms(1_605), ms(1_640), ms(1_699), ms(3_600_000)]);
             let queries: Vec<OpId> = (0..4).map(|_| w.op(REGISTRY, health(index, ms(1_600)))).collect();
             let mut actual = Vec::new();

@@ -1,4 +1,5 @@
-//! The watcher that follows a service.
+//! Stage 5: the watcher, which uses blocking queries to keep its list of a service's instances up
+//! to date, and tells its listeners when the list changes.
 
 use super::*;
 
@@ -61,8 +62,8 @@ fn an_index_that_went_back_is_heard() {
             stumbles_often(w);
             w.run_for(ms(10));
             let listener = w.op(WATCHER, Op::Watch);
-            // The next query is on its way while the registry restarts. So no answer is lost, and only the smaller index shows
-            // that the registry has restarted.
+            // The registry restarts while the next query is in flight. No reply is lost, so the
+            // smaller index is the only sign of the restart.
             w.hold(WATCHER, REGISTRY);
             told(w, REGISTRY, report(WEB1, Report::Fail), Reply::Done, "web-1 reports another failure");
             told(w, REGISTRY, beat(WEB1), Reply::Done, "web-1 sends a good heartbeat");
@@ -73,7 +74,7 @@ fn an_index_that_went_back_is_heard() {
             w.release(WATCHER, REGISTRY);
             w.run_for(ms(10));
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers");
-            // The answer with the smaller index arrives, and the next query is held back.
+            // Let the reply with the smaller index arrive, but hold back the next query.
             w.hold(WATCHER, REGISTRY);
             w.run_for(WAIT + ms(100));
             knows(w, &[WEB1, WEB2], "the registry has sent a new list with a smaller index");
@@ -84,7 +85,7 @@ fn an_index_that_went_back_is_heard() {
             w.run_for(POLL);
             knows(w, &[WEB1, WEB2], "the registry has restarted with a smaller index, and a time limit has passed");
             hears_at_once(w, "and the watcher has received a smaller index");
-            // The index goes back again, and the same two instances are registered.
+            // The index drops again, but this time the same two instances are registered.
             let lists = w.answers(listener).len();
             w.hold(WATCHER, REGISTRY);
             told(w, REGISTRY, register(WEB3), Reply::Done, "web-3 registers and is critical at first");
@@ -127,7 +128,7 @@ fn an_older_state_comes_back() {
 #[test]
 fn one_index_two_lists() {
     grade("B-I7 WatchConvergence", |t| {
-        // The restarted registry has the same index as before, with other instances.
+        // The restarted registry reaches the same index as before, with different instances.
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
@@ -190,7 +191,8 @@ fn failures_make_pauses() {
                 (last, sent) = (w.now(), asked(w));
                 knows(w, &[WEB1], "the registry does not answer, but the instances may still be running");
             }
-            // Between two queries there are the time limit, its sixteenth, 50 ms of patience, and the pause.
+            // Apart from the pause, the gap between two queries is 900 ms: the time limit, another
+            // sixteenth of it, and 50 ms of `patience`.
             let pauses: Vec<u64> = gaps[1..].iter().map(|gap| gap.saturating_sub(900)).collect();
             let message = "the pauses from the second failure on, in ms. The first pause should be 50 ms, doubling up to 400 ms";
             w.expect_eq(pauses[..6].to_vec(), vec![100, 200, 400, 400, 400, 400], message);
@@ -209,7 +211,7 @@ fn failures_make_pauses() {
 #[test]
 fn a_watcher_that_knows_nobody_yet_pauses_too() {
     grade("B-I7 WatchConvergence", |t| {
-        // Doubling does not reach the longest pause exactly.
+        // Doubling 30 ms never lands exactly on the maximum of 100 ms.
         let cfg = WatcherConfig { backoff: ms(30), backoff_max: ms(100), ..watching() };
         let scene = with_registry(scene_of("A watcher that pauses"), blocking());
         let scene = scene.node(WATCHER, "watcher", "watcher", CastConfig::Watcher(cfg));
@@ -264,8 +266,8 @@ fn an_index_that_came_again_is_heard() {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
-            // The next query is on its way while the registry restarts and reaches the same index as before. So no query fails,
-            // and the index does not show the restart.
+            // While the next query is in flight, the registry restarts and reaches the same index
+            // as before. No query fails, and the index doesn't reveal the restart either.
             w.hold(WATCHER, REGISTRY);
             told(w, REGISTRY, report(WEB1, Report::Fail), Reply::Done, "web-1 reports a failure");
             w.run_for(ms(10));
@@ -303,7 +305,7 @@ fn an_index_that_came_again_is_heard() {
 #[test]
 fn another_place_is_news() {
     grade("B-I7 WatchConvergence", |t| {
-        // The number of wake-ups is not checked here, because the view of an instance does not contain its weight.
+        // We don't count wake-ups here, because an instance's view doesn't include its weight.
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
@@ -389,7 +391,7 @@ fn news_are_told_and_wake_ups_are_not() {
                 Reply::Unknown,
                 "web-2 is not registered",
             );
-            // web-2 registers and is critical. The list of passing instances is the same as before.
+            // web-2 starts out critical, so the list of passing instances doesn't change.
             told(
                 w,
                 REGISTRY,
@@ -438,7 +440,7 @@ fn an_answer_to_an_older_question_is_old() {
             let has_newest_reply = |w: &Play| w.waiting().iter().any(|(_, _, msg)| without_web2(msg));
             let retried = w.run_until(ms(1_500), has_newest_reply);
             w.expect(retried, "the watcher hasn't had a reply for two time limits, but has not sent another query");
-            // The newest answer overtakes the others.
+            // The newest reply overtakes the others.
             w.deliver(REGISTRY, WATCHER, without_web2);
             w.release(REGISTRY, WATCHER);
             w.run_for(ms(10));

@@ -1,4 +1,4 @@
-//! Ejection and probes.
+//! Stage 6: ejecting a backend that keeps failing, and readmitting it once it answers a probe.
 
 use super::*;
 
@@ -73,7 +73,7 @@ fn half_of_them_stay_in() {
                 format!("all {count} backends have failed five times: the number of ejected ones");
             t.check_eq(ejections.out.len(), out, message);
         }
-        // The number of members becomes smaller.
+        // Two of four backends are ejected, and then the other two leave.
         let mut ejections = Ejections::default();
         for nth in [1, 2] {
             for _ in 0..3 {
@@ -95,7 +95,8 @@ fn half_of_them_stay_in() {
 fn who_was_spared_is_out_with_its_next_failure() {
     grade("B-I4 Capacity", |t| {
         let (web1, web2) = (id(WEB1), id(WEB2));
-        // First the failures alternate. Then all failures of web-2 happen while web-1 is ejected.
+        // In the first order, the failures alternate. In the second, web-2 only fails after web-1
+        // was ejected.
         for order in [[1, 2, 1, 2, 1, 2], [1, 1, 1, 2, 2, 2]] {
             let mut ejections = Ejections::default();
             for nth in order {
@@ -132,7 +133,7 @@ fn all_failures_count_and_only_an_answer_ends_the_row() {
             reply(w, FRONT, get(key), ms(50));
             fails(w, 2);
             are_out(w, &[], "web-1 has failed twice, answered, and failed twice again");
-            // A cancelled request is not an answer.
+            // Canceling a request doesn't end the streak of failures.
             w.hold(WEB1, FRONT);
             let canceled = w.op(FRONT, get(key));
             w.cancel(canceled);
@@ -228,7 +229,7 @@ fn out_after_three_and_back_by_a_probe() {
 fn a_probe_that_failed_changes_nothing() {
     grade("B-I4 Capacity", |t| {
         a_backend_serves(t);
-        // Four probes are under way before the first one times out.
+        // Four probes are in flight before the first one times out.
         let often = BalancerConfig { probe_every: ms(12), ..balancing() };
         t.script(&balanced(blocking(), often), (), |w| {
             begins(w);
@@ -285,7 +286,7 @@ fn each_failure_is_on_the_right_account() {
                 are_out(w, out, &message);
             }
         });
-        // The key's own backend is full, and the next one refuses the requests that it gets instead.
+        // The key's owner is full, and the next backend refuses the requests that overflow to it.
         let once = BalancerConfig { tries: 1, ..balancing() };
         t.script(&balanced(blocking(), once.clone()), judged(&once), |w| {
             begins(w);
@@ -314,7 +315,8 @@ fn each_failure_is_on_the_right_account() {
     });
 }
 
-/// Backends fail and recover by chance. The balancer must eject what `Ejections` does when it is told of each try and each probe once.
+/// Makes backends fail and recover at random. The balancer must eject the same backends as a
+/// separate `Ejections` that sees each try and each probe exactly once.
 fn each_try_counts_once_in_a_long_history(t: &mut Test, seed: u64) {
     let cfg = BalancerConfig { tries: [2, 3, 5][seed as usize % 3], ..roomy() };
     t.script(&four(cfg.clone()), (), |w| {

@@ -1,8 +1,9 @@
-//! Backends that join, change and leave.
+//! Stage 6: what happens to routing, ejections and requests in flight when backends join, leave or
+//! change their registration.
 
 use super::*;
 
-/// The registration of web-1 changes, and the balancer learns of this.
+/// Replaces an instance's registration, and gives the balancer time to find out.
 #[track_caller]
 fn reregister(w: &mut Play, instance: Instance, reason: &str) {
     told(w, REGISTRY, register_as(instance, check()), Reply::Done, reason);
@@ -267,7 +268,7 @@ fn two_may_leave_at_once() {
     grade("B-I8 ViewAgreement", |t| {
         t.script(&scene(), (all(), Served::default()), |w| {
             begins(w);
-            // The balancer's next query is slow, and its answer contains several changes.
+            // Delay the balancer's next query, so that one reply contains several changes.
             w.hold(FRONT, REGISTRY);
             for addr in WEBS {
                 leaves(w, addr);
@@ -282,7 +283,8 @@ fn two_may_leave_at_once() {
                 members(&[WEB1]),
                 "the backends that answered 40 keys after the others have left",
             );
-            // The first change is in the answer to the query that waits. The next answer contains two changes.
+            // The query that's already waiting gets the first change. The next reply contains the
+            // other two.
             w.hold(FRONT, REGISTRY);
             returns(w, WEB2);
             leaves(w, WEB1);
@@ -359,7 +361,8 @@ fn whoever_has_no_weight_is_no_half() {
             set(w, WEB1, Answering::Yes);
             serves(w, WEB1, key_of(WEB1), message);
         });
-        // A failure at a backend without weight ejects no backend, and does not stop the ejection of another one.
+        // Failures at a backend of weight 0 don't eject it, and don't keep another backend from
+        // being ejected.
         let roomy = BalancerConfig { epsilon_permille: 100_000, ..balancing() };
         t.script(&balanced(blocking(), roomy), (), |w| {
             begins(w);
@@ -386,7 +389,7 @@ fn when_all_have_left_nobody_is_out() {
         t.script(&scene(), (), |w| {
             begins(w);
             is_ejected(w, WEB1, Answering::Refusing, get);
-            // The first list is without web-3, and the next one is empty.
+            // The balancer gets a list without web-3, and then an empty one.
             w.hold(FRONT, REGISTRY);
             for addr in [WEB3, WEB1, WEB2] {
                 leaves(w, addr);
@@ -466,7 +469,7 @@ fn who_was_missing_is_back_with_its_next_heartbeat() {
             begins(w);
             let before = owners(w, FRONT, 40);
             w.partition(&[&[AGENT], &[REGISTRY]]);
-            // The partition ends in the middle between two heartbeats. The agent compares the lists later.
+            // The partition ends halfway between two heartbeats, before the agent's next sync.
             w.run_for(ms(850) - w.now().since(SimTime(0)));
             are_known(w, &[], "no heartbeat has reached the registry for two TTLs");
             w.heal();

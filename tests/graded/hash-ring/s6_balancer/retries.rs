@@ -1,4 +1,5 @@
-//! Retries, and their budget.
+//! Stage 6: which requests the balancer retries, where it sends them, and how the retry budget
+//! limits them.
 
 use super::*;
 
@@ -41,7 +42,7 @@ fn retries_are_a_share_of_the_requests() {
             0,
             "retries left half a second later, in the same window",
         );
-        // The first 25 requests are more than a window ago, and the 5 retries are not.
+        // The first 25 requests are now more than a window old, but the 5 retries aren't.
         let left = budget.left(&cfg, at(1_050));
         let message = format!(
             "with 34 requests, the budget allows 3 retries in this window, but {left} are left"
@@ -52,7 +53,7 @@ fn retries_are_a_share_of_the_requests() {
             3,
             "retries left two windows later, when only the reserve counts",
         );
-        // Requests of an earlier window fail in this one, which has no requests of its own.
+        // Requests from an earlier window fail in this one, which has no requests of its own.
         for left in [2, 1, 0] {
             t.check(
                 budget.spend(&cfg, at(2_000)),
@@ -61,7 +62,7 @@ fn retries_are_a_share_of_the_requests() {
             let message = "retries left in a window without requests, after part of the reserve of 3 was used";
             t.check_eq(budget.left(&cfg, at(2_000)), left, message);
         }
-        // Other percentages. For some of them the reserve of 3 is more.
+        // Try other percentages. With the smallest two, the reserve of 3 applies instead.
         for (percent, allowed) in [(30, 59), (150, 298), (1, 3), (0, 3)] {
             let cfg = BudgetConfig { percent, ..cfg.clone() };
             let mut budget = Budget::default();
@@ -94,7 +95,8 @@ fn a_retry_goes_on_round_the_ring() {
                     w.expect_eq(by, second, message);
                 }
                 set(w, addr, Answering::Yes);
-                // An answer ends the row of failures, and a new window of the budget begins.
+                // End the streak of failures with a response, and wait for the budget's next
+                // window.
                 reply(w, FRONT, get(key_of(addr)), ms(50));
                 w.run_for(ms(1_100));
             }
@@ -242,7 +244,7 @@ fn what_may_be_done_once_is_sent_once() {
                 "web-1 may have handled the POST, so it must not be sent again: the result";
             w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
             w.expect_eq(sent_to_all(w) - before, 1, "the number of tries");
-            // A request that was certainly not sent can go to another backend.
+            // A request that definitely wasn't sent can go to another backend.
             set(w, WEB1, Answering::Refusing);
             let reason =
                 "web-1 refused the connection, which means that it never got the POST (`NotSent`)";
@@ -405,7 +407,7 @@ fn a_budget_is_for_all_users() {
             }
             let message = format!("two of three backends refuse connections, and the budget allows only a few retries, so more than 5 requests should fail for this reason, but {over_budget} did");
             w.expect(over_budget > 5, message);
-            // More than a second later, the next window has begun.
+            // Wait for a new window of the budget.
             w.run_for(ms(2_500));
             let is_served = |key: &u64| !matches!(reply(w, FRONT, get(*key), ms(50)), Ret::Failed(_));
             let served = (0..4).filter(is_served).count();
@@ -445,7 +447,7 @@ fn each_retry_is_paid_for_and_nothing_else(t: &mut Test) {
     t.script(&balanced(blocking(), cfg), (), |w| {
         begins(w);
         let route = way_of(1, &WEBS);
-        // None of these three is sent again.
+        // None of these three requests is retried.
         serves(w, route[0], 1, "all backends are healthy");
         set(w, route[0], Answering::Silent);
         let canceled = w.op(FRONT, get(1));

@@ -1,4 +1,5 @@
-//! Choosing a backend, and counting its load.
+//! Stage 6: how the balancer chooses a backend for a request, and counts the requests in flight at
+//! each backend.
 
 use super::*;
 
@@ -55,7 +56,7 @@ fn two_balancers_agree() {
             let at_first = owners(w, FRONT, 40);
             let at_second = owners(w, SECOND, 40);
             are_served_by(w, &at_second, &at_first, "two balancers know the same backends");
-            // The second balancer starts later, and learns of the backends in another order.
+            // The second balancer restarts, and learns about the backends in a different order.
             w.crash(SECOND);
             leaves(w, WEB2);
             w.restart(SECOND);
@@ -76,7 +77,8 @@ fn nobody_has_more_than_its_share() {
         t.script(&scene(), all(), |w| {
             begins(w);
             hold_answers(w);
-            // All requests have the same key. They go round the ring when backends are full.
+            // All the requests have the same key, so they overflow around the ring as backends fill
+            // up.
             let requests: Vec<OpId> = (0..30).map(|_| w.op(FRONT, get(7))).collect();
             let loads = balancer(w, FRONT).in_flight;
             w.expect_eq(loads.values().sum(), 30, "the number of requests in flight");
@@ -95,8 +97,8 @@ fn nobody_has_more_than_its_share() {
 #[test]
 fn every_request_finds_a_place() {
     grade("B-I4 Capacity", |t| {
-        // The caps leave no room to spare, and each backend has one point. The last request must find the last free place,
-        // wherever it is on the ring.
+        // The caps leave no room to spare, and each backend has one point. The last request must
+        // find the only backend that still has room, wherever it is on the ring.
         let points = NonZeroU32::MIN;
         let tight = BalancerConfig { epsilon_permille: 0, points, ..balancing() };
         t.script(&balanced(blocking(), tight.clone()), judged(&tight), |w| {
@@ -118,7 +120,7 @@ fn every_request_finds_a_place() {
 #[test]
 fn each_request_gives_back_one_place() {
     grade("B-I4 Capacity", |t| {
-        // There is so much room that all requests for a key go to its own backend.
+        // The cap is so high that every request goes to its key's owner.
         let roomy = BalancerConfig { epsilon_permille: 100_000, ..balancing() };
         let once = BalancerConfig { tries: 1, ..roomy.clone() };
         let no_retries = BudgetConfig { percent: 0, reserve: 0, ..balancing().budget };

@@ -1,4 +1,7 @@
-//! The steps of stage 6: three backends behind a balancer, and the requests of users.
+//! Steps and assertions for the tests of stage 6, in which users send requests to three backends
+//! behind a balancer.
+//!
+//! A `reason` argument says why the test expects an outcome, and starts the failure message.
 
 use super::support::*;
 use hash_ring::{Answering, BalancerConfig, BudgetConfig, Cast, Member, Msg, Op, Ret, Ring};
@@ -7,22 +10,26 @@ use sim::{Scenario, Test, ms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// A balancer learns of a change within this time if there are no faults.
+/// The time that a balancer gets to learn about a change when there are no faults.
 pub const SOON: Duration = ms(20);
-/// After a fault, it learns of a change within this time.
+/// The time that a balancer gets to learn about a change after a fault.
 pub const POLL: Duration = ms(1_400);
 
+/// The invariant checkers for a balancer.
 pub type Judged = (Capacity, OnlyMembers, Retries);
 
+/// Returns the checkers for a balancer that uses `cfg`.
 pub fn judged(cfg: &BalancerConfig) -> Judged {
     (Capacity::of(cfg.epsilon_permille), only_members(), Retries::of(&cfg.budget))
 }
 pub fn only_members() -> OnlyMembers {
     OnlyMembers::of(REGISTRY, web(), POLL)
 }
+/// Returns the checkers for the balancer in [`scene`].
 pub fn all() -> Judged {
     judged(&balancing())
 }
+/// Returns the default scenario: a registry, three backends and a balancer.
 pub fn scene() -> Scenario<Cast> {
     balanced(blocking(), balancing())
 }
@@ -30,18 +37,18 @@ pub fn members(addrs: &[Addr]) -> BTreeSet<Member> {
     addrs.iter().map(|addr| id(*addr)).collect()
 }
 
-/// The ring of these backends.
+/// Builds a ring from pairs of a backend and its weight.
 pub fn ring_of(members: &[(Addr, u32)]) -> Ring {
     let cfg = balancing();
     let mut ring = Ring::new(cfg.space, cfg.points);
     members.iter().for_each(|(addr, weight)| ring.insert(id(*addr), *weight));
     ring
 }
-/// All three, each with weight 1.
+/// Builds the ring of all three backends, each with weight 1.
 pub fn ring_of_all() -> Ring {
     ring_of(&WEBS.map(|addr| (addr, 1)))
 }
-/// The first key that belongs to `addr` if all three backends are on the ring.
+/// Returns the first key that `addr` owns when all three backends are on the ring.
 pub fn key_of(addr: Addr) -> u64 {
     let ring = ring_of_all();
     let is_owned = |key: &u64| ring.owner(spread(*key)) == Some(&id(addr));
@@ -54,7 +61,7 @@ pub fn begins(w: &mut Play) {
     w.run_for(SOON);
     are_known(w, &WEBS, "three backends have registered and are passing");
 }
-/// The balancer must know exactly these backends.
+/// Checks that the balancer knows exactly these backends.
 #[track_caller]
 pub fn are_known(w: &mut Play, addrs: &[Addr], reason: &str) {
     let (actual, expected) = (balancer(w, FRONT).members, members(addrs));
@@ -65,7 +72,7 @@ pub fn are_known(w: &mut Play, addrs: &[Addr], reason: &str) {
     );
     w.expect(actual == expected, message);
 }
-/// Exactly these backends must be ejected.
+/// Checks that exactly these backends are ejected.
 #[track_caller]
 pub fn are_out(w: &mut Play, addrs: &[Addr], reason: &str) {
     let (actual, expected) = (balancer(w, FRONT).ejected, members(addrs));
@@ -76,7 +83,7 @@ pub fn are_out(w: &mut Play, addrs: &[Addr], reason: &str) {
     );
     w.expect(actual == expected, message);
 }
-/// The balancer must not store any request.
+/// Checks that the balancer is idle, with no requests in flight or stored.
 #[track_caller]
 pub fn rests(w: &mut Play, when: &str) {
     let view = balancer(w, FRONT);
@@ -93,19 +100,19 @@ pub fn rests(w: &mut Play, when: &str) {
 pub fn set(w: &mut Play, addr: Addr, how: Answering) {
     w.op(addr, Op::Answering(how));
 }
-/// The backend deregisters, but continues to answer. The balancer learns of this.
+/// Deregisters the backend, and gives the balancer time to find out. The backend keeps responding.
 #[track_caller]
 pub fn leaves(w: &mut Play, addr: Addr) {
     w.op(addr, Op::Registered(false));
     w.run_for(SOON);
 }
-/// The backend registers again, and the balancer learns of this.
+/// Registers the backend again, and gives the balancer time to find out.
 #[track_caller]
 pub fn returns(w: &mut Play, addr: Addr) {
     w.op(addr, Op::Registered(true));
     w.run_for(SOON);
 }
-/// Holds back all answers, so that the requests stay under way.
+/// Holds back the backends' responses, so that requests stay in flight.
 #[track_caller]
 pub fn hold_answers(w: &mut Play) {
     for addr in WEBS {
@@ -119,7 +126,8 @@ pub fn release_answers(w: &mut Play) {
     }
 }
 
-/// Sends a request, and returns the answer, which must arrive within `limit`.
+/// Sends a request to the balancer `front` and returns the result, which must arrive within
+/// `limit`.
 #[track_caller]
 pub fn reply(w: &mut Play, front: Addr, op: Op, limit: Duration) -> Ret {
     let request = w.op(front, op);
@@ -129,7 +137,7 @@ pub fn reply(w: &mut Play, front: Addr, op: Op, limit: Duration) -> Ret {
     w.expect(answer.is_some(), message);
     answer.unwrap_or(Ret::NotHere)
 }
-/// Sends a request with this key. `addr` must answer it at once, in the first try.
+/// Sends a request for `key`, and checks that `addr` answers it right away, on the first try.
 #[track_caller]
 pub fn serves(w: &mut Play, addr: Addr, key: u64, reason: &str) {
     let result = reply(w, FRONT, get(key), ms(20));
@@ -141,8 +149,9 @@ pub fn serves(w: &mut Play, addr: Addr, key: u64, reason: &str) {
     );
     w.expect(result == expected, message);
 }
-/// Three healthy backends must answer. Tests in which no request is answered start with this, because a balancer that
-/// never sends a request could not fail them.
+/// Checks that a request is answered when all backends are healthy. Tests in which no request is
+/// answered start with this, because a balancer that never sends anything could otherwise pass
+/// them.
 #[track_caller]
 pub fn a_backend_serves(t: &mut Test) {
     t.script(&scene(), all(), |w| {
@@ -155,7 +164,7 @@ pub fn a_backend_serves(t: &mut Test) {
         );
     });
 }
-/// Sends a request. Another backend than `addr` must answer it, in try number `expected`.
+/// Sends a request, and checks that a backend other than `addr` answers it on try `expected_tries`.
 #[track_caller]
 pub fn goes_elsewhere(w: &mut Play, addr: Addr, op: Op, expected_tries: u32, reason: &str) {
     let limit = if expected_tries == 1 { ms(10) } else { ms(300) };
@@ -168,7 +177,8 @@ pub fn goes_elsewhere(w: &mut Play, addr: Addr, op: Op, expected_tries: u32, rea
     );
     w.expect(elsewhere, message);
 }
-/// Three requests in a row fail at `addr`, which must be ejected then.
+/// Makes three requests in a row fail at `addr`, and checks that it's then the only ejected
+/// backend. `ask` builds a request from a key.
 #[track_caller]
 pub fn is_ejected(w: &mut Play, addr: Addr, how: Answering, ask: fn(u64) -> Op) {
     set(w, addr, how);
@@ -179,7 +189,7 @@ pub fn is_ejected(w: &mut Play, addr: Addr, how: Answering, ask: fn(u64) -> Op) 
     are_out(w, &[addr], &format!("three requests in a row have failed at {} ({how:?})", id(addr)));
 }
 
-/// The backend that answers for each of these keys. The requests are sent one after the other.
+/// Requests each key in `0..keys`, one at a time, and returns which backend answered it.
 #[track_caller]
 pub fn owners(w: &mut Play, front: Addr, keys: u64) -> BTreeMap<u64, Member> {
     let mut owners = BTreeMap::new();
@@ -197,7 +207,7 @@ pub fn owners(w: &mut Play, front: Addr, keys: u64) -> BTreeMap<u64, Member> {
     owners
 }
 
-/// Each key must have the same backend as in `expected`. The message names the first one that differs.
+/// Checks that each key went to the expected backend, and reports the first that didn't.
 #[track_caller]
 pub fn are_served_by(
     w: &mut Play,
@@ -215,36 +225,37 @@ pub fn are_served_by(
     w.expect(message.is_none(), message.unwrap_or_default());
 }
 
-/// The number of requests that were sent to `addr`.
+/// Counts the requests that the balancer has sent to `addr`.
 pub fn sent(w: &Play, addr: Addr) -> usize {
     w.count_sent(FRONT, addr, |msg| matches!(msg, Msg::Work(..)))
 }
 pub fn sent_to_all(w: &Play) -> usize {
     WEBS.iter().map(|addr| sent(w, *addr)).sum()
 }
-/// The number of probes that were sent to `addr`.
+/// Counts the probes that the balancer has sent to `addr`.
 pub fn probed(w: &Play, addr: Addr) -> usize {
     w.count_sent(FRONT, addr, |msg| matches!(msg, Msg::Probe(_)))
 }
 
-/// A fourth backend. With it, two backends can be ejected at once.
+/// A fourth backend, which allows two backends to be ejected at the same time.
 pub const WEB4: Addr = Addr(4);
 pub const FOUR: [Addr; 4] = [WEB1, WEB2, WEB3, WEB4];
 
-/// Caps so large that all requests for a key go to its own backend, and enough retries.
+/// Returns a configuration with plenty of retries, and a cap so high that every request goes to its
+/// key's owner.
 pub fn roomy() -> BalancerConfig {
     let budget = BudgetConfig { reserve: 100, ..balancing().budget };
     BalancerConfig { epsilon_permille: 100_000, budget, ..balancing() }
 }
 
-/// These backends in the order in which the tries of a request with this key reach them.
+/// Returns `addrs` in the order in which a request for `key` tries them.
 pub fn way_of(key: u64, addrs: &[Addr]) -> Vec<Addr> {
     let ring = ring_of(&addrs.iter().map(|addr| (*addr, 1)).collect::<Vec<_>>());
     let addr = |member: &Member| addrs.iter().copied().find(|addr| id(*addr) == *member);
     ring.walk(spread(key)).filter_map(addr).collect()
 }
 
-/// `addr` refuses so many requests for `key`, one after the other, and then answers again.
+/// Makes `addr` refuse `times` requests for `key` in a row, and then lets it respond again.
 #[track_caller]
 pub fn refuses(w: &mut Play, addr: Addr, key: u64, times: u32) {
     set(w, addr, Answering::Refusing);

@@ -1,4 +1,4 @@
-//! One leader that stores its leases in the register.
+//! Stage 4: how a leader grants, renews and releases leases that it stores in the register.
 
 use super::*;
 
@@ -48,7 +48,7 @@ fn a_grant_waits_for_the_register() {
 #[test]
 fn a_renewal_waits_for_the_register_too() {
     grade("D-I1 ServiceMutex", |t| {
-        // What is asked while the leader cannot reach the register is not answered.
+        // The leader must not confirm a renewal while it can't reach the register.
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
             let is_done = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Done));
@@ -65,7 +65,7 @@ fn a_renewal_waits_for_the_register_too() {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
             w.cut_link(A, TWO);
-            // The leader has written down how much is left, and is then cut off.
+            // The leader checkpoints the lease's remaining time, and is then cut off.
             w.run_for(ms(300));
             w.cut_link(ONE, REGISTER);
             w.run_for(ms(40));
@@ -138,7 +138,7 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
     grade("D-I3 Ownership", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
-            // B was granted it long ago, in another life: its late requests must change nothing.
+            // A held the lock before it restarted. Its requests must not affect B's lease.
             w.crash(A);
             w.run_for(longest(TTL) + ms(50));
             takes(w, B, "A crashed more than a TTL ago");
@@ -168,8 +168,8 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
 #[test]
 fn an_ended_lease_is_none_to_a_leader() {
     grade("D-I7 NoResurrection", |t| {
-        // A checkpoint is being written while A's lease expires, so nothing has freed the record yet.
-        // What is asked meanwhile is decided when the write is done.
+        // A's lease expires while a checkpoint is being written, so nothing has freed the record
+        // yet. Requests that arrive in the meantime are decided once the write finishes.
         for renewal in [true, false] {
             t.script(&registered(&[A, B]), OneHolder, |w| {
                 a_holds_at_one(w);
@@ -201,7 +201,7 @@ fn an_ended_lease_is_none_to_a_leader() {
 #[test]
 fn a_late_renewal_is_refused_by_a_leader() {
     grade("D-I3 Ownership", |t| {
-        // A's requests arrive when its lease has expired: the lock is free, or B holds it.
+        // A's renewals arrive after its lease expired, when the lock is either free or held by B.
         for taken in [false, true] {
             t.script(&registered(&[A, B]), OneHolder, |w| {
                 a_holds_at_one(w);
@@ -223,7 +223,7 @@ fn a_late_renewal_is_refused_by_a_leader() {
                 doubts(w, A, "its lease has expired");
             });
         }
-        // So is a release: nothing was given back, it had expired.
+        // A late release is rejected too, because there's no lease left to release.
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
             w.cut_link(A, TWO);
@@ -255,7 +255,7 @@ fn a_lock_is_free_a_ttl_after_its_last_renewal() {
 fn a_copy_of_a_question_makes_no_lease_longer() {
     grade("D-I4 ReleaseLiveness", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
-            // It arrives when most of A's TTL has passed.
+            // A duplicate of A's request arrives when most of the TTL has passed.
             w.duplicate_next(A, ONE, ms(800));
             a_holds_at_one(w);
             w.crash(A);
@@ -276,7 +276,8 @@ fn a_refused_renewal_loses_no_lock() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
-            // A renews at 343 ms, between two checkpoints, and that is under way to the register.
+            // A renews at 343 ms, between two checkpoints. The leader's write to the register is
+            // held back.
             w.run_for(ms(295));
             w.hold(ONE, REGISTER);
             w.run_for(ms(35));
@@ -311,7 +312,7 @@ fn a_leader_renews_for_the_time_that_it_is_asked_for() {
 #[test]
 fn a_late_renewal_makes_nobody_elses_lease_longer() {
     grade("D-I4 ReleaseLiveness", |t| {
-        // Neither at this leader nor, if it crashes, at the next one.
+        // B's lease must not be extended at this leader or, if the leader crashes, at the next one.
         for leader_crashes in [false, true] {
             t.script(&registered(&[A, B, C]), OneHolder, |w| {
                 a_holds_at_one(w);
@@ -343,9 +344,9 @@ fn a_late_renewal_makes_nobody_elses_lease_longer() {
 #[test]
 fn a_leader_refuses_what_it_does_not_do() {
     grade("D-I1 ServiceMutex", |t| {
-        // A leader grants what it supports.
+        // First check that the leader grants a request that it does support.
         t.script(&registered(&[A]), OneHolder, a_holds_at_one);
-        // The client of stage 1 asks with a raw command.
+        // The client from stage 1 sends a raw command.
         let cfg = ClientConfig { identity: letter(A), server: ONE, patience: ms(500) };
         let scene = registered(&[]).node(A, "client A", "client", CastConfig::Client(cfg));
         t.script(&scene, OneHolder, |w| {
@@ -365,8 +366,8 @@ fn a_leader_refuses_what_it_does_not_do() {
 fn a_grant_that_has_ended_is_not_made_again() {
     grade("D-I2 Fencing", |t| {
         t.script(&registered(&[A]), OneHolder, a_holds_at_one);
-        // A's question comes once more while a checkpoint is being written. When that is done, the
-        // lease has expired, and nothing has freed the record yet.
+        // A's retry arrives while a checkpoint is being written. By the time the write finishes,
+        // the lease has expired, but nothing has freed the record yet.
         t.script(&registered(&[A]), OneHolder, |w| {
             leads(w, ONE);
             w.cut_link(A, TWO);

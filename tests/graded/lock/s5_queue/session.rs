@@ -1,4 +1,5 @@
-//! A session confirms a grant for which it has waited.
+//! Stage 5: a session that waited for a lock confirms the grant before it uses it. The tests call
+//! the renewal that does this a "check".
 
 use super::*;
 
@@ -24,7 +25,7 @@ fn a_grant_after_a_wait_is_rechecked() {
 #[test]
 fn a_recheck_counts_from_its_own_sending() {
     grade("D-I5 ConservativeClient", |t| {
-        // The first is answered slowly; those that B sends in the meantime are lost.
+        // The reply to B's first renewal is slow, and its retries never reach the server.
         let checkers = (ServiceMutex::default(), ConservativeClient::default());
         t.script(&sessions(&[A, B]), checkers.clone(), |w| {
             let ids = line_up(w, &[B]);
@@ -37,7 +38,8 @@ fn a_recheck_counts_from_its_own_sending() {
             w.run_for(TTL);
             doubts(w, B, "only B's first renewal has reached the server, more than a TTL ago");
         });
-        // The next renewal is due a third of the TTL after the sending, so that one may be lost.
+        // The next renewal is due a third of the TTL after the check was sent, which leaves time to
+        // lose one.
         t.script(&patient(sessions(&[A, B])), checkers, |w| {
             let ids = line_up(w, &[B]);
             w.delay(SERVER, B, ms(280));
@@ -59,7 +61,8 @@ fn a_grant_that_came_too_late_is_no_grant() {
         let (mutex, belief) = (ServiceMutex::default(), ConservativeClient::default());
         t.script(&sessions(&MANY), (mutex, belief, OneHolder), |w| {
             let ids = line_up(w, &[B, C]);
-            // The grant is under way for longer than it lasts; by then C has the lock.
+            // The grant is in flight for longer than its lease lasts. By the time it arrives, C has
+            // the lock.
             w.hold(SERVER, B);
             w.op(A, unlock());
             w.run_for(longest(TTL) + ms(100));
@@ -73,7 +76,7 @@ fn a_grant_that_came_too_late_is_no_grant() {
                 "B checked its grant, and the server replied that the lease is gone",
             );
             holds(w, C, "B's lease expired before C's started");
-            // The requests that B repeated while it had no answer are in the queue.
+            // The retries that B sent while it was waiting for a reply put it back in the queue.
             unlocks(w, C);
             takes(w, D, "C has unlocked, and B has given up and left the queue");
         });
@@ -149,7 +152,7 @@ fn a_full_queue_says_so() {
             let ids = line_up(w, &[B, C, D]);
             waits(w, ids[0], "there is room for two, and B was the first");
             told(w, ids[2], Ret::Busy, "there is room for two, and D was the third");
-            // B and C have no answer and repeat their requests every 50 ms.
+            // B and C haven't had a reply, so they retry every 50 ms.
             w.run_for(ms(200));
             for id in &ids[..2] {
                 waits(w, *id, "the client retries a request that is already in the full queue");
@@ -163,7 +166,7 @@ fn a_full_queue_says_so() {
 #[test]
 fn a_woken_waiter_looks_at_its_lease() {
     grade("D-I5 ConservativeClient", |t| {
-        // The grant's answer takes some of the TTL, after a long wait.
+        // After a long wait, the grant spends part of its TTL in flight.
         t.script(&sessions(&[A, B, C]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             let second = stands_in_line(w, B);
@@ -175,7 +178,7 @@ fn a_woken_waiter_looks_at_its_lease() {
             w.run_for(TTL * 2);
             holds(w, B, "B renews, and each renewal is answered");
         });
-        // The answer comes when the lease has expired and C has the lock.
+        // B is cut off until its lease has expired and C has the lock.
         t.script(&sessions(&[A, B, C]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             let second = stands_in_line(w, B);
@@ -189,7 +192,7 @@ fn a_woken_waiter_looks_at_its_lease() {
             holds(w, C, "C renews");
             doubts(w, B, "C holds the lock");
         });
-        // The grant is under way while the program unlocks: nothing may come to life.
+        // The application unlocks while the grant is in flight, so the grant must not take effect.
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             stands_in_line(w, B);
@@ -207,7 +210,7 @@ fn a_woken_waiter_looks_at_its_lease() {
 #[test]
 fn a_second_grant_revives_nothing() {
     grade("D-I5 ConservativeClient", |t| {
-        // A copy of the grant comes while B gives the lock back.
+        // A duplicate of the grant arrives while B is releasing the lock.
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             stands_in_line(w, B);
@@ -267,7 +270,8 @@ fn a_confirmation_that_came_too_late_is_none() {
 #[test]
 fn a_slow_confirmation_is_renewed_in_time() {
     grade("D-I8 KeepAlive", |t| {
-        // It arrives when more than a third of the TTL has passed: the next renewal is due.
+        // The confirmation takes more than a third of the TTL, so the next renewal is already due
+        // when it arrives.
         t.script(&patient(sessions(&[A, B])), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             let (name, ttl, wait) = (name(), ms(400), Some(ms(5_000)));
@@ -290,7 +294,8 @@ fn a_slow_confirmation_is_renewed_in_time() {
     });
 }
 
-/// A has waited, and a grant with token 1 arrives at 100 ms. Returns A, its operation, and the id of its request.
+/// Sets up a session A that waits for the lock, and receives a grant with token 1 at 100 ms.
+/// Returns the session, its operation and the ID of its request.
 #[track_caller]
 pub fn confirming(t: &mut Test) -> (Alone, OpId, dist_lock::RequestId) {
     let mut a = session_of(fenced(&[A]));
@@ -348,7 +353,8 @@ fn an_older_grant_that_comes_late_brings_no_token() {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
             let id = stands_in_line(w, B);
-            // B receives nothing for so long that its lease expires; it asks again and has a second one.
+            // B receives nothing for so long that its lease expires. One of its retries then gets a
+            // second lease.
             w.hold(SERVER, B);
             a_unlocks(w);
             let token = |msg: &Msg| match msg {
@@ -384,14 +390,14 @@ fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B, C]), Fencing::default(), |w| {
             let (id, c_token) = b_misses_its_turn(w);
-            // The old question brings B a second grant. Then its last renewal arrives.
+            // B's old request gets it a second grant. Then its last renewal reaches the server.
             while w.waiting().iter().filter(|(_, _, msg)| is_renewal(msg)).count() > 1 {
                 w.lose(B, SERVER, is_renewal);
             }
             w.hold(SERVER, B);
             w.release(B, SERVER);
             w.run_for(ms(5));
-            // B receives the answer to the renewal before the second grant.
+            // B receives the reply to the renewal before the second grant.
             w.deliver(SERVER, B, |msg| !matches!(msg, Msg::Reply(_, Reply::Granted { .. })));
             let actual = w.answer(id).cloned();
             let is_stale = matches!(actual, Some(Ret::Locked { token }) if token < c_token);
@@ -407,7 +413,7 @@ fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
 fn a_confirmation_at_its_very_deadline_is_too_late() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &sessions(&[A]), lock_waiting(ms(500)));
-        // Clocks may be 10 % off: 110 ms · 0.9 / 1.1 are 90 ms.
+        // Clocks may drift by 10%, and 110 ms · 0.9 / 1.1 = 90 ms.
         let scene = drifting(patient(sessions(&[A])), 100_000);
         t.script(&scene, ConservativeClient::default(), |w| {
             let (name, ttl, wait) = (name(), ms(110), Some(ms(5_000)));
@@ -426,7 +432,8 @@ fn a_no_to_an_earlier_grant_ends_no_later_one() {
     grade("D-I6 NoHerd", |t| {
         t.script(&fenced(&[A, B, C]), Fencing::default(), |w| {
             let (id, _) = b_misses_its_turn(w);
-            // The old question brings B a second grant. Then its renewals of the first arrive.
+            // B's old request gets it a second grant. Then its renewals of the first grant reach
+            // the server.
             w.release(B, SERVER);
             w.run_for(ms(20));
             granted(w, id, "B's first lease has expired, and its second one has not");
@@ -456,7 +463,7 @@ fn only_an_answer_about_the_present_grant_counts(t: &mut Test) {
 #[test]
 fn whoever_may_wait_gets_a_free_lock_from_a_leader_too() {
     grade("D-I8 KeepAlive", |t| {
-        // A leader of stage 4 has no queue, but the session still checks its grant.
+        // The leader from stage 4 has no queue, but the session still checks its grant.
         t.script(&registered(&[A]), OneHolder, |w| {
             replicas::leads(w, ONE);
             let id = w.op(A, lock_waiting(ms(1_000)));
