@@ -37,14 +37,23 @@ fn ring(cfg: &BalancerConfig, scenario: &Scenario<Cast>) -> Value {
     for backend in WEBS {
         ring.insert(id(backend), 1);
     }
+
     let points = ring.points().map(|point| {
         let node = WEBS.into_iter().find(|backend| id(*backend) == point.member);
-        json!({ "member": point.member, "node": node.map(|node| node.0), "at": fraction(point.position) })
+        json!({
+            "member": point.member,
+            "node": node.map(|node| node.0),
+            "at": fraction(point.position),
+        })
     });
     let keys = (0..KEYS).map(|key| {
         let request = (scenario.show.op)(&get(key));
-        json!({ "label": request.rsplit(' ').next(), "at": fraction(cfg.space.position(spread(key))) })
+        json!({
+            "label": request.rsplit(' ').next(),
+            "at": fraction(cfg.space.position(spread(key))),
+        })
     });
+
     json!({ "points": points.collect::<Vec<_>>(), "keys": keys.collect::<Vec<_>>() })
 }
 
@@ -53,9 +62,11 @@ fn ring(cfg: &BalancerConfig, scenario: &Scenario<Cast>) -> Value {
 fn browsing(scenario: Scenario<Cast>) -> Scenario<Cast> {
     let scenario = scenario.configured(|_, cfg| {
         if let hash_ring::CastConfig::Backend(cfg) = cfg {
-            (cfg.beat_every, cfg.check) = (ms(70), hash_ring::CheckSpec::ttl(ms(110)));
+            cfg.beat_every = ms(70);
+            cfg.check = hash_ring::CheckSpec::ttl(ms(110));
         }
     });
+
     scenario.client("user", |turn: &Turn<'_, Cast>| {
         let after = ms(if turn.nth == 0 { 60 } else { 15 + turn.draw.below(30) });
         Some(Ask { node: FRONT, op: get(turn.draw.again(1).below(KEYS)), after })
@@ -71,6 +82,7 @@ fn scene(name: &str, scenario: Scenario<Cast>) -> AnyScene {
         RegistryTruth::of(REGISTRY).unhurried(),
     );
     let facts = ring(&balancer(), &scenario);
+
     Scene::new(name, ms(25), scenario.with_delay(ms(14)..ms(18)), checkers)
         .watching_from(WORDING, &[CAPACITY, REGISTRY_TRUTH, SAFE_RETRY])
         .with_facts(facts)

@@ -9,6 +9,7 @@ fn what_was_deregistered_stays_so() {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, AGENT, WEB1);
             comes(w, AGENT, WEB2);
+
             told(w, REGISTRY, deregister(WEB1), Reply::Done, "an operator deregisters web-1");
             beats(w, AGENT, WEB2, SYNC * 5);
             is_gone(
@@ -16,8 +17,11 @@ fn what_was_deregistered_stays_so() {
                 WEB1,
                 "an operator deregistered it, and its agent only repeated its old registration",
             );
-            let message = "the agent was told that web-1 was removed, but still has it";
-            w.expect(!agent(w).services.contains(&id(WEB1)), message);
+            w.expect(
+                !agent(w).services.contains(&id(WEB1)),
+                "the agent was told that web-1 was removed, but still has it",
+            );
+
             comes(w, AGENT, WEB1);
             beats(w, AGENT, WEB2, SYNC * 2);
             passes(w, WEB2, "only web-1 was deregistered");
@@ -34,24 +38,52 @@ fn an_old_message_is_no_new_wish() {
             comes(w, AGENT, WEB1);
             told(w, AGENT, deregister(WEB1), Reply::Done, "the program exits");
             w.run_for(ms(100));
-            is_gone(w, WEB1, "after its deregistration, only an old copy of its registration arrived");
+            is_gone(
+                w,
+                WEB1,
+                "after its deregistration, only an old copy of its registration arrived",
+            );
+
             // The deregistration overtakes the registration.
             w.delay(AGENT, REGISTRY, ms(30));
-            told(w, AGENT, register(WEB2), Reply::Done, "web-2 registers, and its agent's message is delayed");
+            told(
+                w,
+                AGENT,
+                register(WEB2),
+                Reply::Done,
+                "web-2 registers, and its agent's message is delayed",
+            );
             w.delay(AGENT, REGISTRY, ms(1));
-            told(w, AGENT, deregister(WEB2), Reply::Done, "web-2 deregisters, and this message arrives first");
+            told(
+                w,
+                AGENT,
+                deregister(WEB2),
+                Reply::Done,
+                "web-2 deregisters, and this message arrives first",
+            );
             w.run_for(ms(60));
             is_gone(w, WEB2, "its deregistration overtook its registration");
+
             // The second registration is lost. If the registry kept the first incarnation, its
             // tombstone would not stop the second.
             comes(w, AGENT, WEB3);
             w.drop_next(AGENT, REGISTRY, 1);
-            told(w, AGENT, register(WEB3), Reply::Done, "web-3 registers again, and its agent's message is lost");
+            told(
+                w,
+                AGENT,
+                register(WEB3),
+                Reply::Done,
+                "web-3 registers again, and its agent's message is lost",
+            );
             beats(w, AGENT, WEB3, SYNC * 2);
             told(w, REGISTRY, deregister(WEB3), Reply::Done, "an operator deregisters web-3");
             w.run_for(SYNC * 2);
-            let message = "an operator deregistered it after its agent had synced, and no program has registered it since";
-            is_gone(w, WEB3, message);
+            is_gone(
+                w,
+                WEB3,
+                "an operator deregistered it after its agent had synced, and no program has \
+                 registered it since",
+            );
         });
     });
 }
@@ -69,15 +101,19 @@ fn the_reaper_sees_what_no_agent_knows() {
                 Status::Passing,
                 "it was registered without an agent, so the agent must not remove it",
             );
+
             w.run_for(TTL * 2 + REAP);
-            let message =
-                "it was registered without an agent, and hasn't sent a heartbeat for a long time";
-            is_gone(w, WEB1, message);
+            is_gone(
+                w,
+                WEB1,
+                "it was registered without an agent, and hasn't sent a heartbeat for a long time",
+            );
             is_gone(
                 w,
                 WEB2,
                 "an agent registered it, and it hasn't sent a heartbeat for a long time",
             );
+
             w.run_for(SYNC * 5);
             is_gone(w, WEB2, "it was removed, and its program has not registered again");
         });
@@ -98,15 +134,18 @@ fn a_deregistration_survives_a_partition_and_a_restart() {
                 "the agent cannot reach the registry, but can accept the request",
             );
             told(w, AGENT, beat(WEB1), Reply::Unknown, "web-1 was deregistered at this agent");
+
             w.crash(AGENT);
             w.run_for(ms(50));
             w.restart(AGENT);
             w.run_for(ms(50));
             let view = agent(w);
             let remembers = view.leaving.contains(&id(WEB1)) && view.services.is_empty();
-            let message =
-                "the agent accepted web-1's deregistration, but forgot it after a restart";
-            w.expect(remembers, message);
+            w.expect(
+                remembers,
+                "the agent accepted web-1's deregistration, but forgot it after a restart",
+            );
+
             w.heal();
             w.run_for(SYNC * 2);
             is_gone(w, WEB1, "the partition has ended, and the agent has synced");
@@ -122,22 +161,33 @@ fn a_partition_ends_and_the_living_are_back() {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, AGENT, WEB1);
             beats(w, AGENT, WEB1, ms(300));
+
             w.partition(&[&[AGENT], &[REGISTRY]]);
             beats(w, AGENT, WEB1, ms(900));
-            is(w, WEB1, Status::Critical, "its heartbeats aren't arriving, so it's missing rather than gone");
+            is(
+                w,
+                WEB1,
+                Status::Critical,
+                "its heartbeats aren't arriving, so it's missing rather than gone",
+            );
             w.heal();
             beats(w, AGENT, WEB1, BEAT + SYNC);
             passes(w, WEB1, "the partition has ended");
+
             // This time, the partition lasts longer than the registry keeps a critical instance.
             w.partition(&[&[AGENT], &[REGISTRY]]);
             beats(w, AGENT, WEB1, TTL * 2 + REAP + ms(100));
             is_gone(w, WEB1, "the registry got no heartbeats, so it was critical for a second");
+
             w.heal();
             beats(w, AGENT, WEB1, SYNC * 2);
             let reply = ask(w, AGENT, beat(WEB1));
-            let message =
-                "the reply to a heartbeat after the registry removed web-1, which should make its program register again";
-            w.expect_eq(reply, Ret::Told(Reply::Unknown), message);
+            w.expect_eq(
+                reply,
+                Ret::Told(Reply::Unknown),
+                "the reply to a heartbeat after the registry removed web-1, which should make its \
+                 program register again",
+            );
             comes(w, AGENT, WEB1);
         });
     });
@@ -148,21 +198,34 @@ fn a_registry_that_forgot_is_told_again() {
     grade("B-I6 RegistryTruth", |t| {
         t.script(&on_a_machine(), RegistryTruth::of(REGISTRY), |w| {
             comes(w, AGENT, WEB1);
+
             w.crash(REGISTRY);
             w.restart(REGISTRY);
             is_gone(w, WEB1, "the registry has restarted without its data");
             beats(w, AGENT, WEB1, SYNC + BEAT);
             passes(w, WEB1, "its agent has synced, and it has sent heartbeats");
+
             // An agent that has lost its disk does not know the old registrations.
             w.crash(AGENT);
             w.restart_with_amnesia(AGENT);
             w.run_for(SYNC);
             is_gone(w, WEB1, "its agent lost its disk and no longer knows it");
             let found = w.run_until(SYNC * 5, |w| agent(w).services.contains(&id(WEB1)));
-            w.expect(!found, "no program has registered web-1 since the agent lost its disk, but the agent has it again");
+            w.expect(
+                !found,
+                "no program has registered web-1 since the agent lost its disk, but the agent has \
+                 it again",
+            );
+
             for _ in 0..4 {
                 if ask(w, AGENT, beat(WEB1)) == Ret::Told(Reply::Unknown) {
-                    told(w, AGENT, register(WEB1), Reply::Done, "web-1 is unknown, so the program registers again");
+                    told(
+                        w,
+                        AGENT,
+                        register(WEB1),
+                        Reply::Done,
+                        "web-1 is unknown, so the program registers again",
+                    );
                 }
                 w.run_for(SYNC);
             }
@@ -179,18 +242,27 @@ fn an_agent_that_lost_its_disk_counts_on() {
             for _ in 0..3 {
                 comes(w, AGENT, WEB1);
             }
+
             w.crash(AGENT);
             w.restart_with_amnesia(AGENT);
+
             // The program registers before the agent gets a reply to its first query.
-            let message =
-                "the program registers with another port, and the agent counts from 1 again";
-            told(w, AGENT, register_as(moved(WEB1), check()), Reply::Done, message);
+            told(
+                w,
+                AGENT,
+                register_as(moved(WEB1), check()),
+                Reply::Done,
+                "the program registers with another port, and the agent counts from 1 again",
+            );
             beats(w, AGENT, WEB1, SYNC * 2);
-            let at = instances(w).remove(&id(WEB1)).map(|entry| entry.at);
-            let message =
-                "web-1 has a new port, and its agent has synced: its address in the registry";
-            w.expect_eq(at, Some("node:7".to_string()), message);
+            let address = instances(w).remove(&id(WEB1)).map(|entry| entry.at);
+            w.expect_eq(
+                address,
+                Some("node:7".to_string()),
+                "web-1 has a new port, and its agent has synced: its address in the registry",
+            );
             passes(w, WEB1, "it has sent its heartbeats");
+
             told(w, AGENT, deregister(WEB1), Reply::Done, "the program exits");
             w.run_for(SYNC * 2);
             is_gone(w, WEB1, "its program exited, and its agent has synced");
@@ -212,6 +284,7 @@ fn successes_are_in_a_row_or_they_do_not_count() {
                 Reply::Done,
                 "web-1 sends the first of two good heartbeats",
             );
+
             w.run_for(TTL + ms(100));
             told(
                 w,
@@ -221,6 +294,7 @@ fn successes_are_in_a_row_or_they_do_not_count() {
                 "web-1 sends a good heartbeat after a missed one",
             );
             is(w, WEB1, Status::Critical, "a heartbeat was missed between the two good ones");
+
             told(
                 w,
                 REGISTRY,
@@ -238,7 +312,8 @@ fn anti_entropy_asks_for_the_difference() {
     grade("B-I6 RegistryTruth", |t| {
         let me = AgentName::new("machine-21");
         let local = |addr, incarnation, leaving| {
-            let (instance, check) = (instance(addr), Some(check()));
+            let instance = instance(addr);
+            let check = Some(check());
             let incarnation = Incarnation(incarnation);
             (id(addr), Local { instance, check, incarnation, leaving })
         };
@@ -258,12 +333,14 @@ fn anti_entropy_asks_for_the_difference() {
         let mut locals = BTreeMap::from([local(WEB1, 1, false), local(WEB2, 2, false)]);
         let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), remote(WEB2, 2)]);
         t.check_eq(requests, vec![], "both sides agree: the requests");
+
         let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1)]);
         t.check_eq(
             requests,
             vec![registers(WEB2, 2)],
             "the registry does not have web-2: the requests",
         );
+
         let tagged = Instance { tags: vec!["v1".to_string()], ..instance(WEB2) };
         let heavy = Instance { weight: 3, ..instance(WEB2) };
         let meta = BTreeMap::from([("zone".to_string(), "b".to_string())]);
@@ -273,38 +350,64 @@ fn anti_entropy_asks_for_the_difference() {
         for (instance, what) in variants {
             let other = OfAgent { instance, ..remote(WEB2, 2) };
             let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), other]);
-            let message = format!("the registry has web-2 with a different {what}: the requests");
-            t.check_eq(requests, vec![registers(WEB2, 2)], message);
+            t.check_eq(
+                requests,
+                vec![registers(WEB2, 2)],
+                format!("the registry has web-2 with a different {what}: the requests"),
+            );
         }
+
         let slow = CheckSpec { failures_before_critical: 9, ..check() };
         for (check, what) in [(None, "without its check"), (Some(slow), "with a different check")] {
             let other = OfAgent { check, ..remote(WEB2, 2) };
             let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), other]);
-            let message = format!("the registry has web-2 {what}: the requests");
-            t.check_eq(requests, vec![registers(WEB2, 2)], message);
+            t.check_eq(
+                requests,
+                vec![registers(WEB2, 2)],
+                format!("the registry has web-2 {what}: the requests"),
+            );
         }
+
         let outdated = OfAgent { instance: moved(WEB2), ..remote(WEB2, 1) };
         let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), outdated]);
-        let message = "the registry has web-2 with another port and incarnation 1, and the agent has incarnation 2: the requests";
-        t.check_eq(requests, vec![registers(WEB2, 2)], message);
+        t.check_eq(
+            requests,
+            vec![registers(WEB2, 2)],
+            "the registry has web-2 with another port and incarnation 1, and the agent has \
+             incarnation 2: the requests",
+        );
+
         let requests = reconcile(&me, &mut locals, &[remote(WEB1, 1), remote(WEB2, 1)]);
-        let message = "the registry has an identical web-2 with incarnation 1, and the agent has incarnation 2: the requests";
-        t.check_eq(requests, vec![registers(WEB2, 2)], message);
+        t.check_eq(
+            requests,
+            vec![registers(WEB2, 2)],
+            "the registry has an identical web-2 with incarnation 1, and the agent has \
+             incarnation 2: the requests",
+        );
+
         let requests = reconcile(&me, &mut locals, &[]);
         let both = [registers(WEB1, 1), registers(WEB2, 2)];
         t.check(
             requests.len() == 2 && both.iter().all(|request| requests.contains(request)),
             format!("the registry has neither web-1 nor web-2, but the requests are {requests:?}"),
         );
+
         let requests =
             reconcile(&me, &mut locals, &[remote(WEB1, 1), remote(WEB2, 2), remote(WEB3, 9)]);
-        let message =
-            "the registry has web-3 from this agent, which no longer knows it: the requests";
-        t.check_eq(requests, vec![removes(WEB3, 9)], message);
+        t.check_eq(
+            requests,
+            vec![removes(WEB3, 9)],
+            "the registry has web-3 from this agent, which no longer knows it: the requests",
+        );
+
         let requests = reconcile(&me, &mut BTreeMap::new(), &[remote(WEB2, 7), remote(WEB3, 9)]);
         let both =
             [removes(WEB2, 7), removes(WEB3, 9)].iter().all(|request| requests.contains(request));
-        t.check(both, "the registry has two instances that the agent no longer knows, but they are not both deregistered");
+        t.check(
+            both,
+            "the registry has two instances that the agent no longer knows, but they are not both \
+             deregistered",
+        );
 
         let mut locals = BTreeMap::from([local(WEB1, 4, true), local(WEB2, 2, true)]);
         let message =
@@ -313,21 +416,25 @@ fn anti_entropy_asks_for_the_difference() {
             let requests = reconcile(&me, &mut locals, &[known]);
             t.check_eq(requests, vec![removes(WEB1, 4)], message);
         }
+
         let left: Vec<_> = locals.keys().cloned().collect();
         t.check_eq(
             left,
             vec![id(WEB1)],
             "the registry no longer has web-2: the tombstones that are left",
         );
+
         a_check_that_the_program_has_dropped_is_a_difference(t);
     });
 }
 
 fn a_check_that_the_program_has_dropped_is_a_difference(t: &mut Test) {
-    let (me, incarnation) = (AgentName::new("machine-21"), Incarnation(2));
+    let me = AgentName::new("machine-21");
+    let incarnation = Incarnation(2);
     let local = Local { instance: instance(WEB1), check: None, incarnation, leaving: false };
     let by = By::Agent(me.clone(), incarnation);
     let expected = vec![Request::Register { instance: instance(WEB1), check: None, by }];
+
     for (instance, check, what) in [
         (instance(WEB1), Some(check()), "with a check that the program doesn't want"),
         (

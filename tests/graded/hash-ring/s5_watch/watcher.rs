@@ -9,6 +9,7 @@ fn a_watcher_follows() {
         t.script(&watched(blocking()), judged(), |w| {
             w.run_for(ms(10));
             knows(w, &[], "no instance is registered");
+
             for (op, expected) in [
                 (there(WEB1), &[WEB1][..]),
                 (there(WEB2), &[WEB1, WEB2]),
@@ -20,12 +21,18 @@ fn a_watcher_follows() {
                 w.run_for(ms(10));
                 knows(w, expected, "the list has changed, and the watcher was waiting for this");
             }
+
             let before = asked(w);
             w.run_for(WAIT * 4);
             knows(w, &[WEB1], "nothing has changed for four time limits");
             let polls = asked(w) - before;
-            let message = format!("the time limit of a query is 800 ms, but the watcher has sent {polls} queries in 3,200 ms without a change");
-            w.expect(polls <= 5, message);
+            w.expect(
+                polls <= 5,
+                format!(
+                    "the time limit of a query is 800 ms, but the watcher has sent {polls} \
+                     queries in 3,200 ms without a change"
+                ),
+            );
         });
     });
 }
@@ -38,6 +45,7 @@ fn a_registry_restarts_with_a_lower_index() {
             stumbles_often(w);
             w.run_for(ms(10));
             knows(w, &[WEB1], "web-1 has registered, and the index has grown for a while");
+
             w.crash(REGISTRY);
             w.run_for(ms(20));
             w.restart(REGISTRY);
@@ -62,10 +70,17 @@ fn an_index_that_went_back_is_heard() {
             stumbles_often(w);
             w.run_for(ms(10));
             let listener = w.op(WATCHER, Op::Watch);
+
             // The registry restarts while the next query is in flight. No reply is lost, so the
             // smaller index is the only sign of the restart.
             w.hold(WATCHER, REGISTRY);
-            told(w, REGISTRY, report(WEB1, Report::Fail), Reply::Done, "web-1 reports another failure");
+            told(
+                w,
+                REGISTRY,
+                report(WEB1, Report::Fail),
+                Reply::Done,
+                "web-1 reports another failure",
+            );
             told(w, REGISTRY, beat(WEB1), Reply::Done, "web-1 sends a good heartbeat");
             w.run_for(ms(10));
             w.crash(REGISTRY);
@@ -74,21 +89,38 @@ fn an_index_that_went_back_is_heard() {
             w.release(WATCHER, REGISTRY);
             w.run_for(ms(10));
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers");
+
             // Let the reply with the smaller index arrive, but hold back the next query.
             w.hold(WATCHER, REGISTRY);
             w.run_for(WAIT + ms(100));
             knows(w, &[WEB1, WEB2], "the registry has sent a new list with a smaller index");
             let last = w.answers(listener).last().map(|result| names(&ids_of(result)));
-            let message = "the last list that the listener received, which had a smaller index but new content";
-            w.expect_eq(last.as_deref(), Some("web-1, web-2"), message);
+            w.expect_eq(
+                last.as_deref(),
+                Some("web-1, web-2"),
+                "the last list that the listener received, which had a smaller index but new \
+                 content",
+            );
+
             w.release(WATCHER, REGISTRY);
             w.run_for(POLL);
-            knows(w, &[WEB1, WEB2], "the registry has restarted with a smaller index, and a time limit has passed");
+            knows(
+                w,
+                &[WEB1, WEB2],
+                "the registry has restarted with a smaller index, and a time limit has passed",
+            );
             hears_at_once(w, "and the watcher has received a smaller index");
+
             // The index drops again, but this time the same two instances are registered.
             let lists = w.answers(listener).len();
             w.hold(WATCHER, REGISTRY);
-            told(w, REGISTRY, register(WEB3), Reply::Done, "web-3 registers and is critical at first");
+            told(
+                w,
+                REGISTRY,
+                register(WEB3),
+                Reply::Done,
+                "web-3 registers and is critical at first",
+            );
             w.run_for(ms(10));
             w.crash(REGISTRY);
             w.restart(REGISTRY);
@@ -97,7 +129,12 @@ fn an_index_that_went_back_is_heard() {
             }
             w.release(WATCHER, REGISTRY);
             w.run_for(POLL);
-            hears(w, listener, lists, "only the index went back, and the content of the list is the same");
+            hears(
+                w,
+                listener,
+                lists,
+                "only the index went back, and the content of the list is the same",
+            );
         });
     });
 }
@@ -111,16 +148,27 @@ fn an_older_state_comes_back() {
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers after the snapshot");
             w.run_for(ms(5));
             knows(w, &[WEB1, WEB2], "web-2 has registered");
+
             w.crash(REGISTRY);
             w.restart(REGISTRY);
             let (index, list) = now(w);
-            let message = "the registry was restored from its snapshot, which contains only web-1: the number of instances";
-            w.expect_eq(list.len(), 1, message);
+            w.expect_eq(
+                list.len(),
+                1,
+                "the registry was restored from its snapshot, which contains only web-1: the \
+                 number of instances",
+            );
+
             w.run_for(POLL);
-            let message = "the registry was restored from an older snapshot, and a time limit has passed";
-            knows(w, &[WEB1], message);
-            let message = "the watcher uses an index that this registry has never sent";
-            w.expect(watcher(w).index <= index, message);
+            knows(
+                w,
+                &[WEB1],
+                "the registry was restored from an older snapshot, and a time limit has passed",
+            );
+            w.expect(
+                watcher(w).index <= index,
+                "the watcher uses an index that this registry has never sent",
+            );
         });
     });
 }
@@ -133,6 +181,7 @@ fn one_index_two_lists() {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
             let before = watcher(w).index;
+
             w.crash(REGISTRY);
             w.restart(REGISTRY);
             told(
@@ -148,6 +197,7 @@ fn one_index_two_lists() {
                 before,
                 "this test needs the same index before and after the restart",
             );
+
             w.run_for(POLL);
             knows(
                 w,
@@ -164,12 +214,15 @@ fn a_registry_that_knows_nobody_is_believed() {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
+
             w.crash(REGISTRY);
             w.restart(REGISTRY);
             w.run_for(POLL);
-            let message =
-                "the registry has restarted without instances, and has sent an empty list";
-            knows(w, &[], message);
+            knows(
+                w,
+                &[],
+                "the registry has restarted without instances, and has sent an empty list",
+            );
         });
     });
 }
@@ -180,27 +233,51 @@ fn failures_make_pauses() {
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
+
             w.crash(REGISTRY);
             let mut last = w.now();
             let mut gaps = Vec::new();
             let mut sent = asked(w);
             while gaps.len() < 70 {
                 let retried = w.run_until(ms(5_000), |w| asked(w) > sent);
-                w.expect(retried, "a query has failed, but the watcher has not sent another one for 5 s");
+                w.expect(
+                    retried,
+                    "a query has failed, but the watcher has not sent another one for 5 s",
+                );
                 gaps.push(w.now().since(last).as_millis() as u64);
-                (last, sent) = (w.now(), asked(w));
-                knows(w, &[WEB1], "the registry does not answer, but the instances may still be running");
+                last = w.now();
+                sent = asked(w);
+                knows(
+                    w,
+                    &[WEB1],
+                    "the registry does not answer, but the instances may still be running",
+                );
             }
+
             // Apart from the pause, the gap between two queries is 900 ms: the time limit, another
             // sixteenth of it, and 50 ms of `patience`.
             let pauses: Vec<u64> = gaps[1..].iter().map(|gap| gap.saturating_sub(900)).collect();
-            let message = "the pauses from the second failure on, in ms. The first pause should be 50 ms, doubling up to 400 ms";
-            w.expect_eq(pauses[..6].to_vec(), vec![100, 200, 400, 400, 400, 400], message);
+            w.expect_eq(
+                pauses[..6].to_vec(),
+                vec![100, 200, 400, 400, 400, 400],
+                "the pauses from the second failure on, in ms. The first pause should be 50 ms, \
+                 doubling up to 400 ms",
+            );
             let wrong_pause = pauses[2..].iter().find(|pause| **pause != 400);
-            let message = "of 70 failures in a row, from the fourth on: the first pause that isn't 400 ms";
-            w.expect_eq(wrong_pause, None, message);
+            w.expect_eq(
+                wrong_pause,
+                None,
+                "of 70 failures in a row, from the fourth on: the first pause that isn't 400 ms",
+            );
+
             w.restart(REGISTRY);
-            told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers with the restarted registry");
+            told(
+                w,
+                REGISTRY,
+                there(WEB2),
+                Reply::Done,
+                "web-2 registers with the restarted registry",
+            );
             w.run_for(POLL);
             knows(w, &[WEB2], "the registry answers again");
             w.expect_eq(watcher(w).failures, 0, "the number of failures in a row after a reply");
@@ -219,10 +296,16 @@ fn a_watcher_that_knows_nobody_yet_pauses_too() {
             w.cut_link(REGISTRY, WATCHER);
             w.crash(WATCHER);
             w.restart(WATCHER);
+
             let actual = pauses(w, 3);
-            let message = "the pauses of a watcher without a list after its second, third and fourth failure in a row, in ms. The first pause should be 30 ms, doubling up to 100 ms";
-            w.expect_eq(actual, vec![60, 100, 100], message);
+            w.expect_eq(
+                actual,
+                vec![60, 100, 100],
+                "the pauses of a watcher without a list after its second, third and fourth \
+                 failure in a row, in ms. The first pause should be 30 ms, doubling up to 100 ms",
+            );
         });
+
         the_pause_doubles_as_often_as_it_must(t);
     });
 }
@@ -234,9 +317,14 @@ fn the_pause_doubles_as_often_as_it_must(t: &mut Test) {
         told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
         w.run_for(SOON);
         let listener = w.op(WATCHER, Op::Watch);
+
         let actual = pauses(w, 11);
-        let message = "the pauses after eleven failures in a row, in ms. They should start at 1 ms and double up to 1,000 ms";
-        w.expect_eq(actual, vec![1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_000], message);
+        w.expect_eq(
+            actual,
+            vec![1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_000],
+            "the pauses after eleven failures in a row, in ms. They should start at 1 ms and \
+             double up to 1,000 ms",
+        );
         hears(w, listener, 1, "the queries have failed, and the list is the same");
     });
 }
@@ -247,6 +335,7 @@ fn an_answer_ends_a_row_of_failures() {
         t.script(&watched(blocking()), converging(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
+
             for before in
                 ["there was no failure", "there were two failures and a reply with the same list"]
             {
@@ -266,6 +355,7 @@ fn an_index_that_came_again_is_heard() {
         t.script(&watched(blocking()), judged(), |w| {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
+
             // While the next query is in flight, the registry restarts and reaches the same index
             // as before. No query fails, and the index doesn't reveal the restart either.
             w.hold(WATCHER, REGISTRY);
@@ -294,10 +384,10 @@ fn an_index_that_came_again_is_heard() {
                 before,
                 "this test needs the same index before and after the restart",
             );
+
             w.release(WATCHER, REGISTRY);
             w.run_for(POLL);
-            let message = "the reply has a different list with the same index as before";
-            knows(w, &[WEB2, WEB3], message);
+            knows(w, &[WEB2, WEB3], "the reply has a different list with the same index as before");
         });
     });
 }
@@ -310,6 +400,7 @@ fn another_place_is_news() {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
             let listener = w.op(WATCHER, Op::Watch);
+
             let moved = Instance { port: 7, ..instance(WEB1) };
             let tagged = Instance { tags: vec!["v2".to_string()], ..moved.clone() };
             let heavy = Instance { weight: 3, ..tagged.clone() };
@@ -328,6 +419,7 @@ fn another_place_is_news() {
                 );
             }
         });
+
         each_other_list_is_news_whatever_its_index(t);
     });
 }
@@ -337,6 +429,7 @@ fn each_other_list_is_news_whatever_its_index(t: &mut Test) {
         told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
         w.run_for(SOON);
         let listener = w.op(WATCHER, Op::Watch);
+
         w.hold(WATCHER, REGISTRY);
         told(w, REGISTRY, deregister(WEB1), Reply::Done, "web-1 deregisters");
         w.run_for(SOON);
@@ -377,11 +470,13 @@ fn news_are_told_and_wake_ups_are_not() {
             let early = w.op(WATCHER, Op::Watch);
             w.run_for(ms(10));
             hears(w, early, 1, "the first list is empty");
+
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
             let late = w.op(WATCHER, Op::Watch);
             hears(w, late, 1, "the listener subscribed when there was already a list");
             hears(w, early, 2, "the first list was empty, and the second contains web-1");
+
             w.run_for(WAIT * 5);
             hears(w, early, 2, "nothing has changed for five time limits");
             told(
@@ -391,6 +486,7 @@ fn news_are_told_and_wake_ups_are_not() {
                 Reply::Unknown,
                 "web-2 is not registered",
             );
+
             // web-2 starts out critical, so the list of passing instances doesn't change.
             told(
                 w,
@@ -401,6 +497,7 @@ fn news_are_told_and_wake_ups_are_not() {
             );
             w.run_for(SOON);
             hears(w, early, 2, "only a critical instance has registered");
+
             told(w, REGISTRY, beat(WEB2), Reply::Done, "web-2 sends a heartbeat");
             w.run_for(SOON);
             hears(w, early, 3, "web-2 is passing");
@@ -410,6 +507,7 @@ fn news_are_told_and_wake_ups_are_not() {
                 Some("web-1, web-2"),
                 "the last list that the listener received",
             );
+
             w.crash(REGISTRY);
             w.restart(REGISTRY);
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers again");
@@ -432,14 +530,18 @@ fn an_answer_to_an_older_question_is_old() {
             told(w, REGISTRY, there(WEB1), Reply::Done, "web-1 registers");
             w.run_for(ms(10));
             let listener = w.op(WATCHER, Op::Watch);
+
             w.hold(REGISTRY, WATCHER);
             told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers, and the reply to the watcher is delayed");
             w.run_for(WAIT + ms(200));
             told(w, REGISTRY, deregister(WEB2), Reply::Done, "web-2 deregisters");
-            let without_web2 = |msg: &Msg| matches!(msg, Msg::Tell(_, Reply::Instances { list, .. }) if list.len() == 1);
+
+            let without_web2 = |msg: &Msg| match msg { Msg::Tell(_, Reply::Instances { list, .. }) => list.len() == 1, _ => false };
             let has_newest_reply = |w: &Play| w.waiting().iter().any(|(_, _, msg)| without_web2(msg));
             let retried = w.run_until(ms(1_500), has_newest_reply);
-            w.expect(retried, "the watcher hasn't had a reply for two time limits, but has not sent another query");
+            w.expect(retried, "the watcher hasn't had a reply for two time limits, but has not sent another \
+                 query");
+
             // The newest reply overtakes the others.
             w.deliver(REGISTRY, WATCHER, without_web2);
             w.release(REGISTRY, WATCHER);

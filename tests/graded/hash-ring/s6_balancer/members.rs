@@ -24,9 +24,11 @@ fn another_weight_takes_another_share() {
                 are_served_by(w, &actual, &expected, reason);
             };
             expect_routing(w, &before, "all backends have weight 1");
+
             let heavy = Instance { weight: 4, ..instance(WEB1) };
             reregister(w, heavy, "web-1 registers with weight 4");
             expect_routing(w, &after, "web-1 has weight 4 now");
+
             reregister(
                 w,
                 Instance { weight: 0, ..instance(WEB1) },
@@ -34,6 +36,7 @@ fn another_weight_takes_another_share() {
             );
             let without_web1 = ring_of(&[(WEB2, 1), (WEB3, 1)]);
             expect_routing(w, &without_web1, "web-1 has weight 0 now");
+
             reregister(w, instance(WEB1), "web-1 registers with weight 1 again");
             expect_routing(w, &before, "web-1 has weight 1 again");
         });
@@ -46,13 +49,16 @@ fn who_stays_keeps_what_is_known_of_it() {
         t.script(&scene(), (), |w| {
             begins(w);
             is_ejected(w, WEB1, Answering::Refusing, get);
+
             let message =
                 "web-1 has registered with a different weight, and hasn't answered a probe";
             reregister(w, Instance { weight: 2, ..instance(WEB1) }, message);
             are_out(w, &[WEB1], message);
             goes_elsewhere(w, WEB1, get(key_of(WEB1)), 1, "web-1 is ejected");
+
             leaves(w, WEB3);
             are_out(w, &[WEB1], "web-3 has left, and web-1 hasn't answered a probe");
+
             leaves(w, WEB2);
             are_out(w, &[], "web-1 is the only backend, and half of the backends must stay");
             set(w, WEB1, Answering::Yes);
@@ -63,6 +69,7 @@ fn who_stays_keeps_what_is_known_of_it() {
                 "web-1 is the only backend, was readmitted, and answers again",
             );
         });
+
         t.script(&scene(), (), |w| {
             begins(w);
             set(w, WEB1, Answering::Refusing);
@@ -79,10 +86,12 @@ fn who_stays_keeps_what_is_known_of_it() {
                 "web-1 has failed twice, web-3 has left, and web-1 has failed again",
             );
         });
+
         t.script(&scene(), (), |w| {
             begins(w);
             let moved = Instance { port: instance(WEB2).port, ..instance(WEB1) };
             reregister(w, moved, "web-1 has registered with the address of web-2");
+
             let before = (sent(w, WEB1), sent(w, WEB2));
             let result = reply(w, FRONT, get(key_of(WEB1)), ms(50));
             w.expect_eq(
@@ -91,9 +100,11 @@ fn who_stays_keeps_what_is_known_of_it() {
                 "the result of a request for one of web-1's keys",
             );
             let actual = (sent(w, WEB1) - before.0, sent(w, WEB2) - before.1);
-            let message =
-                "the number of requests that were sent to the old and to the new address of web-1";
-            w.expect_eq(actual, (0, 1), message);
+            w.expect_eq(
+                actual,
+                (0, 1),
+                "the number of requests that were sent to the old and to the new address of web-1",
+            );
         });
     });
 }
@@ -111,8 +122,10 @@ fn who_moves_keeps_what_is_known_of_it() {
                 &[WEB1],
                 "web-1 has a new address, and hasn't answered a probe since its failures",
             );
+
             w.run_for(ms(300));
             are_out(w, &[], "web-1 has answered a probe at its new address");
+
             hold_answers(w);
             for _ in 0..3 {
                 w.op(FRONT, get(key_of(WEB1)));
@@ -123,12 +136,17 @@ fn who_moves_keeps_what_is_known_of_it() {
                 instance(WEB1),
                 "web-1 registers with its old address while it's handling requests",
             );
-            let message = "the requests in flight after web-1 has changed its address";
-            w.expect_eq(balancer(w, FRONT).in_flight, before, message);
+            w.expect_eq(
+                balancer(w, FRONT).in_flight,
+                before,
+                "the requests in flight after web-1 has changed its address",
+            );
+
             release_answers(w);
             w.run_for(ms(10));
             rests(w, "after all were answered");
         });
+
         a_changed_backend_keeps_its_failures(t);
         new_lists_do_not_delay_a_probe(t);
     });
@@ -143,10 +161,14 @@ fn a_changed_backend_keeps_its_failures(t: &mut Test) {
             refuses(w, WEB1, key_of(WEB1), 2);
             reregister(w, changed, "web-1 registers again");
             refuses(w, WEB1, key_of(WEB1), 1);
-            let reason = format!(
-                "web-1 has failed twice, has registered with a different {what}, and has failed again"
+            are_out(
+                w,
+                &[WEB1],
+                &format!(
+                    "web-1 has failed twice, has registered with a different {what}, and has \
+                     failed again"
+                ),
             );
-            are_out(w, &[WEB1], &reason);
         });
     }
 }
@@ -159,8 +181,12 @@ fn new_lists_do_not_delay_a_probe(t: &mut Test) {
             leaves(w, WEB3);
             returns(w, WEB3);
         }
-        let reason = "web-1 answers again, and its probe was due 200 ms after its ejection, however often the list has changed";
-        are_out(w, &[], reason);
+        are_out(
+            w,
+            &[],
+            "web-1 answers again, and its probe was due 200 ms after its ejection, however often \
+             the list has changed",
+        );
     });
 }
 
@@ -173,22 +199,37 @@ fn a_backend_that_leaves_finishes_its_work() {
             w.delay(WEB1, FRONT, ms(40));
             let request = w.op(FRONT, get(key));
             w.run_for(ms(5));
+
             leaves(w, WEB1);
             are_known(w, &[WEB2, WEB3], "web-1 has deregistered");
             let in_flight = balancer(w, FRONT).in_flight.get(&id(WEB1)).copied();
-            let message = "the number of requests in flight at web-1, which has deregistered but is still handling one";
-            w.expect_eq(in_flight, Some(1), message);
+            w.expect_eq(
+                in_flight,
+                Some(1),
+                "the number of requests in flight at web-1, which has deregistered but is still \
+                 handling one",
+            );
+
             let before = sent(w, WEB1);
             for key in [key, 1, 2, 3, 4] {
                 goes_elsewhere(w, WEB1, get(key), 1, "web-1 has left");
             }
-            w.expect_eq(sent(w, WEB1), before, "the number of requests that were sent to web-1, which has left");
+            w.expect_eq(
+                sent(w, WEB1),
+                before,
+                "the number of requests that were sent to web-1, which has left",
+            );
+
             w.run_for(ms(20));
             let result = w.answer(request).cloned();
             let expected = Ret::Served { by: id(WEB1), tries: 1 };
-            let message = "the result of the request that was in flight when web-1 left";
-            w.expect_eq(result, Some(expected.clone()), message);
+            w.expect_eq(
+                result,
+                Some(expected.clone()),
+                "the result of the request that was in flight when web-1 left",
+            );
             rests(w, "after all were answered");
+
             returns(w, WEB1);
             let result = reply(w, FRONT, get(key), ms(100));
             w.expect_eq(result, expected, "web-1 is back, and the key belongs to it: the result");
@@ -206,17 +247,25 @@ fn what_is_under_way_counts_until_it_ends() {
                 w.op(FRONT, get(key_of(WEB1)));
             }
             let before = balancer(w, FRONT).in_flight;
+
             leaves(w, WEB1);
             returns(w, WEB1);
-            let message = "the requests in flight after web-1 has left and come back, and is still handling its old ones";
-            w.expect_eq(balancer(w, FRONT).in_flight, before, message);
+            w.expect_eq(
+                balancer(w, FRONT).in_flight,
+                before,
+                "the requests in flight after web-1 has left and come back, and is still handling \
+                 its old ones",
+            );
+
             release_answers(w);
             w.run_for(ms(5));
             rests(w, "after all were answered");
         });
+
         let often = BalancerConfig { probe_every: ms(10), ..balancing() };
         t.script(&balanced(blocking(), often), (), |w| {
             begins(w);
+
             // Each backend gets one request, so that web-1 has room for another one.
             for addr in WEBS {
                 w.delay(addr, FRONT, ms(40));
@@ -227,16 +276,22 @@ fn what_is_under_way_counts_until_it_ends() {
                 w.delay(addr, FRONT, ms(1));
             }
             let before = balancer(w, FRONT).in_flight;
+
             is_ejected(w, WEB1, Answering::Refusing, get);
             set(w, WEB1, Answering::Yes);
             w.run_for(ms(12));
             are_out(w, &[], "web-1 has answered a probe");
-            let message =
-                "the requests in flight after web-1 was readmitted, and is still handling an old one";
-            w.expect_eq(balancer(w, FRONT).in_flight, before, message);
+            w.expect_eq(
+                balancer(w, FRONT).in_flight,
+                before,
+                "the requests in flight after web-1 was readmitted, and is still handling an old \
+                 one",
+            );
+
             w.run_for(ms(20));
             rests(w, "after all were answered");
         });
+
         a_request_counts_whatever_weight_its_backend_gets(t);
     });
 }
@@ -252,10 +307,15 @@ fn a_request_counts_whatever_weight_its_backend_gets(t: &mut Test) {
                 Instance { weight, ..instance(WEB1) },
                 "web-1 registers with a different weight",
             );
-            let message = format!(
-                "the requests in flight after web-1 got weight {weight}, and is still handling one"
+            w.expect_eq(
+                balancer(w, FRONT).in_flight,
+                BTreeMap::from([(id(WEB1), 1)]),
+                format!(
+                    "the requests in flight after web-1 got weight {weight}, and is still \
+                     handling one"
+                ),
             );
-            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(id(WEB1), 1)]), message);
+
             release_answers(w);
             w.run_for(ms(5));
             rests(w, "after all were answered");
@@ -268,6 +328,7 @@ fn two_may_leave_at_once() {
     grade("B-I8 ViewAgreement", |t| {
         t.script(&scene(), (all(), Served::default()), |w| {
             begins(w);
+
             // Delay the balancer's next query, so that one reply contains several changes.
             w.hold(FRONT, REGISTRY);
             for addr in WEBS {
@@ -283,6 +344,7 @@ fn two_may_leave_at_once() {
                 members(&[WEB1]),
                 "the backends that answered 40 keys after the others have left",
             );
+
             // The query that's already waiting gets the first change. The next reply contains the
             // other two.
             w.hold(FRONT, REGISTRY);
@@ -312,10 +374,12 @@ fn what_was_out_and_left_comes_back_in() {
             is_ejected(w, WEB1, Answering::Silent, get);
             leaves(w, WEB1);
             are_out(w, &[], "web-1 has left");
+
             set(w, WEB1, Answering::Yes);
             returns(w, WEB1);
             serves(w, WEB1, key_of(WEB1), "web-1 has registered again, and the key belongs to it");
         });
+
         a_backend_that_comes_back_has_no_failures(t);
     });
 }
@@ -325,19 +389,22 @@ fn a_backend_that_comes_back_has_no_failures(t: &mut Test) {
         t.script(&balanced(blocking(), roomy()), (), |w| {
             begins(w);
             refuses(w, WEB1, key_of(WEB1), failures);
-            match loses_its_weight {
-                true => {
-                    reregister(w, Instance { weight: 0, ..instance(WEB1) }, "web-1 has weight 0")
-                }
-                false => leaves(w, WEB1),
+            if loses_its_weight {
+                reregister(w, Instance { weight: 0, ..instance(WEB1) }, "web-1 has weight 0");
+            } else {
+                leaves(w, WEB1);
             }
+
             returns(w, WEB1);
             refuses(w, WEB1, key_of(WEB1), 1);
             let what = if loses_its_weight { "had weight 0" } else { "was not in the list" };
-            let reason = format!(
-                "web-1 failed {failures} times, {what} for a while, and has failed once since"
+            are_out(
+                w,
+                &[],
+                &format!(
+                    "web-1 failed {failures} times, {what} for a while, and has failed once since"
+                ),
             );
-            are_out(w, &[], &reason);
         });
     }
 }
@@ -348,6 +415,7 @@ fn whoever_has_no_weight_is_no_half() {
         t.script(&scene(), (), |w| {
             begins(w);
             is_ejected(w, WEB1, Answering::Refusing, get);
+
             for addr in [WEB2, WEB3] {
                 reregister(
                     w,
@@ -358,9 +426,11 @@ fn whoever_has_no_weight_is_no_half() {
             let message =
                 "web-1 is the only backend with a weight above 0, and half of those must stay";
             are_out(w, &[], message);
+
             set(w, WEB1, Answering::Yes);
             serves(w, WEB1, key_of(WEB1), message);
         });
+
         // Failures at a backend of weight 0 don't eject it, and don't keep another backend from
         // being ejected.
         let roomy = BalancerConfig { epsilon_permille: 100_000, ..balancing() };
@@ -371,6 +441,7 @@ fn whoever_has_no_weight_is_no_half() {
                 w.op(FRONT, get(key_of(WEB3)));
             }
             w.run_for(ms(5));
+
             reregister(
                 w,
                 Instance { weight: 0, ..instance(WEB3) },
@@ -389,6 +460,7 @@ fn when_all_have_left_nobody_is_out() {
         t.script(&scene(), (), |w| {
             begins(w);
             is_ejected(w, WEB1, Answering::Refusing, get);
+
             // The balancer gets a list without web-3, and then an empty one.
             w.hold(FRONT, REGISTRY);
             for addr in [WEB3, WEB1, WEB2] {
@@ -398,6 +470,7 @@ fn when_all_have_left_nobody_is_out() {
             w.run_for(SOON);
             are_known(w, &[], "all backends have left");
             are_out(w, &[], "all backends have left, including web-1");
+
             set(w, WEB1, Answering::Yes);
             for addr in WEBS {
                 returns(w, addr);
@@ -415,11 +488,13 @@ fn who_goes_away_counts_no_more() {
             let key = key_of(WEB1);
             hold_answers(w);
             let requests: Vec<OpId> = (0..10).map(|_| w.op(FRONT, get(key))).collect();
+
             for op in requests {
                 w.cancel(op);
             }
             rests(w, "after all users have canceled their requests");
             are_out(w, &[], "canceled requests say nothing about the backends");
+
             release_answers(w);
             w.run_for(ms(300));
             serves(w, WEB1, key, "no request is in flight, and the key belongs to web-1");
@@ -440,10 +515,16 @@ fn an_agent_restarts_and_no_key_moves() {
             w.run_for(ms(500));
             let before = owners(w, FRONT, 40);
             let used: BTreeSet<_> = before.values().cloned().collect();
-            w.expect_eq(used, members(&WEBS), "the backends that answered 40 keys, after three heartbeats each");
+            w.expect_eq(
+                used,
+                members(&WEBS),
+                "the backends that answered 40 keys, after three heartbeats each",
+            );
+
             w.crash(AGENT);
             let during = owners(w, FRONT, 40);
             are_served_by(w, &during, &before, "the agent has been down for less than a TTL");
+
             w.restart(AGENT);
             for addr in WEBS {
                 w.op(addr, Op::Registered(true));
@@ -451,9 +532,13 @@ fn an_agent_restarts_and_no_key_moves() {
             w.run_for(ms(10));
             for _ in 0..4 {
                 let after = owners(w, FRONT, 40);
-                let message =
-                    "the agent has restarted within the TTL, and the backends have registered again";
-                are_served_by(w, &after, &before, message);
+                are_served_by(
+                    w,
+                    &after,
+                    &before,
+                    "the agent has restarted within the TTL, and the backends have registered \
+                     again",
+                );
                 w.run_for(ms(50));
             }
         });
@@ -468,15 +553,23 @@ fn who_was_missing_is_back_with_its_next_heartbeat() {
         t.script(&with_front(scene, FRONT, balancing()), all(), |w| {
             begins(w);
             let before = owners(w, FRONT, 40);
+
             w.partition(&[&[AGENT], &[REGISTRY]]);
+
             // The partition ends halfway between two heartbeats, before the agent's next sync.
             w.run_for(ms(850) - w.now().since(SimTime(0)));
             are_known(w, &[], "no heartbeat has reached the registry for two TTLs");
+
             w.heal();
             w.run_for(BEAT + SOON);
             let after = owners(w, FRONT, 40);
-            let message = "the partition has ended, all three backends have sent a heartbeat, and none of them was removed";
-            are_served_by(w, &after, &before, message);
+            are_served_by(
+                w,
+                &after,
+                &before,
+                "the partition has ended, all three backends have sent a heartbeat, and none of \
+                 them was removed",
+            );
         });
     });
 }
@@ -487,17 +580,20 @@ fn a_registry_starts_anew_and_requests_go_on() {
         let scene = balanced(with_snapshots(ms(300)), balancing());
         t.script(&scene, (all(), Served::default()), |w| {
             begins(w);
+
             // The index grows for a while after the snapshot.
             w.run_for(ms(290));
             for _ in 0..6 {
                 leaves(w, WEB3);
                 returns(w, WEB3);
             }
+
             w.crash(REGISTRY);
             owners(w, FRONT, 20);
             w.restart(REGISTRY);
             w.run_for(POLL);
             owners(w, FRONT, 20);
+
             leaves(w, WEB3);
             are_known(
                 w,
@@ -506,6 +602,7 @@ fn a_registry_starts_anew_and_requests_go_on() {
             );
             let used: BTreeSet<_> = owners(w, FRONT, 40).into_values().collect();
             w.expect_eq(used, members(&[WEB1, WEB2]), "the backends that answered 40 keys");
+
             returns(w, WEB3);
             are_known(w, &WEBS, "web-3 has come back");
         });

@@ -13,6 +13,7 @@ fn retries_are_a_share_of_the_requests() {
             3,
             "retries left before the first request, with a reserve of 3",
         );
+
         for _ in 0..25 {
             budget.request(&cfg, at(10));
         }
@@ -21,6 +22,7 @@ fn retries_are_a_share_of_the_requests() {
             3,
             "retries left after 25 requests: 10% is only 2, so the reserve of 3 applies",
         );
+
         for _ in 0..34 {
             budget.request(&cfg, at(450));
         }
@@ -29,6 +31,7 @@ fn retries_are_a_share_of_the_requests() {
             5,
             "retries left after 59 requests: 10% of them, rounded down",
         );
+
         for left in [4, 3, 2, 1, 0] {
             t.check(
                 budget.spend(&cfg, at(460)),
@@ -42,34 +45,47 @@ fn retries_are_a_share_of_the_requests() {
             0,
             "retries left half a second later, in the same window",
         );
+
         // The first 25 requests are now more than a window old, but the 5 retries aren't.
         let left = budget.left(&cfg, at(1_050));
-        let message = format!(
-            "with 34 requests, the budget allows 3 retries in this window, but {left} are left"
+        t.check(
+            left <= 3,
+            format!(
+                "with 34 requests, the budget allows 3 retries in this window, but {left} are left"
+            ),
         );
-        t.check(left <= 3, message);
         t.check_eq(
             budget.left(&cfg, at(2_000)),
             3,
             "retries left two windows later, when only the reserve counts",
         );
+
         // Requests from an earlier window fail in this one, which has no requests of its own.
         for left in [2, 1, 0] {
             t.check(
                 budget.spend(&cfg, at(2_000)),
                 "the reserve of 3 is not used up, but spend returned false",
             );
-            let message = "retries left in a window without requests, after part of the reserve of 3 was used";
-            t.check_eq(budget.left(&cfg, at(2_000)), left, message);
+            t.check_eq(
+                budget.left(&cfg, at(2_000)),
+                left,
+                "retries left in a window without requests, after part of the reserve of 3 was \
+                 used",
+            );
         }
+
         // Try other percentages. With the smallest two, the reserve of 3 applies instead.
         for (percent, allowed) in [(30, 59), (150, 298), (1, 3), (0, 3)] {
             let cfg = BudgetConfig { percent, ..cfg.clone() };
             let mut budget = Budget::default();
-            (0..199).for_each(|_| budget.request(&cfg, at(0)));
-            let message =
-                format!("retries left after 199 requests, with {percent}% and a reserve of 3");
-            t.check_eq(budget.left(&cfg, at(0)), allowed, message);
+            for _ in 0..199 {
+                budget.request(&cfg, at(0));
+            }
+            t.check_eq(
+                budget.left(&cfg, at(0)),
+                allowed,
+                format!("retries left after 199 requests, with {percent}% and a reserve of 3"),
+            );
         }
     });
 }
@@ -91,10 +107,18 @@ fn a_retry_goes_on_round_the_ring() {
                         _ => None,
                     };
                     let owner = id(addr);
-                    let message = format!("{owner} has key {key} and refuses the connection, so the second try goes to the next backend clockwise. The result is {result:?}: the backend that answered the second try");
-                    w.expect_eq(by, second, message);
+                    w.expect_eq(
+                        by,
+                        second,
+                        format!(
+                            "{owner} has key {key} and refuses the connection, so the second try \
+                             goes to the next backend clockwise. The result is {result:?}: the \
+                             backend that answered the second try"
+                        ),
+                    );
                 }
                 set(w, addr, Answering::Yes);
+
                 // End the streak of failures with a response, and wait for the budget's next
                 // window.
                 reply(w, FRONT, get(key_of(addr)), ms(50));
@@ -117,12 +141,19 @@ fn a_retry_needs_room_too() {
                 w.op(FRONT, get(key_of(WEB1)));
             }
             w.run_for(ms(10));
+
             let loads = balancer(w, FRONT).in_flight;
             w.expect_eq(loads.values().sum(), 12, "the number of requests in flight");
             let max_load = loads.values().max().copied().unwrap_or_default();
-            let message = format!("web-1 refused its share of 12 requests. Each of the other two may have 8, a quarter more than the mean, but one has {max_load}");
-            w.expect(max_load <= 8, message);
+            w.expect(
+                max_load <= 8,
+                format!(
+                    "web-1 refused its share of 12 requests. Each of the other two may have 8, a \
+                     quarter more than the mean, but one has {max_load}"
+                ),
+            );
         });
+
         a_retry_counts_once_for_the_cap(t);
         each_retry_starts_at_the_key(t);
     });
@@ -138,9 +169,17 @@ fn a_retry_counts_once_for_the_cap(t: &mut Test) {
         set(w, route[0], Answering::Refusing);
         w.op(FRONT, get(1));
         w.run_for(ms(5));
-        let message = format!("{} has refused a request. With its retry, there are two requests for two backends, so the cap is 1: the requests in flight", id(route[0]));
+
         let expected = BTreeMap::from([(id(route[1]), 1), (id(route[2]), 1)]);
-        w.expect_eq(balancer(w, FRONT).in_flight, expected, message);
+        w.expect_eq(
+            balancer(w, FRONT).in_flight,
+            expected,
+            format!(
+                "{} has refused a request. With its retry, there are two requests for two \
+                 backends, so the cap is 1: the requests in flight",
+                id(route[0])
+            ),
+        );
     });
 }
 
@@ -154,10 +193,13 @@ fn each_retry_starts_at_the_key(t: &mut Test) {
                 set(w, *addr, if nth < 2 { Answering::Refusing } else { Answering::Yes });
             }
             let result = reply(w, FRONT, get(key), TRY);
-            let message = format!(
-                "the first two of four backends clockwise from key {key} refuse it: the result"
+            w.expect_eq(
+                result,
+                Ret::Served { by: id(route[2]), tries: 3 },
+                format!(
+                    "the first two of four backends clockwise from key {key} refuse it: the result"
+                ),
             );
-            w.expect_eq(result, Ret::Served { by: id(route[2]), tries: 3 }, message);
         }
     });
 }
@@ -171,27 +213,46 @@ fn what_may_be_done_once_stays_so_when_it_is_sent_again() {
             let key = key_of(WEB1);
             let ring = ring_of_all();
             let route: Vec<Member> = ring.walk(spread(key)).cloned().collect();
-            let backend_at = |nth: usize| WEBS.into_iter().find(|addr| route.get(nth) == Some(&id(*addr)));
+            let backend_at =
+                |nth: usize| WEBS.into_iter().find(|addr| route.get(nth) == Some(&id(*addr)));
             let [Some(first), Some(second), Some(third)] = [0, 1, 2].map(backend_at) else {
                 return w.expect(false, "the ring does not have three backends");
             };
+
             set(w, first, Answering::Refusing);
             set(w, second, Answering::Silent);
             let before = sent_to_all(w);
             let result = reply(w, FRONT, post(key), ms(300));
-            let message = "the first backend has refused the POST, and the second may have handled it, so it must not go to the third: the result";
-            w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
-            let message = "a POST that a backend refused was never sent (`NotSent`), so it's safe to retry: the number of tries";
-            w.expect_eq(sent_to_all(w) - before, 2, message);
+            w.expect_eq(
+                result,
+                Ret::Failed(GiveUp::NotIdempotent),
+                "the first backend has refused the POST, and the second may have handled it, so \
+                 it must not go to the third: the result",
+            );
+            w.expect_eq(
+                sent_to_all(w) - before,
+                2,
+                "a POST that a backend refused was never sent (`NotSent`), so it's safe to retry: \
+                 the number of tries",
+            );
+
             set(w, second, Answering::Refusing);
             set(w, third, Answering::Silent);
             let result = reply(w, FRONT, post(key), ms(300));
-            let message = "two backends have refused the POST, and the third may have handled it: the result, which is the first reason that applies";
-            w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
+            w.expect_eq(
+                result,
+                Ret::Failed(GiveUp::NotIdempotent),
+                "two backends have refused the POST, and the third may have handled it: the \
+                 result, which is the first reason that applies",
+            );
+
             set(w, third, Answering::Refusing);
             let result = reply(w, FRONT, post(key), ms(50));
-            let message = "three backends have refused the POST, and three tries are allowed: the result";
-            w.expect_eq(result, Ret::Failed(GiveUp::TooManyTries), message);
+            w.expect_eq(
+                result,
+                Ret::Failed(GiveUp::TooManyTries),
+                "three backends have refused the POST, and three tries are allowed: the result",
+            );
             rests(w, "after giving up on three requests");
         });
     });
@@ -222,6 +283,7 @@ fn a_backend_dies_under_load() {
                 w.run_for(ms(5));
             }
             w.run_for(ms(200));
+
             let done = w.history().iter().filter(|call| call.node == FRONT).all(|call| call.done);
             w.expect(done, "one backend of three has crashed, but a request was never answered");
             let view = balancer(w, FRONT);
@@ -240,15 +302,22 @@ fn what_may_be_done_once_is_sent_once() {
             set(w, WEB1, Answering::Silent);
             let before = sent_to_all(w);
             let result = reply(w, FRONT, post(key), ms(300));
-            let message =
-                "web-1 may have handled the POST, so it must not be sent again: the result";
-            w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
+            w.expect_eq(
+                result,
+                Ret::Failed(GiveUp::NotIdempotent),
+                "web-1 may have handled the POST, so it must not be sent again: the result",
+            );
             w.expect_eq(sent_to_all(w) - before, 1, "the number of tries");
+
             // A request that definitely wasn't sent can go to another backend.
             set(w, WEB1, Answering::Refusing);
-            let reason =
-                "web-1 refused the connection, which means that it never got the POST (`NotSent`)";
-            goes_elsewhere(w, WEB1, post(key), 2, reason);
+            goes_elsewhere(
+                w,
+                WEB1,
+                post(key),
+                2,
+                "web-1 refused the connection, which means that it never got the POST (`NotSent`)",
+            );
         });
     });
 }
@@ -264,20 +333,36 @@ fn each_try_goes_to_another_backend() {
             let second = match result {
                 Ret::Served { by, tries: 2 } => by,
                 other => {
-                    let message = format!("web-1 does not answer, so the second try should be answered, but the result is {other:?}");
-                    return w.expect(false, message);
+                    return w.expect(
+                        false,
+                        format!(
+                            "web-1 does not answer, so the second try should be answered, but the \
+                             result is {other:?}"
+                        ),
+                    );
                 }
             };
+
             let other = WEBS.into_iter().find(|addr| id(*addr) == second).unwrap_or(WEB1);
             set(w, other, Answering::Refusing);
             let result = reply(w, FRONT, get(key), ms(300));
             let third = matches!(&result, Ret::Served { tries: 3, .. });
-            let message = format!("two of three backends do not answer, so the third try should be answered, but the result is {result:?}");
-            w.expect(third, message);
+            w.expect(
+                third,
+                format!(
+                    "two of three backends do not answer, so the third try should be answered, \
+                     but the result is {result:?}"
+                ),
+            );
+
             let last = WEBS.into_iter().find(|addr| ![WEB1, other].contains(addr)).unwrap_or(WEB1);
             set(w, last, Answering::Silent);
             let result = reply(w, FRONT, get(key), ms(500));
-            w.expect_eq(result, Ret::Failed(GiveUp::TooManyTries), "none of three backends answers: the result");
+            w.expect_eq(
+                result,
+                Ret::Failed(GiveUp::TooManyTries),
+                "none of three backends answers: the result",
+            );
         });
     });
 }
@@ -285,22 +370,33 @@ fn each_try_goes_to_another_backend() {
 #[test]
 fn a_request_is_sent_as_often_as_configured() {
     grade("B-I4 Capacity", |t| {
-        a_backend_serves(t);
         use GiveUp::{NoBackend, TooManyTries};
+
+        a_backend_serves(t);
         for (tries, expected) in
             [(1, (TooManyTries, 1)), (2, (TooManyTries, 2)), (5, (NoBackend, 3))]
         {
             let cfg = BalancerConfig { tries, ..balancing() };
             t.script(&balanced(blocking(), cfg.clone()), judged(&cfg), |w| {
                 begins(w);
-                WEBS.into_iter().for_each(|addr| set(w, addr, Answering::Refusing));
+                for addr in WEBS {
+                    set(w, addr, Answering::Refusing);
+                }
+
                 let before = sent_to_all(w);
                 let result = reply(w, FRONT, get(key_of(WEB1)), ms(50));
                 let actual = (result, sent_to_all(w) - before);
-                let message = format!("all three backends refuse connections, and {tries} tries are allowed: the result and the number of tries");
-                w.expect_eq(actual, (Ret::Failed(expected.0), expected.1), message);
+                w.expect_eq(
+                    actual,
+                    (Ret::Failed(expected.0), expected.1),
+                    format!(
+                        "all three backends refuse connections, and {tries} tries are allowed: \
+                         the result and the number of tries"
+                    ),
+                );
             });
         }
+
         a_try_counts_even_if_its_backend_has_left(t);
     });
 }
@@ -313,10 +409,15 @@ fn a_try_counts_even_if_its_backend_has_left(t: &mut Test) {
         set(w, route[1], Answering::Silent);
         let request = w.op(FRONT, get(1));
         w.run_for(ms(5));
+
         leaves(w, route[0]);
         w.run_for(TRY);
-        let message = "both allowed tries failed, and the first try's backend left in the meantime: the result";
-        w.expect_eq(w.answer(request).cloned(), Some(Ret::Failed(GiveUp::TooManyTries)), message);
+        w.expect_eq(
+            w.answer(request).cloned(),
+            Some(Ret::Failed(GiveUp::TooManyTries)),
+            "both allowed tries failed, and the first try's backend left in the meantime: the \
+             result",
+        );
     });
 }
 
@@ -330,11 +431,15 @@ fn nobody_is_left_to_try() {
             for addr in [WEB2, WEB3] {
                 set(w, addr, Answering::Refusing);
             }
+
             let result = reply(w, FRONT, get(key_of(WEB2)), ms(50));
-            let message =
-                "web-1 is ejected, and the two others have refused the request: the result";
-            w.expect_eq(result, Ret::Failed(GiveUp::NoBackend), message);
+            w.expect_eq(
+                result,
+                Ret::Failed(GiveUp::NoBackend),
+                "web-1 is ejected, and the two others have refused the request: the result",
+            );
         });
+
         a_try_that_fails_late_is_retried_too(t);
     });
 }
@@ -346,15 +451,23 @@ fn a_try_that_fails_late_is_retried_too(t: &mut Test) {
             set(w, WEB1, Answering::Silent);
             let request = w.op(FRONT, get(key_of(WEB1)));
             w.run_for(ms(5));
-            match leaves_the_list {
-                true => leaves(w, WEB1),
-                false => is_ejected(w, WEB1, Answering::Refusing, get),
+
+            if leaves_the_list {
+                leaves(w, WEB1);
+            } else {
+                is_ejected(w, WEB1, Answering::Refusing, get);
             }
             w.run_for(TRY);
+
             let result = w.answer(request).cloned();
             let what = if leaves_the_list { "has left" } else { "was ejected" };
-            let message = format!("web-1 {what} while a request was in flight there, and that try then failed. Another backend should answer the second try, but the result is {result:?}");
-            w.expect(matches!(result, Some(Ret::Served { tries: 2, .. })), message);
+            w.expect(
+                matches!(result, Some(Ret::Served { tries: 2, .. })),
+                format!(
+                    "web-1 {what} while a request was in flight there, and that try then failed. \
+                     Another backend should answer the second try, but the result is {result:?}"
+                ),
+            );
             rests(w, "after all were answered");
         });
     }
@@ -370,6 +483,7 @@ fn a_storm_of_retries_is_held() {
                 set(w, addr, Answering::Silent);
             }
             w.run_for(ms(1));
+
             let before = sent_to_all(w);
             for key in 0..400 {
                 w.op(FRONT, get(key));
@@ -378,11 +492,22 @@ fn a_storm_of_retries_is_held() {
                 }
             }
             w.run_for(ms(300));
+
             let sent = sent_to_all(w) - before;
-            let message = format!("400 requests fail, and a tenth of them may be retried, which makes 440 tries, but there were {sent}");
-            w.expect(sent <= 440, message);
-            let message = format!("about a tenth of 400 failed requests should be retried, but only {} were", sent - 400);
-            w.expect(sent >= 430, message);
+            w.expect(
+                sent <= 440,
+                format!(
+                    "400 requests fail, and a tenth of them may be retried, which makes 440 \
+                     tries, but there were {sent}"
+                ),
+            );
+            w.expect(
+                sent >= 430,
+                format!(
+                    "about a tenth of 400 failed requests should be retried, but only {} were",
+                    sent - 400
+                ),
+            );
         });
     });
 }
@@ -395,24 +520,42 @@ fn a_budget_is_for_all_users() {
             set(w, WEB1, Answering::Refusing);
             set(w, WEB2, Answering::Refusing);
             w.run_for(ms(1));
+
             let mut over_budget = 0;
             for key in 0..60 {
                 match reply(w, FRONT, get(key), ms(50)) {
                     Ret::Failed(GiveUp::NoBudget) => over_budget += 1,
                     Ret::Failed(reason) => {
-                        w.expect(false, format!("web-3 is healthy, but a request failed for a reason other than the budget: {reason:?}"));
+                        w.expect(
+                            false,
+                            format!(
+                                "web-3 is healthy, but a request failed for a reason other than \
+                                 the budget: {reason:?}"
+                            ),
+                        );
                     }
                     _ => {}
                 }
             }
-            let message = format!("two of three backends refuse connections, and the budget allows only a few retries, so more than 5 requests should fail for this reason, but {over_budget} did");
-            w.expect(over_budget > 5, message);
+            w.expect(
+                over_budget > 5,
+                format!(
+                    "two of three backends refuse connections, and the budget allows only a few \
+                     retries, so more than 5 requests should fail for this reason, but \
+                     {over_budget} did"
+                ),
+            );
+
             // Wait for a new window of the budget.
             w.run_for(ms(2_500));
-            let is_served = |key: &u64| !matches!(reply(w, FRONT, get(*key), ms(50)), Ret::Failed(_));
+            let is_served =
+                |key: &u64| !matches!(reply(w, FRONT, get(*key), ms(50)), Ret::Failed(_));
             let served = (0..4).filter(is_served).count();
-            let message = "how many of four requests were answered in a new window with a reserve of 5";
-            w.expect_eq(served, 4, message);
+            w.expect_eq(
+                served,
+                4,
+                "how many of four requests were answered in a new window with a reserve of 5",
+            );
         });
     });
 }
@@ -425,18 +568,27 @@ fn only_a_retry_is_paid_for() {
         let cfg = BalancerConfig { tries: 2, budget, ..balancing() };
         t.script(&balanced(blocking(), cfg.clone()), judged(&cfg), |w| {
             begins(w);
-            WEBS.into_iter().for_each(|addr| set(w, addr, Answering::Refusing));
+            for addr in WEBS {
+                set(w, addr, Answering::Refusing);
+            }
+
             let mut ask = |key| {
                 let before = sent_to_all(w);
                 (reply(w, FRONT, get(key), ms(50)), sent_to_all(w) - before)
             };
             let actual: Vec<_> = (0..5).map(&mut ask).collect();
+
             let twice = (Ret::Failed(GiveUp::TooManyTries), 2);
             let mut expected = vec![twice; 4];
             expected.push((Ret::Failed(GiveUp::NoBudget), 1));
-            let message = "five requests may be sent twice each, and they share a budget of four retries: the results and the numbers of tries";
-            w.expect_eq(actual, expected, message);
+            w.expect_eq(
+                actual,
+                expected,
+                "five requests may be sent twice each, and they share a budget of four retries: \
+                 the results and the numbers of tries",
+            );
         });
+
         each_retry_is_paid_for_and_nothing_else(t);
     });
 }
@@ -447,6 +599,7 @@ fn each_retry_is_paid_for_and_nothing_else(t: &mut Test) {
     t.script(&balanced(blocking(), cfg), (), |w| {
         begins(w);
         let route = way_of(1, &WEBS);
+
         // None of these three requests is retried.
         serves(w, route[0], 1, "all backends are healthy");
         set(w, route[0], Answering::Silent);
@@ -456,17 +609,25 @@ fn each_retry_is_paid_for_and_nothing_else(t: &mut Test) {
 
         set(w, route[0], Answering::Refusing);
         set(w, route[1], Answering::Refusing);
-        let reason = "the budget had four retries, and only requests that two backends refuse need any";
+        let reason =
+            "the budget had four retries, and only requests that two backends refuse need any";
         for op in [get(1), post(1)] {
             goes_elsewhere(w, route[0], op, 3, reason);
         }
         let result = reply(w, FRONT, get(1), TRY);
-        let message = "two requests each used two of the four retries: the result of the next request";
-        w.expect_eq(result, Ret::Failed(GiveUp::NoBudget), message);
+        w.expect_eq(
+            result,
+            Ret::Failed(GiveUp::NoBudget),
+            "two requests each used two of the four retries: the result of the next request",
+        );
 
         set(w, route[0], Answering::Silent);
         let result = reply(w, FRONT, post(1), TRY * 2);
-        let message = "a POST may have been handled, and no retry is left: the result, which is the first reason that applies";
-        w.expect_eq(result, Ret::Failed(GiveUp::NotIdempotent), message);
+        w.expect_eq(
+            result,
+            Ret::Failed(GiveUp::NotIdempotent),
+            "a POST may have been handled, and no retry is left: the result, which is the first \
+             reason that applies",
+        );
     });
 }

@@ -9,12 +9,15 @@ fn a_full_backend_is_passed_over_as_configured() {
         let ring = ring_of_all();
         let loads = |key: u64, how: Overflow| {
             let mut load = Bounded::new(balancing().epsilon_permille);
-            (0..8).for_each(|_| drop(load.place(&ring, spread(key), how)));
+            for _ in 0..8 {
+                load.place(&ring, spread(key), how);
+            }
             load.loads().clone()
         };
         let strategies = [Overflow::Clockwise, Overflow::RandomJump];
         let differs = |key: &u64| loads(*key, strategies[0]) != loads(*key, strategies[1]);
         let key = (0..1_000).find(differs).unwrap_or_default();
+
         for overflow in strategies {
             let cfg = BalancerConfig { overflow, ..balancing() };
             t.script(&balanced(blocking(), cfg.clone()), judged(&cfg), |w| {
@@ -23,8 +26,15 @@ fn a_full_backend_is_passed_over_as_configured() {
                 for _ in 0..8 {
                     w.op(FRONT, get(key));
                 }
-                let message = format!("the requests at each backend after 8 requests for one key, if full backends are skipped by {overflow:?}");
-                w.expect_eq(balancer(w, FRONT).in_flight, loads(key, overflow), message);
+                w.expect_eq(
+                    balancer(w, FRONT).in_flight,
+                    loads(key, overflow),
+                    format!(
+                        "the requests at each backend after 8 requests for one key, if full \
+                         backends are skipped by {overflow:?}"
+                    ),
+                );
+
                 release_answers(w);
                 w.run_for(ms(10));
                 rests(w, "after all were answered");
@@ -41,6 +51,7 @@ fn a_key_has_one_backend() {
             let first = owners(w, FRONT, 60);
             let used: BTreeSet<_> = first.values().cloned().collect();
             w.expect_eq(used, members(&WEBS), "the backends that answered 60 keys");
+
             let again = owners(w, FRONT, 60);
             are_served_by(w, &again, &first, "no other requests are in flight");
         });
@@ -56,6 +67,7 @@ fn two_balancers_agree() {
             let at_first = owners(w, FRONT, 40);
             let at_second = owners(w, SECOND, 40);
             are_served_by(w, &at_second, &at_first, "two balancers know the same backends");
+
             // The second balancer restarts, and learns about the backends in a different order.
             w.crash(SECOND);
             leaves(w, WEB2);
@@ -64,9 +76,12 @@ fn two_balancers_agree() {
             returns(w, WEB2);
             let at_first = owners(w, FRONT, 40);
             let at_second = owners(w, SECOND, 40);
-            let message =
-                "two balancers know the same backends, but learned of them at different times";
-            are_served_by(w, &at_second, &at_first, message);
+            are_served_by(
+                w,
+                &at_second,
+                &at_first,
+                "two balancers know the same backends, but learned of them at different times",
+            );
         });
     });
 }
@@ -77,14 +92,20 @@ fn nobody_has_more_than_its_share() {
         t.script(&scene(), all(), |w| {
             begins(w);
             hold_answers(w);
+
             // All the requests have the same key, so they overflow around the ring as backends fill
             // up.
             let requests: Vec<OpId> = (0..30).map(|_| w.op(FRONT, get(7))).collect();
             let loads = balancer(w, FRONT).in_flight;
             w.expect_eq(loads.values().sum(), 30, "the number of requests in flight");
             let max_load = loads.values().max().copied().unwrap_or_default();
-            let message = "the largest number of requests at one backend. There are 30 at three backends, and the cap is a quarter more than the mean, rounded up";
-            w.expect_eq(max_load, 13, message);
+            w.expect_eq(
+                max_load,
+                13,
+                "the largest number of requests at one backend. There are 30 at three backends, \
+                 and the cap is a quarter more than the mean, rounded up",
+            );
+
             release_answers(w);
             w.run_for(ms(10));
             let done = requests.iter().filter(|op| w.answer(**op).is_some()).count();
@@ -107,9 +128,16 @@ fn every_request_finds_a_place() {
             for key in 0..60 {
                 w.op(FRONT, get(key));
             }
+
             let loads = balancer(w, FRONT).in_flight;
             let even = WEBS.iter().map(|addr| (id(*addr), 20)).collect();
-            w.expect_eq(loads, even, "60 requests at three backends, and the cap is the mean: the requests at each backend");
+            w.expect_eq(
+                loads,
+                even,
+                "60 requests at three backends, and the cap is the mean: the requests at each \
+                 backend",
+            );
+
             release_answers(w);
             w.run_for(ms(10));
             rests(w, "after all were answered");
@@ -123,22 +151,28 @@ fn each_request_gives_back_one_place() {
         // The cap is so high that every request goes to its key's owner.
         let roomy = BalancerConfig { epsilon_permille: 100_000, ..balancing() };
         let once = BalancerConfig { tries: 1, ..roomy.clone() };
-        let no_retries = BudgetConfig { percent: 0, reserve: 0, ..balancing().budget };
-        let no_retries = BalancerConfig { budget: no_retries, ..roomy.clone() };
+        let budget = BudgetConfig { percent: 0, reserve: 0, ..balancing().budget };
+        let no_retries = BalancerConfig { budget, ..roomy.clone() };
         let cases = [
             (once, "it may be sent only once"),
             (no_retries, "there is no retry left for it"),
             (roomy.clone(), "another backend answers it"),
         ];
+
         let expect_two_in_flight = |w: &mut Play, reason: &str| {
-            let message = format!(
-                "web-1 is handling two requests, a third failed there, and {reason}: the requests in flight"
+            w.expect_eq(
+                balancer(w, FRONT).in_flight,
+                BTreeMap::from([(id(WEB1), 2)]),
+                format!(
+                    "web-1 is handling two requests, a third failed there, and {reason}: the \
+                     requests in flight"
+                ),
             );
-            w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(id(WEB1), 2)]), message);
             release_answers(w);
             w.run_for(ms(5));
             rests(w, "after all were answered");
         };
+
         for (cfg, reason) in cases {
             t.script(&balanced(blocking(), cfg), (), |w| {
                 begins(w);
@@ -147,6 +181,7 @@ fn each_request_gives_back_one_place() {
                     w.op(FRONT, get(key_of(WEB1)));
                 }
                 w.run_for(ms(2));
+
                 set(w, WEB1, Answering::Refusing);
                 w.op(FRONT, get(key_of(WEB1)));
                 w.run_for(ms(2));
@@ -155,11 +190,13 @@ fn each_request_gives_back_one_place() {
                 expect_two_in_flight(w, reason);
             });
         }
+
         t.script(&balanced(blocking(), roomy), (), |w| {
             begins(w);
             set(w, WEB1, Answering::Silent);
             w.op(FRONT, post(key_of(WEB1)));
             w.run_for(TRY / 2);
+
             set(w, WEB1, Answering::Yes);
             w.hold(WEB1, FRONT);
             for _ in 0..2 {
@@ -168,6 +205,7 @@ fn each_request_gives_back_one_place() {
             w.run_for(TRY / 2 + ms(5));
             expect_two_in_flight(w, "it is not idempotent");
         });
+
         a_retry_gives_back_the_place_of_its_present_try(t);
         an_ejected_backend_has_no_share(t);
     });
@@ -181,18 +219,26 @@ fn a_retry_gives_back_the_place_of_its_present_try(t: &mut Test) {
             hold_answers(w);
             w.op(FRONT, get(1));
             w.run_for(ms(2));
+
             set(w, route[0], Answering::Refusing);
             let retried = w.op(FRONT, get(1));
             w.run_for(ms(2));
             w.deliver(route[0], FRONT, |msg| matches!(msg, Msg::Refused(_)));
             w.run_for(ms(2));
-            match is_canceled {
-                true => w.cancel(retried),
-                false => w.release(route[1], FRONT),
+
+            if is_canceled {
+                w.cancel(retried);
+            } else {
+                w.release(route[1], FRONT);
             }
             w.run_for(ms(2));
-            let (first, next) = (id(route[0]), id(route[1]));
-            let message = format!("{first} is handling one request and refused another, whose retry at {next} has ended: the requests in flight");
+
+            let first = id(route[0]);
+            let next = id(route[1]);
+            let message = format!(
+                "{first} is handling one request and refused another, whose retry at {next} has \
+                 ended: the requests in flight"
+            );
             w.expect_eq(balancer(w, FRONT).in_flight, BTreeMap::from([(first, 1)]), message);
         });
     }
@@ -206,8 +252,13 @@ fn an_ejected_backend_has_no_share(t: &mut Test) {
         for _ in 0..20 {
             w.op(FRONT, get(key_of(WEB2)));
         }
-        let message = "web-1 is ejected, and 20 requests are for a key that web-2 owns. The cap is a quarter more than the mean of two backends, rounded up: the requests in flight";
+
         let expected = BTreeMap::from([(id(WEB2), 13), (id(WEB3), 7)]);
-        w.expect_eq(balancer(w, FRONT).in_flight, expected, message);
+        w.expect_eq(
+            balancer(w, FRONT).in_flight,
+            expected,
+            "web-1 is ejected, and 20 requests are for a key that web-2 owns. The cap is a \
+             quarter more than the mean of two backends, rounded up: the requests in flight",
+        );
     });
 }

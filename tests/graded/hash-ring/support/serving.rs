@@ -22,17 +22,21 @@ pub type Judged = (Capacity, OnlyMembers, Retries);
 pub fn judged(cfg: &BalancerConfig) -> Judged {
     (Capacity::of(cfg.epsilon_permille), only_members(), Retries::of(&cfg.budget))
 }
+
 pub fn only_members() -> OnlyMembers {
     OnlyMembers::of(REGISTRY, web(), POLL)
 }
+
 /// Returns the checkers for the balancer in [`scene`].
 pub fn all() -> Judged {
     judged(&balancing())
 }
+
 /// Returns the default scenario: a registry, three backends and a balancer.
 pub fn scene() -> Scenario<Cast> {
     balanced(blocking(), balancing())
 }
+
 pub fn members(addrs: &[Addr]) -> BTreeSet<Member> {
     addrs.iter().map(|addr| id(*addr)).collect()
 }
@@ -41,13 +45,17 @@ pub fn members(addrs: &[Addr]) -> BTreeSet<Member> {
 pub fn ring_of(members: &[(Addr, u32)]) -> Ring {
     let cfg = balancing();
     let mut ring = Ring::new(cfg.space, cfg.points);
-    members.iter().for_each(|(addr, weight)| ring.insert(id(*addr), *weight));
+    for (addr, weight) in members {
+        ring.insert(id(*addr), *weight);
+    }
     ring
 }
+
 /// Builds the ring of all three backends, each with weight 1.
 pub fn ring_of_all() -> Ring {
     ring_of(&WEBS.map(|addr| (addr, 1)))
 }
+
 /// Returns the first key that `addr` owns when all three backends are on the ring.
 pub fn key_of(addr: Addr) -> u64 {
     let ring = ring_of_all();
@@ -61,28 +69,37 @@ pub fn begins(w: &mut Play) {
     w.run_for(SOON);
     are_known(w, &WEBS, "three backends have registered and are passing");
 }
+
 /// Checks that the balancer knows exactly these backends.
 #[track_caller]
 pub fn are_known(w: &mut Play, addrs: &[Addr], reason: &str) {
-    let (actual, expected) = (balancer(w, FRONT).members, members(addrs));
-    let message = format!(
-        "{reason}, but the balancer's list is {} instead of {}",
-        names(&actual),
-        names(&expected)
+    let actual = balancer(w, FRONT).members;
+    let expected = members(addrs);
+    w.expect(
+        actual == expected,
+        format!(
+            "{reason}, but the balancer's list is {} instead of {}",
+            names(&actual),
+            names(&expected)
+        ),
     );
-    w.expect(actual == expected, message);
 }
+
 /// Checks that exactly these backends are ejected.
 #[track_caller]
 pub fn are_out(w: &mut Play, addrs: &[Addr], reason: &str) {
-    let (actual, expected) = (balancer(w, FRONT).ejected, members(addrs));
-    let message = format!(
-        "{reason}, but the list of ejected backends is {} instead of {}",
-        names(&actual),
-        names(&expected)
+    let actual = balancer(w, FRONT).ejected;
+    let expected = members(addrs);
+    w.expect(
+        actual == expected,
+        format!(
+            "{reason}, but the list of ejected backends is {} instead of {}",
+            names(&actual),
+            names(&expected)
+        ),
     );
-    w.expect(actual == expected, message);
 }
+
 /// Checks that the balancer is idle, with no requests in flight or stored.
 #[track_caller]
 pub fn rests(w: &mut Play, when: &str) {
@@ -100,18 +117,21 @@ pub fn rests(w: &mut Play, when: &str) {
 pub fn set(w: &mut Play, addr: Addr, how: Answering) {
     w.op(addr, Op::Answering(how));
 }
+
 /// Deregisters the backend, and gives the balancer time to find out. The backend keeps responding.
 #[track_caller]
 pub fn leaves(w: &mut Play, addr: Addr) {
     w.op(addr, Op::Registered(false));
     w.run_for(SOON);
 }
+
 /// Registers the backend again, and gives the balancer time to find out.
 #[track_caller]
 pub fn returns(w: &mut Play, addr: Addr) {
     w.op(addr, Op::Registered(true));
     w.run_for(SOON);
 }
+
 /// Holds back the backends' responses, so that requests stay in flight.
 #[track_caller]
 pub fn hold_answers(w: &mut Play) {
@@ -119,6 +139,7 @@ pub fn hold_answers(w: &mut Play) {
         w.hold(addr, FRONT);
     }
 }
+
 #[track_caller]
 pub fn release_answers(w: &mut Play) {
     for addr in WEBS {
@@ -133,22 +154,28 @@ pub fn reply(w: &mut Play, front: Addr, op: Op, limit: Duration) -> Ret {
     let request = w.op(front, op);
     w.run_until(limit, |w| w.answer(request).is_some());
     let answer = w.answer(request).cloned();
-    let message = format!("a request was not answered within {} ms", limit.as_millis());
-    w.expect(answer.is_some(), message);
+    w.expect(
+        answer.is_some(),
+        format!("a request was not answered within {} ms", limit.as_millis()),
+    );
     answer.unwrap_or(Ret::NotHere)
 }
+
 /// Sends a request for `key`, and checks that `addr` answers it right away, on the first try.
 #[track_caller]
 pub fn serves(w: &mut Play, addr: Addr, key: u64, reason: &str) {
     let result = reply(w, FRONT, get(key), ms(20));
     let expected = Ret::Served { by: id(addr), tries: 1 };
-    let message = format!(
-        "{reason}, but the result is \"{}\" instead of \"{}\"",
-        said(&result),
-        said(&expected)
+    w.expect(
+        result == expected,
+        format!(
+            "{reason}, but the result is \"{}\" instead of \"{}\"",
+            said(&result),
+            said(&expected)
+        ),
     );
-    w.expect(result == expected, message);
 }
+
 /// Checks that a request is answered when all backends are healthy. Tests in which no request is
 /// answered start with this, because a balancer that never sends anything could otherwise pass
 /// them.
@@ -164,6 +191,7 @@ pub fn a_backend_serves(t: &mut Test) {
         );
     });
 }
+
 /// Sends a request, and checks that a backend other than `addr` answers it on try `expected_tries`.
 #[track_caller]
 pub fn goes_elsewhere(w: &mut Play, addr: Addr, op: Op, expected_tries: u32, reason: &str) {
@@ -171,12 +199,16 @@ pub fn goes_elsewhere(w: &mut Play, addr: Addr, op: Op, expected_tries: u32, rea
     let result = reply(w, FRONT, op, limit);
     let elsewhere =
         matches!(&result, Ret::Served { by, tries } if *by != id(addr) && *tries == expected_tries);
-    let message = format!(
-        "{reason}, so another backend should answer on try {expected_tries}, but the result is \"{}\"",
-        said(&result)
+    w.expect(
+        elsewhere,
+        format!(
+            "{reason}, so another backend should answer on try {expected_tries}, but the result \
+             is \"{}\"",
+            said(&result)
+        ),
     );
-    w.expect(elsewhere, message);
 }
+
 /// Makes three requests in a row fail at `addr`, and checks that it's then the only ejected
 /// backend. `ask` builds a request from a key.
 #[track_caller]
@@ -195,11 +227,14 @@ pub fn owners(w: &mut Play, front: Addr, keys: u64) -> BTreeMap<u64, Member> {
     let mut owners = BTreeMap::new();
     for key in 0..keys {
         let result = reply(w, front, get(key), ms(10));
-        let message = format!(
-            "all backends are healthy, but the request with key {key} wasn't answered on the first try: the result is \"{}\"",
-            said(&result)
+        w.expect(
+            matches!(result, Ret::Served { tries: 1, .. }),
+            format!(
+                "all backends are healthy, but the request with key {key} wasn't answered on the \
+                 first try: the result is \"{}\"",
+                said(&result)
+            ),
         );
-        w.expect(matches!(result, Ret::Served { tries: 1, .. }), message);
         if let Ret::Served { by, .. } = result {
             owners.insert(key, by);
         }
@@ -219,8 +254,12 @@ pub fn are_served_by(
         expected.iter().filter(|(key, by)| actual.get(key) != Some(by)).collect();
     let message = misrouted.first().map(|(key, by)| {
         let actual_backend = actual.get(key).map_or("no backend", Member::as_str);
-        let (count, total) = (misrouted.len(), expected.len());
-        format!("{reason}, but {count} of {total} keys went to the wrong backend: key {key} was answered by {actual_backend} instead of {by}")
+        let count = misrouted.len();
+        let total = expected.len();
+        format!(
+            "{reason}, but {count} of {total} keys went to the wrong backend: key {key} was \
+             answered by {actual_backend} instead of {by}"
+        )
     });
     w.expect(message.is_none(), message.unwrap_or_default());
 }
@@ -229,9 +268,11 @@ pub fn are_served_by(
 pub fn sent(w: &Play, addr: Addr) -> usize {
     w.count_sent(FRONT, addr, |msg| matches!(msg, Msg::Work(..)))
 }
+
 pub fn sent_to_all(w: &Play) -> usize {
     WEBS.iter().map(|addr| sent(w, *addr)).sum()
 }
+
 /// Counts the probes that the balancer has sent to `addr`.
 pub fn probed(w: &Play, addr: Addr) -> usize {
     w.count_sent(FRONT, addr, |msg| matches!(msg, Msg::Probe(_)))
@@ -259,6 +300,8 @@ pub fn way_of(key: u64, addrs: &[Addr]) -> Vec<Addr> {
 #[track_caller]
 pub fn refuses(w: &mut Play, addr: Addr, key: u64, times: u32) {
     set(w, addr, Answering::Refusing);
-    (0..times).for_each(|_| drop(reply(w, FRONT, get(key), ms(20))));
+    for _ in 0..times {
+        reply(w, FRONT, get(key), ms(20));
+    }
     set(w, addr, Answering::Yes);
 }

@@ -13,18 +13,22 @@ fn a_leader_on_the_register_grants_renews_and_releases() {
                 Some(View::Server(server)) => server.leases.first().map(|lease| lease.token),
                 _ => None,
             };
-            let message =
-                format!("a renewed grant keeps its token, {token}, but the leader shows another");
-            w.expect(lease == Some(token), message);
+            w.expect(
+                lease == Some(token),
+                format!("a renewed grant keeps its token, {token}, but the leader shows another"),
+            );
+
             is_refused(w, B, "A holds the lock");
             let is_rejection = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Refused));
             let rejected = w.count_sent(ONE, B, is_rejection) > 0;
             w.expect(rejected, "the leader should have answered B with Refused, but it didn't");
+
             unlocks(w, A);
             let owner = registered_owner(w);
-            let message =
-                format!("A has unlocked, so the record should be free, but it has {owner:?}");
-            w.expect(owner.is_none(), message);
+            w.expect(
+                owner.is_none(),
+                format!("A has unlocked, so the record should be free, but it has {owner:?}"),
+            );
             takes(w, B, "A has released the lock");
         });
     });
@@ -38,6 +42,7 @@ fn a_grant_waits_for_the_register() {
             w.hold(ONE, REGISTER);
             let first = asks(w, A);
             waits(w, first, "the grant is not in the register yet");
+
             w.release(ONE, REGISTER);
             w.run_for(ms(10));
             granted(w, first, "the grant is in the register now");
@@ -54,6 +59,7 @@ fn a_renewal_waits_for_the_register_too() {
             let is_done = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Done));
             w.run_for(ms(315));
             let before = w.count_sent(ONE, A, is_done);
+
             w.cut_link(ONE, REGISTER);
             w.run_for(ms(15));
             let confirmed = w.count_sent(ONE, A, is_done) - before;
@@ -62,15 +68,18 @@ fn a_renewal_waits_for_the_register_too() {
                 "A's renewal is not in the register, but it was answered with Done",
             );
         });
+
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
             w.cut_link(A, TWO);
+
             // The leader checkpoints the lease's remaining time, and is then cut off.
             w.run_for(ms(300));
             w.cut_link(ONE, REGISTER);
             w.run_for(ms(40));
             w.crash(ONE);
             leads(w, TWO);
+
             let mut b_got_lock = false;
             for _ in 0..10 {
                 let id = asks_for(w, B, ms(100));
@@ -90,6 +99,7 @@ fn a_release_waits_for_the_register_too() {
             let release = w.op(A, unlock());
             w.run_for(ms(10));
             waits(w, release, "the release is not in the register yet");
+
             w.release(ONE, REGISTER);
             w.run_for(ms(60));
             told(w, release, Ret::Unlocked, "the release is in the register now");
@@ -105,6 +115,7 @@ fn a_leader_that_cannot_write_grants_nothing() {
             w.cut_link(ONE, REGISTER);
             let first = w.op(A, lock());
             w.run_for(ms(20));
+
             leads(w, TWO);
             w.cut_link(A, TWO);
             w.cut_link(B, ONE);
@@ -123,12 +134,12 @@ fn a_holder_asks_again_and_gets_the_same_grant() {
             w.drop_next(ONE, A, 1);
             let first = asks_for(w, A, ms(150));
             let token = granted(w, first, "the first reply was lost, and A asked again");
+
             let is_grant = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { .. }));
             let is_same_grant =
-                |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { token: t }) if *t == token);
+                |msg: &Msg| match msg { Msg::Reply(_, Reply::Granted { token: sent }) => *sent == token, _ => false };
             let all_same = w.count_sent(ONE, A, is_grant) == w.count_sent(ONE, A, is_same_grant);
-            let message = "A asked again for the lock that it holds, but got a different token";
-            w.expect(all_same, message);
+            w.expect(all_same, "A asked again for the lock that it holds, but got a different token");
         });
     });
 }
@@ -138,10 +149,12 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
     grade("D-I3 Ownership", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
+
             // A held the lock before it restarted. Its requests must not affect B's lease.
             w.crash(A);
             w.run_for(longest(TTL) + ms(50));
             takes(w, B, "A crashed more than a TTL ago");
+
             w.restart(A);
             is_refused(w, A, "B holds the lock");
             let release = w.op(A, unlock());
@@ -150,6 +163,7 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
             w.run_for(ms(500));
             holds(w, B, "A's unlock must not change B's lease");
         });
+
         // A's release arrives when its lease has expired and B holds the lock.
         t.script(&registered(&[A, B, C]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -158,6 +172,7 @@ fn only_the_owner_renews_and_releases_at_a_leader() {
             w.op(A, unlock());
             w.run_for(longest(TTL) + ms(50));
             takes(w, B, "A's release has not arrived, and its lease has expired");
+
             w.release(A, ONE);
             w.run_for(ms(10));
             is_refused(w, C, "A's late release has arrived, and B still holds the lock");
@@ -178,6 +193,7 @@ fn an_ended_lease_is_none_to_a_leader() {
                 w.run_for(ms(980));
                 w.hold(ONE, REGISTER);
                 w.run_for(ms(15));
+
                 let before = w.count_sent(ONE, A, |msg| matches!(msg, Msg::Reply(_, Reply::Done)));
                 if renewal {
                     w.release(A, ONE);
@@ -186,6 +202,7 @@ fn an_ended_lease_is_none_to_a_leader() {
                 w.run_for(ms(5));
                 w.release(ONE, REGISTER);
                 w.run_for(ms(20));
+
                 let confirmed =
                     w.count_sent(ONE, A, |msg| matches!(msg, Msg::Reply(_, Reply::Done))) - before;
                 w.expect(
@@ -211,6 +228,7 @@ fn a_late_renewal_is_refused_by_a_leader() {
                 if taken {
                     takes(w, B, "A's renewals have not arrived, and its lease has expired");
                 }
+
                 let is_missing = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Missing));
                 let before = w.count_sent(ONE, A, is_missing);
                 w.release(A, ONE);
@@ -223,6 +241,7 @@ fn a_late_renewal_is_refused_by_a_leader() {
                 doubts(w, A, "its lease has expired");
             });
         }
+
         // A late release is rejected too, because there's no lease left to release.
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
@@ -231,6 +250,7 @@ fn a_late_renewal_is_refused_by_a_leader() {
             w.run_for(ms(900));
             let release = w.op(A, unlock());
             w.run_for(ms(130));
+
             w.release(A, ONE);
             w.run_for(ms(10));
             told(w, release, Ret::NotHeld, "A's lease had expired before its release arrived");
@@ -267,6 +287,7 @@ fn a_copy_of_a_question_makes_no_lease_longer() {
                  since",
             );
         });
+
         requests::a_late_copy_of_a_request_gets_the_same_grant(t);
     });
 }
@@ -276,11 +297,13 @@ fn a_refused_renewal_loses_no_lock() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
+
             // A renews at 343 ms, between two checkpoints. The leader's write to the register is
             // held back.
             w.run_for(ms(295));
             w.hold(ONE, REGISTER);
             w.run_for(ms(35));
+
             // The next leader knows A's lease, and writes its first checkpoint.
             leads(w, TWO);
             w.run_for(ms(110));
@@ -299,12 +322,14 @@ fn a_leader_renews_for_the_time_that_it_is_asked_for() {
             let first = w.op(A, lock_for(ms(1_500)));
             w.run_for(ms(520));
             granted(w, first, FREE);
+
             w.cut_link(A, ONE);
             w.cut_link(A, TWO);
             w.run_for(ms(1_200));
             holds(w, A, "the last renewal was for 1500 ms, less than 1470 ms ago");
             is_refused(w, B, "A renewed for 1500 ms, less than 1500 ms ago");
         });
+
         requests::a_renewal_may_name_another_ttl(t);
     });
 }
@@ -320,6 +345,7 @@ fn a_late_renewal_makes_nobody_elses_lease_longer() {
                 w.hold(A, ONE);
                 w.run_for(longest(TTL) + ms(50));
                 takes(w, B, "A's renewals have not arrived, and its lease has expired");
+
                 w.crash(B);
                 w.run_for(ms(900));
                 w.release(A, ONE);
@@ -328,6 +354,7 @@ fn a_late_renewal_makes_nobody_elses_lease_longer() {
                     w.crash(ONE);
                     leads(w, TWO);
                 }
+
                 w.run_for(ms(250));
                 let id = asks_for(w, C, ms(100));
                 granted(
@@ -337,6 +364,7 @@ fn a_late_renewal_makes_nobody_elses_lease_longer() {
                 );
             });
         }
+
         requests::a_token_proves_only_its_own_grant(t);
     });
 }
@@ -346,18 +374,23 @@ fn a_leader_refuses_what_it_does_not_do() {
     grade("D-I1 ServiceMutex", |t| {
         // First check that the leader grants a request that it does support.
         t.script(&registered(&[A]), OneHolder, a_holds_at_one);
+
         // The client from stage 1 sends a raw command.
         let cfg = ClientConfig { identity: letter(A), server: ONE, patience: ms(500) };
         let scene = registered(&[]).node(A, "client A", "client", CastConfig::Client(cfg));
         t.script(&scene, OneHolder, |w| {
             leads(w, ONE);
             asks(w, A);
+
             let asked =
                 w.count_sent(A, ONE, |msg| matches!(msg, Msg::Request(_, Request::Set { .. })));
             let refused = w.count_sent(ONE, A, |msg| matches!(msg, Msg::Reply(_, Reply::Refused)));
-            let message = "a leader should answer a `Set` with Refused, but it didn't";
-            w.expect(refused == asked, message);
+            w.expect(
+                refused == asked,
+                "a leader should answer a `Set` with Refused, but it didn't",
+            );
         });
+
         requests::a_leader_refuses_each_raw_command(t);
     });
 }
@@ -366,6 +399,7 @@ fn a_leader_refuses_what_it_does_not_do() {
 fn a_grant_that_has_ended_is_not_made_again() {
     grade("D-I2 Fencing", |t| {
         t.script(&registered(&[A]), OneHolder, a_holds_at_one);
+
         // A's retry arrives while a checkpoint is being written. By the time the write finishes,
         // the lease has expired, but nothing has freed the record yet.
         t.script(&registered(&[A]), OneHolder, |w| {
@@ -378,14 +412,16 @@ fn a_grant_that_has_ended_is_not_made_again() {
                 Some(View::Server(server)) => server.leases.first().map(|lease| lease.token),
                 _ => None,
             };
+
             w.hold(A, ONE);
             w.run_for(ms(980));
             w.hold(ONE, REGISTER);
             w.run_for(ms(15));
             let is_first_grant =
-                |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { token: t }) if Some(*t) == token);
+                |msg: &Msg| match msg { Msg::Reply(_, Reply::Granted { token: sent }) => Some(*sent) == token, _ => false };
             let before = w.count_sent(ONE, A, is_first_grant);
             w.expect(before > 0, "the lock was free, but A was not granted it");
+
             w.deliver(A, ONE, |msg| matches!(msg, Msg::Request(_, Request::Acquire { .. })));
             w.release(ONE, REGISTER);
             w.run_for(ms(10));

@@ -11,11 +11,13 @@ fn a_grant_after_a_wait_is_rechecked() {
             let ids = line_up(w, &[B]);
             w.delay(SERVER, B, ms(200));
             let before = renewals(w, B);
+
             w.op(A, unlock());
             w.run_for(ms(250));
             waits(w, ids[0], "B was granted the lock, but can't know yet when its lease started");
             let renewed = renewals(w, B) > before;
             w.expect(renewed, "B was granted the lock after a wait, but it has not renewed it");
+
             w.run_for(ms(250));
             granted(w, ids[0], "B's renewal was answered");
         });
@@ -35,9 +37,11 @@ fn a_recheck_counts_from_its_own_sending() {
             w.deliver(B, SERVER, is_renewal);
             w.run_for(ms(210));
             granted(w, ids[0], "B's first renewal was answered, after 200 ms");
+
             w.run_for(TTL);
             doubts(w, B, "only B's first renewal has reached the server, more than a TTL ago");
         });
+
         // The next renewal is due a third of the TTL after the check was sent, which leaves time to
         // lose one.
         t.script(&patient(sessions(&[A, B])), checkers, |w| {
@@ -46,6 +50,7 @@ fn a_recheck_counts_from_its_own_sending() {
             w.op(A, unlock());
             w.run_for(ms(575));
             granted(w, ids[0], "the grant and the reply to B's renewal took 280 ms each");
+
             w.drop_next(B, SERVER, 1);
             for _ in 0..20 {
                 w.run_for(ms(100));
@@ -58,15 +63,17 @@ fn a_recheck_counts_from_its_own_sending() {
 #[test]
 fn a_grant_that_came_too_late_is_no_grant() {
     grade("D-I5 ConservativeClient", |t| {
-        let (mutex, belief) = (ServiceMutex::default(), ConservativeClient::default());
-        t.script(&sessions(&MANY), (mutex, belief, OneHolder), |w| {
+        let checkers = (ServiceMutex::default(), ConservativeClient::default(), OneHolder);
+        t.script(&sessions(&MANY), checkers, |w| {
             let ids = line_up(w, &[B, C]);
+
             // The grant is in flight for longer than its lease lasts. By the time it arrives, C has
             // the lock.
             w.hold(SERVER, B);
             w.op(A, unlock());
             w.run_for(longest(TTL) + ms(100));
             granted(w, ids[1], "B's lease has expired, and C is next");
+
             w.release(SERVER, B);
             w.run_for(ms(100));
             told(
@@ -76,6 +83,7 @@ fn a_grant_that_came_too_late_is_no_grant() {
                 "B checked its grant, and the server replied that the lease is gone",
             );
             holds(w, C, "B's lease expired before C's started");
+
             // The retries that B sent while it was waiting for a reply put it back in the queue.
             unlocks(w, C);
             takes(w, D, "C has unlocked, and B has given up and left the queue");
@@ -108,6 +116,7 @@ fn a_lost_recheck_is_sent_again() {
             a_unlocks(w);
             let renewed = w.waiting().iter().any(|(_, _, msg)| is_renewal(msg));
             w.expect(renewed, "B was granted the lock after a wait, but it has not renewed it");
+
             w.lose(B, SERVER, is_renewal);
             w.release(B, SERVER);
             w.run_for(ms(100));
@@ -128,9 +137,11 @@ fn an_unlock_while_confirming_gives_the_lock_back() {
             w.deliver(SERVER, B, is_grant);
             w.run_for(ms(5));
             waits(w, ids[0], "B's renewal is not answered yet");
+
             let release = w.op(B, unlock());
             told(w, ids[0], Ret::NotHeld, "B unlocked before it knew that it had the lock");
             told(w, release, Ret::Unlocked, "B unlocks a lock that it's still waiting for");
+
             w.run_for(ms(10));
             w.release(SERVER, B);
             w.run_for(ms(10));
@@ -148,15 +159,18 @@ fn a_full_queue_says_so() {
                 cfg.max_waiters = 2;
             }
         });
+
         t.script(&scene, NoHerd::default(), |w| {
             let ids = line_up(w, &[B, C, D]);
             waits(w, ids[0], "there is room for two, and B was the first");
             told(w, ids[2], Ret::Busy, "there is room for two, and D was the third");
+
             // B and C haven't had a reply, so they retry every 50 ms.
             w.run_for(ms(200));
             for id in &ids[..2] {
                 waits(w, *id, "the client retries a request that is already in the full queue");
             }
+
             a_unlocks(w);
             granted(w, ids[0], "A has unlocked and B is next");
         });
@@ -171,6 +185,7 @@ fn a_woken_waiter_looks_at_its_lease() {
             takes(w, A, FREE);
             let second = stands_in_line(w, B);
             w.run_for(ms(2_000));
+
             w.delay(SERVER, B, ms(240));
             w.op(A, unlock());
             w.run_for(ms(600));
@@ -178,24 +193,29 @@ fn a_woken_waiter_looks_at_its_lease() {
             w.run_for(TTL * 2);
             holds(w, B, "B renews, and each renewal is answered");
         });
+
         // B is cut off until its lease has expired and C has the lock.
         t.script(&sessions(&[A, B, C]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             let second = stands_in_line(w, B);
+
             w.isolate(B);
             w.op(A, unlock());
             w.run_for(TTL + ms(10));
             takes(w, C, "B's lease has expired");
+
             w.heal();
             w.run_for(TTL);
             not_granted(w, second, "B's lease had expired before the grant arrived");
             holds(w, C, "C renews");
             doubts(w, B, "C holds the lock");
         });
+
         // The application unlocks while the grant is in flight, so the grant must not take effect.
         t.script(&sessions(&[A, B]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             stands_in_line(w, B);
+
             w.hold(SERVER, B);
             w.op(A, unlock());
             w.run_for(ms(10));
@@ -217,10 +237,12 @@ fn a_second_grant_revives_nothing() {
             w.duplicate_next(SERVER, B, ms(60));
             a_unlocks(w);
             holds(w, B, "A has unlocked and B was next");
+
             w.hold(SERVER, B);
             let release = w.op(B, unlock());
             w.run_for(ms(80));
             doubts(w, B, "B is releasing the lock, and a duplicate of its grant has arrived");
+
             w.release(SERVER, B);
             w.run_for(ms(100));
             doubts(w, B, "B has released the lock");
@@ -231,6 +253,7 @@ fn a_second_grant_revives_nothing() {
                 "B has unlocked the lock that it held; a duplicate of its grant doesn't matter",
             );
         });
+
         a_further_grant_changes_nothing_for_a_holder(t);
     });
 }
@@ -239,6 +262,7 @@ fn a_further_grant_changes_nothing_for_a_holder(t: &mut Test) {
     let (mut a, _, acquire) = confirming(t);
     let check = a.last(t, is_renewal, "a check of the grant");
     a.reply(check, Reply::Done);
+
     for phase in ["holds the lock", "is releasing the lock"] {
         for token in [Token(1), Token(2)] {
             let what = format!("A {phase} with token 1, and a grant with token {token} arrives");
@@ -254,10 +278,10 @@ fn a_confirmation_that_came_too_late_is_none() {
         gets_a_free_lock(t, &sessions(&[A]), lock_waiting(ms(500)));
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
             w.delay(SERVER, A, ms(150));
-            let (name, ttl, wait) = (name(), ms(100), Some(ms(1_000)));
-            let id = w.op(A, Op::Lock { name, ttl, wait });
+            let id = w.op(A, Op::Lock { name: name(), ttl: ms(100), wait: Some(ms(1_000)) });
             w.run_for(ms(2_000));
             not_granted(w, id, "each reply takes 150 ms, and the lease lasts for 100 ms");
+
             let releases = w.count_sent(A, SERVER, is_release);
             w.expect(
                 releases > 0,
@@ -274,9 +298,9 @@ fn a_slow_confirmation_is_renewed_in_time() {
         // when it arrives.
         t.script(&patient(sessions(&[A, B])), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
-            let (name, ttl, wait) = (name(), ms(400), Some(ms(5_000)));
-            let id = w.op(B, Op::Lock { name, ttl, wait });
+            let id = w.op(B, Op::Lock { name: name(), ttl: ms(400), wait: Some(ms(5_000)) });
             w.run_for(ms(10));
+
             w.op(A, unlock());
             w.run_until(ms(10), |w| renewals(w, B) > 0);
             w.hold(SERVER, B);
@@ -284,11 +308,13 @@ fn a_slow_confirmation_is_renewed_in_time() {
             w.release(SERVER, B);
             w.run_for(ms(5));
             granted(w, id, "the reply to B's renewal took 280 ms, and the lease lasts for 400 ms");
+
             for _ in 0..20 {
                 w.run_for(ms(50));
                 holds(w, B, "that reply was slow, and each later renewal is answered right away");
             }
         });
+
         the_check_that_is_answered_decides(t);
         random_answers::only_a_check_of_the_newest_grant_decides(t);
     });
@@ -312,9 +338,11 @@ fn the_check_that_is_answered_decides(t: &mut Test) {
         a.run_to(260);
         let checks = a.requests(is_renewal);
         let times: Vec<_> = checks.iter().map(|(at, _)| *at).collect();
-        let message =
-            "the grant arrived at 100 ms, and `retry_after` is 50 ms: the times of A's checks";
-        t.check_eq(times, [100, 150, 200, 250].map(moment).to_vec(), message);
+        t.check_eq(
+            times,
+            [100, 150, 200, 250].map(moment).to_vec(),
+            "the grant arrived at 100 ms, and `retry_after` is 50 ms: the times of A's checks",
+        );
 
         let (sent, id) = checks[nth];
         a.reply(id, Reply::Done);
@@ -323,10 +351,14 @@ fn the_check_that_is_answered_decides(t: &mut Test) {
         t.check_eq(a.answers(op), vec![Ret::Locked { token }], format!("{reason}: the answers"));
         let expected = Some((token, deadline(sent, TTL, DRIFT_PPM)));
         t.check_eq(a.lease(&name()), expected, format!("{reason}: A's token and deadline"));
+
         let due = sent.as_micros() / 1_000 + 334;
         a.run_to(due);
-        let message = format!("{reason}, so a renewal is due by {due} ms: renewals sent by then");
-        t.check_eq(a.requests(is_renewal).len() - checks.len(), 1, message);
+        t.check_eq(
+            a.requests(is_renewal).len() - checks.len(),
+            1,
+            format!("{reason}, so a renewal is due by {due} ms: renewals sent by then"),
+        );
     }
 }
 
@@ -340,9 +372,14 @@ fn whoever_was_granted_it_and_hears_no_more_is_told() {
             w.cut_link(B, SERVER);
             a_unlocks(w);
             waits(w, id, "B was granted the lock, and its renewal was lost");
+
             w.run_for(ms(600));
-            let reason = "B's wait (200 ms) and its `patience` (300 ms) have both run out";
-            told(w, id, Ret::Unknown, reason);
+            told(
+                w,
+                id,
+                Ret::Unknown,
+                "B's wait (200 ms) and its `patience` (300 ms) have both run out",
+            );
         });
     });
 }
@@ -353,6 +390,7 @@ fn an_older_grant_that_comes_late_brings_no_token() {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
             let id = stands_in_line(w, B);
+
             // B receives nothing for so long that its lease expires. One of its retries then gets a
             // second lease.
             w.hold(SERVER, B);
@@ -362,25 +400,28 @@ fn an_older_grant_that_comes_late_brings_no_token() {
                 _ => Token::NONE,
             };
             let newest = |w: &Script<Cast>| {
-                let waiting = w.waiting().into_iter();
-                waiting.map(|(_, _, msg)| token(msg)).max().unwrap_or_default()
+                w.waiting().into_iter().map(|(_, _, msg)| token(msg)).max().unwrap_or_default()
             };
+
             let first = newest(w);
             let regranted = w.run_until(TTL * 2, |w| newest(w) > first);
             w.expect(
                 regranted,
                 "B's first lease has expired, but its retried request didn't get a second grant",
             );
+
             let second = newest(w);
             w.deliver(SERVER, B, |msg| token(msg) == second);
             w.release(SERVER, B);
             w.run_for(ms(20));
             let actual = granted(w, id, "B has renewed its second grant");
-            let message = format!(
-                "B's second grant has token {second}, and then the first grant arrived. B's token \
-                 should still be {second}, but it's {actual}"
+            w.expect(
+                actual == second,
+                format!(
+                    "B's second grant has token {second}, and then the first grant arrived. B's \
+                     token should still be {second}, but it's {actual}"
+                ),
             );
-            w.expect(actual == second, message);
         });
     });
 }
@@ -390,6 +431,7 @@ fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
     grade("D-I2 Fencing", |t| {
         t.script(&fenced(&[A, B, C]), Fencing::default(), |w| {
             let (id, c_token) = b_misses_its_turn(w);
+
             // B's old request gets it a second grant. Then its last renewal reaches the server.
             while w.waiting().iter().filter(|(_, _, msg)| is_renewal(msg)).count() > 1 {
                 w.lose(B, SERVER, is_renewal);
@@ -397,14 +439,18 @@ fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
             w.hold(SERVER, B);
             w.release(B, SERVER);
             w.run_for(ms(5));
+
             // B receives the reply to the renewal before the second grant.
             w.deliver(SERVER, B, |msg| !matches!(msg, Msg::Reply(_, Reply::Granted { .. })));
             let actual = w.answer(id).cloned();
             let is_stale = matches!(actual, Some(Ret::Locked { token }) if token < c_token);
-            let message = format!(
-                "B's first grant had expired before C got token {c_token}, but B's answer is {actual:?}"
+            w.expect(
+                !is_stale,
+                format!(
+                    "B's first grant had expired before C got token {c_token}, but B's answer is \
+                     {actual:?}"
+                ),
             );
-            w.expect(!is_stale, message);
         });
     });
 }
@@ -413,11 +459,12 @@ fn a_yes_to_a_later_grant_confirms_no_earlier_one() {
 fn a_confirmation_at_its_very_deadline_is_too_late() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &sessions(&[A]), lock_waiting(ms(500)));
+
         // Clocks may drift by 10%, and 110 ms · 0.9 / 1.1 = 90 ms.
         let scene = drifting(patient(sessions(&[A])), 100_000);
         t.script(&scene, ConservativeClient::default(), |w| {
-            let (name, ttl, wait) = (name(), ms(110), Some(ms(5_000)));
-            let id = w.op(A, Op::Lock { name, ttl, wait });
+            let id = w.op(A, Op::Lock { name: name(), ttl: ms(110), wait: Some(ms(5_000)) });
+
             w.run_until(ms(10), |w| renewals(w, A) > 0);
             w.hold(SERVER, A);
             w.run_for(ms(90));
@@ -432,12 +479,14 @@ fn a_no_to_an_earlier_grant_ends_no_later_one() {
     grade("D-I6 NoHerd", |t| {
         t.script(&fenced(&[A, B, C]), Fencing::default(), |w| {
             let (id, _) = b_misses_its_turn(w);
+
             // B's old request gets it a second grant. Then its renewals of the first grant reach
             // the server.
             w.release(B, SERVER);
             w.run_for(ms(20));
             granted(w, id, "B's first lease has expired, and its second one has not");
         });
+
         only_an_answer_about_the_present_grant_counts(t);
     });
 }
@@ -448,6 +497,7 @@ fn only_an_answer_about_the_present_grant_counts(t: &mut Test) {
     a.run_to(120);
     a.reply(acquire, Reply::Granted { token: Token(2) });
     let new = a.last(t, is_renewal, "a check of the second grant");
+
     for (id, reply) in [(old, Reply::Done), (old, Reply::Missing), (acquire, Reply::Refused)] {
         let message = format!(
             "A checks its second grant, and {reply:?} arrives for an earlier request: the answers"
@@ -455,9 +505,13 @@ fn only_an_answer_about_the_present_grant_counts(t: &mut Test) {
         a.reply(id, reply);
         t.check_eq(a.answers(op), vec![], message);
     }
+
     a.reply(new, Reply::Done);
-    let message = "the check of the second grant was answered: the answers";
-    t.check_eq(a.answers(op), vec![Ret::Locked { token: Token(2) }], message);
+    t.check_eq(
+        a.answers(op),
+        vec![Ret::Locked { token: Token(2) }],
+        "the check of the second grant was answered: the answers",
+    );
 }
 
 #[test]
@@ -484,6 +538,7 @@ fn one_no_is_enough_for_whoever_has_waited() {
             a_unlocks(w);
             w.lose(B, SERVER, is_renewal);
             w.run_until(ms(100), |w| w.waiting().iter().any(|(_, _, msg)| is_renewal(msg)));
+
             w.crash(SERVER);
             w.restart(SERVER);
             w.release(B, SERVER);
