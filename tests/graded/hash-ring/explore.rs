@@ -1,4 +1,5 @@
-//! The scenes of `cargo lab explore hash-ring` for stages 4 to 6, and the paths that were saved in them.
+//! The scenes of `cargo lab explore hash-ring` for stages 4 to 6, and the paths that were saved in
+//! them.
 
 mod invariants;
 pub(crate) mod support {
@@ -13,7 +14,7 @@ use sim::{grade, ms};
 use std::time::Duration;
 use support::*;
 
-/// The requests of programs about these instances.
+/// Returns the requests that these instances' programs can send to `to`.
 fn programs(to: Addr, addrs: &[Addr]) -> Vec<(Addr, Op)> {
     let of = |addr: &Addr| {
         let addr = *addr;
@@ -23,7 +24,7 @@ fn programs(to: Addr, addrs: &[Addr]) -> Vec<(Addr, Op)> {
     addrs.iter().flat_map(of).collect()
 }
 
-/// The requests of users, and the faults of the backends.
+/// Returns the requests that users can send, and the faults that backends can have.
 fn traffic() -> Vec<(Addr, Op)> {
     let mut asks: Vec<(Addr, Op)> = (0..3).map(|key| (FRONT, get(key))).collect();
     asks.push((FRONT, post(0)));
@@ -41,7 +42,7 @@ fn traffic() -> Vec<(Addr, Op)> {
 
 fn scenes() -> Vec<Scene<Cast>> {
     let step = ms(100);
-    // The person who explores may delay a message or a timer for any time.
+    // In the explorer, a message or a timer can be delayed indefinitely.
     let patient = Duration::from_secs(3_600);
     let truth = || RegistryTruth::of(REGISTRY).unhurried();
     let wake_ups = || WakeUps::of(REGISTRY, web()).unhurried();

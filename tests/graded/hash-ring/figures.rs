@@ -1,4 +1,4 @@
-//! The figures of stages 1 to 3.
+//! Computes the data for the book's diagrams in stages 1 to 3.
 
 use hash_ring::{
     Bounded, Maglev, Member, Overflow, Point, Ring, Space, capacity, hash_key, jump, rendezvous,
@@ -32,7 +32,7 @@ fn ring_of(members: &[Member], points: NonZeroU8) -> Ring {
     ring
 }
 
-/// A page knows a server by its index in the figure's list.
+/// Returns the server's index in `members`, which is how the page identifies it.
 fn index(members: &[Member], member: Option<&Member>) -> Option<usize> {
     members.iter().position(|other| Some(other) == member)
 }
@@ -89,8 +89,9 @@ fn by_modulo(members: &[Member]) -> Value {
     json!({ "servers": Value::from_iter(servers), "points": [], "keys": Value::from_iter(keys) })
 }
 
-/// Tries a case that the large ring lacks, on the chapter's circle of 256 positions, and words its mistake.
-/// It sorts nothing and builds no map, because a page must load this code within a limit of bytes.
+/// Tries an edge case that the large ring doesn't have, on the chapter's circle of 256 positions,
+/// and describes what went wrong, if anything. This avoids sorting and maps, because the code that
+/// a page loads has a size limit.
 fn probe(name: &str) -> Option<String> {
     let all = ["cat", "elk", "fox", "owl"].map(Member::new);
     let [_, _, fox, owl] = &all;
@@ -159,7 +160,8 @@ fn points_from(ring: &Ring, position: u64) -> impl Iterator<Item = &Point> {
     ahead.chain(ring.points().filter(move |point| point.position < position))
 }
 
-/// `found` has to end where `wanted` does. It's a learner's iterator, so it may never end.
+/// Describes the first difference between `found` and `wanted`, including a difference in length.
+/// `found` is a learner's iterator, so it may never end.
 fn first_difference(
     mut found: impl Iterator<Item = String>,
     mut wanted: Vec<String>,
@@ -236,8 +238,8 @@ struct Allowance {
     permille: u64,
 }
 
-/// Stage 3: each key's bin before and after a bin leaves. The bins are numbered clockwise. The
-/// first one leaves, which has the longest arc.
+/// Stage 3: each key's bin before and after a bin leaves. The bins are numbered clockwise, and the
+/// one that leaves is the first, which has the longest arc.
 fn bounds(Allowance { part, permille }: Allowance) -> Value {
     let mut all = numbered(15);
     let ring = ring_of(&all, NonZeroU8::MIN);

@@ -21,7 +21,7 @@ fn slow(title: &str) -> Scenario<Cast> {
     scene_of(title).with_delay(ms(35)..ms(45)).fifo()
 }
 
-/// A registry, a watcher of `web`, and two instances of it.
+/// Sets up a registry, two instances of `web`, and a watcher of that service.
 fn watched_backends(title: &str) -> Scenario<Cast> {
     let scenario = with_watcher(with_registry(slow(title), blocking()), WATCHER);
     let scenario = with_backend(with_backend(scenario, WEB1, REGISTRY), WEB2, REGISTRY);
@@ -41,7 +41,7 @@ fn heartbeats() -> AnyScene {
         .erased()
 }
 
-/// Stage 4. The program registers only once, so an instance that returns was not registered by it.
+/// Stage 4. The program only registers once, so it can't be the reason that an instance reappears.
 fn agent() -> AnyScene {
     let scenario = with_agent(with_registry(slow("A registry and an agent"), plain()), AGENT);
     let scenario = scenario.client("web-1", |turn: &Turn<'_, Cast>| {
@@ -78,14 +78,15 @@ fn two_services() -> AnyScene {
         .erased()
 }
 
-/// The part of B-I7 that is true whatever the reader does: the registry lets the watcher's query wait only while both have
-/// the same list. A query that follows an answer from before a restart is not judged, because the watcher cannot know better.
+/// Checks the part of B-I7 that holds whatever the reader does: the registry only keeps the
+/// watcher's query waiting while both have the same list. A query that follows a reply from before
+/// a restart is exempt, because the watcher can't know any better.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct NoBlindWait {
     /// The last query that the registry has answered since its start.
     answered: Option<RequestId>,
     follows_old_answer: bool,
-    /// The query that is judged, and whether it has arrived.
+    /// The query being checked, and whether it has reached the registry.
     query: Option<(RequestId, bool)>,
     wrong_since: Option<SimTime>,
 }

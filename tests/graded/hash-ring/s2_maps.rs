@@ -1,7 +1,7 @@
 //! Stage 2: rendezvous, jump and Maglev.
 //!
-//! One file, although it is long: the tests of a stage are read from the first to the last.
-//! `support` contains what several stages use.
+//! The tests are in one file because they're meant to be read in order. Helpers that several stages
+//! use are in `support`.
 
 use crate::support::model::*;
 use hash_ring::{
@@ -79,7 +79,8 @@ fn the_highest_score_wins() {
 #[test]
 fn of_equal_scores_the_first_name_wins() {
     grade("B-I1 SetDeterminism", |t| {
-        // Two names with the same hash, and so with the same score for each key. They were found by a search in 64 bits.
+        // These two names, which a search found, have the same 64-bit hash, so they tie for every
+        // key.
         let [first, last] = ["1b20a268b0f9e1e2", "daa6c35b5a33bb82"].map(Member::from);
         let both = [first.clone(), last.clone()];
         for key in keys(20) {
@@ -92,8 +93,8 @@ fn of_equal_scores_the_first_name_wins() {
                 t.check_eq(rendezvous(&order, key), Some(&first), text);
             }
         }
-        // Almost equal is not equal: the scores for these keys have the same first 29, 32 and 54 bits. As floating-point numbers,
-        // the last two are equal.
+        // Near ties aren't ties. The scores for these keys agree in their first 29, 32 and 54 bits,
+        // and the last pair is equal when converted to floating point.
         for (key, other, wanted) in [
             (364_459_162, web(2), web(1)),
             (18_050_893, web(1), web(2)),
@@ -133,8 +134,8 @@ fn rendezvous_moves_nothing_but_what_it_must() {
 #[test]
 fn jump_gives_the_published_buckets() {
     grade("B-I1 SetDeterminism", |t| {
-        // The values of Guava's HashingTest, which versions in other languages check too: the keys 0 to 19 with 100 buckets,
-        // then single ones.
+        // Test vectors from Guava's HashingTest, which implementations in other languages use too:
+        // first keys 0 to 19 with 100 buckets, then individual cases.
         let published =
             [0, 55, 62, 8, 45, 59, 86, 97, 82, 59, 73, 37, 17, 56, 86, 21, 90, 37, 38, 83];
         for (key, bucket) in (0..).zip(published) {
@@ -155,8 +156,9 @@ fn jump_gives_the_published_buckets() {
             let text = format!("the bucket of key {key}, with {buckets} buckets");
             t.check_eq(jump(key, count_of(buckets)), bucket, text);
         }
-        // These keys get another bucket if the product comes before the division, or if both are exact. The order of figure 1 is
-        // part of what all programs must share.
+        // These keys land in a different bucket if you multiply before dividing, or use exact
+        // arithmetic. To agree, all implementations have to use the order of operations in the
+        // paper's figure 1.
         for (key, buckets, bucket) in [
             (12_543_377_183_127_370_850, 128, 127),
             (12_543_377_183_127_370_850, 1_000, 127),
@@ -195,7 +197,8 @@ fn by_figure_1(key: u64, buckets: u32) -> u32 {
 fn jump_is_exact_with_billions_of_buckets() {
     grade("B-I1 SetDeterminism", |t| {
         let all = [u32::MAX, 1 << 31, 1_000_000_007];
-        // The inverse of the generator's factor modulo 2^64. Each step doubles the number of correct bits.
+        // The inverse of the generator's factor modulo 2^64. Each step doubles the number of
+        // correct bits.
         let factor = 2_862_933_555_777_941_757_u64;
         let step = |inverse: u64, _| {
             inverse.wrapping_mul(2_u64.wrapping_sub(factor.wrapping_mul(inverse)))
@@ -203,7 +206,8 @@ fn jump_is_exact_with_billions_of_buckets() {
         let inverse = (0..6).fold(factor, step);
         // Keys whose first random number is 0, 1, 2, …: their first jump is as long as possible.
         let long = (0..8_u64).map(|first| (first << 33).wrapping_sub(1).wrapping_mul(inverse));
-        // These were calculated with whole numbers of any length. The floating-point result is exact here.
+        // We calculated these with arbitrary-precision integers. Floating point gives the exact
+        // result here.
         for (key, buckets, bucket) in
             [(0, u32::MAX, 2_147_483_648), (1, u32::MAX, 3_094_789_146), (35, 100_001, 2_709)]
         {
@@ -333,7 +337,7 @@ fn the_size_is_a_prime_above_a_hundred_a_member() {
     grade("B-I3 Balance", |t| {
         let published =
             [(0, 2), (1, 101), (2, 211), (3, 307), (10, 1_009), (100, 10_007), (1_000, 100_003)];
-        // For the first time, the next prime number is more than a hundred away.
+        // This is the first size for which the next prime is more than 100 away.
         let far = [(16_718, 1_671_907)];
         for (members, size) in published.into_iter().chain(far) {
             let text = format!("the smallest prime number above {}", 100 * members);
@@ -353,7 +357,8 @@ fn the_size_is_a_prime_above_a_hundred_a_member() {
     });
 }
 
-/// The pseudocode of the paper, with the complete order of each member: the owner of each slot.
+/// Returns the owner of each slot by following the paper's pseudocode, with each member's full
+/// permutation.
 fn filled(members: &[Member], size: usize) -> Vec<Member> {
     let mut sorted = members.to_vec();
     sorted.sort();
@@ -367,7 +372,7 @@ fn filled(members: &[Member], size: usize) -> Vec<Member> {
     let mut slots: Vec<Option<Member>> = vec![None; size];
     for turn in 0..size {
         let who = turn % sorted.len();
-        // Slots that were skipped once are taken for good.
+        // A slot that was skipped never becomes free again.
         let free = wanted[who].find(|slot| slots[*slot].is_none());
         slots[free.expect("a prime size")] = Some(sorted[who].clone());
     }
@@ -378,8 +383,8 @@ fn filled(members: &[Member], size: usize) -> Vec<Member> {
 fn a_table_is_filled_in_turns() {
     grade("B-I3 Balance", |t| {
         let small = [(1, 2), (2, 2), (3, 7), (7, 7), (5, 101), (16, 257), (10, 1_009)];
-        // The size for a thousand members. The last free slots come so late in the order of a member that the number of steps
-        // times their length does not fit in 32 bits.
+        // This is the table size for 1,000 members. The last free slots come so late in a member's
+        // permutation that the number of steps times the step size overflows 32 bits.
         let large = [(10, 100_003)];
         for (count, size) in small.into_iter().chain(large) {
             let members = webs(count);
@@ -433,7 +438,8 @@ fn a_size_that_is_no_prime_is_refused() {
             a
         };
         for size in [4, 9, 16, 25, 1_001, 65_536] {
-            // The steps of this member reach every slot. So the test does not hang if the size is accepted.
+            // Pick a member whose steps reach every slot, so that the test doesn't hang if the size
+            // is accepted.
             let lucky = (1..)
                 .map(web)
                 .find(|m| common(hash_point(m, 1) % (size as u64 - 1) + 1, size as u64) == 1)
@@ -453,7 +459,7 @@ fn a_size_that_is_no_prime_is_refused() {
                 format!("the result for a table of {size} slots"),
             );
         }
-        // Without members, no search can be endless.
+        // With no members, there's no search that could loop forever.
         let answer = Maglev::build(&[], 16).map(|table| table.size());
         t.check_eq(answer, Err(MaglevError::NoMembers), "the result for a table without members");
         let answer = Maglev::build(&webs(4), 3).map(|table| table.size());
@@ -479,7 +485,8 @@ fn few_slots_move_when_members_leave() {
     grade("B-I2 MinimalDisruption", |t| {
         let (members, size) = (webs(200), 20_011);
         let before = table(&members, size);
-        // Members that leave, of 200. Then limits for the slots that changed although their member has stayed, in per cent of all.
+        // Each case is how many of the 200 members leave, then the minimum and maximum percentage
+        // of all slots that change owners even though their owner stayed.
         for (leave, least, most) in [(1, 0.2, 3.0), (10, 0.5, 4.5), (20, 1.0, 5.0), (100, 0.5, 4.0)]
         {
             let after = table(&members[leave..], size);

@@ -1,7 +1,7 @@
-//! Stage 3: the cap of a member, and the least loaded of a few bins.
+//! Stage 3: capping each member's load, and choosing the least loaded of a few bins.
 //!
-//! One file, although it is long: the tests of a stage are read from the first to the last.
-//! `support` contains what several stages use.
+//! The tests are in one file because they're meant to be read in order. Helpers that several stages
+//! use are in `support`.
 
 use crate::support::model::*;
 use crate::support::plain::{Plain, place_all};
@@ -13,7 +13,7 @@ use sim::grade;
 
 const BOTH: [Overflow; 2] = [Overflow::Clockwise, Overflow::RandomJump];
 
-/// A ring with `count` members and `points` points for each.
+/// Builds a ring of `count` members with `points` points each.
 fn ring(count: usize, points: u32) -> Ring {
     ring_of(Space::FULL, points, &webs(count))
 }
@@ -52,7 +52,7 @@ fn the_cap_is_rounded_up_exactly() {
             (10_000, 100, 0, 100),
             (10_000, 100, 100, 110),
             (10_000, 100, 50, 105),
-            // With floating-point numbers it is 12, because 100 · 1.1 is greater than 110 there.
+            // Floating point gives 12, because 100 · 1.1 comes out slightly above 110.
             (100, 10, 100, 11),
             (1_000_000_000_000_000_001, 1, 0, 1_000_000_000_000_000_001),
             (10, 3, 250, 5),
@@ -62,7 +62,7 @@ fn the_cap_is_rounded_up_exactly() {
             (u64::MAX, 1, 0, u64::MAX),
             (3 << 60, 3, 1_000, 2 << 60),
             (7, 0, 250, 0),
-            // With floating-point numbers, either the product first or the division first gives one more here.
+            // Floating point gives one too many here, whether it multiplies or divides first.
             (100, 1, 100, 110),
             (50, 1, 100, 55),
             ((1 << 60) + 1, 1, 0, (1 << 60) + 1),
@@ -70,7 +70,8 @@ fn the_cap_is_rounded_up_exactly() {
             (u64::MAX, 1, 1_000, u64::MAX),
             (10, 1, u64::MAX, 184_467_440_737_095_527),
             (1 << 63, 1, 1_000, u64::MAX),
-            // There are as many bins as keys, and a thousand times their number does not fit in 64 bits.
+            // There are as many bins as keys, and a thousand times their number does not fit in 64
+            // bits.
             (u64::MAX, u64::MAX, 0, 1),
         ] {
             let text = format!("the cap for {keys} keys in {bins} bins with ε = {epsilon} ‰");
@@ -120,7 +121,8 @@ fn the_walk_past_full_members_goes_round() {
             let ring = ring(members, 1);
             let last = ring.points().last().expect("points");
             let mut bounded = Bounded::new(0);
-            // Each key is at the last point of the circle, so all other members come after the end of the table.
+            // Each key is at the last point of the circle, so all other members come after the end
+            // of the table.
             for placed in 0..3 * members as u64 {
                 let to = bounded.place(&ring, last.position, Overflow::Clockwise);
                 let text = format!(
@@ -144,7 +146,7 @@ fn the_walk_past_full_members_goes_round() {
 fn a_full_member_sends_keys_on_as_it_should() {
     grade("B-I4 Capacity", |t| {
         for how in BOTH {
-            // In the last two, one member has more weight. It has more points, but the same cap.
+            // In the last two cases, one member is heavier. It has more points, but the same cap.
             for (members, points, epsilon, weight) in [
                 (5, 4, 250, 1),
                 (3, 1, 0, 1),
@@ -191,7 +193,8 @@ fn jumps_go_to_other_places_and_have_an_end() {
             let places = (1..=8).map(|attempt| hash_attempt(key, attempt));
             let way: Vec<&Member> =
                 std::iter::once(key).chain(places).filter_map(|place| ring.owner(place)).collect();
-            // The owner, and one jump for each of the eight members with points. The first `full` members are full.
+            // The owner, and one jump for each of the eight members with points. The first `full`
+            // members are full.
             for full in 0..=way.len() {
                 let has_room = |member: &Member| !way[..full].contains(&member);
                 let wanted = way.iter().copied().find(|member| has_room(member));
@@ -245,7 +248,7 @@ fn a_released_key_makes_room() {
             Some(owner),
             "the member that gets the key when its owner has room again",
         );
-        // After all keys are released, the state equals a new one.
+        // Releasing every key restores the initial state.
         let mut fresh = Bounded::new(0);
         for key in keys(20) {
             let to = fresh.place(&ring, key, Overflow::Clockwise).expect("members");
@@ -255,7 +258,8 @@ fn a_released_key_makes_room() {
             fresh == Bounded::new(0),
             "all keys were released, but the state differs from a new one",
         );
-        // This is also true if the number of keys is known beforehand.
+        // If the number of keys is known in advance, that still applies after every key is
+        // released.
         let home = ring.owner(key).cloned().expect("an owner");
         let mut nine = Bounded::expecting(9, 0);
         for when in ["before", "after"] {
@@ -319,7 +323,7 @@ fn who_is_not_allowed_is_no_bin() {
     grade("B-I4 Capacity", |t| {
         for how in BOTH {
             let mut ring = ring(6, 4);
-            // Of weight 0, and so without a point: it is not a bin.
+            // A member of weight 0 has no points, so it doesn't count as a bin.
             ring.insert(web(7), 0);
             let allowed = [web(2), web(3), web(5)];
             let (mut bounded, mut plain) = (Bounded::new(200), Plain::new(200));
@@ -336,7 +340,8 @@ fn who_is_not_allowed_is_no_bin() {
                     ),
                 );
             }
-            // Now all members are allowed. The keys of the three count, also those of a member that has left the ring.
+            // Now all members are allowed. The keys placed so far still count, even those of a
+            // member that left the ring.
             ring.remove(&web(3));
             let others = [web(1), web(2), web(4), web(5), web(6)];
             for key in keys(100) {
@@ -381,7 +386,8 @@ fn a_removal_moves_few_keys() {
             let mut bounded = Bounded::expecting(1_000, epsilon);
             keys.iter().map(|key| bounded.place(ring, *key, Overflow::Clockwise)).collect()
         };
-        // ε in thousandths, and a limit for the keys that move, in per cent: 3/ε² times the 2 % of one member in 50.
+        // Each case is ε in thousandths, and the maximum percentage of keys that may move: 3/ε²
+        // times the 2% that one member in 50 holds.
         for (epsilon, most) in [(300, 66.0), (500, 24.0), (1_000, 6.0), (2_000, 6.0)] {
             let (one, two) = (place(&before, epsilon), place(&after, epsilon));
             let all = one.iter().chain(&two).all(Option::is_some);
@@ -466,7 +472,8 @@ fn the_candidate_with_the_least_to_do_wins() {
                 let candidates: Vec<usize> = (0..choices)
                     .map(|i| bin_of(hash_attempt(key, u64::from(i)), bins.len()))
                     .collect();
-                // The weights divide 24, so these are whole numbers. min_by_key returns the first of several equal ones.
+                // The weights divide 24, so these are whole numbers. min_by_key returns the first
+                // of several equal ones.
                 let due = |place: &usize| {
                     (bins[*place].load + 1) * 24 / u64::from(bins[*place].weight.get())
                 };
@@ -520,7 +527,8 @@ fn the_candidate_with_the_least_to_do_wins() {
     });
 }
 
-/// The largest number of balls in a bin, if `count` balls are thrown into as many bins, with `choices` choices for each.
+/// Throws `count` balls into `count` bins, with `choices` choices for each ball, and returns the
+/// load of the fullest bin.
 fn fullest(count: usize, choices: u32, first: usize) -> u64 {
     let mut bins = vec![bin(0, 1); count];
     for number in 0..count {
@@ -533,7 +541,8 @@ fn fullest(count: usize, choices: u32, first: usize) -> u64 {
 #[test]
 fn two_choices_keep_the_fullest_low() {
     grade("B-I3 Balance", |t| {
-        // 4,096 balls are thrown into as many bins, eight times: limits for the fullest bin.
+        // Each case is the number of choices, then the minimum and maximum load of the fullest bin.
+        // We throw 4,096 balls into 4,096 bins, eight times.
         for (choices, least, most) in [(1, 5, 9), (2, 3, 4), (3, 2, 3), (4, 2, 3)] {
             for trial in 0..8 {
                 let seen = fullest(4_096, choices, trial * 4_096);

@@ -1,4 +1,4 @@
-//! Stage 4: a registry that distinguishes missing from gone.
+//! Stage 4: a registry that tells an instance that's missing from one that's gone for good.
 
 mod agent;
 mod catalog;

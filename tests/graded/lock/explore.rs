@@ -1,4 +1,4 @@
-//! What `cargo lab explore lock` offers: the scenes of the stages, and the paths that were saved in them.
+//! The scenes of `cargo lab explore lock`, and the paths that were saved in them.
 
 mod invariants;
 pub(crate) mod support {
@@ -16,7 +16,7 @@ const PAIR: [Addr; 2] = [A, B];
 const THREE: [Addr; 3] = [A, B, C];
 const MANY: [Addr; 5] = [A, B, C, Addr(4), Addr(5)];
 
-/// Each of `ops`, asked of each of `clients`.
+/// Pairs each client with each of the operations that `ops` returns for it.
 fn each(clients: &[Addr], ops: impl Fn(Addr) -> Vec<Op>) -> Vec<(Addr, Op)> {
     let of = |client: &Addr| {
         let client = *client;

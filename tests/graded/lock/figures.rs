@@ -1,4 +1,4 @@
-//! The figure of stage 2.
+//! Computes the data for the book's diagram in stage 2.
 
 use dist_lock::{Cast, CastConfig, Op, ServerConfig, SessionConfig, View};
 use live::Figure;
@@ -17,20 +17,21 @@ pub fn all() -> Vec<Figure> {
 
 #[derive(Deserialize)]
 struct Timing {
-    /// Of the grant, in milliseconds.
+    /// How long the grant takes to arrive, in milliseconds.
     delay: u16,
-    /// By how many thousandths A's clock is slow, and the server's is fast.
+    /// How slow A's clock runs and how fast the server's runs, in thousandths.
     drift: u8,
 }
 
-/// True times, in microseconds.
+/// An interval of true time, in microseconds.
 #[derive(Clone, Copy, Serialize)]
 struct Span {
     from: u64,
     until: u64,
 }
 
-/// A asks for a lease at 0 ms. The result is from before any renewal.
+/// Has A request a lease at 0 ms, and reports how long each side considers it valid before any
+/// renewal.
 fn deadline(Timing { delay, drift }: Timing) -> Value {
     let session = SessionConfig {
         identity: "A".into(),
@@ -61,7 +62,8 @@ fn deadline(Timing { delay, drift }: Timing) -> Value {
     })
 }
 
-/// From now until when the node considers the lease valid. `None` if it knows no lease.
+/// Returns the interval from now until the node stops considering the lease valid, or `None` if it
+/// has no lease.
 fn validity(w: &Script<Cast>, node: Addr) -> Option<Span> {
     let until = match w.view(node)? {
         View::Server(server) => server.leases.first()?.until,

@@ -1,4 +1,4 @@
-//! The scenes of the lock lab's live pictures and puzzles.
+//! The scenes of the lock lab's interactive diagrams and puzzles.
 
 pub mod figures;
 mod invariants;
@@ -21,7 +21,7 @@ const FENCING: &str = "D-I2 Fencing";
 const OWNERSHIP: &str = "D-I3 Ownership";
 const NO_RESURRECTION: &str = "D-I7 NoResurrection";
 
-/// A network that is slow enough to watch, and clients that wait long enough for it.
+/// Slows the network down enough to watch, and lengthens the clients' timeouts to match.
 fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     scenario.titled(title).with_delay(ms(80)..ms(110)).configured(|_, cfg| match cfg {
         CastConfig::Client(cfg) => cfg.patience = ms(800),
@@ -31,7 +31,7 @@ fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     })
 }
 
-/// Adds a program that locks, writes twice, unlocks, and rests.
+/// Adds an application that repeatedly locks, writes twice, unlocks and pauses.
 fn working(scenario: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     scenario.client(letter(node), move |turn: &Turn<'_, Cast>| {
         let writes = turn.past().take_while(|call| call.answer() == Some(&Ret::Written)).count();
@@ -60,7 +60,7 @@ fn with_storage(name: &str, scenario: Scenario<Cast>) -> AnyScene {
         .erased()
 }
 
-/// The first scene is the picture of the lab's first page.
+/// Returns all the scenes, starting with the diagram on the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
     let storage = slow(fenced(&PAIR), "Two clients, a lock server, and storage");
     [with_storage("working", PAIR.into_iter().fold(storage, working))]

@@ -1,6 +1,7 @@
-//! The further examples of the book's page "Your own tests". They catch no bug that has points.
+//! The additional examples on the book's page "Your own tests". They don't catch any of the bugs
+//! that earn points.
 
-// As at the top of the learner's `mine.rs`: the page adds the rest to that file.
+// This part matches the top of the learner's `mine.rs`. The page adds the rest to that file.
 use dist_lock::{Cast, CastConfig, Name, Op, Ret, ServerConfig, View};
 use node::Addr;
 use sim::{Scenario, Script, grade, ms};
@@ -14,7 +15,7 @@ use dist_lock::{SessionConfig, StorageConfig, Value};
 
 const STORAGE: Addr = Addr(20);
 
-/// Two sessions, a lock server that gives tokens, and a storage that takes 5 ms for a write.
+/// Two sessions, a lock server that issues tokens, and storage that takes 5 ms per write.
 fn fenced() -> Scenario<Cast> {
     let session = |identity: &str| {
         CastConfig::Session(SessionConfig {
@@ -43,7 +44,7 @@ fn gets_the_lock(world: &mut Script<Cast>, by: Addr) -> bool {
     matches!(world.answer(id), Some(Ret::Locked { .. }))
 }
 
-/// What `by` is told 20 ms after it asked the storage to write `text`.
+/// Asks `by` to write `text` to storage, and returns the result after 20 ms.
 fn writes(world: &mut Script<Cast>, by: Addr, text: &str) -> Option<Ret> {
     let (name, value) = (Name::from("job"), Value::from(text));
     let id = world.op(by, Op::Write { name, value });
@@ -51,7 +52,7 @@ fn writes(world: &mut Script<Cast>, by: Addr, text: &str) -> Option<Ret> {
     world.answer(id).cloned()
 }
 
-/// What stands in the storage's only cell.
+/// Returns the value in the storage's only cell.
 fn stands(world: &Script<Cast>) -> Option<Value> {
     let Some(View::Storage(storage)) = world.view(STORAGE) else {
         return None; // It is down.

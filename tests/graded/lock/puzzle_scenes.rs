@@ -14,7 +14,7 @@ pub fn scenes() -> Vec<AnyScene> {
     vec![invoices::scene(), plain_clients(), writers(), majority(), queue()]
 }
 
-/// Slow messages, and clients that wait for them.
+/// Slows the messages down, and lengthens the clients' timeouts to match.
 fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     scenario.titled(title).with_delay(ms(100)..ms(120)).configured(|_, cfg| match cfg {
         CastConfig::Session(cfg) => (cfg.retry_after, cfg.patience) = (ms(300), ms(500)),
@@ -23,7 +23,8 @@ fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     })
 }
 
-/// A program that takes the lock from `first` on, does each operation of `work` after its pause, rests, and begins again.
+/// Adds an application that starts at `first`. It takes the lock, runs each operation in `work`
+/// after that operation's delay, pauses for `rest`, and starts over.
 fn program(
     scenario: Scenario<Cast>,
     (node, first): (Addr, Duration),
@@ -44,7 +45,7 @@ fn program(
     })
 }
 
-/// Stage 1. A seldom needs the lock, and B needs it nearly always.
+/// Stage 1. A rarely needs the lock, and B needs it almost all the time.
 fn plain_clients() -> AnyScene {
     let scenario = slow(plain(&PAIR), "Two clients and a lock server");
     let scenario = program(scenario, (A, ms(1)), lock(), vec![(ms(200), unlock())], ms(20_000));
@@ -83,7 +84,7 @@ fn majority() -> AnyScene {
         .erased()
 }
 
-/// Stage 5. The clients do only what moves ask for. The lease is long, so renewals are rare.
+/// Stage 5. The clients only act on the reader's moves. The lease is long, so renewals are rare.
 fn queue() -> AnyScene {
     let clients = [A, B, C];
     let ttl = ms(4_000);

@@ -16,14 +16,14 @@ fn by(text: &str) -> Proof {
     Proof::Owner(owner(text))
 }
 
-/// A table in which "a" holds the lock from 100 ms to 1100 ms.
+/// Returns a table in which "a" holds the lock from 100 ms to 1100 ms.
 fn held_by_a() -> (LockTable, Name) {
     let (mut table, name) = (LockTable::default(), name());
     table.set_if_absent(at(100), &name, &owner("a"), Token(7), Some(TTL));
     (table, name)
 }
 
-/// As above, and "a" holds `other` too, from 200 ms to 1200 ms.
+/// Returns the table from [`held_by_a`], in which "a" also holds `other` from 200 ms to 1200 ms.
 fn two_held_by_a() -> (LockTable, Name, Name) {
     let (mut table, name) = held_by_a();
     let other = Name::from("other");
@@ -31,7 +31,8 @@ fn two_held_by_a() -> (LockTable, Name, Name) {
     (table, name, other)
 }
 
-/// When the lease of `name` expires, if there is one at `now`.
+/// Returns the expiry of the lease on `name`: `None` if there's no lease at `now`, and `Some(None)`
+/// if it never expires.
 fn ends(table: &LockTable, now: u64, name: &Name) -> Option<Option<LocalTime>> {
     table.get(at(now), name).map(|lease| lease.until)
 }
@@ -52,7 +53,7 @@ fn a_free_lock_is_granted_once() {
             t.check_eq(lease.until, Some(at(1100)), "the lease should expire one TTL after now");
         }
         let before = table.clone();
-        // Nor is the same grant made twice.
+        // Even a request with the same owner and token is rejected.
         for (asker, token) in [("b", 8), ("a", 8), ("a", 7)] {
             let (who, token) = (owner(asker), Token(token));
             let again = table.set_if_absent(at(600), &name, &who, token, Some(TTL));
@@ -305,7 +306,7 @@ fn a_late_unlock_frees_nobody_elses_lock() {
 #[test]
 fn an_unlock_is_one_step_of_the_server() {
     grade("D-I3 Ownership", |t| {
-        // The answers of the server reach A only when B holds the lock.
+        // The server's replies don't reach A until B holds the lock.
         t.script(&plain(&[A, B]), Ownership::default(), |w| {
             takes(w, A, FREE);
             w.run_for(TTL - ms(60));
@@ -323,7 +324,7 @@ fn an_unlock_is_one_step_of_the_server() {
 #[test]
 fn a_dead_client_leaves_no_lock_for_ever() {
     grade("D-I4 ReleaseLiveness", |t| {
-        // A crashes after each of its first messages in turn.
+        // Crash A after its first, second or third message.
         for sent in 1..=3 {
             t.script(&plain(&[A, B]), ReleaseLiveness::default(), |w| {
                 w.hold(A, SERVER);
@@ -388,7 +389,7 @@ fn a_lock_lasts_as_long_as_was_asked_for() {
 #[test]
 fn a_lock_for_no_time_is_not_for_ever() {
     grade("D-I4 ReleaseLiveness", |t| {
-        // A asks for what is left of its time, and nothing is.
+        // A TTL of 0 can happen when an application asks for the time that it has left.
         t.script(&plain(&[A, B]), (), |w| {
             w.op(A, lock_for(ms(0)));
             w.run_for(ms(10));

@@ -1,4 +1,4 @@
-//! Stage 3: fencing tokens that grow with every grant, and a storage that checks them.
+//! Stage 3: fencing tokens that increase with every grant, and storage that checks them.
 
 mod runs;
 mod storage;

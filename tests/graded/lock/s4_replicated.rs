@@ -17,7 +17,7 @@ use node::Addr;
 use sim::key::FaultKind;
 use sim::{Faults, Scenario, Script, Test, grade, ms};
 
-/// The id of each request that a test sends to a server itself.
+/// The ID of every request that a test sends directly to a server.
 const ID: RequestId = RequestId { op: 1, seq: 0 };
 
 fn acquire(name: &str, owner: &str, millis: u64) -> Request {

@@ -1,4 +1,4 @@
-//! Stage 5: a fair queue: one release, one grant, in the order of arrival.
+//! Stage 5: a fair queue, in which each release grants the lock to one waiter, in order of arrival.
 
 mod random_answers;
 mod runs;

@@ -1,4 +1,4 @@
-//! What `cargo lab explore rpc` offers: the scenes, and the paths that were saved in them.
+//! The scenes of `cargo lab explore rpc`, and the paths that were saved in them.
 
 mod support {
     mod common;

@@ -1,4 +1,4 @@
-//! The figure of stage 4.
+//! Computes the data for the book's diagram in stage 4.
 
 #[allow(dead_code)] // The graded tests use the rest.
 #[path = "support/load.rs"]
@@ -13,7 +13,7 @@ use sim::ms;
 
 const CLIENTS: u32 = 5;
 const SECONDS: u32 = 12;
-/// Of all clients together, per second.
+/// Calls per second, across all clients.
 const CALLS: u32 = 50;
 /// The requests that the server handles per second.
 const LIMIT: u32 = 100;
@@ -29,8 +29,8 @@ struct Remedies {
     budget: bool,
 }
 
-/// The run of `the_server_recovers`, with a tenth of its clients and of its server's speed, so that
-/// a page need not wait for it.
+/// Simulates the run from `the_server_recovers` with a tenth of the clients and a tenth of the
+/// server's speed, so that the page doesn't have to wait for it.
 fn storm(remedies: Remedies) -> Value {
     let second = ms(1_000);
     let mut config = Config { max_attempts: 10, deadline: second, ..Config::new(Addr(0)) };
@@ -58,14 +58,15 @@ fn storm(remedies: Remedies) -> Value {
     json!({ "seconds": Value::from_iter(seconds), "attempts": attempts(setup(), &config) })
 }
 
-/// Each client makes one call that gets no reply. Returns when each sends it, in microseconds.
+/// Has each client make one call that gets no reply. Returns the times of each client's attempts,
+/// in microseconds.
 fn attempts(setup: load::Setup, config: &Config) -> Value {
     let clients = || (1..=CLIENTS).map(Addr);
     let end = config.deadline * 2;
     let run = load::run_on(setup, config, clients().map(|client| (ms(0), client)), ms(0)..end, end);
     Value::from_iter(clients().map(|client| {
         let sent = run.requests.iter().filter(|(_, by)| *by == client);
-        // A client that sends without end must not flood the page.
+        // Don't let a client that never stops sending flood the page.
         Value::from_iter(sent.take(30).map(|(at, _)| at.as_micros() as u64))
     }))
 }

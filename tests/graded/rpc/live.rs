@@ -1,4 +1,4 @@
-//! The scenes of the warm-up's live pictures and puzzles.
+//! The scenes of the warm-up's interactive diagrams and puzzles.
 
 pub mod figures;
 mod support {
@@ -14,12 +14,14 @@ use sim::{Ask, Label, Scenario, Show, Turn, ms};
 use support::*;
 
 const WORDING: &str = include_str!("invariants.md");
-/// Of every call. The checker recognises executions by their amounts, and equal amounts never mislead it.
+/// The amount that every call adds. The checker recognizes executions by their amounts, but equal
+/// amounts don't confuse it.
 const AMOUNT: u64 = 100;
 
 const INVARIANTS: [&str; 4] = [AT_MOST_ONCE, REPLY_FIDELITY, COMPLETION, DURABILITY];
 
-/// The labels of the reference's own messages and timers. The graded tests cannot know those of a learner.
+/// Returns labels for the reference solution's messages and timers. The graded tests can't use
+/// them, because learners define their own.
 fn labels() -> Show<Observed> {
     Show {
         msg: |(Wire::ToServer(msg) | Wire::ToClient(msg))| match msg {
@@ -42,7 +44,7 @@ fn labels() -> Show<Observed> {
     }
 }
 
-/// Adds a caller that makes one call after the other.
+/// Adds a caller that keeps making calls, one at a time.
 fn calling(scenario: Scenario<Observed>, node: Addr) -> Scenario<Observed> {
     scenario.client("caller", move |turn: &Turn<'_, Observed>| {
         let after = match turn.nth {
@@ -63,7 +65,7 @@ fn scene(name: &str, title: &str, scenario: Scenario<Observed>, clients: &[Addr]
         .erased()
 }
 
-/// The first scene is the picture of the lab's first page.
+/// Returns all the scenes, starting with the diagram on the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
     let cfg = || Config { deadline: ms(1_000), ..config() };
     let impatient = Config { max_attempts: 3, ..config() };

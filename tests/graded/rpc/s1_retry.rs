@@ -37,8 +37,8 @@ fn a_lost_request_is_sent_again() {
     });
 }
 
-/// Its replay is the first one that a learner sees. So no checker ends the run at the second execution: the picture goes
-/// on until the caller has the wrong total, and the messages are slow enough that their arrows lie apart.
+/// This is the first replay that a learner sees. It has no checker, so it runs past the second
+/// execution until the caller gets the wrong total. Slow messages keep the arrows apart.
 #[test]
 fn a_lost_reply_does_not_count_twice() {
     grade(AT_MOST_ONCE, |t| {

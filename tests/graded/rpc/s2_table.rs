@@ -1,4 +1,5 @@
-//! Stage 2: several calls in flight, a network that duplicates and reorders, and a table that stays small.
+//! Stage 2: several calls in flight, a network that duplicates and reorders, and a table that stays
+//! small.
 
 use crate::support::*;
 use dist_rpc::Config;
@@ -172,7 +173,8 @@ fn an_answer_is_kept_for_300_calls_and_two_days() {
 fn a_late_copy_of_a_finished_call_is_not_executed() {
     grade(AT_MOST_ONCE, |t| {
         play(t, &one_client(config()), |w| {
-            // The older copy arrives first: it must not make the server accept the other one.
+            // The older duplicate arrives first, and must not cause the server to accept the newer
+            // one.
             for (amount, late) in [(1, 70), (10, 80), (100, 30 * 24 * 3_600_000)] {
                 w.duplicate_next(A, SERVER, ms(late));
                 completes(w, A, amount);
@@ -209,7 +211,8 @@ fn finished_calls_are_forgotten() {
     });
 }
 
-/// Each of the first five messages is delivered, lost, or delayed until all calls have finished: 243 runs.
+/// Each of the first five messages is delivered, lost, or delayed until all calls have finished:
+/// 243 runs.
 #[test]
 fn every_fate_of_the_first_five_messages() {
     grade(AT_MOST_ONCE, |t| {
@@ -238,7 +241,8 @@ fn every_fate_of_the_first_five_messages() {
 const DELIVER: u32 = 0;
 const LOSE: u32 = 1;
 
-/// Decides the fate of the oldest message that is not `delayed`, which lists the senders of those that are.
+/// Delivers, drops or delays the oldest message that isn't already delayed, depending on `fate`.
+/// `delayed` lists the sender of each delayed message.
 fn deal(w: &mut World, delayed: &mut Vec<node::Addr>, fate: u32) {
     let next = |w: &World| {
         let link = |(from, to)| {

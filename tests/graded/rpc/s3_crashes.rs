@@ -12,7 +12,7 @@ fn the_counter_survives_a_crash() {
                 completes(w, A, amount);
                 reboot(w, SERVER);
             }
-            // A start must not lose what it has read.
+            // The state that the server recovered must survive another restart.
             reboot(w, SERVER);
             completes(w, A, 100);
         });
@@ -193,7 +193,7 @@ fn a_call_that_was_given_up_is_forgotten() {
             w.hold(SERVER, A);
             let call = add(w, A, 1_000);
             is_given_up(w, call, "`max_attempts`");
-            // Its replies arrive too late.
+            // The replies arrive after the client gave up.
             w.release_all();
             for _ in 0..100 {
                 completes(w, A, 1);

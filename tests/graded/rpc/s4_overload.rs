@@ -29,7 +29,7 @@ fn a_call_ends_at_its_deadline() {
             w.run_for(ms(500));
             let text = "the client is still retrying a call after its deadline";
             w.expect_of(RETRY_BUDGET, requests(w, A) == sent, text);
-            // The deadline of an answered call passes without a second answer.
+            // A call that was already answered must not be answered again at its deadline.
             completes(w, A, 100);
             w.run_for(ms(500));
         });
@@ -51,7 +51,7 @@ fn a_call_ends_at_its_deadline() {
     });
 }
 
-/// Loses `count` attempts of a call, and checks the time from each attempt to the next.
+/// Drops the first `count` attempts of a call, and checks the time from each attempt to the next.
 #[track_caller]
 fn expect_backoff(w: &mut World, count: usize, max_backoff: Duration) {
     w.drop_next(A, SERVER, count);
@@ -75,7 +75,7 @@ fn the_backoff_doubles() {
     grade(RETRY_BUDGET, |t| {
         play(t, &one_client(Config { max_backoff: ms(60_000), ..config() }), |w| {
             expect_backoff(w, 4, ms(60_000));
-            // The next call begins at the timeout again.
+            // The next call's backoff starts over from the timeout.
             expect_backoff(w, 1, ms(60_000));
         });
     });
@@ -125,7 +125,7 @@ fn clients_that_fail_together_do_not_retry_together() {
     });
 }
 
-/// A budget of 3 retries, and calls that end after 2 s.
+/// Configures a budget of 3 retries and a deadline of 2 s.
 fn small_budget() -> Config {
     Config { retry_budget: 3, deadline: ms(2_000), ..config() }
 }

@@ -1,4 +1,5 @@
-//! Stage 5: frames over a byte stream, and a connection pool. Time is paused: it jumps ahead whenever all tasks wait.
+//! Stage 5: frames over a byte stream, and a connection pool. Time is paused: it jumps ahead
+//! whenever all tasks wait.
 
 use crate::support::fake_server::FakeServer;
 use dist_rpc::frame::{Frame, MAX_LEN, parse};
@@ -14,7 +15,7 @@ const COMPLETION: &str = "A-I3 Completion";
 const CHUNK_INVARIANCE: &str = "A-I7 ChunkInvariance";
 const BOUNDED_POOL: &str = "A-I8 BoundedPool";
 
-/// One graded test on a runtime with paused time.
+/// Runs a graded test on a runtime with paused time.
 #[track_caller]
 fn grade_async(invariant: &'static str, body: impl AsyncFnOnce(&mut Test)) {
     grade(invariant, |t| {
@@ -25,14 +26,15 @@ fn grade_async(invariant: &'static str, body: impl AsyncFnOnce(&mut Test)) {
     });
 }
 
-/// Whether the future ends within an hour. It is boxed, so that the runtime is compiled once for all tests.
+/// Returns whether the future finishes within an hour. It's boxed so that the runtime is only
+/// compiled once for all the tests.
 fn ends(body: Pin<Box<dyn Future<Output = ()> + '_>>) -> bool {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     let runtime = builder.enable_time().start_paused(true).build().expect("a runtime");
     runtime.block_on(async { timeout(ms(3_600_000), body).await }).is_ok()
 }
 
-/// A result that can be compared.
+/// Reduces an I/O error to its kind, so that results can be compared.
 fn kind<T>(result: io::Result<T>) -> Result<T, ErrorKind> {
     result.map_err(|error| error.kind())
 }
@@ -41,7 +43,7 @@ fn simple(word: &str) -> Result<Frame, ErrorKind> {
     Ok(Frame::Simple(word.to_owned()))
 }
 
-/// The beginning of `bytes`, as a reader would write it.
+/// Formats the first 40 bytes as a quoted, escaped string.
 fn shown(bytes: &[u8]) -> String {
     let more = if bytes.len() > 40 { "…" } else { "" };
     format!("\"{}{more}\"", bytes[..bytes.len().min(40)].escape_ascii())
@@ -119,7 +121,7 @@ fn invalid_and_oversized_frames_are_refused() {
     });
 }
 
-/// Receives `wanted` from a stream whose reads return `chunks`.
+/// Checks that a connection receives the frames `wanted` from a stream whose reads return `chunks`.
 async fn expect_frames(t: &mut Test, chunks: &[&[u8]], wanted: &[Frame]) {
     let mut stream = Builder::new();
     for chunk in chunks {
@@ -189,7 +191,8 @@ fn pool(size: usize) -> (Pool<FakeServer>, FakeServer) {
     (Pool::new(server.clone(), size), server)
 }
 
-/// A call that the server answers at once must get its own reply at once.
+/// Makes a call that the server answers immediately, and checks that it gets its own reply without
+/// waiting.
 async fn expect_echo(t: &mut Test, pool: &Pool<FakeServer>, word: &str, after: &str) {
     let reply = timeout(ms(5), pool.call(&["ECHO", word])).await;
     t.check(reply.is_ok(), format!("after {after}, the next call had to wait"));

@@ -1,5 +1,5 @@
-//! The invariants of stages 4 to 6. Each is a small checker that looks only at `View`s, messages and answers, so that a
-//! correct registry with another state inside passes.
+//! Checkers for the invariants of stages 4 to 6. They only look at `View`s, messages and results,
+//! so a correct registry passes no matter how it stores its state.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -23,7 +23,7 @@ use sim::{Event, Step};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The request that `addr` is handling in this step.
+/// Returns the request that `addr` is handling in this step, if any.
 pub fn served<'a>(step: &Step<'a, Cast>, addr: Addr) -> Option<&'a Request> {
     if step.node != addr {
         return None;
@@ -35,7 +35,7 @@ pub fn served<'a>(step: &Step<'a, Cast>, addr: Addr) -> Option<&'a Request> {
     }
 }
 
-/// The view of the registry; `None` if it is down or in the middle of a step.
+/// Returns the registry's view, or `None` if it's down or in the middle of a step.
 pub fn catalog<'a>(step: &Step<'a, Cast>, addr: Addr) -> Option<&'a CatalogView> {
     match step.view(addr) {
         Some(View::Catalog(view)) => Some(view),
@@ -43,7 +43,7 @@ pub fn catalog<'a>(step: &Step<'a, Cast>, addr: Addr) -> Option<&'a CatalogView>
     }
 }
 
-/// The passing instances of a service.
+/// Returns the passing instances of `service`.
 pub fn passing(view: &CatalogView, service: &Service) -> BTreeMap<Member, KnownView> {
     let all = view.services.get(service).into_iter().flatten();
     let well = all.filter(|(_, known)| known.status == Status::Passing);

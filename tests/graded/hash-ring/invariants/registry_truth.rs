@@ -9,49 +9,49 @@ use std::time::Duration;
 
 const NAME: &str = "B-I6 RegistryTruth";
 
-/// **B-I6 RegistryTruth**, as `invariants.md` words it.
+/// Checks **B-I6 RegistryTruth** (see `invariants.md`).
 ///
-/// The checker judges the registry by the requests that it has handled. After a restart, only the registrations since the
-/// restart count.
+/// Compares the registry's view with the requests that it has handled. After a restart, only the
+/// registrations since the restart count.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct RegistryTruth {
     registry: Addr,
-    /// The time from which on the registry handles requests: its start, or the end of a pause.
+    /// When the registry last started or resumed from a pause.
     serves_since: SimTime,
-    /// Whether its timers may be late, because a person chooses the next event.
+    /// Whether the registry's timers may fire late, because a person chooses the next event.
     unhurried: bool,
     known: Map<Member, Truth>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Truth {
-    /// The rules of its check; `None` after the instance was deregistered or removed.
+    /// The instance's health check, or `None` once it's deregistered or removed.
     spec: Option<CheckSpec>,
-    /// Whether the registry has removed it, and not a deregistration.
+    /// Whether the registry removed the instance on its own, without a deregistration.
     let_go: bool,
     /// The highest incarnation that an agent has registered.
     newest: Incarnation,
-    /// Whether a program has registered it last, without an agent.
+    /// Whether the latest registration came directly from a program, without an agent.
     programs: bool,
     /// The time of the last good report, or of the registration.
     good: SimTime,
-    /// Good reports in a row, without a missed heartbeat.
+    /// The number of good reports in a row, with no missed heartbeat in between.
     goods: u32,
-    /// The status that the last of them reported.
+    /// The status in the last good report.
     said: Status,
-    /// Whether a failure was reported since.
+    /// Whether a failure was reported since the last good report.
     failed: bool,
-    /// The index of its creation, if it was registered without interruption.
+    /// The index at which the instance was created, as long as it stays registered.
     created: Option<Index>,
 }
 
 impl RegistryTruth {
-    /// Judges the registry on this node.
+    /// Creates a checker for the registry at this address.
     pub fn of(registry: Addr) -> Self {
         RegistryTruth { registry, serves_since: SimTime(0), unhurried: false, known: Map::new() }
     }
 
-    /// Does not check how soon the registry notices a missed heartbeat.
+    /// Turns off the check of how quickly the registry notices a missed heartbeat.
     pub fn unhurried(self) -> Self {
         RegistryTruth { unhurried: true, ..self }
     }
@@ -72,7 +72,8 @@ impl RegistryTruth {
     }
 
     fn deregister(&mut self, now: SimTime, id: &Member, by: &By) {
-        // Also if the instance is not registered: the registration may still be on its way.
+        // Record this even if the instance isn't registered, since its registration may still be in
+        // flight.
         let truth = self.known.entry(id.clone()).or_insert_with(|| Truth::new(now));
         if let By::Agent(_, life) = by {
             if truth.programs && truth.spec.is_some() || *life < truth.newest {
@@ -94,7 +95,7 @@ impl RegistryTruth {
             None if fresh => *before = Truth { newest, programs, ..new },
             None => {}
             Some(spec) if spec == check => (before.newest, before.programs) = (newest, programs),
-            // Another check starts again.
+            // A different health check starts from scratch.
             Some(_) if fresh => {
                 *before = Truth { newest, programs, created: before.created, ..new }
             }
@@ -102,7 +103,7 @@ impl RegistryTruth {
         }
     }
 
-    /// The error about an instance that is registered.
+    /// Describes what's wrong, if anything, with an instance that the registry has.
     fn wrong(&self, now: SimTime, id: &Member, shown: &KnownView) -> Option<String> {
         let truth = self.known.get(id)?;
         let Some(spec) = &truth.spec else {
@@ -124,7 +125,7 @@ impl RegistryTruth {
         }
         let silence = now.since(truth.good.max(self.serves_since));
         let misses = spec.failures_before_critical.max(1);
-        // The registry may check its deadlines one TTL later.
+        // The registry may notice a deadline up to one TTL late.
         let late = longest(ttl * (misses + 1));
         if !self.unhurried && silence > late && shown.status != Status::Critical {
             let silence = silence.as_millis();
@@ -154,7 +155,7 @@ impl RegistryTruth {
         None
     }
 
-    /// The error about an instance that is not registered.
+    /// Describes the violation if the registry should still have this missing instance.
     fn missing(&self, now: SimTime, id: &Member, truth: &Truth) -> Option<String> {
         let spec = truth.spec.as_ref()?;
         let Some(after) = spec.deregister_critical_service_after else {
@@ -179,7 +180,7 @@ impl RegistryTruth {
 }
 
 impl Truth {
-    /// An instance that is not registered.
+    /// Returns the state of an instance that isn't registered.
     fn new(now: SimTime) -> Self {
         Truth {
             spec: None,

@@ -12,8 +12,8 @@ fn balancer<'a>(step: &Step<'a, Cast>) -> Option<&'a BalancerView> {
     }
 }
 
-/// **B-I4 Capacity, end to end** (see `invariants.md`). After every step of a balancer, the checker compares its loads
-/// with those before the step, and with the number of unanswered requests.
+/// **B-I4 Capacity, end to end** (see `invariants.md`). After every step of a balancer, the checker
+/// compares its loads with those before the step, and with the number of unanswered requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Capacity {
     epsilon_permille: u64,
@@ -22,12 +22,12 @@ pub struct Capacity {
 }
 
 impl Capacity {
-    /// Balancers with this ε, in thousandths.
+    /// Creates a checker for balancers that use this ε, in thousandths.
     pub fn of(epsilon_permille: u64) -> Self {
         Capacity { epsilon_permille, open: Map::new() }
     }
 
-    /// Checks a view just after a new request.
+    /// Checks the balancer's view right after it placed a new request.
     fn placed(&self, view: &BalancerView, before: &BTreeMap<Member, u64>) -> Option<String> {
         let all: u64 = view.in_flight.values().sum();
         let bins = view.members.difference(&view.ejected).count() as u64;
@@ -66,7 +66,7 @@ impl Checker<Cast> for Capacity {
             return Ok(());
         };
         if let Event::Cancel(_) = step.event {
-            // The request was cancelled.
+            // The request was canceled.
             let state = (open.saturating_sub(1), view.in_flight.clone());
             self.open.insert(step.node, state);
             return Ok(());
@@ -96,16 +96,16 @@ impl Checker<Cast> for Capacity {
     }
 }
 
-/// **B-I6, end to end.** A request is never sent to an ejected backend, to one that the balancer does not know, or to one
-/// that has not been passing in the registry for a while.
+/// **B-I6, end to end.** A request is never sent to an ejected backend, to one that the balancer
+/// does not know, or to one that has not been passing in the registry for a while.
 ///
-/// **B-I9 SafeRetry.** A request is never sent to the same backend twice. A request that is
-/// not idempotent is sent again only if the earlier try has certainly not arrived.
+/// **B-I9 SafeRetry.** A request is never sent to the same backend twice. A request that isn't
+/// idempotent is only retried if the previous try definitely didn't arrive.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct OnlyMembers {
     registry: Addr,
     service: Service,
-    /// The time in which a balancer must learn of a change.
+    /// How long a balancer may take to learn about a change.
     bound: Duration,
     /// The last time at which each backend was passing in the registry.
     seen: Map<Member, SimTime>,
@@ -118,7 +118,7 @@ pub struct OnlyMembers {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Sent {
     to: Set<Addr>,
-    /// Whether the last try has certainly not arrived.
+    /// Whether the last try definitely didn't arrive.
     refused: bool,
     last: LastTry,
 }
@@ -126,7 +126,7 @@ struct Sent {
 type LastTry = Option<RequestId>;
 
 impl OnlyMembers {
-    /// Balancers that learn of a change within `bound`.
+    /// Creates a checker for balancers that must learn about a change within `bound`.
     pub fn of(registry: Addr, service: Service, bound: Duration) -> Self {
         OnlyMembers {
             registry,

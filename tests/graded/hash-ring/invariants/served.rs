@@ -3,8 +3,8 @@ use node::OpId;
 use sim::{Checker, Event, Set, SimTime, Step, Violation};
 use std::time::Duration;
 
-/// **Served.** Each idempotent request is answered by a backend. This is for runs in which a healthy backend can always be
-/// reached.
+/// **Served.** Each idempotent request is answered by a backend. This is for runs in which a
+/// healthy backend can always be reached.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Served {
     idempotent: Set<OpId>,
@@ -12,7 +12,7 @@ pub struct Served {
 }
 
 impl Served {
-    /// Leaves out the requests of the first moments, when no backend is registered yet.
+    /// Ignores requests made before `time`, to give the backends time to register.
     pub fn after(time: Duration) -> Self {
         Served { from: SimTime(0) + time, ..Served::default() }
     }
@@ -50,8 +50,8 @@ fn words(why: GiveUp) -> &'static str {
     }
 }
 
-/// **Retry budget.** The retries of all users together stay within their percentage of the requests, plus the reserve of
-/// each window.
+/// **Retry budget.** The total number of retries, across all users, stays within the configured
+/// percentage of the requests, plus each window's reserve.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Retries {
     budget: (u64, u64, u64),
@@ -62,7 +62,7 @@ pub struct Retries {
 }
 
 impl Retries {
-    /// Balancers with this budget.
+    /// Creates a checker for balancers that use this budget.
     pub fn of(cfg: &BudgetConfig) -> Self {
         let window = u64::try_from(cfg.window.as_micros()).unwrap_or(u64::MAX);
         Retries {
@@ -90,7 +90,7 @@ impl Checker<Cast> for Retries {
                 self.retries += 1;
                 let (window, percent, reserve) = self.budget;
                 let time = step.now.since(self.began.unwrap_or(step.now)).as_micros() as u64;
-                // A window need not begin with the first request.
+                // A window doesn't have to start at the first request.
                 let windows = time / window.max(1) + 2;
                 let allowed = self.requests * percent / 100 + reserve * windows;
                 if self.retries > allowed {

@@ -7,22 +7,22 @@ use std::time::Duration;
 
 const NAME: &str = "B-I7 WatchConvergence";
 
-/// **B-I7, the registry's part** (see `invariants.md`). The checker times each waiting query, and remembers which list each
-/// index has stood for since the registry's last start.
+/// Checks the registry's part of **B-I7** (see `invariants.md`). Times each waiting query, and
+/// remembers which list each index has referred to since the registry last started.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct WakeUps {
     registry: Addr,
     service: Service,
-    /// Counts the changes of the service.
+    /// The number of times that the service has changed.
     version: u64,
     content: Map<Member, String>,
     /// The version of the service for each index that was sent.
     told: Map<Index, u64>,
     /// The end of the registry's last pause.
     stood: SimTime,
-    /// Whether its timers may be late, because a person chooses the next event.
+    /// Whether the registry's timers may fire late, because a person chooses the next event.
     unhurried: bool,
-    /// The queries that wait.
+    /// The blocking queries that haven't been answered yet.
     waiting: Map<Asker, Waiting>,
 }
 
@@ -42,7 +42,7 @@ struct Waiting {
 }
 
 impl WakeUps {
-    /// Judges the queries for `service`.
+    /// Creates a checker for the queries about `service`.
     pub fn of(registry: Addr, service: Service) -> Self {
         WakeUps {
             registry,
@@ -56,7 +56,7 @@ impl WakeUps {
         }
     }
 
-    /// Does not check how soon a query is answered.
+    /// Turns off the check of how quickly a query is answered.
     pub fn unhurried(self) -> Self {
         WakeUps { unhurried: true, ..self }
     }
@@ -74,7 +74,7 @@ impl WakeUps {
         }
     }
 
-    /// The registry sends an answer. Returns what is wrong with it.
+    /// Records a reply from the registry, and describes what's wrong with it, if anything.
     fn answers(&mut self, now: SimTime, asker: Asker, reply: &Reply) -> Option<String> {
         let waiting = self.waiting.remove(&asker);
         let Reply::Instances { index, list } = reply else { return None };
@@ -126,7 +126,8 @@ impl Checker<Cast> for WakeUps {
         }
         let now = step.now;
         let wrong = match step.event {
-            // A registry that restarts can use its indexes again, and does not know the old queries.
+            // After a restart, the registry may reuse indexes, and has forgotten its waiting
+            // queries.
             Event::Boot | Event::Crash => {
                 self.told.clear();
                 self.waiting.clear();

@@ -6,15 +6,16 @@ use std::time::Duration;
 
 const NAME: &str = "B-I7 WatchConvergence";
 
-/// **B-I7 WatchConvergence**, as `invariants.md` words it. The checker compares the lists `soon` after a change, and `poll`
-/// after a fault.
+/// Checks **B-I7 WatchConvergence** (see `invariants.md`). Each watcher's list must match the
+/// registry's within `soon` of a change, or within `poll` of a fault.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct WatchConvergence {
     registry: Addr,
     service: Service,
-    /// The time for a change to arrive if there are no faults; `None` if messages can be lost.
+    /// How long a change may take to reach a watcher when there are no faults, or `None` if
+    /// messages can be lost.
     soon: Option<Duration>,
-    /// The same after a fault.
+    /// How long a change may take to reach a watcher after a fault.
     poll: Duration,
     /// The passing instances in the registry.
     says: Map<Member, String>,
@@ -22,13 +23,14 @@ pub struct WatchConvergence {
     disturbed: SimTime,
 }
 
-/// The content that is compared: the instances and their addresses.
+/// Reduces a list to the parts that we compare: the instances and their addresses.
 fn content(list: impl IntoIterator<Item = (Member, KnownView)>) -> Map<Member, String> {
     list.into_iter().map(|(id, known)| (id, known.at)).collect()
 }
 
 impl WatchConvergence {
-    /// Judges all watchers of `service`. `poll` is the longest time between two of their queries.
+    /// Creates a checker for all watchers of `service`. `poll` is the longest time between two of a
+    /// watcher's queries.
     pub fn of(registry: Addr, service: Service, soon: Option<Duration>, poll: Duration) -> Self {
         WatchConvergence {
             registry,
@@ -41,7 +43,7 @@ impl WatchConvergence {
         }
     }
 
-    /// The time from which on every watcher must have the present list.
+    /// Returns the time by which every watcher must have the current list.
     fn due(&self) -> SimTime {
         match self.soon {
             Some(soon) if self.disturbed + self.poll < self.changed => self.changed + soon,

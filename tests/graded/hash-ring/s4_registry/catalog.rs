@@ -1,4 +1,4 @@
-//! Instances in the catalog.
+//! Registering, updating and removing instances in the catalog.
 
 use super::*;
 
@@ -167,7 +167,7 @@ fn registering_again_is_no_heartbeat() {
             w.run_for(TTL - ms(40));
             let text = "it missed two heartbeats, and registering in between doesn't change that";
             is(w, WEB1, Status::Critical, text);
-            // A registration does not end a row of successes either.
+            // Registering again doesn't end a streak of successes either.
             let slow = || CheckSpec { success_before_passing: 2, ..check() };
             for _ in 0..2 {
                 is(w, WEB1, Status::Critical, "it needs two good heartbeats in a row");
@@ -339,7 +339,8 @@ fn a_life_is_counted_by_its_own_agent() {
         let text = "the second agent registered web-1 last, with its own incarnation 1: whether web-1 belongs to (the first agent, the second agent)";
         lives(&mut entries, 4, two, 1);
         t.check_eq(owner(&entries), (false, true), text);
-        // An agent must not remove what another agent has registered, even with a higher incarnation.
+        // An agent must not remove what another agent has registered, even with a higher
+        // incarnation.
         let by = |agent, life| By::Agent(AgentName::new(agent), Incarnation(life));
         let removed = entries.deregister(at(1), &id(WEB1), &by(one, 9));
         t.check_eq(removed, None, "an agent deregisters web-1, which another agent registered");

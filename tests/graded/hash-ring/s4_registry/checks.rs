@@ -208,7 +208,7 @@ fn a_bad_report_is_no_silence() {
         t.check_eq(check.status, Status::Passing, text);
         let text = "one failure was reported, and at 500 ms a heartbeat is missed";
         t.check_eq(check.elapse(at(500)), Fate::Changed, text);
-        // One failure would lead to critical, but there is none.
+        // A single failure would make the instance critical, but a warning isn't a failure.
         let strict = CheckSpec::ttl(TTL);
         let mut check = Check::new(strict, at(0));
         for time in [0, 200, 400] {
@@ -217,7 +217,8 @@ fn a_bad_report_is_no_silence() {
             t.check_eq(check.elapse(at(time + 199)), Fate::Stays, text);
             t.check_eq(check.status, Status::Warning, text);
         }
-        // The fifth good report leads to passing. The four before it prove too that the instance is running.
+        // It takes five good reports to become passing, but the first four already prove that the
+        // instance is running.
         let slow = CheckSpec { success_before_passing: 5, ..CheckSpec::ttl(TTL) };
         let mut check = Check::new(slow, at(0));
         for nth in 1..=5 {

@@ -27,7 +27,7 @@ fn many_runs_of_programs_that_come_and_go() {
 fn every_order_of_registering_and_deregistering() {
     grade("B-I6 RegistryTruth", |t| {
         let compares = |_: Addr, timer: &Timer| *timer == Timer::Sync;
-        // The agent compares the lists while its registration and its deregistration are on their way.
+        // The agent syncs while its registration and deregistration are in flight.
         let scope = Scope::new()
             .client([(AGENT, register(WEB1)), (AGENT, deregister(WEB1))])
             .only_timers(compares)

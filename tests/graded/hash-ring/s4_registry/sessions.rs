@@ -22,7 +22,7 @@ fn sessions_that_end_together_free_all_their_locks() {
         let held: BTreeSet<SessionId> = sessions.locks.values().copied().collect();
         t.check_eq(held, BTreeSet::from([ids[0]]), "the sessions that still hold locks");
         t.check_eq(sessions.locks.len(), 2, "the number of locks that the first session holds");
-        // The reason for the end makes no difference.
+        // A session loses its locks no matter why it ended.
         let spec = SessionSpec { checks: vec![id(WEB1)], ..SessionSpec::default() };
         sessions.all.insert(ids[1], Session { spec, ..session(at(0)) });
         sessions.locks.insert(LockName::new("c2"), ids[1]);

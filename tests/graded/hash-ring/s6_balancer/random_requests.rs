@@ -1,4 +1,4 @@
-//! Random requests, one after the other, compared with what the contracts say.
+//! Sends random requests one at a time, and compares what happens with the contracts.
 
 use super::*;
 use sim::key::Draw;
@@ -6,7 +6,8 @@ use sim::key::Draw;
 const SEQUENCES: u64 = 40;
 const REQUESTS: u64 = 12;
 
-/// For each request, each backend answers, refuses or stays silent. The user abandons a request that meets a silent one.
+/// For each request, each backend answers, refuses or stays silent at random. The user cancels any
+/// request that reaches a silent backend.
 pub fn only_a_failed_try_counts_against_its_backend(t: &mut Test) {
     let cfg = BalancerConfig { probe_every: ms(60_000), ..roomy() };
     let ways = Vec::from_iter((0..8).map(|key| way_of(key, &FOUR)));
@@ -15,7 +16,8 @@ pub fn only_a_failed_try_counts_against_its_backend(t: &mut Test) {
         t.script(&four(cfg.clone()), judged(&cfg), |w| {
             w.run_for(SOON);
             serves(w, ways[0][0], 0, "all four backends are healthy");
-            // The other tests of this stage check this type by itself.
+            // `Ejections` can serve as the model, because other tests in this stage check it
+            // separately.
             let mut model = Ejections::default();
             for nth in 0..REQUESTS {
                 let draw = Draw::new(seed, nth);
@@ -45,7 +47,7 @@ pub fn only_a_failed_try_counts_against_its_backend(t: &mut Test) {
     }
 }
 
-/// Updates the model, and returns the try in words.
+/// Records a try in the model, and returns a description of it.
 fn record_try(
     model: &mut Ejections,
     cfg: &BalancerConfig,

@@ -27,7 +27,7 @@ fn many_runs_in_which_one_backend_fails() {
         let scene = (1..=2).fold(scene, |scene, user| browses(scene, FRONT, user));
         let scene = scene.lasting(ms(1_500), ms(300)).with_faults(faults);
         let scene = scene.must_succeed(0.9, |ret| matches!(ret, Ret::Served { .. }));
-        // The first moments do not count, because no backend is registered yet.
+        // Ignore the first 50 ms, while the backends are still registering.
         t.swarm(&scene, (judged(&cfg), Served::after(ms(50))));
     });
 }
@@ -64,7 +64,7 @@ fn every_order_of_two_requests_and_a_backend_that_leaves() {
         });
         t.script(&scene, (Capacity::of(250), only_members()), |w| {
             w.run_for(SOON);
-            // A try can time out, and its answer can still arrive.
+            // A try's response can still arrive after the try has timed out.
             let scope = Scope::new()
                 .client([(FRONT, get(1)), (FRONT, get(2))])
                 .client([(WEB1, Op::Registered(false))])

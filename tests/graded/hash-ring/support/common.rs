@@ -1,4 +1,4 @@
-//! What the graded tests of stages 4 to 6 share: the nodes, their requests, and the labels of the traces.
+//! Shared helpers for the graded tests of stages 4 to 6: nodes, requests, and labels for traces.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -36,31 +36,32 @@ pub const OTHER: Addr = Addr(32);
 pub const FRONT: Addr = Addr(41);
 pub const SECOND: Addr = Addr(42);
 
-/// A heartbeat is missed if none has arrived for this time.
+/// How long an instance can be silent before a heartbeat counts as missed.
 pub const TTL: Duration = ms(300);
-/// The time between two heartbeats of a program.
+/// How often a program sends a heartbeat.
 pub const BEAT: Duration = ms(100);
-/// The time in a critical state after which an instance is removed.
+/// How long an instance can be critical before it's removed.
 pub const REAP: Duration = ms(1_000);
-/// The time between two comparisons of an agent with the registry.
+/// How often an agent syncs with the registry.
 pub const SYNC: Duration = ms(200);
 /// The time limit of a watcher's query.
 pub const WAIT: Duration = ms(800);
 
-/// The service of all these tests.
+/// Returns the service that all these tests use.
 pub fn web() -> Service {
     Service::new("web")
 }
-/// The instance on node `addr`: `web-1` on node 1.
+/// Returns the instance on node `addr`, such as `web-1` on node 1.
 pub fn instance(addr: Addr) -> Instance {
     Instance::new(&format!("web-{}", addr.0), "web", addr)
 }
-/// Its id.
+/// Returns the ID of the instance on node `addr`.
 pub fn id(addr: Addr) -> Member {
     instance(addr).id
 }
 
-/// An instance is passing after one good heartbeat, critical after two missed ones, and removed one second later.
+/// Returns the default health check. An instance is passing after one good heartbeat, critical
+/// after two missed ones, and removed one second later.
 pub fn check() -> CheckSpec {
     CheckSpec {
         failures_before_warning: 2,
@@ -70,7 +71,7 @@ pub fn check() -> CheckSpec {
     }
 }
 
-/// Registers the instance of `addr`.
+/// Returns an operation that registers the instance on node `addr`.
 pub fn register(addr: Addr) -> Op {
     register_as(instance(addr), check())
 }
@@ -87,7 +88,7 @@ pub fn report(addr: Addr, report: Report) -> Op {
     Op::Ask(Request::Update { id: id(addr), report })
 }
 
-/// A scenario of this lab. A message takes one millisecond, and clocks drift by up to 1 %.
+/// Creates a scenario with no nodes. A message takes 1 ms, and clocks drift by up to 1%.
 pub fn scene_of(title: &str) -> Scenario<Cast> {
     Scenario::new("hash-ring").showing_fields().titled(title).shown(show()).success(is_success)
 }
@@ -106,15 +107,15 @@ fn is_success(ret: &Ret) -> bool {
 pub fn with_registry(scene: Scenario<Cast>, cfg: CatalogConfig) -> Scenario<Cast> {
     scene.node(REGISTRY, "registry", "registry", CastConfig::Catalog(cfg))
 }
-/// A registry of stage 4.
+/// Configures a registry without blocking queries, for stage 4.
 pub fn plain() -> CatalogConfig {
     CatalogConfig { blocking: false, ..CatalogConfig::default() }
 }
-/// A registry of stage 5.
+/// Configures a registry with blocking queries, for stage 5.
 pub fn blocking() -> CatalogConfig {
     CatalogConfig::default()
 }
-/// The same with snapshots.
+/// Configures a registry with blocking queries and periodic snapshots.
 pub fn with_snapshots(every: Duration) -> CatalogConfig {
     CatalogConfig { snapshot_every: Some(every), ..CatalogConfig::default() }
 }
@@ -133,7 +134,7 @@ pub fn with_agent(scene: Scenario<Cast>, addr: Addr) -> Scenario<Cast> {
 pub fn with_backend(scene: Scenario<Cast>, addr: Addr, registry: Addr) -> Scenario<Cast> {
     checked_backend(scene, addr, registry, check())
 }
-/// The same with another check.
+/// Adds a program like [`with_backend`] does, but with a custom health check.
 pub fn checked_backend(
     scene: Scenario<Cast>,
     addr: Addr,
@@ -173,7 +174,7 @@ pub fn balancing() -> BalancerConfig {
         ..BalancerConfig::new(watching())
     }
 }
-/// The time after which a try without an answer has failed.
+/// How long a try may go unanswered before it fails.
 pub const TRY: Duration = ms(50);
 
 /// Adds a proxy.
@@ -183,15 +184,15 @@ pub fn with_front(scene: Scenario<Cast>, addr: Addr, balancer: BalancerConfig) -
     scene.node(addr, name, "balancer", CastConfig::Front(cfg))
 }
 
-/// Stage 4: a registry alone. The scripts send it requests.
+/// Stage 4: just a registry, which the script sends requests to.
 pub fn alone() -> Scenario<Cast> {
     with_registry(scene_of("A registry"), plain())
 }
-/// Stage 4: a registry and an agent. The scripts play the programs.
+/// Stage 4: a registry and an agent. The script stands in for the programs.
 pub fn on_a_machine() -> Scenario<Cast> {
     with_agent(with_registry(scene_of("A registry and an agent"), plain()), AGENT)
 }
-/// Stage 5: a registry and a watcher. The scripts play the programs.
+/// Stage 5: a registry and a watcher. The script stands in for the programs.
 pub fn watched(cfg: CatalogConfig) -> Scenario<Cast> {
     let scene = with_registry(scene_of("A registry and a watcher"), cfg);
     with_watcher(scene, WATCHER).may_stay_unanswered()

@@ -1,4 +1,4 @@
-//! The comparisons of stage 1: a ring with the model after every history, and the shares of the members.
+//! Helpers for stage 1 that compare a ring with the model, and measure each member's share.
 
 #![allow(dead_code)]
 
@@ -6,17 +6,17 @@ use super::model::Circle;
 use hash_ring::{Member, Ring, Space};
 use std::collections::BTreeMap;
 
-/// A circle of 256 positions, on which some of twelve points have the same position.
+/// Returns a circle of 256 positions, which is small enough that some of twelve points collide.
 pub fn small() -> Space {
     Space::new(8)
 }
 
-/// Four members with three points each. On [`small`], some of them have points at the same position.
+/// Returns four members whose points collide on [`small`] when they have three each.
 pub fn four() -> Vec<Member> {
     ["cat", "elk", "fox", "yak"].map(Member::from).to_vec()
 }
 
-/// The first key whose owner in `ring` is not the one of the model, in words.
+/// Describes the first key whose owner in `ring` differs from its owner in the model.
 pub fn difference(ring: &Ring, circle: &Circle, keys: &[u64]) -> Option<String> {
     let wrong = keys.iter().find(|key| ring.owner(**key) != circle.owner(**key))?;
     Some(format!(
@@ -27,7 +27,8 @@ pub fn difference(ring: &Ring, circle: &Circle, keys: &[u64]) -> Option<String> 
     ))
 }
 
-/// One step of a history. Returns the result of the ring and the one of the model.
+/// Adds `member` to both the ring and the model, or removes it from both. Returns the ring's result
+/// and the model's.
 fn step(ring: &mut Ring, circle: &mut Circle, member: &Member, joins: bool) -> (bool, bool) {
     if joins {
         ring.insert(member.clone(), 1);
@@ -38,14 +39,16 @@ fn step(ring: &mut Ring, circle: &mut Circle, member: &Member, joins: bool) -> (
     (ring.remove(member), wanted)
 }
 
-/// The owners according to the model, for each of the sixteen sets of members.
+/// Checks sequences of joins and leaves, and caches the model's owners for each of the 16 sets of
+/// members.
 pub struct Histories {
     pub keys: Vec<u64>,
     pub known: BTreeMap<Vec<Member>, Vec<Option<Member>>>,
 }
 
 impl Histories {
-    /// Tries every history of four members with up to `steps` more steps. Returns the first error.
+    /// Tries every sequence of up to `steps` joins and leaves by four members, and returns the
+    /// first error.
     pub fn wrong(&mut self, ring: &Ring, circle: &Circle, steps: u32) -> Option<String> {
         if steps == 0 {
             return None;
@@ -80,7 +83,7 @@ impl Histories {
     }
 }
 
-/// The share of each member, from the owner of each arc between two points.
+/// Computes each member's share of the circle by asking `ring` who owns each arc.
 pub fn arcs(ring: &Ring, circle: &Circle) -> Vec<f64> {
     let mut ends: Vec<u64> = circle.all().iter().map(|(position, _)| *position).collect();
     ends.sort_unstable();
@@ -89,7 +92,7 @@ pub fn arcs(ring: &Ring, circle: &Circle) -> Vec<f64> {
         circle.weights.keys().map(|member| (member, 0.0)).collect();
     let mut from = *ends.last().expect("there are points");
     for end in ends {
-        // After a point, up to the next one, all keys have the same owner.
+        // All the keys after one point, up to and including the next, have the same owner.
         if let Some(owner) = ring.owner(end) {
             *parts.entry(owner).or_default() += end.wrapping_sub(from) as f64 / 2_f64.powi(64);
         }
@@ -98,7 +101,7 @@ pub fn arcs(ring: &Ring, circle: &Circle) -> Vec<f64> {
     parts.into_values().collect()
 }
 
-/// The relative standard deviation of the shares.
+/// Returns the relative standard deviation of the shares.
 pub fn spread(parts: &[f64]) -> f64 {
     let mean = 1.0 / parts.len() as f64;
     let variance: f64 = parts.iter().map(|part| (part / mean - 1.0).powi(2)).sum();

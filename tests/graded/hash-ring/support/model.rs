@@ -7,22 +7,22 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::num::NonZeroU32;
 
-/// `web-1`, `web-2`, …
+/// Returns the member with this number, such as `web-1`.
 pub fn web(number: usize) -> Member {
     Member::new(format!("web-{number}"))
 }
 
-/// The first `count` of them.
+/// Returns `count` members, starting with `web-1`.
 pub fn webs(count: usize) -> Vec<Member> {
     (1..=count).map(web).collect()
 }
 
-/// The hash of key number `number`.
+/// Returns the hash of the test key with this number.
 pub fn key(number: usize) -> u64 {
     hash_key(format!("key-{number}").as_bytes())
 }
 
-/// The hashes of the first `count` keys.
+/// Returns the hashes of the first `count` test keys.
 pub fn keys(count: usize) -> Vec<u64> {
     (0..count).map(key).collect()
 }
@@ -31,7 +31,7 @@ pub fn count_of(number: u32) -> NonZeroU32 {
     NonZeroU32::new(number).expect("not zero")
 }
 
-/// A ring on which these members have joined in this order, each with weight 1.
+/// Builds a ring by inserting these members in order, each with weight 1.
 pub fn ring_of(space: Space, points: u32, members: &[Member]) -> Ring {
     let mut ring = Ring::new(space, count_of(points));
     for member in members {
@@ -40,7 +40,7 @@ pub fn ring_of(space: Space, points: u32, members: &[Member]) -> Ring {
     ring
 }
 
-/// All orders of these members.
+/// Returns every permutation of `members`.
 pub fn orders(members: &[Member]) -> Vec<Vec<Member>> {
     if members.is_empty() {
         return vec![Vec::new()];
@@ -57,7 +57,7 @@ pub fn orders(members: &[Member]) -> Vec<Vec<Member>> {
     all
 }
 
-/// The model: the members with their weights, without their history.
+/// A model of a ring. It only stores the members and their weights, so its history can't matter.
 #[derive(Clone)]
 pub struct Circle {
     pub space: Space,
@@ -76,7 +76,7 @@ impl Circle {
         circle
     }
 
-    /// All points: the position and the member of each.
+    /// Returns every point's position and member.
     pub fn all(&self) -> Vec<(u64, &Member)> {
         let mut all = Vec::new();
         for (member, weight) in &self.weights {
@@ -87,7 +87,7 @@ impl Circle {
         all
     }
 
-    /// The distance of each point from `key`, clockwise. The nearest comes first, and of equal ones the first name.
+    /// Returns each point's clockwise distance from `key`, nearest first, with ties broken by name.
     fn by_distance(&self, key: u64) -> Vec<(u128, &Member)> {
         let around = self.space.positions();
         let here = u128::from(self.space.position(key));
@@ -111,7 +111,8 @@ impl Circle {
         met
     }
 
-    /// A key (a whole hash) for each place at which the owner can change: at each point, and just after it.
+    /// Returns keys, as full hashes, wherever the owner can change: on, just before and just after
+    /// each point, and at both ends of the range.
     pub fn edges(&self) -> Vec<u64> {
         let unused = 64 - self.space.bits();
         let mut edges = vec![0, u64::MAX];
@@ -125,7 +126,7 @@ impl Circle {
     }
 }
 
-/// The first difference of two lists, for a message that should not show them completely.
+/// Describes the first difference between two lists that are too long to print in full.
 pub fn parting<T: PartialEq + Debug>(seen: &[T], wanted: &[T]) -> String {
     let differs = |at: &usize| seen.get(*at) != wanted.get(*at);
     let at = (0..seen.len().max(wanted.len())).find(differs).unwrap_or_default();
@@ -137,7 +138,7 @@ pub fn parting<T: PartialEq + Debug>(seen: &[T], wanted: &[T]) -> String {
     )
 }
 
-/// The number of keys of each member.
+/// Counts each member's keys.
 pub fn tally<'m>(owners: impl Iterator<Item = &'m Member>) -> BTreeMap<&'m Member, u64> {
     let mut tally = BTreeMap::new();
     for owner in owners {
@@ -146,7 +147,7 @@ pub fn tally<'m>(owners: impl Iterator<Item = &'m Member>) -> BTreeMap<&'m Membe
     tally
 }
 
-/// `part` of `whole`, in per cent.
+/// Returns `part` as a percentage of `whole`.
 pub fn percent(part: usize, whole: usize) -> f64 {
     part as f64 * 100.0 / whole as f64
 }

@@ -1,10 +1,10 @@
-//! A simple model of bounded loads: the candidates for a key are in a list.
+//! A simple model of bounded loads, which lists all of a key's candidates up front.
 
 use hash_ring::{Bounded, Member, Overflow, Ring, capacity, hash_attempt};
 use sim::Test;
 use std::collections::BTreeMap;
 
-/// The model.
+/// The model that the tests compare `Bounded` with.
 pub struct Plain {
     pub epsilon: u64,
     /// The caps are computed for at least this number of keys.

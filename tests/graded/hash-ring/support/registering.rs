@@ -1,4 +1,4 @@
-//! The steps of stage 4: programs that register, and sessions.
+//! Steps and assertions for stage 4's tests of registrations and sessions.
 
 use super::support::*;
 use hash_ring::{
@@ -11,25 +11,27 @@ pub fn at(millis: u64) -> LocalTime {
     LocalTime::from_micros(millis * 1_000)
 }
 
-/// The instance of `addr` with another port.
+/// Returns the instance of `addr` with a different port.
 pub fn moved(addr: Addr) -> Instance {
     Instance { port: 7, ..instance(addr) }
 }
 
-/// An agent registers web-1 with this incarnation.
+/// Registers web-1 on behalf of `agent`, with the incarnation `life`.
 pub fn lives(entries: &mut Entries, index: u64, agent: &str, life: u64) -> Registration {
     let by = By::Agent(AgentName::new(agent), Incarnation(life));
     entries.register(at(0), Index(index), instance(WEB1), Some(check()), by)
 }
 
-/// All instances of `web`, whatever their status, with the index of the answer.
+/// Queries all instances of `web`, whatever their status. Returns the reply's index and the
+/// instances.
 #[track_caller]
 pub fn all_known(w: &mut Play) -> (Index, Vec<Known>) {
     let (service, passing, index, wait) = (web(), false, Index::NONE, None);
     let seen = ask(w, REGISTRY, Op::Ask(Request::Health { service, passing, index, wait }));
     instances_of(w, Some(&seen))
 }
-/// The instance `before` must have been modified since `index` and have this status, and it must be the same instance.
+/// Checks that the instance `before` was modified since `index`, rather than recreated, and now has
+/// this status.
 #[track_caller]
 pub fn is_modified(w: &mut Play, (index, before): (Index, &Known), status: Status, why: &str) {
     let (later, all) = all_known(w);
@@ -42,7 +44,8 @@ pub fn is_modified(w: &mut Play, (index, before): (Index, &Known), status: Statu
     w.expect_eq(seen, Some((status, before.created, true)), text);
 }
 
-/// The agent must have removed its tombstones, because the registry has none of these instances any more.
+/// Checks that the agent has no tombstones left. Call it once the registry has removed their
+/// instances.
 #[track_caller]
 pub fn keeps_no_tombstone(w: &mut Play) {
     let left = names(&agent(w).leaving);

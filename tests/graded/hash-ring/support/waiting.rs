@@ -1,4 +1,4 @@
-//! The steps of stage 5: queries that wait, and a watcher whose registry restarts.
+//! Steps and assertions for stage 5's tests of blocking queries and watchers.
 
 use super::support::*;
 use hash_ring::{
@@ -10,9 +10,9 @@ use sim::ms;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// After a fault, a watcher of these tests has sent its next query within this time.
+/// The longest that a watcher in these tests may take to send its next query after a fault.
 pub const POLL: Duration = ms(800 + 50 + 50 + 400 + 50);
-/// A change reaches a watcher that waits within this time.
+/// The longest that a change may take to reach a waiting watcher.
 pub const SOON: Duration = ms(20);
 
 pub fn judged() -> (WakeUps, WatchConvergence) {
@@ -22,14 +22,14 @@ pub fn converging() -> WatchConvergence {
     WatchConvergence::of(REGISTRY, web(), Some(SOON), POLL)
 }
 
-/// Registers an instance that is passing until a report says something else.
+/// Returns an operation that registers an instance, which is passing until a report says otherwise.
 pub fn there(addr: Addr) -> Op {
     there_as(instance(addr))
 }
 pub fn there_as(instance: Instance) -> Op {
     register_as(instance, CheckSpec { initial: Status::Passing, ..CheckSpec::reported() })
 }
-/// Changes the service `mail`.
+/// Returns an operation that changes the unrelated service `mail`.
 pub fn noise(nth: u64) -> Op {
     let mut other = instance(Addr(9));
     other.service = Service::new("mail");
@@ -37,13 +37,13 @@ pub fn noise(nth: u64) -> Op {
     Op::Ask(Request::Register { instance: other, check: None, by: By::Program })
 }
 
-/// The answer to a query without an index, which must be answered at once.
+/// Returns the current index and passing instances of `web`, using a query that must not block.
 #[track_caller]
 pub fn now(w: &mut Play) -> (Index, Vec<Known>) {
     let ret = ask(w, REGISTRY, health(Index::NONE, ms(1)));
     instances_of(w, Some(&ret))
 }
-/// A query with the present index. It must wait.
+/// Sends a query with the current index, and checks that it blocks.
 #[track_caller]
 pub fn waits(w: &mut Play, wait: Duration) -> OpId {
     let (index, _) = now(w);
@@ -52,16 +52,16 @@ pub fn waits(w: &mut Play, wait: Duration) -> OpId {
     silent(w, query, "nothing has changed since the query's index");
     query
 }
-/// The query must not have been answered.
+/// Checks that the query hasn't been answered.
 #[track_caller]
 pub fn silent(w: &mut Play, query: OpId, why: &str) {
     let seen = w.answer(query).cloned();
     w.expect(seen.is_none(), format!("{why}, but the query was already answered"));
 }
-/// The query must have been answered with exactly these instances. Returns the index of the answer.
+/// Checks that the query was answered with exactly these instances, and returns the reply's index.
 #[track_caller]
 pub fn answered(w: &mut Play, query: OpId, wanted: &[Addr], why: &str) -> Index {
-    // The answer may be sent in the step of the change, or in one that follows at the same time.
+    // The reply may be sent in the same step as the change, or in a later step at the same instant.
     w.run_for(ms(0));
     let seen = w.answer(query).cloned();
     w.expect(seen.is_some(), format!("{why}, but the query was not answered"));
@@ -72,7 +72,7 @@ pub fn answered(w: &mut Play, query: OpId, wanted: &[Addr], why: &str) -> Index 
     index
 }
 
-/// The index of `web` grows by 20.
+/// Makes web-1 fail and recover ten times, which raises the index of `web` by 20.
 #[track_caller]
 pub fn stumbles_often(w: &mut Play) {
     for _ in 0..10 {
@@ -80,7 +80,8 @@ pub fn stumbles_often(w: &mut Play) {
         told(w, REGISTRY, beat(WEB1), Reply::Done, "web-1 sends a good heartbeat");
     }
 }
-/// The watcher's list contains web-1 and web-2. It must follow at once when web-3 registers and leaves.
+/// Checks that the watcher notices right away when web-3 registers and leaves. Its list has to
+/// start out with web-1 and web-2.
 #[track_caller]
 pub fn hears_at_once(w: &mut Play, when: &str) {
     for _ in 0..3 {
@@ -93,26 +94,27 @@ pub fn hears_at_once(w: &mut Play, when: &str) {
     }
 }
 
-/// The instances in a list that a watcher has sent to a listener.
+/// Returns the instances in a list that a watcher sent to a listener.
 pub fn told_instances(ret: &Ret) -> Vec<Instance> {
     match ret {
         Ret::Now(list) => list.iter().map(|known| known.instance.clone()).collect(),
         _ => Vec::new(),
     }
 }
-/// Their ids.
+/// Returns the IDs in a list that a watcher sent to a listener.
 pub fn ids_of(ret: &Ret) -> BTreeSet<Member> {
     told_instances(ret).into_iter().map(|instance| instance.id).collect()
 }
 
-/// The listener must have received this number of lists from the watcher.
+/// Checks how many lists the listener has received from the watcher.
 #[track_caller]
 pub fn hears(w: &mut Play, listener: OpId, lists: usize, why: &str) {
     let seen = w.answers(listener).len();
     w.expect_eq(seen, lists, format!("{why}: the number of lists that the listener received"));
 }
 
-/// The answers to the watcher's next queries are lost. Returns its pauses after these failures, in ms.
+/// Drops the replies to the watcher's next queries, and returns its pause after each failure, in
+/// ms.
 #[track_caller]
 pub fn pauses(w: &mut Play, failures: usize) -> Vec<u64> {
     let asks = |w: &mut Play| {
@@ -126,7 +128,8 @@ pub fn pauses(w: &mut Play, failures: usize) -> Vec<u64> {
     let mut pauses = Vec::new();
     for _ in 0..failures {
         let next = asks(w);
-        // The time limit of a query is 800 ms and a sixteenth. 50 ms later, the answer counts as lost.
+        // A query may wait for 800 ms plus a sixteenth. After another 50 ms, its reply counts as
+        // lost.
         pauses.push((next.since(last).as_millis() as u64).saturating_sub(900));
         last = next;
     }
@@ -134,7 +137,7 @@ pub fn pauses(w: &mut Play, failures: usize) -> Vec<u64> {
     pauses
 }
 
-/// The number of queries that the watcher has sent.
+/// Counts the queries that the watcher has sent.
 pub fn asked(w: &Play) -> usize {
     w.count_sent(WATCHER, REGISTRY, |msg| matches!(msg, Msg::Ask(..)))
 }

@@ -7,15 +7,15 @@ use std::time::Duration;
 /// **D-I5 ConservativeClient**: see `invariants.md`. Compares each client's deadline with the
 /// expiry of its lease, in true time.
 ///
-/// Clients that ignore the time (stage 1) are not judged, and neither is a run after the crash of a
-/// server, which forgets its leases.
+/// Skips clients that ignore time (stage 1). Stops checking once a server crashes, because the
+/// server forgets its leases.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ConservativeClient {
     servers: Servers,
     crashed: bool,
 }
 
-/// Rounding of a deadline to whole microseconds, on either clock.
+/// The tolerance for rounding a deadline to whole microseconds, on either clock.
 const ROUNDING: Duration = Duration::from_micros(3);
 
 impl Checker<Cast> for ConservativeClient {

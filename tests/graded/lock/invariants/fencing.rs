@@ -2,10 +2,10 @@ use dist_lock::{Cast, CellView, Msg, Name, Owner, Reply, Request, RequestId, Tok
 use node::Addr;
 use sim::{Checker, Event, Map, Step, Violation};
 
-/// **D-I2 Fencing**: see `invariants.md`. Records the grants, and finds the grant of each write
-/// that a cell shows.
+/// **D-I2 Fencing**: see `invariants.md`. Records the grants, and matches each write that appears
+/// in a cell with its grant.
 ///
-/// The order of the grants is the order in which their answers left the server, not that of the tokens.
+/// Grants are ordered by when their replies left the server, not by their tokens.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Fencing {
     /// The lock and the owner of each request.
@@ -52,7 +52,7 @@ impl Fencing {
         };
         let grants = self.grants.entry(name.clone()).or_default();
         let grant = (owner, token);
-        // The answer to a repeated request: the same grant.
+        // A retried request gets the same grant again.
         if grants.last() == Some(&grant) {
             return Ok(());
         }

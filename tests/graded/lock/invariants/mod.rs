@@ -1,5 +1,5 @@
-//! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that a
-//! correct lock with another structure passes.
+//! Checkers for the lab's invariants. They only look at `View`s, messages and results, so a correct
+//! lock passes no matter how it's structured.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -26,8 +26,8 @@ use node::{Addr, LocalTime};
 use sim::{Event, Map, Set, Step};
 use std::time::Duration;
 
-/// The request that a lock server has just handled, and its sender. Only for checkers that watch
-/// messages.
+/// Returns the sender, ID and content of the request that a lock server just handled. This only
+/// works in checkers that watch messages.
 pub fn handled<'a>(step: &Step<'a, Cast>) -> Option<(Addr, RequestId, &'a Request)> {
     match step.event {
         Event::Message { from, msg: Some(Msg::Request(id, request)) } => Some((from, *id, request)),
@@ -35,34 +35,34 @@ pub fn handled<'a>(step: &Step<'a, Cast>) -> Option<(Addr, RequestId, &'a Reques
     }
 }
 
-/// Which client uses which owner value, as its requests say.
+/// Tracks which client uses which owner value, based on its requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Owners(Map<Owner, (Addr, Name)>);
 
 impl Owners {
-    /// Learns from a request that `from` has sent.
+    /// Records the owner value in a request that `from` sent.
     pub fn learn(&mut self, from: Addr, request: &Request) {
         if let Request::Set { name, owner, .. } | Request::Acquire { name, owner, .. } = request {
             self.0.entry(owner.clone()).or_insert((from, name.clone()));
         }
     }
-    /// The owner values with which `from` has asked for `name`.
+    /// Returns the owner values that `from` has used to request `name`.
     pub fn of(&self, from: Addr, name: &Name) -> impl Iterator<Item = &Owner> {
         let all = self.0.iter();
         all.filter(move |(_, (addr, n))| *addr == from && n == name).map(|(owner, _)| owner)
     }
-    /// The client that uses this value.
+    /// Returns the client that uses this owner value.
     pub fn addr(&self, owner: &Owner) -> Option<Addr> {
         self.0.get(owner).map(|(addr, _)| *addr)
     }
 }
 
-/// Which nodes are lock servers, also while they are down.
+/// Remembers which nodes are lock servers, even while they're down.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Servers(Set<Addr>);
 
 impl Servers {
-    /// Learns from a step, and tells whether a server has just crashed.
+    /// Records whether the step's node is a server, and returns true if a server just crashed.
     pub fn crashed(&mut self, step: &Step<'_, Cast>) -> bool {
         if let Some(View::Server(_)) = step.stepped() {
             self.0.insert(step.node);
@@ -71,7 +71,7 @@ impl Servers {
     }
 }
 
-/// Whether a request frees, or tries to free, the lock that `owner` holds at `holder`.
+/// Returns whether a request tries to release the lock that the client `holder` holds as `owner`.
 pub fn gives_back(
     request: &Request,
     from: Addr,
@@ -90,7 +90,8 @@ pub fn gives_back(
     }
 }
 
-/// Whether a lease that expires at `until` is alive at `now`, on the same clock.
+/// Returns whether a lease that expires at `until` is alive at `now`. Both must be from the same
+/// clock.
 pub fn lives(until: Option<LocalTime>, now: LocalTime) -> bool {
     until.is_none_or(|until| now < until)
 }

@@ -9,9 +9,9 @@ use sim::{Checker, Event, Map, SimTime, Step, Violation};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct NoHerd {
     asked: Map<(Addr, RequestId), (Name, Owner)>,
-    /// The clients that wait, in the order of arrival, and until when at least.
+    /// The waiting clients in order of arrival, each with the earliest time that its wait can end.
     waiting: Map<(Addr, Name), Vec<(Owner, SimTime)>>,
-    /// The clients that each server has notified in its present step.
+    /// The clients that each server has notified in its current step.
     told: Map<(Addr, Name), Vec<Owner>>,
 }
 

@@ -6,7 +6,7 @@ use sim::{Checker, Event, Map, Set, Step, Violation};
 /// **D-I7 NoResurrection**: see `invariants.md`. Compares the lease before and after each renewal.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct NoResurrection {
-    /// The owner value with which a client asked last for a name.
+    /// The owner value in each client's latest request for each lock.
     latest: Map<(Addr, Name), Owner>,
     unlocked: Set<Owner>,
     /// Renewals that were sent after their lock was unlocked.

@@ -5,7 +5,7 @@ use sim::{Checker, Map, Step, Violation};
 
 /// **D-I1 ServiceMutex**: see `invariants.md`. Compares the clients' views.
 ///
-/// This is the form for replicated services, where a grant is more than the lease of one server.
+/// This version is for replicated services, where a grant involves more than one server's lease.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct OneHolder;
 

@@ -3,8 +3,8 @@ use dist_lock::{Cast, LeaseView, Name, Request, View};
 use node::Addr;
 use sim::{Checker, Map, Step, Violation};
 
-/// **D-I3 Ownership**: see `invariants.md`. Compares the lease before and after each request of
-/// another client.
+/// **D-I3 Ownership**: see `invariants.md`. Compares a lease before and after each request from a
+/// client other than its holder.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Ownership {
     owners: Owners,
@@ -54,7 +54,8 @@ impl Checker<Cast> for Ownership {
     }
 }
 
-/// D-I1 judges the requests that take a lock.
+/// Returns whether the request changes an existing lease. D-I1 covers the requests that acquire a
+/// lock.
 fn changes_a_lease(request: &Request) -> bool {
     matches!(
         request,

@@ -8,12 +8,12 @@ use std::time::Duration;
 /// **D-I4 ReleaseLiveness**: see `invariants.md`. Counts from the grant, or from the arrival of the
 /// holder's last request.
 ///
-/// The TTL is the one that the program asked for, whichever requests the client sends for it.
+/// Uses the TTL that the application asked for, regardless of what the client sends to the server.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ReleaseLiveness {
     owners: Owners,
     ttl: Map<Addr, Duration>,
-    /// When each server last received a request from the owner of a lease that it shows.
+    /// When each server last received a request from the owner of each of its leases.
     heard: Map<(Addr, Owner), SimTime>,
 }
 
@@ -30,14 +30,16 @@ impl Checker<Cast> for ReleaseLiveness {
         if let Some((from, _, request)) = handled(step) {
             self.owners.learn(from, request);
             if takes_time(request) {
-                // The effect of this request on a server in the middle of a step is seen later.
+                // If the server is in the middle of a step, we only see this request's effect
+                // later.
                 for owner in self.owners.of(from, request.name()) {
                     self.heard.insert((step.node, owner.clone()), step.now);
                 }
             }
         }
         if let Some(View::Server(server)) = step.stepped() {
-            // An owner may come back: its late request was in the queue.
+            // Forget past owners, because one can get the lock again if it had a late request in
+            // the queue.
             let shown = |owner: &Owner| server.leases.iter().any(|l| l.owner == *owner);
             self.heard.retain(|(addr, owner), _| *addr != step.node || shown(owner));
         }
@@ -49,7 +51,7 @@ impl Checker<Cast> for ReleaseLiveness {
                 else {
                     continue;
                 };
-                // A queued request is granted long after it arrived.
+                // A queued request can be granted long after it arrived.
                 let key = (addr, lease.owner.clone());
                 let heard = *self.heard.entry(key).or_insert(step.now);
                 if step.now > heard + longest(*ttl) {

@@ -6,8 +6,8 @@ use sim::{Checker, SimTime, Step, Violation};
 /// **D-I1 ServiceMutex**: see `invariants.md`. Compares each new lease with the earlier grants, in
 /// true time.
 ///
-/// This judges the leases that lock servers show. A server that restarts has forgotten its leases,
-/// which is no mistake of this lab's server; so a run is judged up to the first crash of a server.
+/// The leases come from the lock servers' views. This lab's server is allowed to forget its leases
+/// when it restarts, so checking stops the first time that a server crashes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ServiceMutex {
     owners: Owners,

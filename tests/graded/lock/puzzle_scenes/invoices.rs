@@ -1,7 +1,8 @@
-//! The story of the introduction: two machines send a shop's invoices.
+//! The example from the book's introduction, in which two machines send a shop's invoices.
 //!
-//! The lock server and the invoice store are the lab's [`Cast`] and [`Storage`] behind the messages of the story. The store has
-//! one cell, with the last invoice that was marked as sent.
+//! The lock server and the invoice store wrap the lab's [`Cast`] and [`Storage`], and translate the
+//! example's messages for them. The store has one cell, which holds the number of the next invoice
+//! to send.
 
 use dist_lock::{
     Cast, CastConfig, Msg, Name, Owner, Proof, Reply, Request, RequestId, ServerConfig, Storage,
@@ -20,13 +21,13 @@ const CUSTOMER: Addr = Addr(40);
 
 const FIRST_INVOICE: u32 = 4711;
 const TTL: Duration = ms(10_000);
-/// How long a machine prepares an invoice.
+/// How long a machine takes to prepare an invoice.
 const PREPARING: Duration = ms(5_000);
 /// The time between two tries.
 const RETRY: Duration = ms(2_000);
-/// After an invoice, a machine lets the other one take the lock.
+/// How long a machine pauses after an invoice, so that the other one can take the lock.
 const REST: Duration = ms(4_000);
-/// The lab's nodes want an id for each request, but the story does not use it.
+/// The lab's nodes need an ID for each request, but this example doesn't use it.
 const ID: RequestId = RequestId { op: 0, seq: 0 };
 
 const SENT_ONCE: &str = "SentOnce";
@@ -59,7 +60,7 @@ enum Role {
     Customer,
 }
 
-/// A message of the story. A number is an invoice.
+/// A message in this example. Each `u32` is an invoice number.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Wire {
     Lock(Owner),
@@ -112,7 +113,8 @@ enum View {
 }
 
 impl Machine {
-    /// Changes to `next`, and sends the request of that step. The timer repeats the request, or ends the step.
+    /// Enters the state `next`, and sends its request if it has one. The timer either retries the
+    /// request or ends the state.
     fn begin(&mut self, cx: &mut Ctx<'_, Shop>, next: Machine) {
         *self = next;
         let me = owner(cx);
@@ -179,14 +181,15 @@ fn in_server<T>(cx: &mut Ctx<'_, Shop>, handler: impl FnOnce(&mut Ctx<'_, Cast>)
     cx.scope_with(cfg, "", wire, Alarm::Lab, handler).0
 }
 
-/// The invoice that is due, and the token of the last write.
+/// Returns the invoice that's due, and the token of the last write.
 fn cell(store: &Storage, now: LocalTime) -> (u32, Token) {
     let written = store.view(now).cells.pop();
     let parsed = written.and_then(|cell| Some((cell.value.to_string().parse().ok()?, cell.token)));
     parsed.unwrap_or((FIRST_INVOICE, Token::NONE))
 }
 
-/// A read writes the cell's value again with the reader's token. So no earlier holder can mark an invoice after the read.
+/// Handles a request to the invoice store. A read rewrites the cell's value with the reader's
+/// token, so that no earlier holder can mark an invoice after the read.
 fn serve(store: &mut Storage, cx: &mut Ctx<'_, Shop>, from: Addr, wire: Wire) {
     let Role::Store(cfg) = cx.cfg() else { unreachable!("this is the invoice store") };
     let (due, _) = cell(store, cx.now());
@@ -201,7 +204,7 @@ fn serve(store: &mut Storage, cx: &mut Ctx<'_, Shop>, from: Addr, wire: Wire) {
     };
     let value = Value::from(due.to_string().as_str());
     let write = StorageRequest::Write { name: name(), token, owner, value };
-    // This store's device takes no time.
+    // Fire the device's timer right away, so that the write takes no time.
     cx.scope_with(cfg, "", answer, Alarm::Lab, |cx| {
         store.on_message(cx, from, Msg::ToStorage(ID, write));
         store.on_timer(cx, Timer::Device);

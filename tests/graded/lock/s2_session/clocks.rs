@@ -1,4 +1,4 @@
-//! Pauses, steps of the wall clock and drift.
+//! Pauses, wall clock jumps and clock drift.
 
 use super::*;
 
@@ -21,7 +21,7 @@ fn a_pause_is_noticed_before_the_next_act() {
 #[test]
 fn a_lost_lease_is_given_up_at_once() {
     grade("D-I5 ConservativeClient", |t| {
-        // The server forgets its leases: the next renewal says so.
+        // The server forgets its leases, and A finds out from its next renewal.
         t.script(&sessions(&[A]), (), |w| {
             takes(w, A, FREE);
             w.run_for(ms(90));
@@ -66,7 +66,7 @@ fn a_step_back_of_the_wall_clock_keeps_no_lease() {
 #[test]
 fn a_renewal_reckons_with_the_drift_too() {
     grade("D-I5 ConservativeClient", |t| {
-        // With a drift of 10 %, 1000 ms are worth 818.
+        // With 10% drift, 1000 ms counts as 818 ms.
         t.script(&drifting(sessions(&[A]), 100_000), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             w.run_until(TTL, |w| renewals(w, A) == 1);
@@ -84,7 +84,7 @@ fn a_renewal_reckons_with_the_drift_too() {
 fn a_grant_at_its_very_deadline_is_too_late() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &sessions(&[A]), lock());
-        // 101 ms · 0.99 / 1.01 are 99 ms.
+        // 101 ms · 0.99 / 1.01 = 99 ms.
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
             w.hold(SERVER, A);
             let id = w.op(A, lock_for(ms(101)));

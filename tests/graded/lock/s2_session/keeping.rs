@@ -1,4 +1,4 @@
-//! A session keeps its lock, and stops when it is in doubt.
+//! A session keeps its lock alive, and stops acting as the holder once it can't be sure.
 
 use super::*;
 
@@ -14,7 +14,7 @@ fn the_deadline_counts_from_the_sending() {
         t.check_eq(deadline(sent, ten, 10_000), at(14_801_980), text);
         let text = "with 100 ppm drift, 1 ms should count as 999 µs, rounded down";
         t.check_eq(deadline(sent, ms(1), 100), at(5_000_999), text);
-        // Fractions of a number that no computer writes exactly end a microsecond early or late.
+        // Floating-point rounding can put these deadlines a microsecond early or late.
         let text = "with 10% drift, 33 ms should count as 27 ms (use integer arithmetic)";
         t.check_eq(deadline(sent, ms(33), 100_000), at(5_027_000), text);
         let text = "with 100 ppm drift, 5001 µs should count as 4999 µs, rounded down";
@@ -78,7 +78,7 @@ fn a_slow_answer_shortens_the_belief() {
             let first = w.op(A, lock());
             w.run_for(ms(260));
             granted(w, first, "the grant took 250 ms");
-            // From now on an answer comes only when the next renewal has been sent already.
+            // From now on, a reply doesn't arrive until the next renewal has been sent.
             for slow in [250, 400] {
                 w.delay(SERVER, A, ms(slow));
                 for _ in 0..20 {
@@ -96,7 +96,8 @@ fn a_slow_answer_shortens_the_belief() {
 #[test]
 fn a_slow_grant_is_renewed_in_time() {
     grade("D-I8 KeepAlive", |t| {
-        // The lease may have begun when the request was sent, so a third of the TTL has nearly passed.
+        // The lease may have begun when the request was sent, so a third of the TTL has nearly
+        // passed.
         t.script(&sessions(&[A]), watched(), |w| {
             w.delay(SERVER, A, ms(280));
             let first = w.op(A, lock());
@@ -137,7 +138,8 @@ fn a_grant_that_came_too_late_is_none() {
 fn two_clocks_may_disagree() {
     grade("D-I5 ConservativeClient", |t| {
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
-            // The worst case: the server's clock is as fast as it may be, A's as slow.
+            // The worst case: the server's clock runs as fast as allowed, and A's as slow as
+            // allowed.
             w.set_rate(SERVER, DRIFT_PPM as i32);
             w.set_rate(A, -(DRIFT_PPM as i32));
             w.op(A, lock_for(TTL * 10));
@@ -177,7 +179,7 @@ fn in_doubt_it_stops() {
             doubts(w, A, "B holds the lock");
             is_refused(w, A, "B holds the lock");
         });
-        // 1010 ms · 0.99 / 1.01 are 990 ms: from exactly that moment on A may not act.
+        // 1010 ms · 0.99 / 1.01 = 990 ms, so A must stop acting at exactly that time.
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
             w.op(A, lock_for(ms(1_010)));
             w.run_for(ms(10));
@@ -189,7 +191,7 @@ fn in_doubt_it_stops() {
     });
 }
 
-/// A has the lock since 10 ms ago; from then on nothing that the server says reaches it.
+/// Has A take the lock, and then holds back the server's replies until A's deadline has passed.
 fn unheard(w: &mut Script<Cast>) {
     takes(w, A, FREE);
     w.hold(SERVER, A);
@@ -211,7 +213,7 @@ fn what_is_in_doubt_is_forgotten() {
             w.run_for(TTL);
             renewed_no_more(w, A, sent, "A has lost the lock");
         });
-        // The timer of the lock that has run out fires while A asks for the next one.
+        // The expired lock's timer fires while A is requesting the next lock.
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);
             w.cut_link(A, SERVER);
@@ -249,7 +251,7 @@ fn an_unlock_without_the_lock_frees_no_other_lease(t: &mut Test) {
     let never = session_of(sessions(&[A]));
     let (mut asking, mut late) = (never.clone(), never.clone());
     asking.op(lock());
-    // 1010 ms · 0.99 / 1.01 are 990 ms.
+    // 1010 ms · 0.99 / 1.01 = 990 ms.
     grant(t, &mut late, lock_for(ms(1_010)), Token::NONE);
     late.run_to(990);
     for (mut a, wanted, why) in [
@@ -272,7 +274,7 @@ fn an_unlock_without_the_lock_frees_no_other_lease(t: &mut Test) {
 #[test]
 fn an_unlock_while_asking_gives_the_lock_back() {
     grade("D-I4 ReleaseLiveness", |t| {
-        // The server has granted it; A does not know that yet.
+        // The server has granted the lock, but A doesn't know that yet.
         t.script(&sessions(&[A, B]), watched(), |w| {
             w.hold(SERVER, A);
             let asked = asks(w, A);
@@ -309,7 +311,8 @@ fn an_unlock_is_answered_by_the_server() {
             told(w, first, Ret::Unlocked, "the release was sent again and has arrived");
             takes(w, B, "A has released the lock");
         });
-        // The answer to the last renewal says no: what was renewed is gone. The unlock is answered.
+        // The last renewal is rejected because the lease is gone. The unlock must still be
+        // answered.
         t.script(&sessions(&[A]), (), |w| {
             takes(w, A, FREE);
             w.run_for(ms(320));
@@ -357,7 +360,7 @@ fn a_session_goes_by_the_ttl_and_the_drift_it_was_given() {
             holds(w, A, "the last renewal was for 1500 ms, less than 1470 ms ago");
             is_refused(w, B, "A renewed for 1500 ms, less than 1500 ms ago");
         });
-        // With a drift of 10 %, 1000 ms are worth 818.
+        // With 10% drift, 1000 ms counts as 818 ms.
         t.script(&drifting(sessions(&[A]), 100_000), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             w.isolate(A);
@@ -390,7 +393,7 @@ fn renewals_are_due_every_third_of_the_ttl(t: &mut Test) {
             let text = format!("{why}. Renewal {nth} is due at {due} ms: renewals sent by then");
             t.check_eq(sent.len(), nth, text);
             let (at, id) = sent[nth - 1];
-            // After a late start, a session may return to the times at which its renewals were due.
+            // After a late grant, a session may renew early to get back on its original schedule.
             let text = format!("{why}. Renewal {nth} is due at {due} ms, but was sent at {at:?}");
             t.check(granted_at > 300 || at >= moment(due - 25), text);
             a.reply(id, Reply::Done);
@@ -464,7 +467,8 @@ fn a_short_lease_is_kept_too() {
                 holds(w, A, "the TTL is 60 ms, and each renewal is answered right away");
             }
         });
-        // The grant arrives when more than a third of the TTL has passed: the first renewal is due.
+        // The grant takes more than a third of the TTL, so the first renewal is already due when it
+        // arrives.
         t.script(&sessions(&[A]), watched(), |w| {
             w.hold(SERVER, A);
             let first = w.op(A, lock_for(ms(400)));

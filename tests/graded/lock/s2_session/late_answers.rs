@@ -1,4 +1,4 @@
-//! Answers that arrive late, twice or out of order.
+//! Replies that arrive late, twice or out of order.
 
 use super::*;
 
@@ -21,7 +21,7 @@ fn a_late_renewal_leaves_anothers_lease_alone() {
 #[test]
 fn nothing_is_renewed_after_unlock() {
     grade("D-I7 NoResurrection", |t| {
-        // The program unlocks before the grant arrives, and the release is lost.
+        // The application unlocks before the grant arrives, and the release is lost.
         t.script(&sessions(&[A, B]), NoResurrection::default(), |w| {
             w.hold(SERVER, A);
             asks(w, A);
@@ -32,7 +32,7 @@ fn nothing_is_renewed_after_unlock() {
             doubts(w, A, "A unlocked before the grant arrived");
             takes(w, B, "A has not renewed its lease for more than a TTL");
         });
-        // The program unlocks while a renewal is under way, and all its releases are lost.
+        // The application unlocks while a renewal is in flight, and all its releases are lost.
         t.script(&sessions(&[A, B]), NoResurrection::default(), |w| {
             takes(w, A, FREE);
             w.run_for(ms(310));
@@ -75,7 +75,7 @@ fn an_older_answer_never_shortens_the_belief() {
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);
             w.run_for(ms(90));
-            // The answers to two renewals arrive in the wrong order.
+            // The replies to two renewals arrive out of order.
             w.hold(SERVER, A);
             w.run_for(ms(650));
             let answer = |n| move |m: &Msg| matches!(m, Msg::Reply(id, _) if id.seq == n);
@@ -90,7 +90,7 @@ fn an_older_answer_never_shortens_the_belief() {
             for seq in seqs.into_iter().rev() {
                 w.deliver(SERVER, A, answer(seq));
             }
-            // From here on no answer arrives: the later renewal decides how long A may act.
+            // No more replies arrive, so the later renewal determines how long A may act.
             w.run_for(ms(850));
             holds(w, A, "A's later renewal was answered, and was sent less than 980 ms ago");
         });
@@ -100,7 +100,7 @@ fn an_older_answer_never_shortens_the_belief() {
 #[test]
 fn each_answer_counts_from_its_own_sending() {
     grade("D-I5 ConservativeClient", |t| {
-        // The answer to one renewal arrives when the next was sent, and is lost.
+        // The reply to the first renewal arrives after A has sent a second one, which is lost.
         t.script(&sessions(&[A]), ConservativeClient::default(), |w| {
             takes(w, A, FREE);
             w.run_for(ms(290));
@@ -116,7 +116,7 @@ fn each_answer_counts_from_its_own_sending() {
 #[test]
 fn a_second_copy_of_an_answer_changes_nothing() {
     grade("D-I7 NoResurrection", |t| {
-        // The grant's answer comes once more: while A renews, and while it gives the lock back.
+        // A duplicate of the grant arrives while A is renewing, or while it's releasing the lock.
         t.script(&sessions(&[A, B]), watched(), |w| {
             w.duplicate_next(SERVER, A, ms(800));
             w.op(A, lock());
@@ -138,7 +138,7 @@ fn a_second_copy_of_an_answer_changes_nothing() {
             told(w, back, Ret::Unlocked, "A's release has reached the server");
             takes(w, B, "A has released the lock");
         });
-        // A renewal's answer comes once more, when nothing else of A's reaches the server.
+        // A duplicate of a renewal's reply arrives when A can no longer reach the server.
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);
             w.run_for(ms(310));
@@ -202,7 +202,7 @@ fn an_old_no_ends_no_newer_grant() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&sessions(&[A, B]), watched(), |w| {
             takes(w, B, FREE);
-            // The refusal takes long. A has no answer and repeats its request.
+            // The rejection is delayed, so A retries its request.
             w.hold(SERVER, A);
             let id = asks(w, A);
             unlocks(w, B);
@@ -221,8 +221,9 @@ fn an_old_no_ends_no_newer_grant() {
 #[test]
 fn a_yes_that_was_not_read_in_time_counts() {
     grade("D-I8 KeepAlive", |t| {
-        // The answer arrives at once, but A is paused until its old deadline has passed. The lease
-        // is unbroken in this run, so A may keep the lock or lose it, but must stay with its choice.
+        // The reply arrives right away, but A is paused until its old deadline has passed. The
+        // lease never lapses in this run, so A may either keep the lock or give it up, as long as
+        // it sticks to its choice.
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);
             w.run_until(TTL, |w| renewals(w, A) == 2);
@@ -249,7 +250,8 @@ fn a_yes_that_was_not_read_in_time_counts() {
 #[test]
 fn a_late_copy_of_the_grant_takes_nothing_away() {
     grade("D-I8 KeepAlive", |t| {
-        // By then the first deadline has passed, and renewals have moved it on.
+        // By the time the duplicate arrives, the original deadline has passed, but renewals have
+        // extended it.
         t.script(&sessions(&[A]), watched(), |w| {
             w.duplicate_next(SERVER, A, ms(1_200));
             takes(w, A, FREE);
@@ -286,7 +288,8 @@ fn a_copy_of_the_grant_changes_nothing_in_any_phase(t: &mut Test) {
 #[test]
 fn an_overtaken_no_is_a_no() {
     grade("D-I5 ConservativeClient", |t| {
-        // The second renewal arrives first. Then the server forgets its leases, and the first arrives.
+        // The second renewal arrives first. Then the server forgets its leases, and the first
+        // arrives.
         t.script(&sessions(&[A]), (), |w| {
             takes(w, A, FREE);
             w.hold(A, SERVER);
@@ -316,7 +319,7 @@ fn an_overtaken_no_is_a_no() {
     });
 }
 
-/// One renewal stays unanswered while up to twelve later ones succeed. Then its answer arrives.
+/// One renewal goes unanswered while up to twelve later ones succeed. Then its reply arrives.
 fn the_first_answer_to_a_renewal_counts_at_any_age(t: &mut Test) {
     let mut a = session_of(sessions(&[A]));
     grant(t, &mut a, lock(), Token::NONE);
@@ -344,8 +347,8 @@ fn the_first_answer_to_a_renewal_counts_at_any_age(t: &mut Test) {
 #[test]
 fn an_overtaken_yes_brings_nothing_back() {
     grade("D-I5 ConservativeClient", |t| {
-        // The yes to the first renewal is under way for long. Meanwhile the server forgets its leases, and its no to the
-        // second one arrives first.
+        // The first renewal succeeds, but its reply is delayed. Meanwhile, the server forgets its
+        // leases, and its rejection of the second renewal arrives first.
         t.script(&sessions(&[A, B]), (), |w| {
             takes(w, A, FREE);
             w.run_until(TTL, |w| renewals(w, A) == 1);
@@ -376,7 +379,8 @@ fn an_overtaken_yes_brings_nothing_back() {
 #[test]
 fn a_yes_that_took_too_long_ends_nothing() {
     grade("D-I8 KeepAlive", |t| {
-        // It arrives when the deadline that follows from it has passed, and later ones have come.
+        // One renewal's reply is so late that the deadline it would set has already passed. Later
+        // renewals have succeeded in the meantime.
         t.script(&sessions(&[A]), watched(), |w| {
             takes(w, A, FREE);
             w.delay(SERVER, A, ms(1_200));

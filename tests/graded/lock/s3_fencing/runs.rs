@@ -23,7 +23,8 @@ fn no_bad_write_under_any_pause() {
 #[test]
 fn every_order_of_two_writers() {
     grade("D-I2 Fencing", |t| {
-        // A holds the lock and is open; what it sends now may be under way for long.
+        // A holds the lock, and the storage has accepted its token. Anything that A sends from then
+        // on may be delayed for a long time.
         let tick = ms(500);
         let scope = Scope::new()
             .client([(A, write("from A"))])

@@ -1,4 +1,4 @@
-//! The storage refuses the writes of an earlier holder.
+//! The storage rejects writes from an earlier holder.
 
 use super::*;
 
@@ -35,7 +35,7 @@ fn the_next_holder_writes_too() {
 #[test]
 fn each_cell_has_tokens_of_its_own() {
     grade("D-I2 Fencing", |t| {
-        // B writes to another cell, under another lock and a later token.
+        // B writes to a different cell, under a different lock with a newer token.
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
             let (name, other) = (Name::from("job"), Name::from("other"));
@@ -67,7 +67,7 @@ fn a_write_that_was_on_its_way_is_refused() {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             takes(w, A, FREE);
             w.hold(A, STORAGE);
-            // The check is made, the write has left, and then it takes its time.
+            // A checks its lease and sends the write, which is then delayed.
             let late = w.op(A, write("from A"));
             w.run_for(ms(150));
             w.pause(A);
@@ -85,7 +85,8 @@ fn a_write_that_was_on_its_way_is_refused() {
 #[test]
 fn a_paused_writer_is_refused() {
     grade("D-I2 Fencing", |t| {
-        // A is paused for two TTL just before its write leaves; the storage knows it already.
+        // A is paused for two TTLs just before it sends its write. The storage already knows its
+        // token.
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);
             w.pause_at_effect(A, 0);
@@ -103,7 +104,7 @@ fn a_paused_writer_is_refused() {
 #[test]
 fn an_open_proves_nothing_about_later() {
     grade("D-I2 Fencing", |t| {
-        // A is open. B writes while A's next write is on its way.
+        // The storage has accepted A's token. B writes while A's next write is in flight.
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);
             w.hold(A, STORAGE);
@@ -120,7 +121,7 @@ fn an_open_proves_nothing_about_later() {
 #[test]
 fn the_check_is_made_when_the_write_takes_effect() {
     grade("D-I2 Fencing", |t| {
-        // Both writes wait for the device: B's first, A's behind it.
+        // Both writes are queued for the device, with B's ahead of A's.
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);
             w.hold(A, STORAGE);
@@ -138,7 +139,7 @@ fn the_check_is_made_when_the_write_takes_effect() {
             let late = write_under_way(w, A, "from A");
             b_follows_dead_a(w);
             write_under_way(w, B, "from B");
-            // The device has not reached B's write when A's arrives.
+            // A's write arrives before the device gets to B's.
             w.deliver(B, STORAGE, is_write);
             w.run_for(ms(1));
             w.deliver(A, STORAGE, is_write);
@@ -197,7 +198,8 @@ fn a_storage_remembers_over_a_restart() {
 #[test]
 fn the_same_words_are_a_write_too() {
     grade("D-I2 Fencing", |t| {
-        // B writes the present content again. Only the writer changes, and that must be durable.
+        // B writes the value that's already there. Only the writer changes, but that must be
+        // durable too.
         for restarts in [false, true] {
             t.script(&fenced(&[A, B]), Fencing::default(), |w| {
                 a_is_open(w);
@@ -228,7 +230,7 @@ fn a_confirmed_write_lasts_whatever_waits_behind_it() {
             w.op(A, write("two"));
             w.run_until(ms(50), |w| w.answer(one).is_some());
             told(w, one, Ret::Written, "A holds the lock and writes twice");
-            // The device has not reached the second write.
+            // The storage crashes before the device gets to the second write.
             w.crash(STORAGE);
             w.restart(STORAGE);
             w.run_for(ms(10));
@@ -324,7 +326,8 @@ fn a_refused_write_changes_no_field_of_the_cell(t: &mut Test) {
     };
     let stale = |newest| StorageReply::Stale { newest: Token(newest) };
     let mut storage = Alone::of(&fenced(&[]), STORAGE);
-    // The token of each write, and the newest token after it. The storage restarts after every third write.
+    // The token of each write, and the newest token after it. The storage restarts after every
+    // third write.
     for (nth, (token, newest)) in
         (0..).zip([(5, 5), (2, 5), (3, 5), (4, 5), (7, 7), (6, 7), (5, 7)])
     {

@@ -1,4 +1,4 @@
-//! Tokens grow from grant to grant, also over restarts.
+//! Tokens increase with every grant, even across restarts.
 
 use super::*;
 
@@ -13,7 +13,7 @@ fn tokens_grow_from_grant_to_grant() {
                     takes(w, by, "the previous holder unlocked, or crashed more than a TTL ago");
                 grows(w, &mut last, next);
                 if round % 7 == 6 {
-                    // Nobody unlocks: the lease expires with its holder.
+                    // The holder crashes without unlocking, and its lease expires.
                     w.crash(by);
                     w.run_for(TTL + TTL / 10);
                     w.restart(by);
@@ -63,8 +63,8 @@ fn a_restart_after_any_number_of_grants_repeats_no_token() {
 #[test]
 fn a_grant_leaves_when_its_token_is_durable() {
     grade("D-I2 Fencing", |t| {
-        // The server crashes between any two effects of the handler that grants, with nothing on its
-        // disk but what was synced; then B asks.
+        // The server crashes between any two effects of the handler that grants the lock, and loses
+        // whatever it hadn't synced. Then B requests the lock.
         for before in 0..3 {
             for cut in 0..6 {
                 t.script(&fenced(&[A, B]), Fencing::default(), |w| {

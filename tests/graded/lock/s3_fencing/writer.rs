@@ -45,7 +45,7 @@ fn a_refused_writer_is_told_who_was_there() {
 #[test]
 fn in_doubt_it_does_not_write() {
     grade("D-I2 Fencing", |t| {
-        // The storage accepts A's token, but the answer arrives after A's deadline.
+        // The storage accepts A's token, but the reply arrives after A's deadline.
         t.script(&fenced(&[A]), Fencing::default(), |w| {
             takes(w, A, FREE);
             w.cut_link(A, SERVER);
@@ -62,7 +62,8 @@ fn in_doubt_it_does_not_write() {
             let sent = w.count_sent(A, STORAGE, is_write);
             w.expect(sent == 0, "A's deadline has passed, but A sent its write");
         });
-        // It arrives when A has unlocked, or has locked again: that write no longer counts.
+        // The reply arrives after A has unlocked, or even locked again, so the write no longer
+        // counts.
         for anew in [false, true] {
             t.script(&fenced(&[A, B]), Fencing::default(), |w| {
                 takes(w, A, FREE);
@@ -96,7 +97,8 @@ fn a_newer_token_of_another_lock_proves_nothing() {
         t.script(&fenced(&[A, B]), Fencing::default(), |w| {
             a_is_open(w);
             b_writes_beside_a(w);
-            // A still considers itself the holder, and takes another lock, whose token is newer than B's.
+            // A still considers itself the holder, and takes another lock, whose token is newer
+            // than B's.
             let id = w.op(A, Op::Lock { name: Name::from("other"), ttl: TTL, wait: None });
             w.run_for(ms(10));
             granted(w, id, "no client holds `other`");
@@ -122,7 +124,7 @@ fn a_holder_writes_until_its_deadline() {
 }
 
 fn a_late_answer_of_the_storage_starts_no_write(t: &mut Test) {
-    // 1010 ms · 0.99 / 1.01 are 990 ms.
+    // 1010 ms · 0.99 / 1.01 = 990 ms.
     for (unlocks, millis, when) in
         [(true, 10, "while A is releasing the lock"), (false, 990, "exactly at A's deadline")]
     {
@@ -144,7 +146,7 @@ fn a_late_answer_of_the_storage_starts_no_write(t: &mut Test) {
 #[test]
 fn a_holder_may_open_its_cell_twice() {
     grade("D-I2 Fencing", |t| {
-        // A asks for two writes at once, and announces itself for each.
+        // A starts two writes at the same time, and announces its token for each.
         t.script(&fenced(&[A]), Fencing::default(), |w| {
             takes(w, A, FREE);
             w.hold(A, STORAGE);

@@ -32,12 +32,12 @@ fn a_new_leader_neither_forgets_a_lease_nor_begins_it_anew() {
             leads(w, TWO);
             let early = asks_for(w, B, ms(100));
             told(w, early, Ret::Busy, "A's lease is in the register, and has not expired");
-            // 610 ms have passed, and at most 100 ms of them were not written down.
+            // 610 ms have passed, and the last checkpoint is at most 100 ms behind.
             w.run_for(ms(550));
             takes(w, B, "A's TTL has passed, plus the time since the last checkpoint");
         });
-        // No client asks for it: the leader frees the record by itself, also when it expires before the
-        // first checkpoint.
+        // The leader frees an expired record without any client asking for the lock, even if the
+        // lease expires before the first checkpoint.
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
             w.crash(A);
@@ -67,7 +67,8 @@ fn repeated_elections_do_not_keep_a_dead_holders_lock() {
                 let id = asks_for(w, B, ms(50));
                 got = got.or(locked(w.answer(id)).then_some(round));
             }
-            // Ten times 300 ms. An election costs at most what was not written down: 100 ms.
+            // Each round takes 300 ms. An election extends the lease by the time since the last
+            // checkpoint, which is at most 100 ms.
             let text = format!(
                 "A crashed, and there's an election every 300 ms. B should get the lock before \
                  round 7, but got it in round {got:?}"
@@ -86,7 +87,8 @@ fn an_old_leader_that_wakes_up_ends_nobodys_lease() {
             w.cut_link(A, ONE);
             w.pause(ONE);
             leads(w, TWO);
-            // A's renewals go on at the new leader. To the old one A's lease has expired.
+            // A keeps renewing at the new leader. As far as the old leader knows, A's lease has
+            // expired.
             w.run_for(TTL + ms(200));
             holds(w, A, "A renews at the new leader");
             w.resume(ONE);
@@ -114,7 +116,7 @@ fn an_old_leader_says_no_to_no_holder() {
             a_holds_at_one(w);
             w.pause(ONE);
             leads(w, TWO);
-            // A has asked the old leader once, and renews at the new one since.
+            // A tries the old leader once, and then renews at the new one.
             w.run_for(TTL + ms(200));
             holds(w, A, "A renews at the new leader");
             w.resume(ONE);
@@ -132,7 +134,8 @@ fn an_old_leader_says_no_to_no_holder() {
             let first = asks_for(w, A, ms(100));
             granted(w, first, "the lock is free, and server 2 is the leader");
             w.heal_link(A, ONE);
-            // Its next renewal is lost, and the one after that goes to server 1, which does not know the lock.
+            // A's next renewal is held back, and the one after that goes to server 1, which doesn't
+            // know about the lock.
             w.run_for(ms(200));
             w.hold(A, TWO);
             w.run_for(ms(450));
@@ -167,7 +170,7 @@ fn a_refused_writer_says_that_it_does_not_lead() {
             let said = w.count_sent(ONE, A, not_leader) > 0;
             w.expect(said, "the old leader's write was rejected, but it didn't send A NotLeader");
         });
-        // The refused write is A's own: its unlock.
+        // This time, the write that the register rejects is for A's own unlock.
         t.script(&registered(&[A]), OneHolder, |w| {
             a_holds_at_one(w);
             w.hold(ONE, REGISTER);
@@ -226,13 +229,13 @@ fn a_renewal_moves_along_with_its_whole_time() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             a_holds_at_one(w);
-            // Renewals leave at 333 and 666 ms; checkpoints have written down less before that.
+            // A renews at 333 and 666 ms. The checkpoints before that recorded less remaining time.
             w.run_for(ms(670));
             w.crash(ONE);
             leads(w, TWO);
             w.hold(A, TWO);
             w.hold(A, ONE);
-            // By its last renewal A may act for most of a TTL from 666 ms on.
+            // A's last renewal lets it act for almost a TTL after 666 ms.
             w.run_for(ms(700));
             holds(w, A, "A's last renewal was answered, and was sent less than 980 ms ago");
             let second = asks_for(w, B, ms(150));
@@ -245,7 +248,8 @@ fn a_renewal_moves_along_with_its_whole_time() {
 fn every_lock_moves_to_the_next_leader() {
     grade("D-I1 ServiceMutex", |t| {
         t.script(&registered(&[A, B]), OneHolder, |w| {
-            // One record is free again, one is held; both are in the register.
+            // The register has two records: one for a released lock, and one for a lock that's
+            // held.
             leads(w, ONE);
             let free = Name::from("first of all");
             w.op(A, Op::Lock { name: free.clone(), ttl: TTL, wait: None });
@@ -261,7 +265,7 @@ fn every_lock_moves_to_the_next_leader() {
             w.run_for(ms(100));
             granted(w, other, "`first of all` is free in the register");
         });
-        // A crashed holder's lease keeps the time that it has left, as the last checkpoint has it.
+        // A crashed holder's lease keeps the remaining time that the last checkpoint recorded.
         t.script(&registered(&[A, B]), OneHolder, |w| {
             leads(w, ONE);
             let first = w.op(A, lock_for(ms(1_500)));
@@ -284,7 +288,7 @@ fn every_lock_moves_to_the_next_leader() {
 #[test]
 fn each_lease_moves_on_with_what_it_had_left() {
     grade("D-I4 ReleaseLiveness", |t| {
-        // A holds `other` for long. B held `job` and has crashed.
+        // A has a long lease on `other`. B crashes while it holds `job`.
         t.script(&registered(&[A, B, C]), OneHolder, |w| {
             leads(w, ONE);
             w.op(A, Op::Lock { name: Name::from("other"), ttl: TTL * 10, wait: None });
@@ -297,7 +301,8 @@ fn each_lease_moves_on_with_what_it_had_left() {
             let id = asks_for(w, C, ms(100));
             granted(w, id, "B's lease has expired (A's lease on `other` doesn't matter)");
         });
-        // A's lease has 59 ms left by the last checkpoint, which is less than from one to the next.
+        // At the last checkpoint, A's lease has 59 ms left, which is less than the checkpoint
+        // interval.
         t.script(&registered(&[A, B]), OneHolder, |w| {
             leads(w, ONE);
             w.run_for(ms(50));
@@ -325,7 +330,8 @@ fn whoever_asks_an_old_leader_gets_the_lock_from_the_new_one() {
         t.script(&registered(&[A, B]), OneHolder, |w| {
             leads(w, ONE);
             leads(w, TWO);
-            // Server 1 does not know that, nor that B gets and releases the lock at server 2.
+            // Server 1 doesn't know that it was replaced, or that B gets and releases the lock at
+            // server 2.
             w.cut_link(B, ONE);
             let first = asks_for(w, B, ms(100));
             granted(w, first, "the lock is free, and server 2 is the leader");
@@ -338,8 +344,11 @@ fn whoever_asks_an_old_leader_gets_the_lock_from_the_new_one() {
     });
 }
 
-/// Server 1 led, and does not know that server 2 does now, where A holds the lock. To server 1 it is
-/// free, or `taken`: B had it there, and has given it back at server 2. It is the next that A asks.
+/// Has A take the lock at the new leader, server 2, while server 1 still thinks that it leads. A
+/// will try server 1 next.
+///
+/// Server 1 believes that the lock is free or, if `taken` is set, that B holds it. In that case, B
+/// took the lock at server 1 and released it at server 2.
 fn a_holds_at_two(w: &mut Script<Cast>, taken: bool) {
     leads(w, ONE);
     if taken {
@@ -359,7 +368,7 @@ fn a_holds_at_two(w: &mut Script<Cast>, taken: bool) {
     w.hold(A, TWO);
 }
 
-/// Leaders that write no checkpoint, by which an old one would learn that it leads no more.
+/// Postpones checkpoints, because writing one would tell an old leader that it was replaced.
 fn without_checkpoints(scene: Scenario<Cast>) -> Scenario<Cast> {
     scene.configured(|_, cfg| {
         if let CastConfig::Leader(cfg) = cfg {
@@ -394,7 +403,7 @@ fn an_old_leader_that_knows_another_holder_says_no_to_none() {
     grade("D-I8 KeepAlive", |t| {
         t.script(&without_checkpoints(registered(&[A, B])), OneHolder, |w| {
             a_holds_at_two(w, true);
-            // Its first renewal waits for server 2, and the second goes to server 1.
+            // A's first renewal is held on its way to server 2, and the second goes to server 1.
             w.run_for(TTL * 2 / 3);
             w.release(A, TWO);
             w.run_for(ms(10));

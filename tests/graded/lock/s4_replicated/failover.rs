@@ -28,7 +28,7 @@ fn the_primary_answers_before_its_replica_has_heard() {
 #[test]
 fn the_answer_leaves_before_the_update() {
     grade("D-I1 ServiceMutex", |t| {
-        // The primary crashes after the first thing that leaves it.
+        // The primary crashes right after the first message that it sends.
         t.script(&failover(&[A, B]), (), |w| {
             w.crash_at_effect(ONE, 1);
             takes(w, A, "the primary crashes right after its reply");
@@ -85,7 +85,8 @@ fn a_failover_in_the_gap_gives_the_lock_twice() {
 #[test]
 fn asynchronous_failover_loses_locks() {
     grade("D-I1 ServiceMutex", |t| {
-        // A primary that grants nothing loses no grant either, and needs another message.
+        // A primary that never grants a lock can't lose one either. Rule that out first, so that it
+        // gets its own failure message.
         t.script(&failover(&[A]), OneHolder, |w| {
             let id = w.op(A, lock());
             w.run_for(ms(10));

@@ -39,7 +39,7 @@ fn three_of_five_are_enough_and_two_are_not() {
 #[test]
 fn an_attempt_ends_when_no_majority_is_left() {
     grade("D-I4 ReleaseLiveness", |t| {
-        // A holds three of five, B gets the other two.
+        // A holds the lock on three of the five servers, and B gets the other two.
         t.script(&redlock(&[A, B], &FIVE, ms(0)), OneHolder, |w| {
             for server in &FIVE[3..] {
                 w.cut_link(A, *server);
@@ -52,7 +52,8 @@ fn an_attempt_ends_when_no_majority_is_left() {
             }
             holds(w, A, "B only released its own leases");
         });
-        // As above, but the other two do not answer: no majority is possible either.
+        // This time, the other two servers are down. Three rejections are enough to rule out a
+        // majority.
         t.script(&redlock(&[A, B], &FIVE, ms(0)), OneHolder, |w| {
             for server in &FIVE[3..] {
                 w.crash(*server);
@@ -212,7 +213,7 @@ fn a_majority_is_of_all_servers() {
                 w.cut_link(A, *server);
             }
             takes(w, A, "three of five servers receive the request");
-            // B first receives the two grants, and then the refusals one after the other.
+            // B first receives the two grants, and then the rejections one at a time.
             for server in FIVE {
                 w.hold(server, B);
             }
@@ -229,7 +230,8 @@ fn a_majority_is_of_all_servers() {
     });
 }
 
-/// A has asked all five servers for the lock, for `millis`. Returns A, its operation, and the id of its requests.
+/// Has A request a lease of `millis` ms from all five servers. Returns A, its operation and the ID
+/// of its requests.
 #[track_caller]
 fn attempt(t: &mut Test, millis: u64) -> (Alone, node::OpId, RequestId) {
     let mut a = Alone::of(&redlock(&[A], &FIVE, ms(0)), A);
@@ -275,7 +277,7 @@ fn answers_after_the_majority_change_nothing(t: &mut Test) {
         a.receive(*server, Msg::Reply(id, grant.clone()));
     }
     a.run_to(500);
-    // The last one is a second answer, to a copy of the request.
+    // The last server in this list replies a second time, to a duplicate of the request.
     for server in [FIVE[3], FIVE[4], FIVE[0]] {
         let before = (a.lease(&name()), a.requests(is_release));
         for reply in [grant.clone(), Reply::Refused] {
@@ -291,7 +293,7 @@ fn answers_after_the_majority_change_nothing(t: &mut Test) {
 #[test]
 fn a_redlock_goes_by_the_drift_it_was_given() {
     grade("D-I5 ConservativeClient", |t| {
-        // With a drift of 10 %, 1000 ms are worth 818.
+        // With 10% drift, 1000 ms counts as 818 ms.
         t.script(&drifting(redlock(&[A], &FIVE, ms(0)), 100_000), OneHolder, |w| {
             takes(w, A, FREE);
             w.run_for(ms(800));
@@ -306,7 +308,7 @@ fn a_redlock_goes_by_the_drift_it_was_given() {
 fn a_majority_at_its_very_deadline_is_too_late() {
     grade("D-I5 ConservativeClient", |t| {
         gets_a_free_lock(t, &redlock(&[A], &THREE, ms(0)), lock());
-        // 101 ms · 0.99 / 1.01 are 99 ms. A's patience lasts for 100.
+        // 101 ms · 0.99 / 1.01 = 99 ms, and A's `patience` is 100 ms.
         t.script(&redlock(&[A], &THREE, ms(0)), OneHolder, |w| {
             for server in THREE {
                 w.hold(server, A);

@@ -1,8 +1,8 @@
-//! Single requests to a leader, also those that no session sends.
+//! Individual requests to a leader, including some that a session would never send.
 
 use super::*;
 
-/// A leader and its register. The messages between them arrive at once.
+/// A leader and its register. Messages between them arrive instantly.
 #[derive(Clone)]
 struct Service {
     leader: Alone,
@@ -10,7 +10,7 @@ struct Service {
 }
 
 impl Service {
-    /// `me` becomes the leader of `register`.
+    /// Starts the server `me`, and makes it the leader for `register`.
     fn of(scene: &Scenario<Cast>, me: Addr, register: Alone) -> Service {
         let mut service = Service { leader: Alone::of(scene, me), register };
         service.leader.op(Op::Lead);
@@ -22,15 +22,16 @@ impl Service {
         Service::of(&registered(&[]), ONE, Alone::of(&registered(&[]), REGISTER))
     }
 
-    /// The service after server 2 has taken over. Its clock starts at 0 ms.
+    /// Returns the service after server 2 takes over. The new leader's clock starts at 0 ms.
     fn next(&self) -> Service {
         Service::of(&registered(&[]), TWO, self.register.clone())
     }
 
-    /// Delivers the messages between the two. Returns the leader's answers to its clients.
+    /// Delivers the messages between the leader and the register. Returns the leader's replies to
+    /// clients.
     fn exchange(&mut self) -> Vec<Reply> {
         let mut replies = Vec::new();
-        // A leader that writes without end must not hang the test.
+        // Don't let a leader that never stops writing hang the test.
         for _ in 0..100 {
             for (_, _, msg) in self.leader.sent.drain(..) {
                 match msg {
@@ -55,7 +56,7 @@ impl Service {
         self.exchange();
     }
 
-    /// a takes `job` for a second. Returns its token.
+    /// Has "a" take the lock `job` for one second, and returns its token.
     #[track_caller]
     fn grant(&mut self, t: &mut Test) -> Token {
         let replies = self.ask(acquire("job", "a", 1_000));

@@ -1,6 +1,8 @@
-//! Random grants and answers for a session that checks its grant, compared with what the contracts say.
+//! Sends random grants and replies to a session that's checking its grant, and compares what it
+//! does with the contracts.
 //!
-//! A sequence ends with the first answer that counts. The contracts leave open whether the other checks then count as renewals.
+//! A sequence ends at the first reply that counts, because the contracts don't say whether the
+//! remaining checks then count as renewals.
 
 use super::session::confirming;
 use super::*;
@@ -20,7 +22,7 @@ fn play_sequence(t: &mut Test, seed: u64) {
     let mut story = String::from("at 100 ms, A is granted token 1");
     let mut now = 100;
     let mut newest = Token(1);
-    // The checks before this position are about earlier grants.
+    // The checks before this index belong to earlier grants.
     let mut first_current = 0;
     for step in 0..STEPS {
         let draw = Draw::new(seed, step);

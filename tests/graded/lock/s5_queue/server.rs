@@ -11,7 +11,7 @@ fn the_one_who_came_first_is_next() {
             let next = next_at(&mut queue, 0, &name);
             t.check_eq(next, Some(Owner::from(expected)), text);
         }
-        // Neither an owner's name nor the number of its request says who came first.
+        // Sorting by owner or by request number would give the wrong order.
         for (owner, call) in [("z", 9), ("m", 8), ("a", 7)] {
             queue.join(&name, waiter(owner, call, 300));
         }
@@ -87,7 +87,7 @@ fn all_who_lost_patience_leave_and_nobody_else() {
 #[test]
 fn who_asks_again_keeps_the_place_and_the_deadline() {
     grade("D-I6 NoHerd", |t| {
-        // With more patience than at first, and with less.
+        // Rejoin with a later deadline than before, and with an earlier one.
         for deadline in [900, 50] {
             let (mut queue, name) = three_wait();
             let ttl = ms(7);
@@ -222,7 +222,7 @@ fn an_ended_lease_passes_to_the_next() {
             w.crash(B);
             inherits(w, ids[1], "B crashed");
         });
-        // Nobody asks again while it waits: the server must look at the queue by itself, each time.
+        // The waiters never retry, so the server has to check the queue on its own each time.
         t.script(&patient(sessions(&MANY)), all, |w| {
             let ids = line_up(w, &[B, C, D, E]);
             w.crash(A);
@@ -305,7 +305,7 @@ fn a_client_of_the_server_waits_too() {
             w.run_for(ms(1));
             replied(w, fifth, GRANTED, "c's lease expires at this moment");
             no_timer_is_left(w);
-            // The last in the queue goes away.
+            // The last waiter cancels its request.
             let sixth = w.op(SERVER, acquire("f", long));
             w.cancel(sixth);
             no_timer_is_left(w);
@@ -336,7 +336,7 @@ fn a_plain_delete_serves_the_queue_too() {
 fn each_time_is_taken_as_it_was_given() {
     grade("D-I6 NoHerd", |t| {
         t.script(&server(ServerConfig::default()), (), |w| {
-            // A plain SET has no end: only the patience of those who wait has one.
+            // A plain SET never expires, so the only deadlines are the waiters'.
             let (owner, ttl, when) = (Owner::from("a"), None, When::Always);
             w.op(SERVER, Request::Set { name: name(), owner, ttl, when });
             let second = w.op(SERVER, acquire("b", Some(ms(400))));
@@ -399,7 +399,7 @@ fn a_second_grant_has_a_token_of_its_own() {
 fn all_that_ends_at_one_moment_is_seen() {
     grade("D-I6 NoHerd", |t| {
         t.script(&server(ServerConfig::default()), (), |w| {
-            // The lease of a and the patience of b and c end together.
+            // The lease of "a" expires at the same instant that "b" and "c" time out.
             let first = w.op(SERVER, acquire("a", None));
             replied(w, first, GRANTED, "a asks for a free lock");
             let short = ["b", "c"].map(|owner| w.op(SERVER, acquire(owner, Some(TTL))));
@@ -420,7 +420,7 @@ fn all_that_ends_at_one_moment_is_seen() {
 }
 
 fn the_timer_is_set_again_after_each_event(t: &mut Test) {
-    // No request arrives after the first moment.
+    // All the requests arrive at the very start.
     t.script(&server(ServerConfig::default()), (), |w| {
         w.op(SERVER, acquire("a", None));
         let waiters = [("b", 5_000), ("c", 400), ("d", 200), ("e", 1_500), ("f", 5_000)];

@@ -1,4 +1,4 @@
-//! What the graded tests of the lock lab share: the nodes, their operations, and how a trace shows them.
+//! Shared helpers for the lock lab's graded tests: nodes, operations, and labels for traces.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -28,10 +28,10 @@ use std::time::Duration;
 pub const A: Addr = Addr(1);
 pub const B: Addr = Addr(2);
 pub const C: Addr = Addr(3);
-/// The lock server, the storage.
+/// The lock server and the storage.
 pub const SERVER: Addr = Addr(10);
 pub const STORAGE: Addr = Addr(20);
-/// Stage 4: two servers of which one leads, and their register.
+/// Stage 4: two servers, one of which is the leader, and their register.
 pub const ONE: Addr = Addr(11);
 pub const TWO: Addr = Addr(12);
 pub const REGISTER: Addr = Addr(30);
@@ -67,7 +67,7 @@ pub fn write(text: &str) -> Op {
     Op::Write { name, value }
 }
 
-/// A scenario of this lab without nodes.
+/// Creates a scenario with no nodes.
 pub fn scene(title: &str) -> Scenario<Cast> {
     let good = |ret: &Ret| matches!(ret, Ret::Locked { .. } | Ret::Written);
     Scenario::new("lock").showing_fields().titled(title).shown(show()).success(good)
@@ -99,7 +99,7 @@ pub fn sessions(clients: &[Addr]) -> Scenario<Cast> {
     )
 }
 
-/// Stage 3: sessions, one server with tokens, and what the lock protects.
+/// Stage 3: sessions, a server that issues tokens, and the storage that the lock protects.
 pub fn fenced(clients: &[Addr]) -> Scenario<Cast> {
     let server = CastConfig::Server(ServerConfig { fencing: true, ..ServerConfig::default() });
     let storage = CastConfig::Storage(StorageConfig { write_time: ms(5) });
@@ -109,7 +109,7 @@ pub fn fenced(clients: &[Addr]) -> Scenario<Cast> {
         .node(STORAGE, "storage", "storage", storage)
 }
 
-/// Stage 4: a primary that answers first and replicates afterwards.
+/// Stage 4: a primary that replies first and replicates afterward.
 pub fn failover(clients: &[Addr]) -> Scenario<Cast> {
     let pair = |peer, primary| CastConfig::Failover(FailoverConfig { peer, primary });
     let title = scene("a primary, and a replica that receives each change afterward");
@@ -173,7 +173,7 @@ fn with_sessions(
     scene
 }
 
-/// What a reader calls a client: A, B, … .
+/// Returns a client's display name, such as `A` or `B`.
 pub fn letter(client: Addr) -> String {
     match u8::try_from(client.0) {
         Ok(n @ 1..=9) => char::from(b'A' + n - 1).to_string(),
@@ -181,7 +181,7 @@ pub fn letter(client: Addr) -> String {
     }
 }
 
-/// Clients that assume clocks with this drift.
+/// Makes the clients assume that clocks drift by up to `ppm`.
 pub fn drifting(scene: Scenario<Cast>, ppm: u32) -> Scenario<Cast> {
     scene.configured(|_, cfg| match cfg {
         CastConfig::Session(cfg) => cfg.drift_ppm = ppm,
@@ -190,8 +190,8 @@ pub fn drifting(scene: Scenario<Cast>, ppm: u32) -> Scenario<Cast> {
     })
 }
 
-/// For exploring: clients that neither repeat a request nor give up within the few ticks of a scope,
-/// and clocks that do not drift.
+/// Configures clients that assume no clock drift, and don't retry or give up within the few ticks
+/// that the explorer covers.
 pub fn patient(scene: Scenario<Cast>) -> Scenario<Cast> {
     let ever = ms(100_000);
     scene.configured(|_, cfg| match cfg {

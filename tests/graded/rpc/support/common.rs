@@ -1,7 +1,7 @@
-//! What the tests of stages 1 to 4 share: the nodes, and the steps of a script.
+//! Shared nodes and script steps for the tests of stages 1 to 4.
 //!
-//! The learner writes the messages, the timers and the nodes' state. So a test sees only calls and their answers, the
-//! counter, how many messages were sent, and sizes.
+//! Learners define the messages, the timers and the nodes' state themselves, so a test can only
+//! observe calls and their results, the counter, the number of messages sent, and sizes.
 
 #![allow(dead_code, unused_imports)]
 
@@ -26,7 +26,7 @@ pub const RETRY_BUDGET: &str = "A-I6 RetryBudget";
 
 pub type World = Script<Observed>;
 
-/// The settings of most tests: a timeout of 100 ms, and no limit that matters.
+/// Returns the settings for most tests: a timeout of 100 ms, and limits too high to matter.
 pub fn config() -> Config {
     Config::new(SERVER)
 }
@@ -50,13 +50,13 @@ pub fn two_clients(config: Config) -> Scenario<Observed> {
     nodes("two clients and the server", &[(A, "client A"), (B, "client B")], &config)
 }
 
-/// The same nodes, with their sizes in their views.
+/// Makes each node report its size in its view.
 pub fn measured(scene: Scenario<Observed>) -> Scenario<Observed> {
     scene.configured(|_, setup| setup.measured = true)
 }
 
-/// For random runs: two callers at each client, with four calls each. Every call has its own power of two as its amount,
-/// so that the counter shows which calls were executed.
+/// Adds two callers to each client for random runs, with four calls each. Every call adds a
+/// different power of two, so the counter shows which calls were executed.
 pub fn with_callers(mut scene: Scenario<Observed>) -> Scenario<Observed> {
     for (caller, node) in [A, A, B, B].into_iter().enumerate() {
         scene = scene.client(format!("caller {}", caller + 1), move |turn: &Turn<'_, Observed>| {
@@ -68,13 +68,13 @@ pub fn with_callers(mut scene: Scenario<Observed>) -> Scenario<Observed> {
     scene.lasting(ms(2_000), ms(3_000))
 }
 
-/// Plays a script, and checks [`ExactlyOnce`] after every event.
+/// Runs a script, and checks [`ExactlyOnce`] after every event.
 #[track_caller]
 pub fn play(t: &mut Test, scene: &Scenario<Observed>, schedule: impl FnOnce(&mut World)) {
     play_with(t, scene, ExactlyOnce::default(), schedule);
 }
 
-/// Plays a script with another checker.
+/// Runs a script with `checker` in place of [`ExactlyOnce`].
 #[track_caller]
 pub fn play_with(
     t: &mut Test,
@@ -83,7 +83,8 @@ pub fn play_with(
     schedule: impl FnOnce(&mut World),
 ) {
     t.script(scene, checker, |w| {
-        // In a script, `cx.choose` would always return 0, and a solution may draw its ids.
+        // By default, `cx.choose` always returns 0 in a script, which would break a solution that
+        // uses random IDs.
         let draws: Vec<u32> = (1..5_000).collect();
         for place in &scene.places {
             w.next_choices(place.addr, &draws);
@@ -123,7 +124,8 @@ pub fn succeeds(w: &mut World, call: OpId) {
     w.expect_of(COMPLETION, matches!(answer, Ret::Total(_)), text);
 }
 
-/// Waits up to 2 s for the client to give up a call that has no reply, because of `limit`.
+/// Checks that the client gives up on an unanswered call within 2 s, and returns `Unknown`. `limit`
+/// names the limit that the call reached, for the failure message.
 #[track_caller]
 pub fn is_given_up(w: &mut World, call: OpId, limit: &str) {
     let answered = w.run_until(ms(2_000), |w| w.answer(call).is_some());
@@ -141,12 +143,12 @@ pub fn completes(w: &mut World, client: Addr, amount: u64) {
     succeeds(w, call);
 }
 
-/// How many messages the client has sent so far.
+/// Counts the messages that the client has sent so far.
 pub fn requests(w: &World, client: Addr) -> usize {
     w.count_sent(client, SERVER, |_| true)
 }
 
-/// How many messages the server has sent to the client so far.
+/// Counts the messages that the server has sent to the client so far.
 pub fn replies(w: &World, client: Addr) -> usize {
     w.count_sent(SERVER, client, |_| true)
 }
@@ -165,7 +167,8 @@ pub fn reboot(w: &mut World, node: Addr) {
     w.restart(node);
 }
 
-/// Makes one more call in a [`measured`] scene. Returns the sizes of its two messages, and of both nodes after it.
+/// Makes one more call in a [`measured`] scene. Returns the sizes of its request and reply, and of
+/// both nodes afterward.
 #[track_caller]
 pub fn sizes(w: &mut World) -> [(&'static str, usize); 4] {
     let largest = |w: &World| w.waiting().iter().map(|(.., msg)| size_of_value(msg)).max();
@@ -181,7 +184,7 @@ pub fn sizes(w: &mut World) -> [(&'static str, usize); 4] {
     [("the server", of(SERVER)), ("the client", of(A)), ("a request", request), ("a reply", reply)]
 }
 
-/// Checks that nothing is more than 100 bytes larger than [`sizes`] found it before.
+/// Checks that nothing has grown by more than 100 bytes since [`sizes`] returned `before`.
 #[track_caller]
 pub fn expect_no_growth(w: &mut World, before: [(&str, usize); 4]) {
     for ((what, before), (_, after)) in before.into_iter().zip(sizes(w)) {

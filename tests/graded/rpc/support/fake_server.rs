@@ -1,4 +1,5 @@
-//! A server behind in-memory pipes, for the tests of the pool. Its commands say how it behaves:
+//! A fake server for the pool's tests, connected by in-memory pipes. Each command tells it how to
+//! behave:
 //!
 //! | command | what the server does |
 //! |---|---|
@@ -20,9 +21,11 @@ use tokio::io::{
 
 #[derive(Default)]
 pub struct Stats {
-    /// Connections that were opened so far, that are open now, and that were open at once.
+    /// The number of connections opened so far.
     pub opened: usize,
+    /// The number of connections that are open now.
     pub open: usize,
+    /// The most connections that were ever open at the same time.
     pub most_open: usize,
     /// The commands that have arrived.
     pub commands: Vec<Vec<String>>,
@@ -72,7 +75,7 @@ impl FakeServer {
     }
 }
 
-/// `None` at the end of the stream, and for bytes that are not a command.
+/// Reads one command. Returns `None` at the end of the stream, or if the bytes aren't a command.
 async fn read_command(stream: &mut BufReader<DuplexStream>) -> Option<Vec<String>> {
     let mut lines = stream.lines();
     let count: usize = lines.next_line().await.ok()??.strip_prefix('*')?.parse().ok()?;
@@ -100,7 +103,8 @@ impl Connect for FakeServer {
     }
 }
 
-/// A stream that is counted while it is open, and that stops a reader which ignores its end.
+/// A stream that counts as an open connection until it's dropped, and stops a reader that ignores
+/// EOF.
 pub struct Watched<S> {
     inner: S,
     server: FakeServer,

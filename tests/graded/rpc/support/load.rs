@@ -1,5 +1,7 @@
-//! Fifty clients and a server of limited speed. The simulator's nodes take no time for a request, and its callers wait for
-//! each answer, so an overload needs this small simulation of its own. Its seed is fixed.
+//! A small simulation of overload, with 50 clients, a server of limited speed, and a fixed seed.
+//!
+//! The main simulator can't model overload, because its nodes handle requests instantly and its
+//! callers wait for each result.
 
 use dist_rpc::{Cast, CastConfig, Config, Msg, Op, Ret, Timer};
 use node::driver::{
@@ -14,15 +16,15 @@ use std::time::Duration;
 
 pub const CLIENTS: u32 = 50;
 const DELAY: Duration = ms(1);
-/// A run ends after this many events, so that a send loop does not take all memory.
+/// A run ends after this many events, so that a send loop can't use up all the memory.
 const MAX_EVENTS: u64 = 1_000_000;
 
 /// The machines of a run.
 pub struct Setup {
     pub clients: u32,
-    /// The server takes this long for a request.
+    /// How long the server takes to handle a request.
     pub service: Duration,
-    /// Without it, every random number is the smallest possible one.
+    /// If false, every random number is the smallest possible one.
     pub has_randomness: bool,
 }
 
@@ -72,7 +74,7 @@ impl Env for Machine {
     }
 }
 
-/// An event's time, and a number that keeps events of the same time in order.
+/// An event's time, and a sequence number that keeps simultaneous events in order.
 type Key = (Duration, u64);
 
 #[derive(Default)]
@@ -102,7 +104,7 @@ impl Network {
         Moment { me, now: LocalTime::from_micros(micros), wall }
     }
 
-    /// When the server handles a request that is sent now.
+    /// Queues a request that's sent now, and returns when the server will have handled it.
     fn enqueue(&mut self) -> Duration {
         let start = self.busy_until.max(self.now + DELAY);
         let start = if self.frozen.contains(&start) { self.frozen.end } else { start };
@@ -141,8 +143,8 @@ impl Network {
     }
 }
 
-/// Makes `calls` (time and client, from 1 on) and runs until `end`. The server has the address 0, and handles 1,000
-/// requests per second.
+/// Makes `calls` and runs until `end`. Each call is a time and a client, whose addresses start
+/// at 1. The server has address 0, and handles 1,000 requests per second.
 pub fn run(
     config: &Config,
     calls: impl Iterator<Item = (Duration, Addr)>,
@@ -153,7 +155,7 @@ pub fn run(
     run_on(setup, config, calls, frozen, end)
 }
 
-/// As [`run`], on other machines.
+/// Runs the simulation like [`run`] does, but with a custom [`Setup`].
 pub fn run_on(
     Setup { clients, service, has_randomness }: Setup,
     config: &Config,
@@ -191,13 +193,14 @@ pub fn run_on(
 }
 
 impl Run {
-    /// Of the calls that were made in `during`, the percentage that got a total.
+    /// Returns the percentage of the calls made in `during` that got a total.
     pub fn percent_succeeded(&self, during: Range<Duration>) -> usize {
         let calls = self.calls.iter().filter(|(at, _)| during.contains(at));
         100 * calls.clone().filter(|(_, succeeded)| *succeeded).count() / calls.count().max(1)
     }
 
-    /// One row for each second: the requests that were sent, and how many of the calls succeeded.
+    /// Draws a chart with a row for each second, which shows the requests sent and the share of
+    /// calls that succeeded.
     pub fn chart(&self, seconds: u64, frozen: &Range<Duration>) -> String {
         let mut chart = String::from("second  calls ok  requests (| is the server's limit)\n");
         for second in 0..seconds {

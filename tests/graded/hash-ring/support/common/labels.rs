@@ -1,10 +1,10 @@
-//! How traces show the lab: what messages, operations, timers and states are called.
+//! The labels that traces use for this lab's messages, operations, timers and states.
 
 use hash_ring::{Answering, By, Cast, GiveUp, Msg, Op, Reply, Report, Request, Ret, Timer, View};
 use sim::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
-/// How traces show the lab.
+/// Returns the functions that label this lab's traces.
 pub fn show() -> Show<Cast> {
     Show {
         msg: |msg| match msg {
@@ -71,7 +71,7 @@ fn some(text: &str) -> &str {
     if text.is_empty() { "none" } else { text }
 }
 
-/// The first digits of a key, which are enough to recognise it.
+/// Abbreviates a key to its first four hex digits, which are enough to recognize it.
 fn digits(key: u64) -> String {
     format!("{:04x}", key >> 48)
 }
@@ -101,7 +101,7 @@ fn asked(request: &Request) -> String {
     }
 }
 
-/// The incarnation in the message of an agent. A program's message has none.
+/// Formats the incarnation in an agent's message. A program's message doesn't have one.
 fn incarnation(by: &By) -> String {
     match by {
         By::Program => String::new(),

@@ -1,11 +1,12 @@
-//! The clients of the random runs. Each sends one request after the other, with a random pause after each answer.
+//! Clients for the random runs. Each sends one request at a time, with a random pause after each
+//! reply.
 
 use super::*;
 use hash_ring::{Reply, Ret};
 use sim::{Ask, Turn};
 
-/// A program that registers its instance at `to` and sends heartbeats. Sometimes it pauses, and sometimes it
-/// deregisters. If its instance is no longer registered, it registers again.
+/// Adds a program that registers its instance at `to` and sends heartbeats. It occasionally pauses
+/// or deregisters, and registers again whenever its instance is gone.
 pub fn comes_and_goes(scene: Scenario<Cast>, addr: Addr, to: Addr) -> Scenario<Cast> {
     scene.client(id(addr).as_str(), move |turn: &Turn<'_, Cast>| {
         let last = turn.past().next();
@@ -22,7 +23,7 @@ pub fn comes_and_goes(scene: Scenario<Cast>, addr: Addr, to: Addr) -> Scenario<C
     })
 }
 
-/// An operator who sometimes deregisters an instance at the registry.
+/// Adds an operator who occasionally deregisters an instance at the registry.
 pub fn cleans_up(scene: Scenario<Cast>, addrs: &'static [Addr]) -> Scenario<Cast> {
     scene.client("operator", move |turn: &Turn<'_, Cast>| {
         let op = deregister(*turn.one_of(0, addrs));
@@ -31,7 +32,7 @@ pub fn cleans_up(scene: Scenario<Cast>, addrs: &'static [Addr]) -> Scenario<Cast
     })
 }
 
-/// A user who sends requests with few different keys. One request in four is not idempotent.
+/// Adds a user who sends requests for a small set of keys. One request in four isn't idempotent.
 pub fn browses(scene: Scenario<Cast>, front: Addr, user: u64) -> Scenario<Cast> {
     scene.client(format!("user {user}"), move |turn: &Turn<'_, Cast>| {
         let key = turn.draw.below(50);
@@ -44,7 +45,7 @@ pub fn browses(scene: Scenario<Cast>, front: Addr, user: u64) -> Scenario<Cast> 
     })
 }
 
-/// The faults of a backend: for a while it does not answer, refuses connections or is deregistered.
+/// Adds faults to a backend, which goes silent, refuses connections or deregisters for a while.
 pub fn stumbles(scene: Scenario<Cast>, addr: Addr) -> Scenario<Cast> {
     use hash_ring::Answering::{Refusing, Silent, Yes};
     scene.client(format!("faults of {}", id(addr)), move |turn: &Turn<'_, Cast>| {

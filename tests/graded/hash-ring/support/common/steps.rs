@@ -1,5 +1,7 @@
-//! The steps that scripts are made of. A step that fails says in one sentence what went wrong; `why`
-//! is its first half: "web-1 has sent a heartbeat", "but it is critical instead of passing".
+//! Steps and assertions for scripted tests.
+//!
+//! A `why` argument is the first half of the failure message. For example, the test passes "web-1
+//! has sent a heartbeat", and the step adds "but web-1 is critical instead of passing".
 
 use super::*;
 use hash_ring::{
@@ -11,10 +13,10 @@ use sim::{Checker, Script};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-/// A script of this lab.
+/// The simulated world that a scripted test controls.
 pub type Play = Script<Cast>;
 
-/// Sends a request, and returns the answer.
+/// Sends a request and returns the reply, which must arrive within 50 ms.
 #[track_caller]
 pub fn ask(w: &mut Play, addr: Addr, op: Op) -> Ret {
     let asked = w.op(addr, op);
@@ -28,7 +30,7 @@ pub fn ask(w: &mut Play, addr: Addr, op: Op) -> Ret {
     }
 }
 
-/// Sends a request. The answer must be `wanted`.
+/// Sends a request, and checks that the reply is `wanted`.
 #[track_caller]
 pub fn told(w: &mut Play, addr: Addr, op: Op, wanted: Reply, why: impl Display) {
     let (asked, wanted) = ((show().op)(&op), Ret::Told(wanted));
@@ -41,12 +43,12 @@ pub fn told(w: &mut Play, addr: Addr, op: Op, wanted: Reply, why: impl Display) 
     w.expect(seen == wanted, text);
 }
 
-/// An answer in words.
+/// Formats a result the way traces show it.
 pub fn said(ret: &Ret) -> String {
     (show().ret)(ret)
 }
 
-/// The view of the registry.
+/// Returns the registry's view, or an empty one if it's down.
 #[track_caller]
 pub fn registry(w: &Play) -> CatalogView {
     match w.view(REGISTRY) {
@@ -54,16 +56,16 @@ pub fn registry(w: &Play) -> CatalogView {
         _ => CatalogView::default(),
     }
 }
-/// The instances of `web` in the registry.
+/// Returns the instances of `web` in the registry.
 pub fn instances(w: &Play) -> BTreeMap<Member, KnownView> {
     registry(w).services.remove(&web()).unwrap_or_default()
 }
-/// The status of an instance in the registry; `None` if it is not registered.
+/// Returns an instance's status in the registry, or `None` if it isn't registered.
 pub fn status(w: &Play, addr: Addr) -> Option<Status> {
     instances(w).get(&id(addr)).map(|known| known.status)
 }
 
-/// The instance must have this status in the registry.
+/// Checks that the instance has this status in the registry.
 #[track_caller]
 pub fn is(w: &mut Play, addr: Addr, wanted: Status, why: impl Display) {
     let seen = status(w, addr);
@@ -75,19 +77,19 @@ pub fn is(w: &mut Play, addr: Addr, wanted: Status, why: impl Display) {
         },
     );
 }
-/// The instance must be passing.
+/// Checks that the instance is passing.
 #[track_caller]
 pub fn passes(w: &mut Play, addr: Addr, why: impl Display) {
     is(w, addr, Status::Passing, why);
 }
-/// The instance must not be registered.
+/// Checks that the instance isn't registered.
 #[track_caller]
 pub fn is_gone(w: &mut Play, addr: Addr, why: impl Display) {
     let seen = status(w, addr);
     w.expect(seen.is_none(), format!("{why}, but {} is still registered", id(addr)));
 }
 
-/// Lets `addr` send its heartbeats to `to` for a time.
+/// Sends heartbeats for `addr` to `to` until `time` has passed.
 #[track_caller]
 pub fn beats(w: &mut Play, to: Addr, addr: Addr, time: Duration) {
     let end = w.now() + time;
@@ -97,7 +99,8 @@ pub fn beats(w: &mut Play, to: Addr, addr: Addr, time: Duration) {
     }
 }
 
-/// Registers the instance of `addr` at `to`, and sends a first heartbeat.
+/// Registers the instance of `addr` at `to`, sends its first heartbeat, and checks that it's
+/// passing.
 #[track_caller]
 pub fn comes(w: &mut Play, to: Addr, addr: Addr) {
     told(w, to, register(addr), Reply::Done, format!("{} is registered by its program", id(addr)));
@@ -107,7 +110,7 @@ pub fn comes(w: &mut Play, to: Addr, addr: Addr) {
     passes(w, addr, "it has registered and sent a heartbeat");
 }
 
-/// The view of the agent.
+/// Returns the agent's view, or an empty one if it's down.
 pub fn agent(w: &Play) -> AgentView {
     match w.view(AGENT) {
         Some(View::Agent(view)) => view,
@@ -115,14 +118,14 @@ pub fn agent(w: &Play) -> AgentView {
     }
 }
 
-/// The view of the watcher.
+/// Returns the watcher's view, or an empty one if it's down.
 pub fn watcher(w: &Play) -> WatcherView {
     match w.view(WATCHER) {
         Some(View::Watcher(view)) => view,
         _ => WatcherView::default(),
     }
 }
-/// The list of the watcher must contain exactly these instances.
+/// Checks that the watcher's list contains exactly these instances.
 #[track_caller]
 pub fn knows(w: &mut Play, addrs: &[Addr], why: impl Display) {
     let seen: BTreeSet<Member> = watcher(w).list.into_keys().collect();
@@ -132,7 +135,7 @@ pub fn knows(w: &mut Play, addrs: &[Addr], why: impl Display) {
         format!("{why}, but the watcher's list is {} instead of {}", names(&seen), names(&wanted)),
     );
 }
-/// `web-1, web-2`, or `empty`.
+/// Formats a set of members as `web-1, web-2`, or as `empty`.
 pub fn names(members: &BTreeSet<Member>) -> String {
     match members.is_empty() {
         true => "empty".to_string(),
@@ -140,30 +143,31 @@ pub fn names(members: &BTreeSet<Member>) -> String {
     }
 }
 
-/// The view of a balancer.
+/// Returns a balancer's view, or an empty one if it's down.
 pub fn balancer(w: &Play, front: Addr) -> BalancerView {
     match w.view(front) {
         Some(View::Balancer(view)) => view,
         _ => BalancerView::default(),
     }
 }
-/// An idempotent request with this key.
+/// Returns an idempotent request for `key`.
 pub fn get(key: u64) -> Op {
     Op::Get { key: spread(key), idempotent: true }
 }
-/// A request with this key that is not idempotent.
+/// Returns a non-idempotent request for `key`.
 pub fn post(key: u64) -> Op {
     Op::Get { key: spread(key), idempotent: false }
 }
-/// The hash of a key.
+/// Hashes a key.
 pub fn spread(key: u64) -> u64 {
     hash_ring::hash_key(&key.to_be_bytes())
 }
-/// A query for the passing instances of `web`.
+/// Returns a query for the passing instances of `web`.
 pub fn health(index: Index, wait: Duration) -> Op {
     Op::Ask(Request::Health { service: web(), passing: true, index, wait: Some(wait) })
 }
-/// The index and the instances in the answer to a query.
+/// Extracts the index and the instances from the reply to a query. Fails the test on any other
+/// reply.
 #[track_caller]
 pub fn instances_of(w: &mut Play, ret: Option<&Ret>) -> (Index, Vec<Known>) {
     match ret {
@@ -175,5 +179,5 @@ pub fn instances_of(w: &mut Play, ret: Option<&Ret>) -> (Index, Vec<Known>) {
         }
     }
 }
-/// A query's name; see [`instances_of`].
+/// Identifies a query. Use [`instances_of`] to read its reply.
 pub type Query = OpId;

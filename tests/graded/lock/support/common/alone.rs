@@ -1,4 +1,5 @@
-//! One node without the simulator: the test is its network and its clock, and can send it any message.
+//! Runs a single node without the simulator. The test acts as the node's network and clock, so it
+//! can send the node any message.
 
 use super::*;
 use dist_lock::{Msg, Reply, Request, RequestId, Timer, Token, View};
@@ -7,12 +8,12 @@ use node::{LocalTime, Node, OpId, WallTime};
 use sim::Map;
 use sim::Test;
 
-/// The moment so many milliseconds after the start of a node.
+/// Returns the local time `millis` ms after a node starts.
 pub fn moment(millis: u64) -> LocalTime {
     LocalTime::default() + ms(millis)
 }
 
-/// A node of a scenario, on its own.
+/// One node from a scenario, running in isolation.
 #[derive(Clone)]
 pub struct Alone {
     pub me: Addr,
@@ -22,7 +23,7 @@ pub struct Alone {
     now: LocalTime,
     timers: Map<Timer, LocalTime>,
     ops: u64,
-    /// All messages that it has sent: when, and to which node.
+    /// Every message that the node has sent, with its time and recipient.
     pub sent: Vec<(LocalTime, Addr, Msg)>,
     told: Vec<(OpId, Ret)>,
 }
@@ -35,7 +36,7 @@ impl Alone {
         Alone::boot(me, cfg, Files::default())
     }
 
-    /// The node after a restart. Its disk has kept all writes.
+    /// Restarts the node. All its writes to disk survive.
     pub fn restarted(self) -> Alone {
         Alone::boot(self.me, self.cfg, self.files)
     }
@@ -71,7 +72,7 @@ impl Alone {
         }
     }
 
-    /// Lets the clock advance to `millis`, and fires the timers that are due until then.
+    /// Advances the clock to `millis`, firing timers as they come due.
     pub fn run_to(&mut self, millis: u64) {
         for _ in 0..10_000 {
             let first = self.timers.iter().min_by_key(|(_, due)| **due);
@@ -90,7 +91,7 @@ impl Alone {
         );
     }
 
-    /// The program asks for `op`.
+    /// Starts `op` on behalf of the application.
     pub fn op(&mut self, op: Op) -> OpId {
         self.ops += 1;
         let id = OpId::external(self.ops);
@@ -98,22 +99,22 @@ impl Alone {
         id
     }
 
-    /// A message arrives.
+    /// Delivers a message to the node.
     pub fn receive(&mut self, from: Addr, msg: Msg) {
         self.step(Input::Message(from, msg));
     }
 
-    /// The lock server answers the request `id`.
+    /// Delivers the lock server's reply to the request `id`.
     pub fn reply(&mut self, id: RequestId, reply: Reply) {
         self.receive(SERVER, Msg::Reply(id, reply));
     }
 
-    /// All answers to the operation `id` so far.
+    /// Returns all the results of the operation `id` so far.
     pub fn answers(&self, id: OpId) -> Vec<Ret> {
         self.told.iter().filter(|(to, _)| *to == id).map(|(_, ret)| ret.clone()).collect()
     }
 
-    /// The requests that `which` accepts, and when each was sent.
+    /// Returns the send time and ID of each request that matches `which`.
     pub fn requests(&self, which: impl Fn(&Msg) -> bool) -> Vec<(LocalTime, RequestId)> {
         let request = |(at, _, msg): &(LocalTime, Addr, Msg)| match msg {
             Msg::Request(id, _) | Msg::ToStorage(id, _) if which(msg) => Some((*at, *id)),
@@ -122,7 +123,7 @@ impl Alone {
         self.sent.iter().filter_map(request).collect()
     }
 
-    /// The last request that `which` accepts. The test fails if there is none.
+    /// Returns the ID of the last request that matches `which`. Fails the test if there isn't one.
     #[track_caller]
     pub fn last(&self, t: &mut Test, which: fn(&Msg) -> bool, what: &str) -> RequestId {
         let all = self.requests(which);
@@ -135,7 +136,7 @@ impl Alone {
         self.node.view(self.now)
     }
 
-    /// The token and the end of the lease of `name`, as this client or server shows them.
+    /// Returns the token and expiry of the lease on `name`, according to this node's view.
     pub fn lease(&self, name: &Name) -> Option<(Token, LocalTime)> {
         match self.view() {
             View::Client(client) => {
@@ -150,7 +151,8 @@ impl Alone {
         }
     }
 
-    /// With and without `msg`, the node must do the same, now and in the next two seconds.
+    /// Checks that receiving `msg` makes no difference to what the node does, now or in the next
+    /// two seconds.
     #[track_caller]
     pub fn ignores(&self, t: &mut Test, from: Addr, msg: Msg, what: &str) {
         let (mut with, mut without) = (self.clone(), self.clone());
@@ -174,12 +176,12 @@ fn clocks(me: Addr, now: LocalTime) -> Moment {
     Moment { me, now, wall: WallTime::from_unix_micros(0) }
 }
 
-/// Whether this asks for a lock.
+/// Returns whether the message is a request for a lock.
 pub fn is_acquire(msg: &Msg) -> bool {
     matches!(msg, Msg::Request(_, Request::Acquire { .. }))
 }
 
-/// The session A of `scene` on its own. It waits 10 s for an answer.
+/// Starts session A from `scene` in isolation, with a `patience` of 10 s.
 pub fn session_of(scene: Scenario<Cast>) -> Alone {
     let scene = scene.configured(|_, cfg| {
         if let CastConfig::Session(cfg) = cfg {
@@ -189,7 +191,8 @@ pub fn session_of(scene: Scenario<Cast>) -> Alone {
     Alone::of(&scene, A)
 }
 
-/// The program asks for a lock by `op`, and the server grants it at once. Returns the id of the request.
+/// Requests a lock with `op`, grants it right away, and checks the result. Returns the request's
+/// ID.
 #[track_caller]
 pub fn grant(t: &mut Test, session: &mut Alone, op: Op, token: Token) -> RequestId {
     let asked = session.op(op);

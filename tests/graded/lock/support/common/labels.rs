@@ -1,4 +1,4 @@
-//! How traces show the lab: what messages, operations, timers and leases are called.
+//! The labels that traces use for this lab's messages, operations, timers and leases.
 
 use dist_lock::{
     Cast, Msg, Op, Proof, RegisterReply, RegisterRequest, Reply, Request, Ret, StorageReply,
@@ -7,7 +7,7 @@ use dist_lock::{
 use sim::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
-/// How traces show the lab.
+/// Returns the functions that label this lab's traces.
 pub fn show() -> Show<Cast> {
     Show {
         msg: |msg| match msg {

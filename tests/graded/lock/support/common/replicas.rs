@@ -1,4 +1,5 @@
-//! Stage 4: the steps of scripts about replicated lock services, and the runs that count.
+//! Script steps for stage 4's replicated lock services, and random runs that count how often a
+//! service loses a lock.
 
 use super::*;
 use dist_lock::{Ret, Token, View};
@@ -6,13 +7,13 @@ use node::OpId;
 use sim::key::FaultKind;
 use sim::{Checker, Faults, RunSpec, Script};
 
-/// `addr` leads.
+/// Makes `addr` the leader.
 pub fn leads(w: &mut Script<Cast>, addr: Addr) {
     w.op(addr, Op::Lead);
     w.run_for(ms(10));
 }
 
-/// How many leases `server` shows; whether it leads.
+/// Returns how many leases `server` has, and whether it considers itself the leader.
 pub fn shows(w: &Script<Cast>, server: Addr) -> (usize, bool) {
     match w.view(server) {
         Some(View::Server(s)) => (s.leases.len(), s.leads),
@@ -20,7 +21,7 @@ pub fn shows(w: &Script<Cast>, server: Addr) -> (usize, bool) {
     }
 }
 
-/// The replica must show the same holder as the primary.
+/// Checks that the replica has the same holder as the primary.
 #[track_caller]
 pub fn replica_agrees(w: &mut Script<Cast>, why: &str) {
     let holder = |server| match w.view(server) {
@@ -33,14 +34,14 @@ pub fn replica_agrees(w: &mut Script<Cast>, why: &str) {
     w.expect(one == two, text);
 }
 
-/// `by` asks, and has `time` for an answer, also from another server than the first.
+/// Has `by` request the lock, and runs for `time`, which can be long enough to try another server.
 pub fn asks_for(w: &mut Script<Cast>, by: Addr, time: Duration) -> OpId {
     let id = w.op(by, lock());
     w.run_for(time);
     id
 }
 
-/// In how many runs two clients held the lock at once.
+/// Counts the runs in which two clients held the lock at the same time.
 pub fn violations(scene: &Scenario<Cast>) -> u64 {
     let fails = |seed: &u64| {
         let spec = RunSpec { seed: *seed, ..RunSpec::default() };
@@ -50,18 +51,19 @@ pub fn violations(scene: &Scenario<Cast>) -> u64 {
     (0..RUNS).filter(fails).count() as u64
 }
 
-/// Three clients that lock and unlock in turns.
+/// Makes three clients repeatedly lock and unlock.
 pub fn turns(scene: Scenario<Cast>) -> Scenario<Cast> {
     [A, B, C].into_iter().fold(scene, locks_and_unlocks)
 }
 
-/// The number of runs that show whether a variant loses locks. Their seeds are fixed.
+/// How many runs we use to find out whether a design loses locks. Their seeds are fixed.
 pub const RUNS: u64 = 100;
 
-/// Three servers are the smallest Redlock.
+/// The smallest Redlock cluster.
 pub const THREE: [Addr; 3] = [FIVE[0], FIVE[1], FIVE[2]];
 
-/// A holds it on servers 1 and 2 of three; 2 forgets; B asks 2 and 3.
+/// Has A take the lock on servers 1 and 2 out of three, and restarts server 2, which forgets the
+/// lease. Then B asks servers 2 and 3. Returns B's operation.
 pub fn amnesia(w: &mut Script<Cast>) -> OpId {
     w.run_for(TTL + ms(100));
     w.cut_link(A, THREE[2]);
@@ -73,7 +75,7 @@ pub fn amnesia(w: &mut Script<Cast>) -> OpId {
     asks_for(w, B, ms(150))
 }
 
-/// Redlock on servers that crash.
+/// Sets up Redlock on servers that crash at random.
 pub fn forgetful(silent_for: Duration) -> Scenario<Cast> {
     let faults = Faults {
         crash: 0.05,
@@ -87,13 +89,13 @@ pub fn forgetful(silent_for: Duration) -> Scenario<Cast> {
         .lasting(ms(5_000), ms(2_500))
 }
 
-/// A holds the lock at leader one; returns its token.
+/// Makes server 1 the leader, and has A take the lock there. Returns A's token.
 pub fn a_holds_at_one(w: &mut Script<Cast>) -> Token {
     leads(w, ONE);
     takes(w, A, FREE)
 }
 
-/// Who holds the lock, as the register has it.
+/// Returns the lock's holder according to the register.
 pub fn registered_owner(w: &Script<Cast>) -> Option<String> {
     let Some(View::Register(register)) = w.view(REGISTER) else {
         return None;

@@ -1,16 +1,17 @@
-//! What the clients of random runs do: each turn asks for one thing, a random while after the last
-//! answer.
+//! Clients for the random runs. Each starts one operation at a time, with a random pause after each
+//! result.
 
 use super::*;
 use dist_lock::Ret;
 use sim::{Ask, Turn};
 
-/// A time between nothing and `longest`.
+/// Converts a random number of microseconds to a delay that's never zero.
 fn up_to(draw: u64) -> Duration {
     Duration::from_micros(1 + draw)
 }
 
-/// Locks, keeps it for a while, which may be longer than the TTL, unlocks, thinks, … .
+/// Adds an application that repeatedly locks, holds the lock for a while (possibly longer than the
+/// TTL), unlocks and pauses.
 pub fn locks_and_unlocks(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     scene.client(letter(node), move |turn: &Turn<'_, Cast>| {
         let had = locked(turn.last_answer());
@@ -21,7 +22,7 @@ pub fn locks_and_unlocks(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     })
 }
 
-/// Locks, acts now and then, unlocks, thinks, … .
+/// Adds an application that repeatedly locks, acts a few times, unlocks and pauses.
 pub fn acts_under_the_lock(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     scene.client(letter(node), move |turn: &Turn<'_, Cast>| {
         let had = locked(turn.last_answer()) || turn.last_answer() == Some(&Ret::Acted);
@@ -36,7 +37,7 @@ pub fn acts_under_the_lock(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast> 
     })
 }
 
-/// Locks, writes a few times, unlocks, … .
+/// Adds an application that repeatedly locks, writes a few times and unlocks.
 pub fn writes_under_the_lock(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     scene.client(letter(node), move |turn: &Turn<'_, Cast>| {
         let last = turn.last_answer();
@@ -52,7 +53,7 @@ pub fn writes_under_the_lock(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast
     })
 }
 
-/// Waits for the lock, keeps it a little, unlocks, thinks, … .
+/// Adds an application that repeatedly waits for the lock, holds it briefly, unlocks and pauses.
 pub fn waits_and_unlocks(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     scene.client(letter(node), move |turn: &Turn<'_, Cast>| {
         let had = locked(turn.last_answer());
@@ -63,8 +64,8 @@ pub fn waits_and_unlocks(scene: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     })
 }
 
-/// Somebody who now and then tells one of `servers` to lead; the first of them at once, if there is
-/// a choice.
+/// Adds a client that occasionally tells a random one of `servers` to lead. If there are several,
+/// the first election happens right away.
 pub fn elects(scene: Scenario<Cast>, servers: &'static [Addr]) -> Scenario<Cast> {
     scene.client("watcher", move |turn: &Turn<'_, Cast>| {
         let node = *turn.one_of(2, servers);

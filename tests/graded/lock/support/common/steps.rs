@@ -1,5 +1,7 @@
-//! The steps that scripts are made of. A step that fails says in one sentence what went wrong; `why`
-//! is its first half: "A holds the lock", "but the answer to B is Locked instead of Busy".
+//! Steps and assertions for scripted tests.
+//!
+//! A `why` argument is the first half of the failure message. For example, the test passes "A holds
+//! the lock", and the step adds "but the answer is Locked instead of Busy".
 
 use super::*;
 use dist_lock::{Msg, Request, Ret, Token, View};
@@ -7,18 +9,18 @@ use node::OpId;
 use sim::{Checker, Script, Test};
 use std::fmt::Display;
 
-/// A message takes 1 ms, so this is time for two requests and their answers.
+/// Enough time for two round trips, since a message takes 1 ms.
 const SOON: Duration = ms(10);
 
-/// Why a client that asks should get the lock.
+/// The usual reason to expect that a client gets the lock.
 pub const FREE: &str = "the lock is free";
 
-/// Whether an operation was answered with a lock.
+/// Returns whether an operation's result is `Locked`.
 pub fn locked(answer: Option<&Ret>) -> bool {
     matches!(answer, Some(Ret::Locked { .. }))
 }
 
-/// What is wrong with the answer to an operation.
+/// Builds the failure message for an operation whose result is wrong or missing.
 fn differs(why: impl Display, seen: Option<&Ret>, wanted: &str) -> String {
     match seen {
         Some(seen) => format!("{why}, but the answer is {} instead of {wanted}", said(seen)),
@@ -26,7 +28,7 @@ fn differs(why: impl Display, seen: Option<&Ret>, wanted: &str) -> String {
     }
 }
 
-/// The operation `id` must have been answered with `wanted`.
+/// Checks that the operation `id` returned `wanted`.
 #[track_caller]
 pub fn told(w: &mut Script<Cast>, id: OpId, wanted: Ret, why: impl Display) {
     let seen = w.answer(id).cloned();
@@ -34,7 +36,7 @@ pub fn told(w: &mut Script<Cast>, id: OpId, wanted: Ret, why: impl Display) {
     w.expect(seen == Some(wanted), text);
 }
 
-/// The operation `id` must have been answered with the lock; returns its token.
+/// Checks that the operation `id` got the lock, and returns its token.
 #[track_caller]
 pub fn granted(w: &mut Script<Cast>, id: OpId, why: impl Display) -> Token {
     let seen = w.answer(id).cloned();
@@ -46,14 +48,14 @@ pub fn granted(w: &mut Script<Cast>, id: OpId, why: impl Display) -> Token {
     }
 }
 
-/// The operation `id` must never have been answered with the lock.
+/// Checks that the operation `id` never got the lock.
 #[track_caller]
 pub fn not_granted(w: &mut Script<Cast>, id: OpId, why: impl Display) {
     let granted = w.answers(id).into_iter().any(|ret| locked(Some(ret)));
     w.expect(!granted, format!("{why}, but the answer is Locked"));
 }
 
-/// The operation `id` must not have been answered.
+/// Checks that the operation `id` hasn't returned yet.
 #[track_caller]
 pub fn waits(w: &mut Script<Cast>, id: OpId, why: impl Display) {
     let seen = w.answer(id).cloned();
@@ -70,14 +72,14 @@ fn said(answer: &Ret) -> String {
     }
 }
 
-/// Whether `addr` considers itself the holder of the lock now.
+/// Returns whether `addr` currently considers itself the lock's holder.
 pub fn believes(w: &Script<Cast>, addr: Addr) -> bool {
     let ahead = |until| w.now() < w.true_time(addr, until);
     matches!(w.view(addr), Some(View::Client(client))
         if client.held.iter().any(|h| h.valid_until.is_none_or(ahead)))
 }
 
-/// `addr` must consider itself the holder of the lock.
+/// Checks that `addr` considers itself the lock's holder.
 #[track_caller]
 pub fn holds(w: &mut Script<Cast>, addr: Addr, why: impl Display) {
     let (holds, who) = (believes(w, addr), letter(addr));
@@ -85,7 +87,7 @@ pub fn holds(w: &mut Script<Cast>, addr: Addr, why: impl Display) {
     w.expect_of("D-I8 KeepAlive", holds, text);
 }
 
-/// `addr` must not consider itself the holder of the lock.
+/// Checks that `addr` doesn't consider itself the lock's holder.
 #[track_caller]
 pub fn doubts(w: &mut Script<Cast>, addr: Addr, why: impl Display) {
     let (holds, who) = (believes(w, addr), letter(addr));
@@ -93,7 +95,7 @@ pub fn doubts(w: &mut Script<Cast>, addr: Addr, why: impl Display) {
     w.expect_of("D-I5 ConservativeClient", !holds, text);
 }
 
-/// `by` asks for the lock, and has time for an answer.
+/// Has `by` request the lock, and runs long enough for a reply.
 #[track_caller]
 pub fn asks(w: &mut Script<Cast>, by: Addr) -> OpId {
     let id = w.op(by, lock());
@@ -101,15 +103,15 @@ pub fn asks(w: &mut Script<Cast>, by: Addr) -> OpId {
     id
 }
 
-/// `by` asks for the lock and must get it at once; returns its token.
+/// Has `by` request the lock, and checks that it gets it right away. Returns its token.
 #[track_caller]
 pub fn takes(w: &mut Script<Cast>, by: Addr, why: impl Display) -> Token {
     let id = asks(w, by);
     granted(w, id, format!("{why}, and {} asks for the lock", letter(by)))
 }
 
-/// A asks by `op`, and must get a free lock in time. A test that expects only refusals begins with this: a client that never gets a lock is refused
-/// each time, and shows nothing.
+/// Checks that A promptly gets a free lock with `op`. Tests that only expect rejections start with
+/// this, because a client that never gets any lock would otherwise pass them.
 #[track_caller]
 pub fn gets_a_free_lock(t: &mut Test, scene: &Scenario<Cast>, op: Op) {
     t.script(scene, (), |w| {
@@ -119,14 +121,14 @@ pub fn gets_a_free_lock(t: &mut Test, scene: &Scenario<Cast>, op: Op) {
     });
 }
 
-/// `by` asks for the lock and must be refused at once.
+/// Has `by` request the lock, and checks that it gets `Busy` right away.
 #[track_caller]
 pub fn is_refused(w: &mut Script<Cast>, by: Addr, why: impl Display) {
     let id = asks(w, by);
     told(w, id, Ret::Busy, format!("{why}, and {} asks for the lock", letter(by)));
 }
 
-/// `by` unlocks, and the server must have freed the lock at once.
+/// Has `by` unlock, and checks that it gets `Unlocked` right away.
 #[track_caller]
 pub fn unlocks(w: &mut Script<Cast>, by: Addr) {
     let id = w.op(by, unlock());
@@ -134,22 +136,22 @@ pub fn unlocks(w: &mut Script<Cast>, by: Addr) {
     told(w, id, Ret::Unlocked, format!("{} unlocks the lock that it holds", letter(by)));
 }
 
-/// Whether this is a renewal: by `Renew`, or by the raw command.
+/// Returns whether the message is a renewal, either as `Renew` or as the raw command `Expire`.
 pub fn is_renewal(msg: &Msg) -> bool {
     matches!(msg, Msg::Request(_, Request::Renew { .. } | Request::Expire { .. }))
 }
 
-/// Whether this gives a lock back.
+/// Returns whether the message releases a lock.
 pub fn is_release(msg: &Msg) -> bool {
     matches!(msg, Msg::Request(_, Request::Release { .. }))
 }
 
-/// How many renewals `from` has sent to the lock server.
+/// Counts the renewals that `from` has sent to the lock server.
 pub fn renewals(w: &Script<Cast>, from: Addr) -> usize {
     w.count_sent(from, SERVER, is_renewal)
 }
 
-/// `from` must have sent no renewal since it had sent `before` of them.
+/// Checks that `from` hasn't sent any renewals since [`renewals`] returned `before`.
 #[track_caller]
 pub fn renewed_no_more(w: &mut Script<Cast>, from: Addr, before: usize, why: impl Display) {
     let (more, who) = (renewals(w, from) - before, letter(from));

@@ -1,11 +1,11 @@
-//! Stage 3: the steps of scripts about tokens and the storage.
+//! Steps and assertions for stage 3's tests of tokens and storage.
 
 use super::*;
 use dist_lock::{Msg, Ret, StorageReply, StorageRequest, Token, View};
 use node::OpId;
 use sim::{Checker, Script};
 
-/// The content of the storage's cell `name`.
+/// Returns the value in the storage's cell `name`.
 pub fn stands(w: &Script<Cast>, name: &Name) -> Option<Value> {
     let Some(View::Storage(storage)) = w.view(STORAGE) else {
         return None;
@@ -14,7 +14,7 @@ pub fn stands(w: &Script<Cast>, name: &Name) -> Option<Value> {
     cells.find(|c| c.name == *name).map(|c| c.value)
 }
 
-/// The lock's cell must contain `text`.
+/// Checks that the lock's cell contains `text`.
 #[track_caller]
 pub fn says(w: &mut Script<Cast>, text: &str, why: &str) {
     let seen = stands(w, &name());
@@ -27,7 +27,7 @@ pub fn is_write(msg: &Msg) -> bool {
     matches!(msg, Msg::ToStorage(_, StorageRequest::Write { .. }))
 }
 
-/// `by` writes `text`, which must succeed.
+/// Has `by` write `text`, and checks that the write succeeds.
 #[track_caller]
 pub fn writes(w: &mut Script<Cast>, by: Addr, text: &str) {
     let id = w.op(by, write(text));
@@ -37,20 +37,21 @@ pub fn writes(w: &mut Script<Cast>, by: Addr, text: &str) {
     says(w, text, &why);
 }
 
-/// A holds the lock and has written once, so that the storage has already accepted its token.
+/// Has A take the lock and write once, so that the storage has accepted its token.
 pub fn a_is_open(w: &mut Script<Cast>) {
     takes(w, A, FREE);
     writes(w, A, "first");
 }
 
-/// A crashes; its lease expires, and B takes the lock.
+/// Crashes A, waits for its lease to expire, and has B take the lock. Returns B's token.
 pub fn b_follows_dead_a(w: &mut Script<Cast>) -> Token {
     w.crash(A);
     w.run_for(TTL + TTL / 10);
     takes(w, B, "A crashed more than a TTL ago")
 }
 
-/// The server forgets A's lease, so that B gets the lock and writes while A considers itself the holder.
+/// Makes the server forget A's lease, so that B gets the lock and writes while A still considers
+/// itself the holder. Returns B's token.
 pub fn b_writes_beside_a(w: &mut Script<Cast>) -> Token {
     w.crash(SERVER);
     w.restart(SERVER);
@@ -59,7 +60,7 @@ pub fn b_writes_beside_a(w: &mut Script<Cast>) -> Token {
     token
 }
 
-/// The server crashes and comes back with what was on its disk.
+/// Restarts the server from its disk, crashing it first if necessary.
 pub fn server_restarts(w: &mut Script<Cast>) {
     if w.view(SERVER).is_some() {
         w.crash(SERVER);
@@ -68,7 +69,7 @@ pub fn server_restarts(w: &mut Script<Cast>) {
     w.run_for(ms(10));
 }
 
-/// `next` must be larger than `last`, and takes its place.
+/// Checks that `next` is larger than `last`, and then updates `last`.
 #[track_caller]
 pub fn grows(w: &mut Script<Cast>, last: &mut Token, next: Token) {
     let text = format!("token {next} was issued after token {last}, but it is not larger");
@@ -76,7 +77,7 @@ pub fn grows(w: &mut Script<Cast>, last: &mut Token, next: Token) {
     *last = next;
 }
 
-/// A's `late` write must have had no effect after B's, and must not have been confirmed.
+/// Checks that A's `late` write didn't overwrite B's, and wasn't confirmed.
 #[track_caller]
 pub fn refused(w: &mut Script<Cast>, late: OpId) {
     says(w, "from B", "B wrote as the later holder, and then A's write arrived");
@@ -84,7 +85,7 @@ pub fn refused(w: &mut Script<Cast>, late: OpId) {
     w.expect(!lied, "A's write must be rejected, but it was answered with Written");
 }
 
-/// The storage has accepted the token of `by`, whose write has been sent and has not arrived.
+/// Starts a write by `by`, and lets the storage accept its token, but holds back the write itself.
 pub fn write_under_way(w: &mut Script<Cast>, by: Addr, text: &str) -> OpId {
     w.hold(by, STORAGE);
     let id = w.op(by, write(text));
@@ -93,7 +94,7 @@ pub fn write_under_way(w: &mut Script<Cast>, by: Addr, text: &str) -> OpId {
     id
 }
 
-/// The storage must have refused A once, and named `token`.
+/// Checks that the storage sent A exactly one rejection that names `token` as the newest.
 #[track_caller]
 pub fn names_the_newest(w: &mut Script<Cast>, token: Token) {
     let no = |m: &Msg| matches!(m, Msg::FromStorage(_, StorageReply::Stale { newest }) if *newest == token);

@@ -1,11 +1,11 @@
-//! Stage 5: queues for the unit tests, and the steps of scripts about clients that wait.
+//! Helpers for stage 5: queues for the unit tests, and script steps for clients that wait.
 
 use super::*;
 use dist_lock::{Caller, LockServer, Owner, Reply, Request, Ret, Timer, Token, WaitQueue, Waiter};
 use node::{LocalTime, OpId};
 use sim::{Checker, Script};
 
-/// More clients than the other stages have.
+/// Extra clients, which only this stage needs.
 pub const D: Addr = Addr(4);
 pub const E: Addr = Addr(5);
 pub const MANY: [Addr; 5] = [A, B, C, D, E];
@@ -23,7 +23,7 @@ pub fn waiter(owner: &str, call: u64, deadline: u64) -> Waiter {
     }
 }
 
-/// a, b and c wait, in this order, until 300, 100 and 200 ms.
+/// Returns a queue in which "a", "b" and "c" wait, in that order, until 300, 100 and 200 ms.
 pub fn three_wait() -> (WaitQueue, Name) {
     let (mut queue, name) = (WaitQueue::default(), name());
     for (i, (owner, deadline)) in [("a", 300), ("b", 100), ("c", 200)].into_iter().enumerate() {
@@ -40,7 +40,8 @@ pub fn next_at(queue: &mut WaitQueue, ms: u64, name: &Name) -> Option<Owner> {
     queue.next(at(ms), name).map(|w| w.owner)
 }
 
-/// A holds the lock; the others wait in the queue, in this order, for five seconds.
+/// Has A take the lock, and `others` join the queue in order, each for up to 5 s. Returns the
+/// waiters' operations.
 pub fn line_up(w: &mut Script<Cast>, others: &[Addr]) -> Vec<OpId> {
     let first = w.op(A, lock_waiting(ms(100)));
     w.run_for(ms(20));
@@ -53,20 +54,21 @@ pub fn line_up(w: &mut Script<Cast>, others: &[Addr]) -> Vec<OpId> {
     ids
 }
 
-/// A unlocks; what follows has 20 ms of time.
+/// Has A unlock, and runs for 20 ms.
 pub fn a_unlocks(w: &mut Script<Cast>) {
     w.op(A, unlock());
     w.run_for(ms(20));
 }
 
-/// `id` must get the lock when a lease expires, although no client sends another request.
+/// Checks that the operation `id` gets the lock when a lease expires, even though no client sends
+/// another request.
 #[track_caller]
 pub fn inherits(w: &mut Script<Cast>, id: OpId, why: &str) {
     w.run_until(longest(TTL) + ms(60), |w| locked(w.answer(id)));
     granted(w, id, format!("{why}, more than a TTL ago"));
 }
 
-/// `by` asks, and waits for up to 10 s.
+/// Has `by` request the lock with a wait of up to 10 s, and checks that it has to wait.
 pub fn stands_in_line(w: &mut Script<Cast>, by: Addr) -> OpId {
     let id = w.op(by, lock_waiting(ms(10_000)));
     w.run_for(ms(10));
@@ -74,9 +76,9 @@ pub fn stands_in_line(w: &mut Script<Cast>, by: Addr) -> OpId {
     id
 }
 
-/// B waits and is granted the lock, but nothing that it sends arrives, and its lease expires. C has
-/// the lock next and gives it back. Under way are B's question, asked once more, and its renewals.
-/// Returns B's operation and C's token.
+/// Has B wait and be granted the lock, but holds back everything that it sends, so its lease
+/// expires. C then takes the lock and releases it. B's retried request and its renewals are still
+/// in flight. Returns B's operation and C's token.
 #[track_caller]
 pub fn b_misses_its_turn(w: &mut Script<Cast>) -> (OpId, Token) {
     takes(w, A, FREE);
@@ -90,7 +92,7 @@ pub fn b_misses_its_turn(w: &mut Script<Cast>) -> (OpId, Token) {
     (id, token)
 }
 
-/// A server alone, asked as the RESP front end asks it.
+/// Sets up just a server, which the test calls the same way that the RESP front end does.
 pub fn server(cfg: ServerConfig) -> Scenario<LockServer> {
     let scene = Scenario::<LockServer>::new("lock").showing_fields().node(
         SERVER,
@@ -107,7 +109,7 @@ pub fn acquire(owner: &str, wait: Option<Duration>) -> Request {
 
 pub const GRANTED: Option<Reply> = Some(Reply::Granted { token: Token::NONE });
 
-/// The server must have answered `id` with `wanted`; `None` is not at all.
+/// Checks that the server answered `id` with `wanted`, or hasn't answered if `wanted` is `None`.
 #[track_caller]
 pub fn replied(w: &mut Script<LockServer>, id: OpId, wanted: Option<Reply>, why: &str) {
     let seen = w.answer(id).cloned();
@@ -117,7 +119,7 @@ pub fn replied(w: &mut Script<LockServer>, id: OpId, wanted: Option<Reply>, why:
     w.expect(seen == wanted, text);
 }
 
-/// While no client waits, the server must have no timer for the queue.
+/// Checks that the server has no queue timer set. Call it when nobody is waiting.
 #[track_caller]
 pub fn no_timer_is_left(w: &mut Script<LockServer>) {
     let queue = |timer: &&Timer| matches!(timer, Timer::Queue(_));

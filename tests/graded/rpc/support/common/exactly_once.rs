@@ -1,4 +1,5 @@
-//! [`ExactlyOnce`]: compares the counter and the callers' answers with the calls.
+//! Checkers that compare the server's counter and the callers' results with the calls that were
+//! made.
 
 use super::{Observed, SERVER};
 use dist_rpc::{Op, Ret};
@@ -10,33 +11,37 @@ pub const REPLY_FIDELITY: &str = "A-I2 ReplyFidelity";
 pub const COMPLETION: &str = "A-I3 Completion";
 pub const DURABILITY: &str = "A-I5 Durability";
 
-/// Checks AtMostOnce, ReplyFidelity, Durability, and that `Failed` is true.
+/// Checks AtMostOnce, ReplyFidelity and Durability, and that a call that returned `Failed` is never
+/// executed.
 ///
-/// It recognises an execution by the amount by which the counter rises. Calls with equal amounts are interchangeable.
+/// It recognizes an execution by how much the counter increases. Calls with equal amounts are
+/// interchangeable.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ExactlyOnce {
-    /// The amounts of the calls that have no answer.
+    /// The amounts of the calls that haven't been answered yet.
     waiting: Map<OpId, u64>,
     /// The amounts that the server may still add.
     unexecuted: Vec<u64>,
     /// The amounts of the calls that were answered with `Failed`.
     failed: Vec<u64>,
-    /// What the counter contains, oldest first.
+    /// The executions that make up the counter's value, oldest first.
     executions: Vec<Execution>,
     /// Executions that a crash has undone before they were answered.
     undone: Vec<Execution>,
-    /// Amounts and totals of answers that are judged when the server is up again. A server that crashes at the end of a
-    /// handler has sent its reply, but its counter was not visible after that handler.
+    /// The amount and total of each result that we can't check until the server is back up. If the
+    /// server crashes at the end of a handler, its reply was sent, but we never saw the updated
+    /// counter.
     postponed: Vec<(u64, u64)>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Execution {
     amount: u64,
-    /// The counter before and after the handler. A handler may execute several calls, in an order that is not visible.
+    /// The counter before and after the handler. A handler may execute several calls, in an order
+    /// that is not visible.
     before: u64,
     after: u64,
-    /// The total that a caller has received for it.
+    /// The total that a caller received for this execution.
     answered: Option<u64>,
 }
 
@@ -77,7 +82,8 @@ impl ExactlyOnce {
         Ok(())
     }
 
-    /// The counter rose, and the calls that were not yet executed do not add up to the rise.
+    /// Builds the violation for an increase in the counter that the unexecuted calls can't account
+    /// for.
     fn unexplained(&self, before: u64, after: u64) -> Violation {
         let rise = after - before;
         if self.failed.contains(&rise) {
@@ -173,13 +179,13 @@ fn lost_in_a_crash(amount: u64, total: u64) -> Violation {
     Violation::new(DURABILITY, text)
 }
 
-/// Returns whether `amount` was there.
+/// Removes one occurrence of `amount`, and returns whether there was one.
 fn remove_one(amounts: &mut Vec<u64>, amount: u64) -> bool {
     let found = amounts.iter().position(|other| *other == amount);
     found.map(|index| amounts.remove(index)).is_some()
 }
 
-/// **Completion**, where no limit is within reach: the client gives up no call.
+/// Checks **Completion** in runs that can't reach any limit: the client never gives up on a call.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct NeverGivesUp;
 

@@ -1,4 +1,4 @@
-//! [`Observed`]: a node of the learner, wrapped in what the tests need from outside.
+//! [`Observed`] wraps a learner's node so that the tests can observe it from the outside.
 
 use dist_rpc::{Cast, CastConfig, Msg, Op, Ret, Timer};
 use node::{Addr, AfterFailedSync, Ctx, LocalTime, Node, OpId};
@@ -12,14 +12,15 @@ use std::hash::{Hash, Hasher};
 pub struct Observed {
     node: Cast,
     measured: bool,
-    /// The simulator numbers calls across restarts, which no real process can do. So the node sees numbers that begin
-    /// at 0 after each start. This maps those of the waiting calls to the simulator's.
+    /// Maps each waiting call's ID, as the node sees it, to the simulator's ID. The simulator keeps
+    /// counting across restarts, which a real process can't do, so the node gets IDs that start
+    /// over at 0.
     callers: Map<OpId, OpId>,
     calls: u64,
 }
 
 impl Observed {
-    /// A replay shows only the learner's fields.
+    /// Formats the learner's node for a replay, without the wrapper's fields.
     pub fn fields(&self) -> String {
         format!("{:?}", self.node)
     }
@@ -110,7 +111,8 @@ impl Node for Observed {
     }
 }
 
-/// How many bytes of data a value holds, those in its collections included: what its `Hash` feeds to a hasher.
+/// Measures the data in a value, including its collections, by counting the bytes that its `Hash`
+/// implementation writes.
 pub fn size_of_value(value: &impl Hash) -> usize {
     struct Bytes(usize);
     impl Hasher for Bytes {
@@ -126,7 +128,8 @@ pub fn size_of_value(value: &impl Hash) -> usize {
     bytes.0
 }
 
-/// How a replay shows the lab: the learner's messages as `Debug` prints them, and the counter as a band.
+/// Returns the labels for replays, which show the learner's messages in their `Debug` format and
+/// the counter as a band.
 pub fn show() -> Show<Observed> {
     Show {
         msg: |wire| match wire {
