@@ -307,21 +307,22 @@ fn successes_are_in_a_row_or_they_do_not_count() {
     });
 }
 
+/// Returns the agent's record of an instance, along with its ID.
+fn local(addr: Addr, incarnation: u64, leaving: bool) -> (hash_ring::Member, Local) {
+    let incarnation = Incarnation(incarnation);
+    (id(addr), Local { instance: instance(addr), check: Some(check()), incarnation, leaving })
+}
+
+/// Returns the registry's record of an instance that the agent registered.
+fn remote(addr: Addr, incarnation: u64) -> OfAgent {
+    let incarnation = Incarnation(incarnation);
+    OfAgent { instance: instance(addr), check: Some(check()), incarnation }
+}
+
 #[test]
 fn anti_entropy_asks_for_the_difference() {
     grade("B-I6 RegistryTruth", |t| {
         let me = AgentName::new("machine-21");
-        let local = |addr, incarnation, leaving| {
-            let instance = instance(addr);
-            let check = Some(check());
-            let incarnation = Incarnation(incarnation);
-            (id(addr), Local { instance, check, incarnation, leaving })
-        };
-        let remote = |addr, incarnation| OfAgent {
-            instance: instance(addr),
-            check: Some(check()),
-            incarnation: Incarnation(incarnation),
-        };
         let by = |incarnation| By::Agent(me.clone(), Incarnation(incarnation));
         let registers = |addr, incarnation| Request::Register {
             instance: instance(addr),

@@ -532,15 +532,28 @@ fn an_answer_to_an_older_question_is_old() {
             let listener = w.op(WATCHER, Op::Watch);
 
             w.hold(REGISTRY, WATCHER);
-            told(w, REGISTRY, there(WEB2), Reply::Done, "web-2 registers, and the reply to the watcher is delayed");
+            told(
+                w,
+                REGISTRY,
+                there(WEB2),
+                Reply::Done,
+                "web-2 registers, and the reply to the watcher is delayed",
+            );
             w.run_for(WAIT + ms(200));
             told(w, REGISTRY, deregister(WEB2), Reply::Done, "web-2 deregisters");
 
-            let without_web2 = |msg: &Msg| match msg { Msg::Tell(_, Reply::Instances { list, .. }) => list.len() == 1, _ => false };
-            let has_newest_reply = |w: &Play| w.waiting().iter().any(|(_, _, msg)| without_web2(msg));
+            let without_web2 = |msg: &Msg| match msg {
+                Msg::Tell(_, Reply::Instances { list, .. }) => list.len() == 1,
+                _ => false,
+            };
+            let has_newest_reply =
+                |w: &Play| w.waiting().iter().any(|(_, _, msg)| without_web2(msg));
             let retried = w.run_until(ms(1_500), has_newest_reply);
-            w.expect(retried, "the watcher hasn't had a reply for two time limits, but has not sent another \
-                 query");
+            w.expect(
+                retried,
+                "the watcher hasn't had a reply for two time limits, but has not sent another \
+                 query",
+            );
 
             // The newest reply overtakes the others.
             w.deliver(REGISTRY, WATCHER, without_web2);

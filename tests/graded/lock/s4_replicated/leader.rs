@@ -136,10 +136,15 @@ fn a_holder_asks_again_and_gets_the_same_grant() {
             let token = granted(w, first, "the first reply was lost, and A asked again");
 
             let is_grant = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Granted { .. }));
-            let is_same_grant =
-                |msg: &Msg| match msg { Msg::Reply(_, Reply::Granted { token: sent }) => *sent == token, _ => false };
+            let is_same_grant = |msg: &Msg| match msg {
+                Msg::Reply(_, Reply::Granted { token: sent }) => *sent == token,
+                _ => false,
+            };
             let all_same = w.count_sent(ONE, A, is_grant) == w.count_sent(ONE, A, is_same_grant);
-            w.expect(all_same, "A asked again for the lock that it holds, but got a different token");
+            w.expect(
+                all_same,
+                "A asked again for the lock that it holds, but got a different token",
+            );
         });
     });
 }
@@ -417,8 +422,10 @@ fn a_grant_that_has_ended_is_not_made_again() {
             w.run_for(ms(980));
             w.hold(ONE, REGISTER);
             w.run_for(ms(15));
-            let is_first_grant =
-                |msg: &Msg| match msg { Msg::Reply(_, Reply::Granted { token: sent }) => Some(*sent) == token, _ => false };
+            let is_first_grant = |msg: &Msg| match msg {
+                Msg::Reply(_, Reply::Granted { token: sent }) => Some(*sent) == token,
+                _ => false,
+            };
             let before = w.count_sent(ONE, A, is_first_grant);
             w.expect(before > 0, "the lock was free, but A was not granted it");
 
