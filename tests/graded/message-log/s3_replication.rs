@@ -36,12 +36,12 @@ fn led_by_s1(min_insync: usize, isr: &BTreeSet<Addr>) -> Partition {
 }
 
 /// What S1 knows. Its leadership began at `since`, and its log ended at `start` then.
-fn known_by_s1(since: u64, start: u64, marks: &[(Addr, Follower)]) -> Progress {
+fn known_by_s1(since: u64, start: u64, followers: &[(Addr, Follower)]) -> Progress {
     Progress {
         me: S1,
         since: at(since),
         start: Offset(start),
-        followers: marks.iter().cloned().collect(),
+        followers: followers.iter().cloned().collect(),
         proposed: None,
     }
 }
@@ -75,22 +75,22 @@ fn a_follower_stores_what_it_fetched() {
                 store(w, S1, text);
             }
             w.release(S2, S1);
-            let fetched = |w: &mut Script<Cast>, value: &str, high_watermark: u64| {
-                let told = Offset(high_watermark);
-                let has = |m: &Msg| matches!(m, Msg::Fetched(f) if f.high_watermark == told && holds(f, value));
-                let to_s2 = |(_, to, m): &(Addr, Addr, &Msg)| *to == S2 && has(m);
-                let there = w.run_until(ms(100), |w| w.waiting().iter().any(to_s2));
-                w.expect(there, format!("broker 2 asked for more, so it should be sent `{value}`"));
-                w.deliver(S1, S2, has);
+            let deliver_response = |w: &mut Script<Cast>, value: &str, high_watermark: u64| {
+                let watermark = Offset(high_watermark);
+                let is_match = |msg: &Msg| matches!(msg, Msg::Fetched(response) if response.high_watermark == watermark && contains_value(response, value));
+                let to_s2 = |(_, to, msg): &(Addr, Addr, &Msg)| *to == S2 && is_match(msg);
+                let was_sent = w.run_until(ms(100), |w| w.waiting().iter().any(to_s2));
+                w.expect(was_sent, format!("broker 2 asked for more, so it should be sent `{value}`"));
+                w.deliver(S1, S2, is_match);
             };
-            fetched(w, "a", 3);
+            deliver_response(w, "a", 3);
             let text = "the first response has one record and high watermark 3";
             w.expect_eq(values(w, S2), vec!["a".to_owned()], text);
             w.expect_eq(replica(w, S2).high_watermark, Offset(1), "the high watermark of broker 2, which has one record");
-            fetched(w, "a", 3);
+            deliver_response(w, "a", 3);
             w.expect_eq(values(w, S2), vec!["a".to_owned()], "the same response arrived again");
-            fetched(w, "b", 3);
-            fetched(w, "a", 1);
+            deliver_response(w, "b", 3);
+            deliver_response(w, "a", 1);
             let text = "an old response arrived after a newer one";
             w.expect_eq(values(w, S2), vec!["a".to_owned(), "b".to_owned()], text);
             w.release(S1, S2);
@@ -101,7 +101,7 @@ fn a_follower_stores_what_it_fetched() {
 }
 
 /// Whether an answer has this record.
-fn holds(fetched: &Fetched, value: &str) -> bool {
+fn contains_value(fetched: &Fetched, value: &str) -> bool {
     let records = fetched.batches.iter().flat_map(|batch| batch.records().unwrap_or_default());
     let mut values = records.filter_map(|record| record.value);
     values.any(|found| found.as_bytes() == value.as_bytes())
@@ -117,7 +117,7 @@ fn what_is_committed() {
                 for proposed in proposals() {
                     // Whether the minimum holds is not certain then.
                     if proposed.as_ref().is_none_or(|set| set.len() >= min_insync) {
-                        committed_with(t, &led_by_s1(min_insync, &isr), proposed.as_ref());
+                        check_committed(t, &led_by_s1(min_insync, &isr), proposed.as_ref());
                     }
                 }
             }
@@ -127,32 +127,32 @@ fn what_is_committed() {
 }
 
 /// All marks of S2 and S3, for one state of the partition. S1's log ends at 2.
-fn committed_with(t: &mut Test, partition: &Partition, proposed: Option<&BTreeSet<Addr>>) {
-    let marks = || {
+fn check_committed(t: &mut Test, partition: &Partition, proposed: Option<&BTreeSet<Addr>>) {
+    let fetches = || {
         let ends = |epoch| (0..=2).map(move |end| Some((epoch, end)));
         std::iter::once(None).chain(ends(3)).chain(ends(4))
     };
-    for s2 in marks() {
-        for s3 in marks() {
-            let known = [(S2, s2), (S3, s3)];
-            let followers = known.iter().filter_map(|(addr, mark)| {
-                mark.map(|(epoch, end)| (*addr, fetched(epoch, end, 0)))
+    for s2 in fetches() {
+        for s3 in fetches() {
+            let last_fetches = [(S2, s2), (S3, s3)];
+            let followers = last_fetches.iter().filter_map(|(addr, fetch)| {
+                fetch.map(|(epoch, end)| (*addr, fetched(epoch, end, 0)))
             });
             let mut progress = known_by_s1(0, 0, &followers.collect::<Vec<_>>());
             progress.proposed = proposed.cloned();
             // Each of them may be the next leader.
-            let next = partition.isr.iter().chain(proposed.into_iter().flatten());
-            let has = |addr: &Addr, end: u64| {
-                let mark = known.iter().find(|(known, _)| known == addr);
-                mark.is_none_or(|(_, mark)| mark.is_some_and(|m| m.0 == 4 && m.1 >= end))
+            let candidates = partition.isr.iter().chain(proposed.into_iter().flatten());
+            let has_reached = |addr: &Addr, end: u64| {
+                let fetch = last_fetches.iter().find(|(last_fetches, _)| last_fetches == addr);
+                fetch.is_none_or(|(_, fetch)| fetch.is_some_and(|msg| msg.0 == 4 && msg.1 >= end))
             };
-            let certain = |end: &u64| next.clone().all(|addr| has(addr, *end));
+            let all_reached = |end: &u64| candidates.clone().all(|addr| has_reached(addr, *end));
             let enough = partition.isr.len() >= partition.min_insync;
-            let wanted = (1..=2).rev().find(certain).filter(|_| enough).unwrap_or(0);
-            let seen = progress.committed(partition, Offset(2)).unwrap_or_default();
+            let expected = (1..=2).rev().find(all_reached).filter(|_| enough).unwrap_or(0);
+            let actual = progress.committed(partition, Offset(2)).unwrap_or_default();
             t.check_eq(
-                seen,
-                Offset(wanted),
+                actual,
+                Offset(expected),
                 format!(
                     "this test calls `Progress::committed` directly.\n\
                      broker 1 leads epoch 4, and its log ends at 2.\n\
@@ -161,16 +161,16 @@ fn committed_with(t: &mut Test, partition: &Partition, proposed: Option<&BTreeSe
                     names(&partition.isr),
                     partition.min_insync,
                     names(proposed.into_iter().flatten()),
-                    last_fetch(s2),
-                    last_fetch(s3)
+                    describe_fetch(s2),
+                    describe_fetch(s3)
                 ),
             );
         }
     }
 }
 
-fn last_fetch(mark: Option<(u32, u64)>) -> String {
-    match mark {
+fn describe_fetch(fetch: Option<(u32, u64)>) -> String {
+    match fetch {
         Some((epoch, end)) => format!("last fetched in epoch {epoch}, with log end {end}"),
         None => "has not fetched".into(),
     }
@@ -217,28 +217,28 @@ fn who_is_in_sync() {
                 "it is missing records 3 and 4, which may be committed",
             ),
         ];
-        for (member, mark, since, wanted, why) in cases {
+        for (member, fetch, since, expected, reason) in cases {
             let isr = BTreeSet::from_iter([S1].into_iter().chain(member.then_some(S2)));
-            let mark = mark.map(|(epoch, end, caught_up)| (S2, fetched(epoch, end, caught_up)));
-            let progress = known_by_s1(since, 5, mark.as_slice());
-            let seen = progress.in_sync(&led_by_s1(1, &isr), Offset(3), at(1_000), ms(100));
-            let place = if member { "in sync" } else { "not in sync" };
+            let fetch = fetch.map(|(epoch, end, caught_up)| (S2, fetched(epoch, end, caught_up)));
+            let progress = known_by_s1(since, 5, fetch.as_slice());
+            let actual = progress.in_sync(&led_by_s1(1, &isr), Offset(3), at(1_000), ms(100));
+            let status = if member { "in sync" } else { "not in sync" };
             t.check_eq(
-                seen.contains(&S2),
-                wanted,
-                format!("broker 2 is {place}, and {why}. Is it in the new set"),
+                actual.contains(&S2),
+                expected,
+                format!("broker 2 is {status}, and {reason}. Is it in the new set"),
             );
-            t.check(seen.contains(&S1), "the leader should always be in sync");
+            t.check(actual.contains(&S1), "the leader should always be in sync");
             t.check(
-                !seen.contains(&S3),
+                !actual.contains(&S3),
                 "broker 3 was dropped and never fetched, so it should stay out",
             );
         }
         let ahead = known_by_s1(500, 5, &[(S2, fetched(4, 6, 1_000))]);
         let alone = led_by_s1(1, &BTreeSet::from([S1]));
-        let seen = ahead.in_sync(&alone, Offset(7), at(1_000), ms(100));
+        let actual = ahead.in_sync(&alone, Offset(7), at(1_000), ms(100));
         t.check(
-            !seen.contains(&S2),
+            !actual.contains(&S2),
             "broker 2 is missing committed record 6, so it should stay out",
         );
         marks::fetching_is_not_catching_up(t);
@@ -255,18 +255,19 @@ fn who_may_lead() {
                     (partition.isr, partition.elr) = (isr.clone(), elr.clone());
                     let live = |set: &BTreeSet<Addr>| -> BTreeSet<Addr> { set & &alive };
                     let first = Some(live(&isr)).filter(|set| !set.is_empty());
-                    let best = first.unwrap_or_else(|| live(&elr));
-                    let seen = partition.elect(&alive);
-                    let right = seen.map_or(best.is_empty(), |leader| best.contains(&leader));
+                    let candidates = first.unwrap_or_else(|| live(&elr));
+                    let actual = partition.elect(&alive);
+                    let is_valid =
+                        actual.map_or(candidates.is_empty(), |leader| candidates.contains(&leader));
                     t.check(
-                        right,
+                        is_valid,
                         format!(
                             "in sync: {}; eligible: {}; alive: {}. Valid choices for the next leader: {}. Chosen: {}",
                             names(&isr),
                             names(&elr),
                             names(&alive),
-                            names(&best),
-                            names(&seen)
+                            names(&candidates),
+                            names(&actual)
                         ),
                     );
                 }
@@ -287,11 +288,11 @@ fn who_else_may_lead() {
                     partition.elr = elr.clone();
                     for next in sets() {
                         let complete: BTreeSet<Addr> = &(&isr | &elr) - &next;
-                        let wanted =
+                        let expected =
                             if next.len() < min_insync { complete } else { BTreeSet::new() };
                         t.check_eq(
                             names(&partition.still_eligible(&next)),
-                            names(&wanted),
+                            names(&expected),
                             format!(
                                 "min_insync is {min_insync}. In sync: {}, changing to {}. Eligible before: {}. Eligible after",
                                 names(&isr),
@@ -339,12 +340,12 @@ fn whom_the_controller_believes() {
         let stranger = Addr(7);
         let alive = [S1, S2, S3, stranger];
         t.check(!propose(S1, 9, &[S1, stranger], &alive), "should reject: node 7 is not a replica");
-        let mut nobody = partition.clone();
-        nobody.leader = None;
+        let mut leaderless = partition.clone();
+        leaderless.leader = None;
         let (leader_epoch, partition_epoch) = (LeaderEpoch(4), PartitionEpoch(9));
         let proposal = AlterPartition { leader_epoch, partition_epoch, isr: set(&[S1]) };
         t.check(
-            !nobody.accepts(S1, &proposal, &set(&ALL)),
+            !leaderless.accepts(S1, &proposal, &set(&ALL)),
             "should reject: broker 1 is no longer the leader",
         );
     });
@@ -399,12 +400,12 @@ fn a_lagging_replica_never_leads() {
 #[test]
 fn the_last_replica_standing() {
     grade("E-I1 CommittedDurable", |t| {
-        let written = |_: Addr, cfg: &mut CastConfig| {
+        let without_sync = |_: Addr, cfg: &mut CastConfig| {
             if let CastConfig::Replica(cfg) = cfg {
                 cfg.log.flush = Flush::Written;
             }
         };
-        t.script(&brokers(3, 2, &ALL).configured(written), always(), |w| {
+        t.script(&brokers(3, 2, &ALL).configured(without_sync), always(), |w| {
             start(w);
             cut(w, S1, S3);
             drop_out(w, S3);
@@ -446,11 +447,12 @@ fn nothing_is_read_below_the_minimum() {
 
 /// S1's proposal to change the in-sync replicas is under way.
 #[track_caller]
-fn proposes(w: &mut Script<Cast>) {
-    let proposal =
-        |(_, to, m): &(Addr, Addr, &Msg)| *to == CONTROLLER && matches!(m, Msg::AlterPartition(_));
-    let there = w.run_until(DROPPED, |w| w.waiting().iter().any(proposal));
-    w.expect(there, "broker 2 cannot fetch, so broker 1 should propose to drop it");
+fn wait_for_proposal(w: &mut Script<Cast>) {
+    let proposal = |(_, to, msg): &(Addr, Addr, &Msg)| {
+        *to == CONTROLLER && matches!(msg, Msg::AlterPartition(_))
+    };
+    let was_sent = w.run_until(DROPPED, |w| w.waiting().iter().any(proposal));
+    w.expect(was_sent, "broker 2 cannot fetch, so broker 1 should propose to drop it");
 }
 
 #[test]
@@ -462,7 +464,7 @@ fn a_proposal_is_not_a_decision() {
             w.run_for(ms(5));
             cut(w, S1, S2);
             w.hold(S1, CONTROLLER);
-            proposes(w);
+            wait_for_proposal(w);
             let pay = w.op(S1, produce("pay 4712"));
             w.run_for(ms(5));
             lose(w, S1);
@@ -503,12 +505,12 @@ fn an_old_fetch_proves_nothing() {
             w.run_for(ms(5));
             let pay = w.op(S1, produce("pay 4711"));
             w.run_for(ms(5));
-            let early = is_stored(w, pay);
+            let acked_early = is_stored(w, pay);
             lose(w, S1);
             w.expect_eq(leader(w), Some(S2), "only broker 2 is alive, and it is in sync");
             w.run_for(ms(5));
             w.expect(
-                !early,
+                !acked_early,
                 "the record was acknowledged before broker 2 fetched in broker 1's new epoch",
             );
         });
@@ -522,14 +524,14 @@ fn a_late_proposal() {
             start(w);
             cut(w, S1, S2);
             w.hold(S1, CONTROLLER);
-            proposes(w);
+            wait_for_proposal(w);
             elect(w, S3);
             cut(w, S1, S3);
             expire(w, S1);
             store(w, S3, "pay 4711");
             w.fire(S1, &Timer::Heartbeat);
-            w.deliver(S1, CONTROLLER, |m| matches!(m, Msg::Heartbeat { .. }));
-            w.deliver(S1, CONTROLLER, |m| matches!(m, Msg::AlterPartition(_)));
+            w.deliver(S1, CONTROLLER, |msg| matches!(msg, Msg::Heartbeat { .. }));
+            w.deliver(S1, CONTROLLER, |msg| matches!(msg, Msg::AlterPartition(_)));
             w.run_for(ms(5));
             lose(w, S3);
             w.expect_eq(
@@ -557,7 +559,7 @@ fn every_order_of_a_shrinking_set() {
             w.run_for(ms(5));
             w.hold(S2, S1);
             w.hold(S1, CONTROLLER);
-            proposes(w);
+            wait_for_proposal(w);
             w.explore(&scope);
         });
     });
@@ -582,14 +584,14 @@ fn many_followers_come_and_go() {
         let mut faults = Faults::network();
         (faults.crash, faults.pause) = (0.04, 0.03);
         let faults = faults.only(FaultKind::Crash, &[S2, S3]);
-        let patient = |_: Addr, cfg: &mut CastConfig| {
+        let long_session = |_: Addr, cfg: &mut CastConfig| {
             if let CastConfig::Controller(cfg) = cfg {
                 cfg.session = ms(3_600_000);
             }
         };
         let scene = ["pay", "order"]
             .into_iter()
-            .fold(lively(3, 2, &ALL).configured(patient), producer)
+            .fold(lively(3, 2, &ALL).configured(long_session), producer)
             .with_faults(faults)
             .lasting(ms(1_500), ms(1_000))
             .may_stay_unanswered();

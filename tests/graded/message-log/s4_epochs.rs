@@ -79,10 +79,10 @@ fn an_epoch_begins_with_its_first_record() {
         for (epoch, offset) in [(2, 7), (2, 10), (5, 11), (5, 31)] {
             epochs.assign(LeaderEpoch(epoch), Offset(offset));
         }
-        let wanted = vec![(LeaderEpoch(2), Offset(7)), (LeaderEpoch(5), Offset(11))];
+        let expected = vec![(LeaderEpoch(2), Offset(7)), (LeaderEpoch(5), Offset(11))];
         t.check_eq(
             epochs.starts,
-            wanted,
+            expected,
             "epoch 2 has batches at 7 and 10, and epoch 5 at 11 and 31",
         );
         let mut epochs = Epochs::default();
@@ -99,22 +99,22 @@ fn where_an_epoch_ends() {
             for asked in 0..=4 {
                 let known = log.iter().copied().filter(|epoch| *epoch <= asked).max();
                 let count = log.iter().filter(|epoch| **epoch <= asked).count();
-                let wanted = EpochEnd {
+                let expected = EpochEnd {
                     epoch: known.map(LeaderEpoch),
                     end_offset: Offset(start) + count as u64,
                 };
                 let end = Offset(start) + log.len() as u64;
                 t.check_eq(
                     epochs.end_of(LeaderEpoch(asked), Offset(start), end),
-                    wanted,
+                    expected,
                     format!("the end of epoch {asked} in a log from {start} to {end} with epochs {log:?}"),
                 );
             }
         }
         let epochs = Epochs { starts: starts(&[1, 2, 2, 4], 0) };
-        let wanted = EpochEnd { epoch: Some(LeaderEpoch(2)), end_offset: Offset(3) };
+        let expected = EpochEnd { epoch: Some(LeaderEpoch(2)), end_offset: Offset(3) };
         let text = "the end of epoch 3 in the log [1, 2, 2, 4], with the first two records deleted";
-        t.check_eq(epochs.end_of(LeaderEpoch(3), Offset(2), Offset(4)), wanted, text);
+        t.check_eq(epochs.end_of(LeaderEpoch(3), Offset(2), Offset(4)), expected, text);
     });
 }
 
@@ -140,9 +140,9 @@ impl Checker<Cast> for Keeps {
 /// How many records two logs have in common; `None` if no two brokers can have these logs at the same time: one leader
 /// wrote all records of an epoch, so what stands before them is the same everywhere.
 fn common(a: &[u32], b: &[u32]) -> Option<u64> {
-    let same = a.iter().zip(b).take_while(|(a, b)| a == b).count();
-    let apart = a[same..].iter().any(|epoch| b[same..].contains(epoch));
-    (!apart).then_some(same as u64)
+    let prefix_len = a.iter().zip(b).take_while(|(a, b)| a == b).count();
+    let impossible = a[prefix_len..].iter().any(|epoch| b[prefix_len..].contains(epoch));
+    (!impossible).then_some(prefix_len as u64)
 }
 
 #[test]
@@ -151,19 +151,19 @@ fn two_logs_find_where_they_part() {
         // Between these, a follower has to ask up to four times.
         let long = [vec![1, 2, 4, 6], vec![1, 1, 3, 5, 7], vec![2, 4, 6], vec![1, 3, 5, 7]];
         let all = [logs(3), long.to_vec()].concat();
-        for a in &all {
-            for b in &all {
-                let Some(common) = common(a, b) else { continue };
-                let scene = with_logs(1, &[(S1, a), (S2, b)]);
+        for leader_log in &all {
+            for follower_log in &all {
+                let Some(common) = common(leader_log, follower_log) else { continue };
+                let scene = with_logs(1, &[(S1, leader_log), (S2, follower_log)]);
                 t.script(&scene, (Keeps(common), LogMatching::default()), |w| {
-                    let same = w.run_until(ms(60), |w| values(w, S1) == values(w, S2));
+                    let converged = w.run_until(ms(60), |w| values(w, S1) == values(w, S2));
                     let log = replica(w, S2).log;
-                    let now = Vec::from_iter(log.iter().map(|batch| batch.leader_epoch().0));
+                    let epochs = Vec::from_iter(log.iter().map(|batch| batch.leader_epoch().0));
                     let text = format!(
-                        "{S2} started with records from epochs {b:?} and now has {now:?}. It should truncate at \
-                         offset {common} and end up with the leader's {a:?}"
+                        "{S2} started with records from epochs {follower_log:?} and now has {epochs:?}. It should truncate at \
+                         offset {common} and end up with the leader's {leader_log:?}"
                     );
-                    w.expect(same, text);
+                    w.expect(converged, text);
                 });
             }
         }
@@ -218,10 +218,10 @@ fn two_quick_elections() {
             w.run_for(ms(10));
             store(w, S1, "z");
             agree(w, S1, S2);
-            let wanted = vec!["x".to_owned(), "z".to_owned()];
+            let expected = vec!["x".to_owned(), "z".to_owned()];
             w.expect_eq(
                 values(w, S2),
-                wanted,
+                expected,
                 "broker 1 had `x` when it was elected, and `y` is gone",
             );
         });
@@ -244,7 +244,8 @@ fn one_answer_is_not_always_enough() {
 fn an_answer_of_another_leadership() {
     grade("E-I1 CommittedDurable", |t| {
         t.script(&brokers(4, 1, &[S1, S2]), always(), |w| {
-            let has_records = |m: &Msg| matches!(m, Msg::Fetched(f) if !f.batches.is_empty());
+            let has_records =
+                |msg: &Msg| matches!(msg, Msg::Fetched(response) if !response.batches.is_empty());
             start(w);
             w.hold(S1, S2);
             w.op(S1, produce_fast("x"));
@@ -258,10 +259,10 @@ fn an_answer_of_another_leadership() {
             w.run_for(ms(5));
             let pay = w.op(S1, produce("pay 4711"));
             w.run_for(ms(2));
-            let early = is_stored(w, pay);
+            let acked_early = is_stored(w, pay);
             elect(w, S2);
             w.run_for(ms(2));
-            w.expect(!early, "the record was acknowledged before broker 2 had it");
+            w.expect(!acked_early, "the record was acknowledged before broker 2 had it");
         });
     });
 }
@@ -285,27 +286,27 @@ fn the_latest_offset_never_goes_back() {
             w.hold(S1, S2);
             let stored = w.run_until(ms(20), |w| is_stored(w, pay));
             w.expect(stored, "both brokers have the record, so it should be acknowledged");
-            let told = latest(w, S1);
-            w.expect_eq(told, Some(Offset(1)), "one record is committed");
+            let reported = latest(w, S1);
+            w.expect_eq(reported, Some(Offset(1)), "one record is committed");
             elect(w, S2);
             w.run_for(ms(2));
             // S2 does not know yet that the record is committed.
             latest(w, S2);
             w.release(S1, S2);
             agree(w, S1, S2);
-            let told = latest(w, S2);
+            let reported = latest(w, S2);
             w.expect_eq(
-                told,
+                reported,
                 Some(Offset(1)),
                 "broker 1 has caught up, so broker 2 should know the latest offset",
             );
         });
         let (since, followers) = (LocalTime::from_micros(0), Default::default());
         let progress = Progress { me: S1, since, start: Offset(5), followers, proposed: None };
-        for (known, wanted) in [(0, None), (4, None), (5, Some(5)), (8, Some(8))] {
+        for (known, expected) in [(0, None), (4, None), (5, Some(5)), (8, Some(8))] {
             let text =
                 format!("the leader took over with 5 records and knows that {known} are committed");
-            t.check_eq(progress.latest(Offset(known)), wanted.map(Offset), text);
+            t.check_eq(progress.latest(Offset(known)), expected.map(Offset), text);
         }
     });
 }
@@ -344,7 +345,7 @@ fn leads(view: &View) -> bool {
 }
 
 /// A program that appends records and reads them, at any broker.
-fn program(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
+fn add_client(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, move |turn| {
         let after = ms(*turn.one_of(1, &[1, 10, 40, 150]));
         let op = match turn.draw.below(8) {
@@ -357,7 +358,7 @@ fn program(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
 }
 
 /// Somebody balances the leaders now and then.
-fn operator(scene: Scenario<Cast>) -> Scenario<Cast> {
+fn add_operator(scene: Scenario<Cast>) -> Scenario<Cast> {
     scene.client("operator", |turn| {
         let after = ms(*turn.one_of(1, &[5, 100, 400]));
         Some(Ask { node: CONTROLLER, op: Op::Elect(*turn.one_of(2, &ALL)), after })
@@ -374,9 +375,11 @@ fn many_elections_over_a_bad_network() {
             .aim("crash the leader", leads, Strike::Crash, 0.1)
             .aim("cut off the leader", leads, Strike::Isolate, 0.1)
             .aim("mute the leader", leads, Strike::Mute, 0.05);
-        let scene = ["pay", "order"].into_iter().fold(lively(4, 2, &ALL), program);
-        let scene =
-            operator(scene).with_faults(faults).lasting(ms(1_500), ms(1_500)).may_stay_unanswered();
+        let scene = ["pay", "order"].into_iter().fold(lively(4, 2, &ALL), add_client);
+        let scene = add_operator(scene)
+            .with_faults(faults)
+            .lasting(ms(1_500), ms(1_500))
+            .may_stay_unanswered();
         t.swarm(&scene, (always(), SameLogs));
     });
 }

@@ -48,12 +48,12 @@ fn a_refusal_aborts_at_all_banks() {
         t.script(&coordinated(2, &[A, B]), Agreement::default(), |w| {
             let refused = w.op(COORDINATOR, Op::Run(vec![add(A, 200), add(B, -200)]));
             w.run_for(MOMENT);
-            let why = match w.answer(refused) {
+            let reason = match w.answer(refused) {
                 Some(Ret::Aborted { why, .. }) => why.clone(),
                 _ => None,
             };
             w.expect_eq(
-                why,
+                reason,
                 Some(Refused::Overdrawn),
                 "B has 100 and can't give 200 to A. The reason for the abort",
             );
@@ -85,12 +85,12 @@ fn one_no_is_enough() {
             w.expect(is_aborted(w, id), "A voted yes and then B voted no, so the client should be told `Aborted`");
             w.expect_eq(money(w, &[A, B]), vec![105, 100], "balances after the aborted transfer");
             w.expect(is_free(w, A), "A voted yes, so it should be told the decision");
-            let all = BTreeSet::from([A, B]);
-            let names_all = |msg: &Msg| {
-                matches!(msg, Msg::Request(_, Request::Prepare { participants }) if *participants == all)
+            let both_banks = BTreeSet::from([A, B]);
+            let lists_both = |msg: &Msg| {
+                matches!(msg, Msg::Request(_, Request::Prepare { participants }) if *participants == both_banks)
             };
-            let named = w.count_sent(COORDINATOR, A, names_all) > 0;
-            w.expect(named, "the request to prepare should tell A who the participants are: A and B");
+            let was_sent = w.count_sent(COORDINATOR, A, lists_both) > 0;
+            w.expect(was_sent, "the request to prepare should tell A who the participants are: A and B");
         });
         votes::a_no_waits_for_no_other_vote(t);
     });
@@ -127,9 +127,9 @@ fn a_vote_counts_once() {
             w.duplicate_next(A, COORDINATOR, ms(1));
             w.hold(C, COORDINATOR);
             w.run_for(MOMENT);
-            let early = w.answer(id).is_some();
+            let answered_early = w.answer(id).is_some();
             w.expect(
-                !early,
+                !answered_early,
                 "the client got a result before C voted (three votes arrived, but two were from A)",
             );
             w.release(C, COORDINATOR);
@@ -196,10 +196,10 @@ fn a_missing_vote_is_a_no() {
 #[test]
 fn a_decision_is_on_the_disk_before_anybody_learns_it() {
     grade("F-I1 Agreement", |t| {
-        for k in 0..EFFECTS {
+        for effect in 0..EFFECTS {
             t.script(&coordinated(2, &[A, B]), Agreement::default(), |w| {
                 let (id, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
-                w.crash_at_effect(COORDINATOR, k);
+                w.crash_at_effect(COORDINATOR, effect);
                 w.run_for(MOMENT);
                 restarts(w, COORDINATOR);
                 operator_ends(w, gid, &[A, B]);
@@ -293,9 +293,9 @@ fn a_restart_reads_every_decision() {
             w.crash(COORDINATOR);
             w.damage(COORDINATOR, DECISION_FILE, |file| *file = log);
             w.restart(COORDINATOR);
-            let shown = see_coordinator(w);
+            let view = see_coordinator(w);
             w.expect_eq(unfinished(w), vec![old(3)], "`committed`, after reading a log with a torn end");
-            w.expect_eq(shown.past, vec![old(1), old(2)], "`past`, after reading a log with a torn end");
+            w.expect_eq(view.past, vec![old(1), old(2)], "`past`, after reading a log with a torn end");
 
             let next = succeeds(w, transfer(A, B, 10), "both banks can commit");
             restarts(w, COORDINATOR);
@@ -308,10 +308,10 @@ fn a_restart_reads_every_decision() {
             w.crash(COORDINATOR);
             w.damage(COORDINATOR, DECISION_FILE, |file| file[9] ^= 1);
             w.restart(COORDINATOR);
-            let said = w.stopped(COORDINATOR).unwrap_or_default();
+            let stop_message = w.stopped(COORDINATOR).unwrap_or_default();
             let text =
                 "the log's first record is damaged, so the coordinator should stop with `broken disk: …`";
-            w.expect(said.starts_with("broken disk:"), text);
+            w.expect(stop_message.starts_with("broken disk:"), text);
         });
         crashes::other_logs_are_read(t);
         crashes::every_state_has_its_outcome(t);
@@ -329,8 +329,8 @@ fn a_reader_needs_no_decision() {
                 is_committed(w, id),
                 "A voted yes and the client voted `ReadOnly`, so the transaction should be committed",
             );
-            let told = w.count_sent(COORDINATOR, CLIENT, is_decision);
-            w.expect_eq(told, 0, "decisions sent to a participant that voted `ReadOnly`");
+            let decisions = w.count_sent(COORDINATOR, CLIENT, is_decision);
+            w.expect_eq(decisions, 0, "decisions sent to a participant that voted `ReadOnly`");
 
             let before = w.count_syncs(COORDINATOR);
             let gid = begins(w);
@@ -364,11 +364,11 @@ fn a_commit_costs_few_messages_and_writes() {
                     format!("{writes} forced writes before the client is told are too many for {n} participants");
                 w.expect(writes <= banks.len() + 1, text);
                 w.run_for(MOMENT);
-                let asked = count(w, &banks, |msg| {
+                let messages = count(w, &banks, |msg| {
                     is_of_commit(msg) && !matches!(msg, Msg::Reply(_, Reply::Finished(_)))
                 });
-                let text = format!("{asked} prepares, votes and decisions are too many for {n} participants");
-                w.expect(asked <= 3 * banks.len(), text);
+                let text = format!("{messages} prepares, votes and decisions are too many for {n} participants");
+                w.expect(messages <= 3 * banks.len(), text);
             });
         }
     });
@@ -384,14 +384,15 @@ fn many_runs_with_a_bad_network() {
             .only(FaultKind::Crash, &[COORDINATOR])
             .only(FaultKind::CrashInHandler, &[COORDINATOR]);
         let scene = wide(coordinated(2, BANKS));
-        let scene = ["Ann", "Ben", "Cem"].iter().fold(scene, |s, name| mover(s, name, BANKS, WIDE));
+        let scene =
+            ["Ann", "Ben", "Cem"].iter().fold(scene, |scene, name| mover(scene, name, BANKS, WIDE));
         t.swarm(&scene.with_faults(faults).lasting(ms(1_500), ms(500)), always());
     });
 }
 
 /// Both banks have done their work, and the requests for their votes are under way. Some transfer before was committed.
 #[track_caller]
-fn votes_are_asked_for(w: &mut Script<Cast>) -> Gid {
+fn run_until_prepare_is_sent(w: &mut Script<Cast>) -> Gid {
     succeeds(w, transfer(A, B, 1), "both banks can commit");
     let before = w.count_sent(COORDINATOR, B, is_prepare);
     let (_, gid) = starts(w, transfer(A, B, 10));
@@ -400,7 +401,7 @@ fn votes_are_asked_for(w: &mut Script<Cast>) -> Gid {
     gid
 }
 
-fn is_patience(_: Addr, timer: &Timer) -> bool {
+fn is_patience_timer(_: Addr, timer: &Timer) -> bool {
     matches!(timer, Timer::Undecided(_))
 }
 
@@ -408,10 +409,10 @@ fn is_patience(_: Addr, timer: &Timer) -> bool {
 fn every_order_around_a_decision() {
     grade("F-I1 Agreement", |t| {
         t.script(&manual(coordinated(2, &[A, B])), always(), |w| {
-            let gid = votes_are_asked_for(w);
+            let gid = run_until_prepare_is_sent(w);
             let budget = Budget { crashes_in_handler: 1, fires: 1, ..Budget::NONE };
-            let asks = [(COORDINATOR, Op::Outcome(gid))];
-            w.explore(&Scope::new().client(asks).budget(budget).only_timers(is_patience));
+            let ops = [(COORDINATOR, Op::Outcome(gid))];
+            w.explore(&Scope::new().client(ops).budget(budget).only_timers(is_patience_timer));
         });
     });
 }
@@ -429,8 +430,8 @@ fn every_order_around_a_second_start() {
             );
             w.crash(COORDINATOR);
             let budget = Budget { fires: 1, ..Budget::NONE };
-            let asks = [(COORDINATOR, transfer(A, B, 10))];
-            w.explore(&Scope::new().client(asks).budget(budget).only_timers(is_patience));
+            let ops = [(COORDINATOR, transfer(A, B, 10))];
+            w.explore(&Scope::new().client(ops).budget(budget).only_timers(is_patience_timer));
         });
         crashes::every_start_has_a_greater_number(t);
     });

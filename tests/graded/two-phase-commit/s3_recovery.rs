@@ -70,8 +70,11 @@ fn a_bank_in_doubt_waits_for_the_decision() {
                 "both banks voted yes, so the transfer should be committed",
             );
             w.run_for(questions());
-            let waits = promises(w, B).contains(&gid);
-            w.expect(waits, "B voted yes and can't learn the decision, so it should stay prepared");
+            let still_prepared = promises(w, B).contains(&gid);
+            w.expect(
+                still_prepared,
+                "B voted yes and can't learn the decision, so it should stay prepared",
+            );
             w.heal();
             w.run_for(questions());
             w.expect_eq(
@@ -111,7 +114,7 @@ fn an_unprepared_transaction_is_given_up() {
 #[test]
 fn a_commit_is_remembered_until_the_last_acknowledgement() {
     grade("F-I9 SafeForget", |t| {
-        for starts_again in [false, true] {
+        for restart_coordinator in [false, true] {
             t.script(&coordinated(3, &[A, B]), always(), |w| {
                 let (id, _) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
                 w.cut_link(COORDINATOR, B);
@@ -121,7 +124,7 @@ fn a_commit_is_remembered_until_the_last_acknowledgement() {
                     "both banks voted yes, so the transfer should be committed",
                 );
                 w.crash(B);
-                if starts_again {
+                if restart_coordinator {
                     restarts_with_all(w);
                 }
                 w.run_for(ms(10_000));
@@ -146,9 +149,9 @@ fn an_inquiry_is_no_decision() {
             w.run_for(MOMENT);
             w.fire(A, &Timer::Silence(gid));
             w.run_for(MOMENT);
-            let waits = [A, B].iter().all(|bank| promises(w, *bank).contains(&gid));
+            let still_prepared = [A, B].iter().all(|bank| promises(w, *bank).contains(&gid));
             w.expect(
-                waits,
+                still_prepared,
                 "B's vote is still on its way, so there's no decision yet and both banks \
                  should stay prepared",
             );
@@ -175,7 +178,7 @@ fn a_crashed_coordinator_presumes_abort() {
             let jobs = vec![add(A, -20), add(B, 10), add(C, 10)];
             let (_, gid) = all_work(w, Op::Run(jobs), C);
             w.hold(COORDINATOR, C);
-            let ready = |w: &Script<Cast>| [A, B].iter().all(|b| promises(w, *b).contains(&gid));
+            let ready = |w: &Script<Cast>| [A, B].iter().all(|bank| promises(w, *bank).contains(&gid));
             let ready = w.run_until(MOMENT, ready);
             w.expect(ready, "A and B should be asked to prepare, and vote yes");
             w.crash(COORDINATOR);
@@ -251,9 +254,9 @@ fn a_bank_says_only_what_it_knows() {
                 "A committed the transfer and unlocked its account",
             );
             w.run_for(questions());
-            let waits = promises(w, B).contains(&gid);
+            let still_prepared = promises(w, B).contains(&gid);
             w.expect(
-                waits,
+                still_prepared,
                 "B should stay prepared: A committed the transfer, even though it's no \
                 longer any account's last writer",
             );
@@ -277,9 +280,9 @@ fn all_in_doubt_is_blocked() {
             w.crash(COORDINATOR);
             w.run_for(questions());
             for bank in [A, B] {
-                let waits = promises(w, bank).contains(&gid);
+                let still_prepared = promises(w, bank).contains(&gid);
                 w.expect(
-                    waits,
+                    still_prepared,
                     format!(
                         "{bank} voted yes and nobody knows the decision, so it should stay prepared"
                     ),
@@ -310,17 +313,18 @@ fn all_in_doubt_is_blocked() {
 /// Three committed transfers, and an aborted one behind the second, each with how it has ended.
 #[track_caller]
 fn four_transfers(w: &mut Script<Cast>) -> Vec<(Gid, Outcome)> {
-    let mut all = Vec::new();
+    let mut transfers = Vec::new();
     for n in 1..=3 {
         if n == 3 {
             let (id, gid) = starts(w, transfer(A, B, 1_000));
             w.run_for(MOMENT);
             w.expect(is_aborted(w, id), "A has less than 1000, so the transfer should be aborted");
-            all.push((gid, Outcome::Aborted));
+            transfers.push((gid, Outcome::Aborted));
         }
-        all.push((succeeds(w, transfer(A, B, n), "both banks can commit"), Outcome::Committed));
+        transfers
+            .push((succeeds(w, transfer(A, B, n), "both banks can commit"), Outcome::Committed));
     }
-    all
+    transfers
 }
 
 #[test]
@@ -333,20 +337,20 @@ fn a_late_client_is_told_the_truth() {
                 }
             });
             t.script(&scene, always(), |w| {
-                let all = four_transfers(w);
-                let commits = all.iter().filter(|(_, truth)| *truth == Outcome::Committed);
+                let transfers = four_transfers(w);
+                let commits = transfers.iter().filter(|(_, expected)| *expected == Outcome::Committed);
                 let dropped = commits.rev().nth(remember).map(|(gid, _)| *gid);
                 for time in ["before", "after"] {
-                    for (gid, truth) in &all {
+                    for (gid, expected) in &transfers {
                         let id = w.op(COORDINATOR, Op::Outcome(*gid));
-                        let said = w.answer(id).cloned();
+                        let response = w.answer(id).cloned();
                         let unknown =
-                            said == Some(Ret::Outcome(Outcome::Unknown)) && Some(*gid) <= dropped;
+                            response == Some(Ret::Outcome(Outcome::Unknown)) && Some(*gid) <= dropped;
                         let text = format!(
                             "`remember` is {remember}, and transaction {gid} was \
-                             {truth:?}, but a client that asked {time} a restart got {said:?}"
+                             {expected:?}, but a client that asked {time} a restart got {response:?}"
                         );
-                        w.expect(unknown || said == Some(Ret::Outcome(*truth)), text);
+                        w.expect(unknown || response == Some(Ret::Outcome(*expected)), text);
                     }
                     restarts_with_all(w);
                     let text = "all banks acknowledged all commits. `committed` after a restart";
@@ -367,7 +371,7 @@ fn a_shorter_log_says_the_same() {
                 (cfg.log_limit, cfg.remember) = (0, 100);
             }
         });
-        for k in 0..EFFECTS {
+        for effect in 0..EFFECTS {
             t.script(&scene, always(), |w| {
                 let (id, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
                 w.cut_link(COORDINATOR, B);
@@ -375,14 +379,14 @@ fn a_shorter_log_says_the_same() {
                 w.expect(is_committed(w, id), "both banks voted yes, so the transfer should be committed");
                 w.crash(B);
                 restarts(w, COORDINATOR);
-                let (other, later) = starts(w, Op::Run(vec![add(A, 5)]));
-                w.run_until(MOMENT, |w| w.answer(other).is_some());
+                let (deposit, deposit_gid) = starts(w, Op::Run(vec![add(A, 5)]));
+                w.run_until(MOMENT, |w| w.answer(deposit).is_some());
                 w.expect(
-                    is_committed(w, other),
+                    is_committed(w, deposit),
                     "A is the only participant and can commit, so the deposit should be committed",
                 );
                 // Its acknowledgement makes the log shorter.
-                w.crash_at_effect(COORDINATOR, k);
+                w.crash_at_effect(COORDINATOR, effect);
                 w.run_for(MOMENT);
                 restarts(w, COORDINATOR);
                 let text = "B hasn't acknowledged the transfer, so it should be in `committed` after a restart";
@@ -396,7 +400,7 @@ fn a_shorter_log_says_the_same() {
                     "B should learn of the commit from the coordinator. Balances",
                 );
                 let past = see_coordinator(w).past;
-                w.expect_eq(past, vec![gid, later], "all banks know about both commits. `past`");
+                w.expect_eq(past, vec![gid, deposit_gid], "all banks know about both commits. `past`");
             });
         }
         let scene = scene.configured(|_, cfg| {
@@ -405,17 +409,17 @@ fn a_shorter_log_says_the_same() {
             }
         });
         t.script(&scene, always(), |w| {
-            let mut moves = || {
+            let mut log_len_after_transfer = || {
                 succeeds(w, transfer(A, B, 1), "both banks can commit");
                 w.file(COORDINATOR, DECISION_FILE).map_or(0, |bytes| bytes.len())
             };
-            let first = moves();
-            let last = (0..20).map(|_| moves()).last().unwrap_or_default();
+            let first_len = log_len_after_transfer();
+            let last_len = (0..20).map(|_| log_len_after_transfer()).last().unwrap_or_default();
             let text = format!(
                 "all banks know about all commits, so the log should stay short, but it \
-                 has {last} bytes and had {first} after the first transfer"
+                 has {last_len} bytes and had {first_len} after the first transfer"
             );
-            w.expect(last < first + 200, text);
+            w.expect(last_len < first_len + 200, text);
         });
     });
 }
@@ -425,10 +429,10 @@ fn presumed_abort_costs_few_messages_and_writes() {
     grade("F-I5 WAL rule", |t| {
         for n in 1..=8 {
             let banks = many_banks(n);
-            let all = || Op::Run(banks.iter().map(|bank| add(*bank, 1)).collect());
+            let deposit_everywhere = || Op::Run(banks.iter().map(|bank| add(*bank, 1)).collect());
             t.script(&coordinated(3, &banks), always(), |w| {
                 let before = forced_writes(w, &banks);
-                succeeds(w, all(), "all banks can commit");
+                succeeds(w, deposit_everywhere(), "all banks can commit");
                 let (writes, n) = (forced_writes(w, &banks) - before, banks.len());
                 w.expect(
                     writes <= 2 * n + 1,
@@ -441,27 +445,27 @@ fn presumed_abort_costs_few_messages_and_writes() {
                 );
             });
             // The last one votes no.
-            let no = banks[banks.len() - 1];
+            let no_voter = banks[banks.len() - 1];
             let scene = coordinated(3, &banks).configured(|bank, cfg| match cfg {
-                CastConfig::Participant(cfg) if bank == no => cfg.max_prepared = 0,
+                CastConfig::Participant(cfg) if bank == no_voter => cfg.max_prepared = 0,
                 _ => {}
             });
             t.script(&scene, always(), |w| {
                 let before = forced_writes(w, &banks);
-                let (id, _) = starts(w, all());
+                let (id, _) = starts(w, deposit_everywhere());
                 w.run_for(MOMENT);
-                w.expect(is_aborted(w, id), format!("{no} voted no, so the transaction should be aborted"));
-                let (writes, yes) = (forced_writes(w, &banks) - before, banks.len() - 1);
-                let text = format!("{writes} forced writes are too many for an abort after {yes} yes votes");
-                w.expect(writes <= yes, text);
-                let (messages, most) = (count(w, &banks, is_of_commit), 4 * banks.len());
+                w.expect(is_aborted(w, id), format!("{no_voter} voted no, so the transaction should be aborted"));
+                let (writes, yes_votes) = (forced_writes(w, &banks) - before, banks.len() - 1);
+                let text = format!("{writes} forced writes are too many for an abort after {yes_votes} yes votes");
+                w.expect(writes <= yes_votes, text);
+                let (messages, max_messages) = (count(w, &banks, is_of_commit), 4 * banks.len());
                 let text =
-                    format!("an abort at {n} banks took {messages} messages, more than the {most} of a commit");
-                w.expect(messages <= most, text);
-                let answers =
+                    format!("an abort at {n} banks took {messages} messages, more than the {max_messages} of a commit");
+                w.expect(messages <= max_messages, text);
+                let acks =
                     count(w, &banks, |msg| matches!(msg, Msg::Reply(_, Reply::Finished(_))));
                 w.expect_eq(
-                    answers,
+                    acks,
                     0,
                     "nobody needs to know that a bank aborted. Acknowledgments sent",
                 );
@@ -472,16 +476,16 @@ fn presumed_abort_costs_few_messages_and_writes() {
 }
 
 /// A coordinator that works on a transaction.
-fn decides(view: &View) -> bool {
+fn is_deciding(view: &View) -> bool {
     matches!(view, View::Coordinator(coordinator) if !coordinator.undecided.is_empty())
 }
 
 /// The faults after which every transaction must end: all machines come back with what they have synced.
-fn all_that_heals() -> Faults<Cast> {
+fn recoverable_faults() -> Faults<Cast> {
     let faults: Faults<Cast> = Faults { bad_sync: 0.0, full_disk: 0.0, ..Faults::all() };
-    faults.aim("crash the coordinator", decides, Strike::CrashInHandler, 0.05).aim(
+    faults.aim("crash the coordinator", is_deciding, Strike::CrashInHandler, 0.05).aim(
         "isolate the coordinator",
-        decides,
+        is_deciding,
         Strike::Isolate,
         0.02,
     )
@@ -492,11 +496,12 @@ fn many_runs_with_crashes_of_all() {
     const BANKS: &[Addr] = &[A, B, C];
     grade("F-I7 Resolve", |t| {
         let scene = wide(coordinated(3, BANKS));
-        let scene = ["Ann", "Ben", "Cem"].iter().fold(scene, |s, name| mover(s, name, BANKS, WIDE));
+        let scene =
+            ["Ann", "Ben", "Cem"].iter().fold(scene, |scene, name| mover(scene, name, BANKS, WIDE));
         let accounts = BANKS.len() * WIDE as usize;
         let sums = Conservation { accounts, total: accounts as i64 * START };
         let scene: Scenario<Cast> =
-            scene.with_faults(all_that_heals()).lasting(ms(2_000), ms(3_000));
+            scene.with_faults(recoverable_faults()).lasting(ms(2_000), ms(3_000));
         t.swarm(&scene, (always(), Resolve, sums));
     });
 }
@@ -513,8 +518,8 @@ fn every_order_around_a_crash() {
             starts(w, transfer(A, B, 10));
             let asked = w.run_until(MOMENT, |w| w.count_sent(COORDINATOR, B, is_prepare) > before);
             w.expect(asked, "all work is done, so B should be asked for its vote");
-            let two_questions = Budget { fires: 2, ..Budget::NONE };
-            for budget in [ONE_CRASH, two_questions] {
+            let two_timeouts = Budget { fires: 2, ..Budget::NONE };
+            for budget in [ONE_CRASH, two_timeouts] {
                 w.explore(&Scope::new().budget(budget).only_timers(is_about_silence));
             }
         });
@@ -535,8 +540,8 @@ fn every_order_around_a_crash() {
             restarts(w, COORDINATOR);
             w.run_for(MOMENT);
             w.heal();
-            let asks = [(COORDINATOR, Op::Run(vec![add(A, 5)]))];
-            w.explore(&Scope::new().client(asks).budget(ONE_CRASH).only_timers(is_about_silence));
+            let ops = [(COORDINATOR, Op::Run(vec![add(A, 5)]))];
+            w.explore(&Scope::new().client(ops).budget(ONE_CRASH).only_timers(is_about_silence));
         });
         forgetting::an_acknowledgement_counts_once(t);
         forgetting::a_crash_keeps_a_part_of_the_shorter_log(t);

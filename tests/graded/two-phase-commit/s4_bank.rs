@@ -19,7 +19,7 @@ fn sums() -> Conservation {
 }
 
 /// The results of a transaction of the coordinator: each balance with its participant. `None` if it is not committed.
-fn committed(w: &Script<Cast>, id: OpId) -> Option<Vec<(Addr, Option<i64>)>> {
+fn committed_balances(w: &Script<Cast>, id: OpId) -> Option<Vec<(Addr, Option<i64>)>> {
     match w.answer(id) {
         Some(Ret::Committed { rows, .. }) => {
             Some(rows.iter().map(|(bank, row)| (*bank, row.balance)).collect())
@@ -33,7 +33,7 @@ fn committed(w: &Script<Cast>, id: OpId) -> Option<Vec<(Addr, Option<i64>)>> {
 fn sum_of(w: &mut Script<Cast>, jobs: Vec<Job>, what: &str) -> i64 {
     let id = w.op(COORDINATOR, Op::Run(jobs));
     w.run_until(ms(1_000), |w| w.answer(id).is_some());
-    let rows = committed(w, id);
+    let rows = committed_balances(w, id);
     let text = format!("{what} should be committed, but the result was {:?}", w.answer(id));
     w.expect(rows.is_some(), text);
     rows.into_iter().flatten().filter_map(|(_, balance)| balance).sum()
@@ -74,12 +74,13 @@ fn an_audit_reads_every_account_once() {
                 );
                 return;
             };
-            let mut seen: Vec<_> =
+            let mut actual: Vec<_> =
                 rows.iter().map(|(bank, row)| (*bank, row.account.clone(), row.balance)).collect();
-            seen.sort();
+            actual.sort();
             let balances = [90, 100, 110, 100].map(Some);
-            let wanted = all.into_iter().zip(balances).map(|((bank, name), b)| (bank, name, b));
-            w.expect_eq(seen, wanted.collect(), "bank, account and balance of each row");
+            let expected =
+                all.into_iter().zip(balances).map(|((bank, name), balance)| (bank, name, balance));
+            w.expect_eq(actual, expected.collect(), "bank, account and balance of each row");
         });
     });
 }
@@ -90,8 +91,8 @@ fn two_readers_run_at_once() {
         t.script(&locking(), (), |w| {
             let read = [on(A, 0, Action::Share), on(A, 1, Action::Share)];
             for n in [1, 2, 3] {
-                let seen = does(w, tx(n), 1, &read);
-                w.expect_eq(seen, vec![Some(100), Some(100)], "what a reader sees");
+                let balances = does(w, tx(n), 1, &read);
+                w.expect_eq(balances, vec![Some(100), Some(100)], "what a reader sees");
             }
             for n in [3, 1, 2] {
                 votes(w, A, tx(n), Vote::ReadOnly);
@@ -124,7 +125,7 @@ fn an_audit_waits_for_a_transfer() {
             );
             w.release(COORDINATOR, B);
             w.run_for(ms(30));
-            let rows = committed(w, id).unwrap_or_default();
+            let rows = committed_balances(w, id).unwrap_or_default();
             let sum: i64 = rows.iter().filter_map(|(_, balance)| *balance).sum();
             w.expect_eq(sum, TOTAL, "the total that the reader saw after the commit");
         });
@@ -155,23 +156,23 @@ fn what_was_read_stays_until_the_end() {
     grade("F-I6 HoldLocks", |t| {
         t.script(&locking(), (), |w| {
             does(w, tx(1), 1, &[on(A, 0, Action::Share)]);
-            let change = asks(w, A, tx(2), work(1, &[add(A, -10)]));
+            let write = asks(w, A, tx(2), work(1, &[add(A, -10)]));
             w.run_for(ms(5));
             w.expect_eq(
-                heard(w, change),
+                heard(w, write),
                 None,
                 "a write should wait while another transaction has a read lock. Its reply",
             );
             does(w, tx(1), 1, &[on(B, 0, Action::Share)]);
             w.expect_eq(
-                heard(w, change),
+                heard(w, write),
                 None,
                 "a write should wait until the reader has ended. Its reply",
             );
             votes(w, A, tx(1), Vote::ReadOnly);
-            let left = heard(w, change);
-            let left = left_by(w, tx(2), left);
-            w.expect_eq(left, vec![Some(90)], "the write's result after the reader voted");
+            let balances = heard(w, write);
+            let balances = left_by(w, tx(2), balances);
+            w.expect_eq(balances, vec![Some(90)], "the write's result after the reader voted");
             votes(w, A, tx(2), Vote::Yes);
             commits(w, A, tx(2));
         });
@@ -182,9 +183,9 @@ fn what_was_read_stays_until_the_end() {
                 does(w, tx(1), 1, &[first]);
                 asks(w, A, tx(2), work(1, &[add(A, -20)]));
                 w.run_for(ms(5));
-                let seen = does(w, tx(1), 2, &[again]);
+                let balances = does(w, tx(1), 2, &[again]);
                 let text = "a transaction that already holds the lock should go ahead of one that's waiting for it";
-                w.expect_eq(seen, vec![Some(balance)], text);
+                w.expect_eq(balances, vec![Some(balance)], text);
             });
         }
         conflicts::every_action_meets_every_lock(t);
@@ -209,10 +210,10 @@ fn a_reader_that_also_writes_needs_the_decision() {
             );
             commits(w, A, tx(1));
             commits(w, B, tx(1));
-            let left = heard(w, next);
-            let left = left_by(w, tx(2), left);
+            let balances = heard(w, next);
+            let balances = left_by(w, tx(2), balances);
             w.expect_eq(
-                left,
+                balances,
                 vec![Some(70)],
                 "the next transaction should see the first one's commit",
             );
@@ -238,19 +239,19 @@ fn of_those_that_wait_for_each_other_one_gives_up() {
                 [on(A, 0, Action::Share), add(A, -10)],
             ),
         ];
-        for (place, one, other) in cases {
+        for (situation, first, second) in cases {
             t.script(&locking(), (), |w| {
-                let both = [one, other].map(|jobs| w.op(COORDINATOR, Op::Run(jobs.to_vec())));
+                let both = [first, second].map(|jobs| w.op(COORDINATOR, Op::Run(jobs.to_vec())));
                 w.run_for(ms(1_000));
-                let ends = both.map(|id| w.answer(id).cloned());
-                let done = |end: &&Option<Ret>| matches!(end, Some(Ret::Committed { .. }));
-                let gave_up = |end: &&Option<Ret>| {
-                    matches!(end, Some(Ret::Aborted { why: Some(Refused::Deadlock), .. }))
+                let results = both.map(|id| w.answer(id).cloned());
+                let done = |result: &&Option<Ret>| matches!(result, Some(Ret::Committed { .. }));
+                let gave_up = |result: &&Option<Ret>| {
+                    matches!(result, Some(Ret::Aborted { why: Some(Refused::Deadlock), .. }))
                 };
                 let counts =
-                    (ends.iter().filter(done).count(), ends.iter().filter(gave_up).count());
+                    (results.iter().filter(done).count(), results.iter().filter(gave_up).count());
                 let text = format!(
-                    "two transactions deadlocked {place}. How many were (committed, \
+                    "two transactions deadlocked {situation}. How many were (committed, \
                      rejected with Deadlock) after 1 s"
                 );
                 w.expect_eq(counts, (1, 1), text);
@@ -278,10 +279,10 @@ fn the_oldest_is_never_refused() {
                 );
                 w.expect_eq(heard(w, oldest), None, text);
                 commits(w, bank, tx(n));
-                let left = heard(w, oldest);
-                let left = left_by(w, tx(1), left);
+                let balances = heard(w, oldest);
+                let balances = left_by(w, tx(1), balances);
                 w.expect_eq(
-                    left,
+                    balances,
                     vec![Some(91)],
                     "the oldest transaction's result once the lock is free",
                 );
@@ -304,29 +305,33 @@ fn nobody_waits_because_others_keep_coming() {
         t.script(&locking(), (), |w| {
             let read = work(1, &[on(A, 0, Action::Share)]);
             does(w, tx(2), 1, &[on(A, 0, Action::Share)]);
-            let change = asks(w, A, tx(1), work(1, &[add(A, -10)]));
+            let write = asks(w, A, tx(1), work(1, &[add(A, -10)]));
             w.run_for(ms(1));
             let readers: Vec<OpId> = (3..13).map(|n| asks(w, A, tx(n), read.clone())).collect();
             w.run_for(ms(5));
             w.expect_eq(
-                heard(w, change),
+                heard(w, write),
                 None,
                 "a write should wait while a reader holds the lock. Its reply",
             );
             votes(w, A, tx(2), Vote::ReadOnly);
-            let left = heard(w, change);
-            let left = left_by(w, tx(1), left);
+            let balances = heard(w, write);
+            let balances = left_by(w, tx(1), balances);
             w.expect_eq(
-                left,
+                balances,
                 vec![Some(90)],
                 "the first reader has ended, so the write should go next",
             );
             votes(w, A, tx(1), Vote::Yes);
             commits(w, A, tx(1));
             for (n, reader) in (3..).zip(readers) {
-                let seen = heard(w, reader);
-                let seen = left_by(w, tx(n), seen);
-                w.expect_eq(seen, vec![Some(90)], "a reader that came later should see the write");
+                let balances = heard(w, reader);
+                let balances = left_by(w, tx(n), balances);
+                w.expect_eq(
+                    balances,
+                    vec![Some(90)],
+                    "a reader that came later should see the write",
+                );
             }
         });
         t.script(&locking(), (), a_refusal_wakes_others);
@@ -340,20 +345,24 @@ fn nobody_waits_because_others_keep_coming() {
 fn a_refusal_wakes_others(w: &mut Script<Cast>) {
     does(w, tx(1), 1, &[on(A, 0, Action::Add(1))]);
     does(w, tx(3), 1, &[on(A, 1, Action::Add(1))]);
-    let waits = asks(w, A, tx(2), work(1, &[on(A, 1, Action::Add(7))]));
-    let overdraws = asks(w, A, tx(3), work(2, &[on(A, 0, Action::Add(-200))]));
+    let blocked = asks(w, A, tx(2), work(1, &[on(A, 1, Action::Add(7))]));
+    let overdraft = asks(w, A, tx(3), work(2, &[on(A, 0, Action::Add(-200))]));
     w.run_for(ms(5));
-    w.expect_eq(heard(w, waits), None, "the work should wait for the locked account. Its reply");
+    w.expect_eq(heard(w, blocked), None, "the work should wait for the locked account. Its reply");
     commits(w, A, tx(1));
-    let why = heard(w, overdraws);
+    let reply = heard(w, overdraft);
     w.expect_eq(
-        why,
+        reply,
         Some(Reply::Refused(Refused::Overdrawn)),
         "the reply to withdrawing 200 from 101",
     );
-    let left = heard(w, waits);
-    let left = left_by(w, tx(2), left);
-    w.expect_eq(left, vec![Some(107)], "the rejected transaction should have unlocked the account");
+    let balances = heard(w, blocked);
+    let balances = left_by(w, tx(2), balances);
+    w.expect_eq(
+        balances,
+        vec![Some(107)],
+        "the rejected transaction should have unlocked the account",
+    );
 }
 
 #[test]
@@ -367,17 +376,17 @@ fn a_reader_forces_no_write() {
                 w.run_for(ms(50));
                 let after = nodes.map(|node| w.count_syncs(node));
                 w.expect_eq(after, before, "forced writes at the coordinator, A and B");
-                let behind =
+                let is_after_work =
                     |msg: &Msg| !is_work(msg) && !matches!(msg, Msg::Reply(_, Reply::Rows { .. }));
                 let sent = banks.iter().map(|bank| {
-                    w.count_sent(COORDINATOR, *bank, behind)
-                        + w.count_sent(*bank, COORDINATOR, behind)
+                    w.count_sent(COORDINATOR, *bank, is_after_work)
+                        + w.count_sent(*bank, COORDINATOR, is_after_work)
                 });
-                let (sent, most) = (sent.sum::<usize>(), 2 * banks.len());
+                let (sent, limit) = (sent.sum::<usize>(), 2 * banks.len());
                 let text = format!(
-                    "{sent} messages were sent after the work was done, but the limit is {most}"
+                    "{sent} messages were sent after the work was done, but the limit is {limit}"
                 );
-                w.expect(sent <= most, text);
+                w.expect(sent <= limit, text);
             });
         }
         conflicts::only_a_known_reader_votes_read_only(t);
@@ -385,7 +394,7 @@ fn a_reader_forces_no_write() {
 }
 
 /// A program that moves money between three banks, and now and then reads all accounts.
-fn program(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
+fn add_client(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, |turn| {
         let all = [A, B, C];
         let after = ms(turn.draw.below(40));
@@ -407,7 +416,7 @@ fn many_transfers_and_audits() {
     grade("F-I8 Conservation", |t| {
         let scene = ["first", "second", "third", "fourth"]
             .into_iter()
-            .fold(coordinated(4, &[A, B, C]), program)
+            .fold(coordinated(4, &[A, B, C]), add_client)
             .with_faults(Faults::all())
             .patience(ms(400))
             .may_stay_unanswered()

@@ -23,8 +23,8 @@ fn a_transfer_between_two_databases() {
                 [90, 110],
                 "balances after a transfer of 10 from A to B",
             );
-            let left = prepared_on(w, &SERVERS);
-            w.expect_eq(left, Vec::new(), "transactions that are still prepared");
+            let still_prepared = prepared_on(w, &SERVERS);
+            w.expect_eq(still_prepared, Vec::new(), "transactions that are still prepared");
         });
     });
 }
@@ -46,7 +46,7 @@ fn a_name_belongs_to_one_driver() {
                 }
             }
         }
-        let mut others: Vec<String> = [
+        let mut foreign_names: Vec<String> = [
             "",
             "payroll-7",
             "shop",
@@ -81,11 +81,11 @@ fn a_name_belongs_to_one_driver() {
         ]
         .map(String::from)
         .to_vec();
-        others.push(name_of("shop", B, gid(1, 1, 1)));
-        others.push(name_of("shop-10", A, gid(1, 1, 1)));
-        others.push(name_of("my-shop", A, gid(1, 1, 1)));
-        others.push("x".repeat(200));
-        for name in others {
+        foreign_names.push(name_of("shop", B, gid(1, 1, 1)));
+        foreign_names.push(name_of("shop-10", A, gid(1, 1, 1)));
+        foreign_names.push(name_of("my-shop", A, gid(1, 1, 1)));
+        foreign_names.push("x".repeat(200));
+        for name in foreign_names {
             let text =
                 format!("`gid_of` for {name:?}, which the driver for shop at {A} didn't prepare");
             t.check_eq(gid_of("shop", A, &name), None, text);
@@ -120,7 +120,7 @@ fn vote_after(w: &mut Script<Cast>, n: u32, result: SqlResult) -> Option<Reply> 
     let sent = w.count_sent(
         A,
         CLIENT,
-        |msg| matches!(msg, Msg::Query(_, Query::Prepare(asked)) if *asked == name),
+        |msg| matches!(msg, Msg::Query(_, Query::Prepare(target)) if *target == name),
     );
     w.expect_eq(sent, 1, format!("requests to the database to prepare {name:?}"));
     answers(w, Session::Of(gid), Query::Prepare(name), result);
@@ -144,9 +144,9 @@ fn what_cannot_be_prepared_is_a_no() {
                 (error("53400"), Vote::No, "too many transactions are prepared"),
                 (error("40001"), Vote::No, "the transaction can't be serialized"),
             ];
-            for ((result, vote, why), n) in cases.into_iter().zip(1..) {
+            for ((result, vote, reason), n) in cases.into_iter().zip(1..) {
                 let text =
-                    format!("the driver's vote after the database replied {result:?} ({why})");
+                    format!("the driver's vote after the database replied {result:?} ({reason})");
                 let reply = vote_after(w, n, result);
                 w.expect_eq(reply, Some(Reply::Vote(vote)), &text);
                 let reply = ask(w, A, tx(n), prepare());
@@ -172,8 +172,8 @@ fn decides(w: &mut Script<Cast>, gid: Gid, decision: Decision) {
 fn a_broken_connection_is_no_vote() {
     grade("F-I3 Validity", |t| {
         t.script(&driver_alone(), (), |w| {
-            let yes = vote_after(w, 1, SqlResult::Tag("PREPARE TRANSACTION".into()));
-            w.expect_eq(yes, Some(Reply::Vote(Vote::Yes)), "the driver's vote on a prepared transaction");
+            let vote = vote_after(w, 1, SqlResult::Tag("PREPARE TRANSACTION".into()));
+            w.expect_eq(vote, Some(Reply::Vote(Vote::Yes)), "the driver's vote on a prepared transaction");
             let vote = vote_after(w, 2, SqlResult::Lost);
             w.expect_eq(
                 vote,
@@ -188,18 +188,18 @@ fn a_broken_connection_is_no_vote() {
             let found = SqlResult::Prepared(vec![name.clone()]);
             answers(w, Session::Control, Query::PreparedXacts, found);
             decides(w, tx(2), Decision::Abort);
-            let ended = w.count_sent(A, CLIENT, |msg| {
-                matches!(msg, Msg::Query(_, Query::RollbackPrepared(ended)) if *ended == name)
+            let rollbacks = w.count_sent(A, CLIENT, |msg| {
+                matches!(msg, Msg::Query(_, Query::RollbackPrepared(target)) if *target == name)
             });
-            w.expect(ended > 0, "the transaction was aborted, so the driver should roll it back");
+            w.expect(rollbacks > 0, "the transaction was aborted, so the driver should roll it back");
         });
         t.script(&over_databases(SERVERS), (), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);
             decides(w, tx(1), Decision::Abort);
             w.run_for(SWEEP);
-            let seen = does(w, tx(2), 1, &[add(A, -20)]);
+            let balances = does(w, tx(2), 1, &[add(A, -20)]);
             w.expect_eq(
-                seen,
+                balances,
                 vec![Some(80)],
                 "the balance after an unprepared transaction was aborted and the next one withdrew 20",
             );
@@ -210,10 +210,14 @@ fn a_broken_connection_is_no_vote() {
 
 /// Everything has run again for a while: both banks have moved the money, or none has, and no lock is left.
 #[track_caller]
-fn all_has_ended(w: &mut Script<Cast>, servers: [Addr; 2], committed: bool, when: &str) {
+fn expect_resolved(w: &mut Script<Cast>, servers: [Addr; 2], committed: bool, when: &str) {
     w.run_for(ms(1_500));
-    let left = prepared_on(w, &servers);
-    w.expect_eq(left, Vec::new(), format!("{when}. Transactions that are still prepared"));
+    let still_prepared = prepared_on(w, &servers);
+    w.expect_eq(
+        still_prepared,
+        Vec::new(),
+        format!("{when}. Transactions that are still prepared"),
+    );
     let money = money_behind(w, servers);
     if committed {
         w.expect_eq(money, [90, 110], format!("{when}, and the client was told `Committed`"));
@@ -246,7 +250,7 @@ fn killed_at_six_points() {
                 let when = format!(
                     "the coordinator and drivers were killed after {time} ms and restarted"
                 );
-                all_has_ended(w, SERVERS, committed, &when);
+                expect_resolved(w, SERVERS, committed, &when);
                 succeeds(w, transfer(A, B, 1), "all locks should be released");
             });
         }
@@ -276,10 +280,10 @@ fn a_late_prepare_is_found() {
             w.run_for(ms(5));
             w.release(B, SERVER_B);
             w.run_for(SWEEP * 3);
-            let left = prepared_on(w, &SERVERS);
+            let still_prepared = prepared_on(w, &SERVERS);
             let text = "the database prepared the transaction after it was aborted. Still prepared \
                 after three sweeps";
-            w.expect_eq(left, Vec::new(), text);
+            w.expect_eq(still_prepared, Vec::new(), text);
             w.expect_eq(
                 money_behind(w, SERVERS),
                 [90, 110],
@@ -312,7 +316,7 @@ fn two_databases_of_one_server() {
                 w.crash(node);
                 w.restart(node);
             }
-            all_has_ended(
+            expect_resolved(
                 w,
                 servers,
                 true,
@@ -348,15 +352,15 @@ fn others_are_left_alone() {
             w.run_for(SWEEP * 10);
             restarts(w, A);
             w.run_for(SWEEP * 2);
-            let left = prepared_on(w, &SERVERS);
+            let still_prepared = prepared_on(w, &SERVERS);
             w.expect_eq(
-                left,
+                still_prepared,
                 others.to_vec(),
                 "someone else's transactions that are still prepared",
             );
-            let asked = w.count_sent(A, CLIENT, |msg| matches!(msg, Msg::Inquiry(_)));
+            let inquiries = w.count_sent(A, CLIENT, |msg| matches!(msg, Msg::Inquiry(_)));
             w.expect_eq(
-                asked,
+                inquiries,
                 0,
                 "the driver's inquiries about a transaction that it didn't prepare",
             );
@@ -410,11 +414,11 @@ fn not_every_error_is_an_end() {
                 (error("57P03"), "the database is starting"),
                 (SqlResult::Lost, "the connection broke"),
             ];
-            for ((result, why), n) in cases.into_iter().zip(1..) {
+            for ((result, reason), n) in cases.into_iter().zip(1..) {
                 let gid = tx(n);
-                let yes = vote_after(w, n, SqlResult::Tag("PREPARE TRANSACTION".into()));
+                let vote = vote_after(w, n, SqlResult::Tag("PREPARE TRANSACTION".into()));
                 w.expect_eq(
-                    yes,
+                    vote,
                     Some(Reply::Vote(Vote::Yes)),
                     "the driver's vote on a prepared transaction",
                 );
@@ -423,7 +427,7 @@ fn not_every_error_is_an_end() {
                 let query = || Query::CommitPrepared(name_of(OWNER, A, gid));
                 answers(w, Session::Control, query(), result);
                 let text =
-                    format!("{why}, so the transaction is still prepared. The acknowledgment");
+                    format!("{reason}, so the transaction is still prepared. The acknowledgment");
                 w.expect_eq(heard(w, commit), None, text);
                 answers(w, Session::Control, query(), error(UNDEFINED_OBJECT));
                 let text = "the transaction had already ended. The acknowledgment";
@@ -444,7 +448,8 @@ fn many_runs_over_databases() {
             faults.only(FaultKind::Crash, &killed).only(FaultKind::CrashInHandler, &killed);
         let mut scene = over_databases_with(SERVERS, wide_accounts);
         scene.fifo = false;
-        let scene = ["Ann", "Ben"].iter().fold(scene, |s, name| mover(s, name, DRIVERS, WIDE));
+        let scene =
+            ["Ann", "Ben"].iter().fold(scene, |scene, name| mover(scene, name, DRIVERS, WIDE));
         let accounts = DRIVERS.len() * WIDE as usize;
         let sums = Conservation { accounts, total: accounts as i64 * START };
         let scene = scene.with_faults(faults).lasting(ms(2_000), ms(3_000));

@@ -12,16 +12,16 @@ impl Checker<Cast> for AtRest {
     }
 
     fn at_end(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
-        let truth = step.views().find_map(|(_, view)| match view {
+        let database = step.views().find_map(|(_, view)| match view {
             View::Database(database) => Some(database),
             _ => None,
         });
-        let Some(truth) = truth else { return Ok(()) };
+        let Some(database) = database else { return Ok(()) };
         for (addr, view) in step.views() {
             let View::Follower(server) = view else { continue };
             let mut valid = server.copies.iter().filter(|copy| !copy.stale);
-            let old = valid.find(|copy| copy.version != truth.row(&copy.key)).map(|copy| {
-                let (key, version, row) = (&copy.key, copy.version, truth.row(&copy.key));
+            let old = valid.find(|copy| copy.version != database.row(&copy.key)).map(|copy| {
+                let (key, version, row) = (&copy.key, copy.version, database.row(&copy.key));
                 format!("no operation is in progress, but for the key `{key:?}` {addr} has {version}, while the database has {row}")
             });
             let mute =

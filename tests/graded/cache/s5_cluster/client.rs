@@ -7,13 +7,13 @@ fn each_row_has_its_server() {
     grade("C-I3 HerdBound", |t| {
         t.script(&cluster("Two clients share two servers"), judged(), |w| {
             w.run_for(SOON);
-            for (key, at) in [(row(), LEFT), (price(), RIGHT)] {
+            for (key, owner) in [(row(), LEFT), (price(), RIGHT)] {
                 sees(w, A, &key, 0, "it was never written");
                 sees(w, B, &key, 0, "it was never written");
-                has(w, at, &key, Some(0), "the ring assigns it to this server");
+                has(w, owner, &key, Some(0), "the ring assigns it to this server");
             }
-            let any = "the server has a valid copy";
-            within(w, SOON, B, get_old(&row()), Ret::Row(Version(0)), any);
+            let reason = "the server has a valid copy";
+            within(w, SOON, B, get_old(&row()), Ret::Row(Version(0)), reason);
             w.expect_eq(fetched(w, A), 2, "the number of fetches by A");
             w.expect_eq(fetched(w, B), 0, "the number of fetches by B, when there are copies");
             let other = key_of("other");
@@ -120,17 +120,17 @@ fn a_dead_server_is_no_error() {
             sees(w, A, &price(), 0, "it was never written");
             w.crash(LEFT);
             within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(0)), "left is down");
-            let (tried, read) = (asked(w, A, LEFT), fetched(w, A));
+            let (requests_before, fetches_before) = (asked(w, A, LEFT), fetched(w, A));
             for _ in 0..3 {
                 sees(w, A, &row(), 0, "the gutter has a copy, and left is out");
             }
             w.expect_eq(
-                asked(w, A, LEFT) - tried,
+                asked(w, A, LEFT) - requests_before,
                 0,
                 "the number of requests to left, which is out for 300 ms",
             );
             w.expect_eq(
-                fetched(w, A) - read,
+                fetched(w, A) - fetches_before,
                 0,
                 "the number of fetches of a row that the gutter has",
             );
@@ -149,12 +149,12 @@ fn only_the_rows_of_a_dead_server_go_elsewhere() {
             w.run_for(SOON);
             sees(w, A, &price(), 0, "it was never written");
             w.crash(LEFT);
-            let why = "left is down, and without a gutter the client uses the database";
-            within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(0)), why);
-            let read = fetched(w, A);
+            let reason = "left is down, and without a gutter the client uses the database";
+            within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(0)), reason);
+            let fetches_before = fetched(w, A);
             sees(w, A, &price(), 0, "it was never written");
             let text = "the number of fetches of a row that right has";
-            w.expect_eq(fetched(w, A) - read, 0, text);
+            w.expect_eq(fetched(w, A) - fetches_before, 0, text);
             has(w, RIGHT, &row(), None, "a server never replaces its neighbor");
         });
     });
@@ -172,8 +172,8 @@ fn each_row_has_its_stand_in() {
             w.crash(LEFT);
             let rows: Vec<_> = (0..10).map(|n| key_of(&format!("row-{n}"))).collect();
             for key in &rows {
-                let why = "left is down, and two others replace it";
-                within(w, PATIENCE + SOON, A, get(key), Ret::Row(Version(0)), why);
+                let reason = "left is down, and two others replace it";
+                within(w, PATIENCE + SOON, A, get(key), Ret::Row(Version(0)), reason);
             }
             w.run_for(SOON);
             for key in &rows {
@@ -182,11 +182,11 @@ fn each_row_has_its_stand_in() {
             let text =
                 "the number of fetches of ten rows by B, after A stored each one on the server that owns it (right or gutter)";
             w.expect_eq(fetched(w, B), 0, text);
-            let its_own = rows.iter().find(|key| copy_at(w, GUTTER, key).is_some());
-            let row = its_own.unwrap_or(&rows[0]);
+            let in_gutter = rows.iter().find(|key| copy_at(w, GUTTER, key).is_some());
+            let row = in_gutter.unwrap_or(&rows[0]);
             w.crash(GUTTER);
-            let why = "left and the gutter are down, and the gutter has replaced left for this row";
-            within(w, PATIENCE + SOON, A, get(row), Ret::Row(Version(0)), why);
+            let reason = "left and the gutter are down, and the gutter has replaced left for this row";
+            within(w, PATIENCE + SOON, A, get(row), Ret::Row(Version(0)), reason);
             w.run_for(SOON);
             has(w, RIGHT, row, None, "a server never replaces its neighbor");
         });
@@ -219,13 +219,14 @@ fn a_server_is_out_exactly_until_its_time(t: &mut Test) {
         w.drop_next(A, LEFT, 1);
         w.op(A, get(&row()));
         w.run_for(PATIENCE + OUT - ms(1));
-        for (wanted, when) in [((0, 1), "is out for another 1 ms"), ((1, 0), "is no longer out")] {
+        for (expected, when) in [((0, 1), "is out for another 1 ms"), ((1, 0), "is no longer out")]
+        {
             let before = (asked(w, A, LEFT), asked(w, A, GUTTER));
             w.op(A, get(&row()));
-            let seen = (asked(w, A, LEFT) - before.0, asked(w, A, GUTTER) - before.1);
+            let actual = (asked(w, A, LEFT) - before.0, asked(w, A, GUTTER) - before.1);
             w.expect_eq(
-                seen,
-                wanted,
+                actual,
+                expected,
                 format!("left {when}: the new requests to left and to the gutter"),
             );
             w.run_for(ms(1));
@@ -242,10 +243,10 @@ fn without_a_stale_copy_every_reader_uses_the_gutter(t: &mut Test) {
                 cut(w, LEFT, DATABASE);
                 w.restart(LEFT);
             }
-            let why = if is_behind { "left is behind, without a copy" } else { "left is down" };
-            within(w, PATIENCE + SOON, A, get_old(&row()), Ret::Row(Version(0)), why);
+            let reason = if is_behind { "left is behind, without a copy" } else { "left is down" };
+            within(w, PATIENCE + SOON, A, get_old(&row()), Ret::Row(Version(0)), reason);
             w.run_for(SOON);
-            has(w, GUTTER, &row(), Some(0), format!("{why}, so the gutter replaces it"));
+            has(w, GUTTER, &row(), Some(0), format!("{reason}, so the gutter replaces it"));
         });
     }
 }
@@ -273,12 +274,19 @@ fn without_a_server_there_is_the_database() {
             w.run_for(SOON);
             w.crash(LEFT);
             w.crash(GUTTER);
-            let twice = PATIENCE * 2 + SOON;
-            within(w, twice, A, get(&row()), Ret::Row(Version(0)), "left and gutter are down");
+            let two_timeouts = PATIENCE * 2 + SOON;
+            within(
+                w,
+                two_timeouts,
+                A,
+                get(&row()),
+                Ret::Row(Version(0)),
+                "left and gutter are down",
+            );
             within(w, SOON, A, put(&row()), Ret::Written(Version(1)), "both servers are out");
             sees(w, A, &row(), 1, "both servers are out");
-            let why = "the write is committed, and B has waited for left and for the gutter";
-            within(w, twice, B, put(&row()), Ret::Written(Version(2)), why);
+            let reason = "the write is committed, and B has waited for left and for the gutter";
+            within(w, two_timeouts, B, put(&row()), Ret::Written(Version(2)), reason);
         });
     });
 }
@@ -291,18 +299,18 @@ fn an_old_copy_for_those_whom_it_will_do() {
             sees(w, B, &row(), 0, "it was never written");
             SERVERS.into_iter().for_each(|server| cut(w, server, DATABASE));
             w.run_for(TRUST + POLL);
-            let read = fetched(w, A);
-            let old = Ret::Stale(Version(0));
+            let fetches_before = fetched(w, A);
+            let stale = Ret::Stale(Version(0));
             within(
                 w,
                 SOON,
                 A,
                 get_old(&row()),
-                old,
+                stale,
                 "left has a copy, but doesn't know whether it's correct",
             );
             w.expect_eq(
-                fetched(w, A) - read,
+                fetched(w, A) - fetches_before,
                 0,
                 "the number of fetches for a reader that accepts a stale value",
             );
@@ -326,8 +334,8 @@ fn what_was_deleted_is_an_old_copy_too() {
             cut(w, LEFT, DATABASE);
             w.run_for(TRUST + POLL);
             changes(w, B, &row(), 1);
-            let why = "left is behind, and still has the copy that B deleted";
-            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), why);
+            let reason = "left is behind, and still has the copy that B deleted";
+            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
         });
         the_last_copy_has_no_age_limit(t);
     });
@@ -340,8 +348,8 @@ fn the_last_copy_has_no_age_limit(t: &mut Test) {
         changes(w, B, &row(), 1);
         cut(w, LEFT, DATABASE);
         w.run_for(TRUST + POLL);
-        let why = "left is behind, and offers its last copy, however old it is";
-        within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), why);
+        let reason = "left is behind, and offers its last copy, however old it is";
+        within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
         w.run_for(POLL);
         let text =
             "the read ended with a stale value: A's requests to left, the gutter and the database";
@@ -360,8 +368,15 @@ fn who_can_live_with_an_old_copy_need_not_wait() {
             w.hold(DATABASE, A);
             let fetching = w.op(A, get(&row()));
             w.run_for(ms(2));
-            let old = Ret::Stale(Version(0));
-            within(w, ms(4), B, get_old(&row()), old, "A has the token, and left has a stale copy");
+            let stale = Ret::Stale(Version(0));
+            within(
+                w,
+                ms(4),
+                B,
+                get_old(&row()),
+                stale,
+                "A has the token, and left has a stale copy",
+            );
             w.release(DATABASE, A);
             w.run_for(SOON);
             told(w, fetching, Ret::Row(Version(1)), "A has fetched the row");
@@ -377,12 +392,12 @@ fn without_an_old_copy_everybody_waits() {
             w.hold(DATABASE, A);
             w.op(A, get(&row()));
             w.run_for(ms(3));
-            let content = w.op(B, get_old(&row()));
+            let read = w.op(B, get_old(&row()));
             w.run_for(SOON);
-            waits(w, content, "A is fetching the row, and there is no stale copy for B");
+            waits(w, read, "A is fetching the row, and there is no stale copy for B");
             w.release(DATABASE, A);
             w.run_for(SOON);
-            told(w, content, Ret::Row(Version(0)), "A has fetched the row");
+            told(w, read, Ret::Row(Version(0)), "A has fetched the row");
             w.expect_eq(fetched(w, B), 0, "the number of fetches by B, which had no token");
         });
     });
@@ -395,8 +410,8 @@ fn a_write_needs_no_server() {
             w.run_for(SOON);
             sees(w, B, &row(), 0, "it was never written");
             cut(w, A, LEFT);
-            let time = PATIENCE + SOON;
-            within(w, time, A, put(&row()), Ret::Written(Version(1)), "the write is committed");
+            let limit = PATIENCE + SOON;
+            within(w, limit, A, put(&row()), Ret::Written(Version(1)), "the write is committed");
             w.run_for(HEARD);
             sees(w, B, &row(), 1, "A's deletion did not reach left, but the log did");
             heal(w, A, LEFT);
@@ -422,9 +437,9 @@ fn a_program_reads_its_write_at_the_stand_in() {
         t.script(&cluster("A write while a server is down"), judged(), |w| {
             w.run_for(SOON);
             w.crash(LEFT);
-            let time = PATIENCE + SOON;
-            within(w, time, B, get(&row()), Ret::Row(Version(0)), "the gutter replaces left");
-            within(w, time, A, put(&row()), Ret::Written(Version(1)), "the write is committed");
+            let limit = PATIENCE + SOON;
+            within(w, limit, B, get(&row()), Ret::Row(Version(0)), "the gutter replaces left");
+            within(w, limit, A, put(&row()), Ret::Written(Version(1)), "the write is committed");
             within(w, ms(50), A, get(&row()), Ret::Row(Version(1)), "A has written it");
         });
         a_write_waits_for_the_stand_in(t);
@@ -471,8 +486,8 @@ fn a_stand_in_hears_of_it_too() {
             sees(w, A, &row(), 1, "left is used again, and has deleted its copy");
             w.run_for(TRUST);
             cut(w, A, LEFT);
-            let why = "the gutter replaces left again, and had a copy from the first time";
-            within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(1)), why);
+            let reason = "the gutter replaces left again, and had a copy from the first time";
+            within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(1)), reason);
         });
     });
 }

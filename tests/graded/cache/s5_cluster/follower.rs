@@ -111,8 +111,8 @@ fn what_was_fetched_between_two_writes_fills_nothing() {
             w.run_for(HEARD);
             w.release(A, LEFT);
             w.run_for(SOON);
-            let why = "v1 was fetched before the second write, which the log contains too";
-            has(w, LEFT, &row(), None, why);
+            let reason = "v1 was fetched before the second write, which the log contains too";
+            has(w, LEFT, &row(), None, reason);
         });
     });
 }
@@ -122,14 +122,14 @@ fn a_server_at_the_end_looks_again_every_50_ms() {
     grade("C-I1 QuiescentCoherence", |t| {
         t.script(&strangers("Nothing is written for half a second"), judged(), |w| {
             w.run_for(SOON);
-            let log = |msg: &Msg| matches!(msg, Msg::ToLog(..));
-            let before = w.count_sent(LEFT, DATABASE, log);
+            let is_poll = |msg: &Msg| matches!(msg, Msg::ToLog(..));
+            let before = w.count_sent(LEFT, DATABASE, is_poll);
             w.run_for(POLL * 10);
-            let asked = w.count_sent(LEFT, DATABASE, log) - before;
+            let polls = w.count_sent(LEFT, DATABASE, is_poll) - before;
             let text = format!(
-                "the server asked for new commits {asked} times in 500 ms; expected 8 to 11"
+                "the server asked for new commits {polls} times in 500 ms; expected 8 to 11"
             );
-            w.expect((8..=11).contains(&asked), text);
+            w.expect((8..=11).contains(&polls), text);
         });
         timing::a_last_page_with_commits_is_the_end_too(t);
     });
@@ -173,8 +173,9 @@ fn who_has_no_copies_reads_on_all_the_same() {
             w.run_for(HEARD + SOON);
             w.release(A, LEFT);
             w.run_for(SOON);
-            let why = "its token is older than the write, which is on the second page of the log";
-            has(w, LEFT, &row(), None, why);
+            let reason =
+                "its token is older than the write, which is on the second page of the log";
+            has(w, LEFT, &row(), None, reason);
         });
     });
 }
@@ -320,8 +321,9 @@ fn who_is_behind_gives_no_token() {
             sees(w, B, &row(), 0, "left is behind, and the gutter replaces it");
             w.release(A, LEFT);
             w.run_for(SOON);
-            let why = "A has the last token, because a server that's behind doesn't hand out any";
-            has(w, LEFT, &row(), Some(0), why);
+            let reason =
+                "A has the last token, because a server that's behind doesn't hand out any";
+            has(w, LEFT, &row(), Some(0), reason);
         });
     });
 }
@@ -362,8 +364,8 @@ fn another_log_is_no_log() {
             w.run_for(HEARD);
             sees(w, A, &row(), 1, "B has written it");
             w.run_for(HEARD);
-            let many: Vec<_> = (0..20).map(|n| key_of(&format!("row-{n}"))).collect();
-            for key in &many {
+            let keys: Vec<_> = (0..20).map(|n| key_of(&format!("row-{n}"))).collect();
+            for key in &keys {
                 w.op(A, get(key));
             }
             w.run_for(SOON);
@@ -371,14 +373,14 @@ fn another_log_is_no_log() {
             w.restart_with_amnesia(DATABASE);
             w.run_for(HEARD + SOON);
             has(w, LEFT, &row(), None, "the log ends before the server's position, so it's a different log");
-            for key in &many {
+            for key in &keys {
                 w.op(A, get(key));
             }
             w.run_for(SOON);
-            let given = tokens(w, LEFT, A);
-            let (count, others) = (given.len(), given.iter().collect::<BTreeSet<_>>().len());
-            let text = format!("the server handed out {count} tokens with {others} different numbers; expected at least 40, all different");
-            w.expect(count >= 40 && others == count, text);
+            let issued = tokens(w, LEFT, A);
+            let (count, distinct) = (issued.len(), issued.iter().collect::<BTreeSet<_>>().len());
+            let text = format!("the server handed out {count} tokens with {distinct} different numbers; expected at least 40, all different");
+            w.expect(count >= 40 && distinct == count, text);
         });
     });
 }
@@ -419,9 +421,9 @@ fn an_answer_is_as_old_as_its_question() {
             w.run_for(ms(120));
             let late = w.op(A, read());
             w.run_for(ms(20));
-            let why =
+            let reason =
                 "its server's last page arrived 130 ms ago, in reply to a request sent 230 ms ago";
-            waits(w, late, why);
+            waits(w, late, reason);
         });
     });
 }
@@ -440,12 +442,12 @@ fn a_question_may_be_older_than_a_copy() {
             w.run_for(ms(100));
             w.release(LEFT, DATABASE);
             w.run_for(SOON);
-            let why =
+            let reason =
                 "it was fetched after the server's request for the page and before the write, which the log contains";
-            has(w, LEFT, &row(), None, why);
-            let why =
+            has(w, LEFT, &row(), None, reason);
+            let reason =
                 "left learned about the write at most 9 ms ago, and keeps a stale copy for 100 ms";
-            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), why);
+            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
         });
         timing::trust_lasts_exactly_from_the_question(t);
     });
@@ -477,8 +479,8 @@ fn who_was_away_forgets_no_more_than_it_must() {
             has(w, LEFT, &price(), Some(0), "the log has no gap, and does not contain it");
             let text = "the number of fetches of two rows, when left has had both copies since the first reads";
             w.expect_eq(fetched(w, A), 2, text);
-            let why = "left learned about the write at most 60 ms ago, and keeps a stale copy for 100 ms";
-            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), why);
+            let reason = "left learned about the write at most 60 ms ago, and keeps a stale copy for 100 ms";
+            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
         });
         timing::a_page_in_the_middle_leaves_the_trust_alone(t);
     });
@@ -498,11 +500,11 @@ fn who_keeps_up_always_answers() {
                 w.op(B, put(&key_of("other")));
                 reads.push(w.op(A, get(&price())));
                 w.run_for(ms(1));
-                if let Some(read) = reads.len().checked_sub(4) {
-                    let why = format!(
+                if let Some(index) = reads.len().checked_sub(4) {
+                    let reason = format!(
                         "after {time} ms with one commit per ms, left has a copy, and has read the log to the end less than 50 ms ago"
                     );
-                    told(w, reads[read], Ret::Row(Version(0)), why);
+                    told(w, reads[index], Ret::Row(Version(0)), reason);
                 }
             }
         });

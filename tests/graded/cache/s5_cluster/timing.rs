@@ -4,7 +4,7 @@ use super::*;
 
 /// `left` sends its next question for commits, and the question is held on its way.
 #[track_caller]
-fn a_question_is_held(w: &mut Script<Cast>) {
+fn hold_next_poll(w: &mut Script<Cast>) {
     w.hold(LEFT, DATABASE);
     let asked = w.run_until(POLL * 2, |w| !w.waiting().is_empty());
     w.expect(asked, "the server should ask for new commits every 50 ms, but it hasn't");
@@ -12,7 +12,7 @@ fn a_question_is_held(w: &mut Script<Cast>) {
 
 /// B writes another row so many times.
 #[track_caller]
-fn other_writes(w: &mut Script<Cast>, count: u64) {
+fn write_other_row(w: &mut Script<Cast>, count: u64) {
     for version in 1..=count {
         changes(w, B, &key_of("other"), version);
     }
@@ -23,17 +23,18 @@ pub(super) fn trust_lasts_exactly_from_the_question(t: &mut Test) {
     for commits in [0, 1, 3] {
         t.script(&keeping(unhurried("The database's last answer is slow"), 2), (), |w| {
             w.run_for(SOON);
-            a_question_is_held(w);
-            let asked = w.now();
-            other_writes(w, commits);
+            hold_next_poll(w);
+            let polled_at = w.now();
+            write_other_row(w, commits);
             w.run_for(ms(40));
             w.deliver(LEFT, DATABASE, |_| true);
-            let why = format!("the last page had {commits} new commits, and the request for it is");
-            w.run_for(TRUST - ms(1) - w.now().since(asked));
-            let text = format!("{why} 199 ms old, but the server does not return its copies");
+            let context =
+                format!("the last page had {commits} new commits, and the request for it is");
+            w.run_for(TRUST - ms(1) - w.now().since(polled_at));
+            let text = format!("{context} 199 ms old, but the server does not return its copies");
             w.expect(server(w, LEFT).answers, text);
             w.run_for(ms(2));
-            let text = format!("{why} 201 ms old, but the server still returns its copies");
+            let text = format!("{context} 201 ms old, but the server still returns its copies");
             w.expect(!server(w, LEFT).answers, text);
         });
     }
@@ -42,17 +43,17 @@ pub(super) fn trust_lasts_exactly_from_the_question(t: &mut Test) {
 pub(super) fn a_page_in_the_middle_leaves_the_trust_alone(t: &mut Test) {
     t.script(&unhurried("The first of two pages arrives"), (), |w| {
         w.run_for(SOON);
-        a_question_is_held(w);
-        let asked = w.now();
-        other_writes(w, 3);
+        hold_next_poll(w);
+        let polled_at = w.now();
+        write_other_row(w, 3);
         w.deliver(LEFT, DATABASE, |_| true);
         // The last complete answer belongs to the question before, which is 50 ms and one exchange older.
-        let why = "the server has read only two of three new commits, and last reached the end of the log";
-        w.run_for(ms(140) - w.now().since(asked));
-        let text = format!("{why} less than 200 ms ago, but it does not return its copies");
+        let context = "the server has read only two of three new commits, and last reached the end of the log";
+        w.run_for(ms(140) - w.now().since(polled_at));
+        let text = format!("{context} less than 200 ms ago, but it does not return its copies");
         w.expect(server(w, LEFT).answers, text);
         w.run_for(ms(15));
-        let text = format!("{why} more than 200 ms ago, but it still returns its copies");
+        let text = format!("{context} more than 200 ms ago, but it still returns its copies");
         w.expect(!server(w, LEFT).answers, text);
     });
 }
@@ -64,8 +65,8 @@ pub(super) fn after_a_gap_no_copy_stays_and_the_server_reads_on(t: &mut Test) {
             w.run_for(SOON);
             sees(w, A, &price(), 0, "it was never written");
             w.run_for(SOON);
-            a_question_is_held(w);
-            other_writes(w, 7);
+            hold_next_poll(w);
+            write_other_row(w, 7);
             w.release(LEFT, DATABASE);
             w.run_for(SOON);
             let view = server(w, LEFT);
@@ -88,18 +89,18 @@ pub(super) fn a_server_that_is_behind_stores_a_set(t: &mut Test) {
     use node::driver::{self, Effect, Files, Input, Moment, Output};
 
     let wall = node::WallTime::from_unix_micros(0);
-    let at = Moment { me: LEFT, now: node::LocalTime::default(), wall };
+    let moment = Moment { me: LEFT, now: node::LocalTime::default(), wall };
     let (cfg, mut files) = (following(), Files::default());
-    let mut server: Follower = driver::boot(at, &cfg, &mut files, &mut Output::default());
-    for (request, wanted) in [
+    let mut server: Follower = driver::boot(moment, &cfg, &mut files, &mut Output::default());
+    for (request, expected) in [
         (CacheRequest::Set { key: row(), version: Version(4) }, CacheReply::Stored),
         (CacheRequest::Get { key: row() }, CacheReply::Behind { old: Some(Version(4)) }),
     ] {
         let text = format!("the reply to {request:?}, from a server that has not read the log yet");
         let (input, mut out) =
             (Input::Message(A, Msg::ToCache(RequestId(1), request)), Output::default());
-        driver::step(&mut server, at, &cfg, &mut files, input, &mut out);
-        let msg = Msg::FromCache(RequestId(1), wanted);
+        driver::step(&mut server, moment, &cfg, &mut files, input, &mut out);
+        let msg = Msg::FromCache(RequestId(1), expected);
         t.check_eq(out.effects, vec![Effect::Send { to: A, msg }], text);
     }
 }
@@ -107,17 +108,17 @@ pub(super) fn a_server_that_is_behind_stores_a_set(t: &mut Test) {
 pub(super) fn a_last_page_with_commits_is_the_end_too(t: &mut Test) {
     t.script(&unhurried("The last page has a commit"), (), |w| {
         w.run_for(SOON);
-        a_question_is_held(w);
-        other_writes(w, 1);
+        hold_next_poll(w);
+        write_other_row(w, 1);
         w.release(LEFT, DATABASE);
-        let questions = |w: &Script<Cast>| w.count_sent(LEFT, DATABASE, |msg| matches!(msg, Msg::ToLog(..)));
-        let before = questions(w);
+        let polls = |w: &Script<Cast>| w.count_sent(LEFT, DATABASE, |msg| matches!(msg, Msg::ToLog(..)));
+        let before = polls(w);
         let arrived = w.run_until(SOON, |w| server(w, LEFT).position == Some(Position(1)));
         w.expect(arrived, "the database replied with one commit, but the server has not read it");
-        for (step, wanted) in [(45, 0), (6, 1)] {
+        for (step, expected) in [(45, 0), (6, 1)] {
             w.run_for(ms(step));
             let text = "the number of new requests 45 ms and then 51 ms after the server reached the end of the log";
-            w.expect_eq(questions(w) - before, wanted, text);
+            w.expect_eq(polls(w) - before, expected, text);
         }
     });
 }

@@ -15,8 +15,8 @@ pub fn the_votes_have_their_own_time(t: &mut Test) {
         w.delay(B, COORDINATOR, patience * 2 / 3);
         let id = w.op(COORDINATOR, transfer(A, B, 10));
         w.run_for(patience * 2);
-        let text = "the work took two thirds of `patience`, and so did the votes";
-        w.expect(is_committed(w, id), format!("{text}: the transfer should be committed"));
+        let context = "the work took two thirds of `patience`, and so did the votes";
+        w.expect(is_committed(w, id), format!("{context}: the transfer should be committed"));
     });
     t.script(&coordinated(2, &[A, B]), always(), |w| {
         let (id, _) = commits_with_client(w);
@@ -75,22 +75,23 @@ pub fn the_last_vote_decides(t: &mut Test) {
             for _ in 0..2 {
                 client_votes(w, gid, vote);
             }
-            let text = format!("one participant voted {vote:?} twice while A's vote was missing");
-            let said = outcome(w, gid);
-            w.expect_eq(said, Outcome::InProgress, &text);
+            let context =
+                format!("one participant voted {vote:?} twice while A's vote was missing");
+            let actual = outcome(w, gid);
+            w.expect_eq(actual, Outcome::InProgress, &context);
             w.release(COORDINATOR, A);
             w.run_for(ms(5));
             w.expect(
                 is_committed(w, id),
-                format!("{text}. Then A voted yes, so the transaction should be committed"),
+                format!("{context}. Then A voted yes, so the transaction should be committed"),
             );
         });
     }
 }
 
-fn decisions(w: &Script<Cast>, gid: Gid, decision: Decision) -> usize {
-    let is_it = |msg: &Msg| *msg == Msg::Request(gid, Request::Finish(decision));
-    w.count_sent(COORDINATOR, A, is_it) + w.count_sent(COORDINATOR, CLIENT, is_it)
+fn count_decisions(w: &Script<Cast>, gid: Gid, decision: Decision) -> usize {
+    let is_match = |msg: &Msg| *msg == Msg::Request(gid, Request::Finish(decision));
+    w.count_sent(COORDINATOR, A, is_match) + w.count_sent(COORDINATOR, CLIENT, is_match)
 }
 
 /// Votes arrive after the decision, and after a restart.
@@ -99,18 +100,18 @@ pub fn a_late_vote_changes_nothing(t: &mut Test) {
         (Vote::Yes, Outcome::Committed, Decision::Abort),
         (Vote::No, Outcome::Aborted, Decision::Commit),
     ];
-    for (first, wanted, other) in cases {
+    for (first_vote, expected, opposite) in cases {
         t.script(&coordinated(2, &[A]), (), |w| {
             let (_, gid) = commits_with_client(w);
-            client_votes(w, gid, first);
+            client_votes(w, gid, first_vote);
             for when in ["after the decision", "after a restart"] {
-                for late in [Vote::Yes, Vote::ReadOnly, Vote::No] {
-                    client_votes(w, gid, late);
-                    let text = format!("the vote {late:?} arrived {when}");
-                    let said = outcome(w, gid);
-                    w.expect_eq(said, wanted, format!("{text}: the outcome"));
-                    let sent = decisions(w, gid, other);
-                    w.expect_eq(sent, 0, format!("{text}: messages that say {other:?}"));
+                for late_vote in [Vote::Yes, Vote::ReadOnly, Vote::No] {
+                    client_votes(w, gid, late_vote);
+                    let context = format!("the vote {late_vote:?} arrived {when}");
+                    let actual = outcome(w, gid);
+                    w.expect_eq(actual, expected, format!("{context}: the outcome"));
+                    let sent = count_decisions(w, gid, opposite);
+                    w.expect_eq(sent, 0, format!("{context}: messages that say {opposite:?}"));
                 }
                 restarts(w, COORDINATOR);
             }

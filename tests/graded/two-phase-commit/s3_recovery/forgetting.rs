@@ -35,9 +35,9 @@ pub fn an_acknowledgement_counts_once(t: &mut Test) {
         for _ in 0..2 {
             acknowledges(w, gid);
             let open = see_coordinator(w).committed;
-            let waits = open.iter().any(|commit| commit.unacknowledged.contains(&A));
+            let waits_for_a = open.iter().any(|commit| commit.unacknowledged.contains(&A));
             w.expect(
-                waits,
+                waits_for_a,
                 format!("the coordinator should still be waiting for A's acknowledgment, but `committed` is {open:?}"),
             );
         }
@@ -62,51 +62,63 @@ pub fn only_what_was_dropped_is_unknown(t: &mut Test) {
             let deposit = |w: &mut Script<Cast>| {
                 succeeds(w, Op::Run(vec![add(A, 1)]), "A is the only participant")
             };
-            let says = |w: &mut Script<Cast>, gid: Gid, wanted: Outcome, state: &str| {
-                let text = format!("`remember` is 0. The outcome of {gid}, which {state}");
-                let said = outcome(w, gid);
-                w.expect_eq(said, wanted, text);
-            };
+            let expect_outcome =
+                |w: &mut Script<Cast>, gid: Gid, expected: Outcome, state: &str| {
+                    let text = format!("`remember` is 0. The outcome of {gid}, which {state}");
+                    let actual = outcome(w, gid);
+                    w.expect_eq(actual, expected, text);
+                };
             let (open, unacknowledged) = (begins(w), committed_without_the_client(w));
             let first = deposit(w);
-            says(w, open, Outcome::InProgress, "is undecided");
-            says(w, unacknowledged, Outcome::Committed, "is still in `committed`");
+            expect_outcome(w, open, Outcome::InProgress, "is undecided");
+            expect_outcome(w, unacknowledged, Outcome::Committed, "is still in `committed`");
             restarts_with_all(w);
             let aborted = begins(w);
             w.op(COORDINATOR, Op::Abort(aborted));
-            says(
+            expect_outcome(
                 w,
                 aborted,
                 Outcome::Aborted,
                 "was aborted, and is newer than all dropped commits",
             );
-            says(w, first, Outcome::Unknown, "was committed and dropped before a restart");
+            expect_outcome(
+                w,
+                first,
+                Outcome::Unknown,
+                "was committed and dropped before a restart",
+            );
             restarts_with_all(w);
             let second = deposit(w);
             restarts_with_all(w);
             for gid in [first, second] {
-                says(w, gid, Outcome::Unknown, "was committed and dropped before a restart");
+                expect_outcome(
+                    w,
+                    gid,
+                    Outcome::Unknown,
+                    "was committed and dropped before a restart",
+                );
             }
-            says(w, unacknowledged, Outcome::Committed, "is still in `committed`");
+            expect_outcome(w, unacknowledged, Outcome::Committed, "is still in `committed`");
         });
     }
 }
 
 /// The log becomes shorter while two commits are open. A crash at each effect keeps some of the unsynced writes.
 pub fn a_crash_keeps_a_part_of_the_shorter_log(t: &mut Test) {
-    for (whole, k) in (1..=3).flat_map(|whole| (1..EFFECTS).map(move |k| (whole, k))) {
+    for (whole, effect) in (1..=3).flat_map(|whole| (1..EFFECTS).map(move |effect| (whole, effect)))
+    {
         t.script(&remembering(100, 0), (), |w| {
             let ended = succeeds(w, Op::Run(vec![add(A, 1)]), "A is the only participant");
             let [first, second, third] = [(); 3].map(|()| committed_without_the_client(w));
-            w.pause_at_effect(COORDINATOR, k);
+            w.pause_at_effect(COORDINATOR, effect);
             acknowledges(w, second);
             w.crash_keeping(COORDINATOR, |_| Kept { whole, torn: 0 });
             w.restart(COORDINATOR);
-            let when = format!("a crash after {k} effects kept {whole} unsynced writes");
+            let when = format!("a crash after {effect} effects kept {whole} unsynced writes");
             for gid in [ended, first, second, third] {
                 let text = format!("{when}: the outcome of {gid}");
-                let said = outcome(w, gid);
-                w.expect_eq(said, Outcome::Committed, text);
+                let actual = outcome(w, gid);
+                w.expect_eq(actual, Outcome::Committed, text);
             }
             let mut open = see_coordinator(w).committed;
             open.retain(|commit| commit.gid != second && commit.unacknowledged.contains(&CLIENT));

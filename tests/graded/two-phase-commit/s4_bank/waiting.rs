@@ -9,7 +9,7 @@ use node::{LocalTime, OpId};
 use sim::{Script, Test, ms};
 
 /// A statement on account `n` of a bank of [`wide`].
-fn at(n: u32, action: Action) -> Job {
+fn on_account(n: u32, action: Action) -> Job {
     named(A, &format!("a{n}"), action)
 }
 
@@ -25,23 +25,33 @@ fn waits(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job]) -> OpId {
 /// Work goes on in the order of its arrival, where it has stopped, and keeps what it has locked.
 pub fn work_goes_on_in_its_order(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
-        does(w, tx(9), 1, &[at(0, Action::Add(1))]);
+        does(w, tx(9), 1, &[on_account(0, Action::Add(1))]);
         let order = [5, 3, 6, 4];
-        let all = order.map(|n| {
-            waits(w, tx(n), 1, &[at(n, Action::Add(1)), at(0, Action::Add(1)), at(n, Action::Read)])
+        let ops = order.map(|n| {
+            waits(
+                w,
+                tx(n),
+                1,
+                &[
+                    on_account(n, Action::Add(1)),
+                    on_account(0, Action::Add(1)),
+                    on_account(n, Action::Read),
+                ],
+            )
         });
         commits(w, A, tx(9));
-        for ((n, id), balance) in order.into_iter().zip(all).zip(102..) {
-            let left = left_by(w, tx(n), heard(w, id));
+        for ((n, id), balance) in order.into_iter().zip(ops).zip(102..) {
+            let balances = left_by(w, tx(n), heard(w, id));
             let text = format!("work arrived in the order {order:?}: the rows of {}", tx(n));
-            w.expect_eq(left, vec![Some(101), Some(balance), Some(101)], text);
+            w.expect_eq(balances, vec![Some(101), Some(balance), Some(101)], text);
             commits(w, A, tx(n));
         }
     });
     t.script(&wide(locking()), (), |w| {
-        does(w, tx(9), 1, &[at(1, Action::Add(1))]);
-        let reader = waits(w, tx(3), 1, &[at(0, Action::Share), at(1, Action::Share)]);
-        let writers = [0, 1].map(|n| waits(w, tx(1 + n), 1, &[at(n, Action::Add(1))]));
+        does(w, tx(9), 1, &[on_account(1, Action::Add(1))]);
+        let reader =
+            waits(w, tx(3), 1, &[on_account(0, Action::Share), on_account(1, Action::Share)]);
+        let writers = [0, 1].map(|n| waits(w, tx(1 + n), 1, &[on_account(n, Action::Add(1))]));
         commits(w, A, tx(9));
         left_by(w, tx(3), heard(w, reader));
         let early = writers.map(|id| heard(w, id));
@@ -60,9 +70,9 @@ pub fn work_goes_on_in_its_order(t: &mut Test) {
 /// A transaction is aborted while its work waits. The work is dropped, and the work behind it goes on.
 pub fn ended_work_is_dropped(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
-        does(w, tx(9), 1, &[at(0, Action::Share)]);
-        waits(w, tx(2), 1, &[at(0, Action::Add(1))]);
-        let reader = waits(w, tx(1), 1, &[at(0, Action::Share)]);
+        does(w, tx(9), 1, &[on_account(0, Action::Share)]);
+        waits(w, tx(2), 1, &[on_account(0, Action::Add(1))]);
+        let reader = waits(w, tx(1), 1, &[on_account(0, Action::Share)]);
         aborts(w, A, tx(2));
         left_by(w, tx(1), heard(w, reader));
         for n in [9, 1] {
@@ -78,11 +88,11 @@ pub fn ended_work_is_dropped(t: &mut Test) {
 pub fn refusals_follow_each_other(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
         for n in 1..=5 {
-            does(w, tx(n), 1, &[at(n, Action::Add(1))]);
+            does(w, tx(n), 1, &[on_account(n, Action::Add(1))]);
         }
-        let all = [1, 2, 3, 4].map(|n| waits(w, tx(n), 2, &[at(n + 1, Action::Add(-200))]));
+        let ops = [1, 2, 3, 4].map(|n| waits(w, tx(n), 2, &[on_account(n + 1, Action::Add(-200))]));
         commits(w, A, tx(5));
-        for id in all {
+        for id in ops {
             let text = "four transactions wait in a chain, and each overdraws its account. One of the replies";
             w.expect_eq(heard(w, id), Some(Reply::Refused(Refused::Overdrawn)), text);
         }
@@ -92,9 +102,9 @@ pub fn refusals_follow_each_other(t: &mut Test) {
 /// Work that has got its lock does not give up when its timer fires.
 pub fn a_late_timer_ends_nothing(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
-        does(w, tx(1), 1, &[at(0, Action::Share)]);
-        does(w, tx(2), 1, &[at(1, Action::Add(1))]);
-        waits(w, tx(3), 1, &[at(0, Action::Share), at(1, Action::Add(1))]);
+        does(w, tx(1), 1, &[on_account(0, Action::Share)]);
+        does(w, tx(2), 1, &[on_account(1, Action::Add(1))]);
+        waits(w, tx(3), 1, &[on_account(0, Action::Share), on_account(1, Action::Add(1))]);
         commits(w, A, tx(2));
         w.run_for(ms(1_000));
         votes(w, A, tx(3), Vote::Yes);
@@ -121,10 +131,10 @@ pub fn the_timer_keeps_its_time(t: &mut Test) {
     ];
     let mut due = None;
     for (millis, input, since, what) in steps {
-        let at = Moment { now: LocalTime::from_micros(millis * 1_000), ..moment(A) };
+        let step_time = Moment { now: LocalTime::from_micros(millis * 1_000), ..moment(A) };
         due = due.filter(|_| input != fires());
         let mut out = Output::default();
-        driver::step(&mut bank, at, &cfg, &mut files, input, &mut out);
+        driver::step(&mut bank, step_time, &cfg, &mut files, input, &mut out);
         for change in out.timers {
             match change {
                 TimerChange::Set(Timer::LockWait(gid), after) if gid == tx(1) => {
@@ -141,20 +151,25 @@ pub fn the_timer_keeps_its_time(t: &mut Test) {
     }
 }
 
-/// The transactions of `circle` wait for each other. One must give up and free its locks, and it is not the oldest.
+/// The transactions of `cycle` wait for each other. One must give up and free its locks, and it is not the oldest.
 #[track_caller]
-fn one_gives_up(w: &mut Script<Cast>, circle: &[(Gid, OpId)], how: &str) {
+fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
     w.run_for(ms(1_000));
     let refused = |id: OpId| heard(w, id) == Some(Reply::Refused(Refused::Deadlock));
-    let gone: Vec<Gid> = circle.iter().filter(|(_, id)| refused(*id)).map(|(g, _)| *g).collect();
-    let all: Vec<Gid> = circle.iter().map(|(gid, _)| *gid).collect();
-    let right = !gone.is_empty() && all.iter().min().is_some_and(|oldest| !gone.contains(oldest));
-    let text = "one of them should give up, but not the oldest. These gave up";
-    w.expect(right, format!("{all:?} are waiting for each other {how}, so {text}: {gone:?}"));
-    let bank = see_bank(w, A);
-    let mut left = bank.branches.iter().map(|branch| branch.gid).chain(bank.waiting);
+    let victims: Vec<Gid> =
+        cycle.iter().filter(|(_, id)| refused(*id)).map(|(gid, _)| *gid).collect();
+    let all: Vec<Gid> = cycle.iter().map(|(gid, _)| *gid).collect();
+    let is_valid =
+        !victims.is_empty() && all.iter().min().is_some_and(|oldest| !victims.contains(oldest));
+    let expectation = "one of them should give up, but not the oldest. These gave up";
     w.expect(
-        !left.any(|gid| gone.contains(&gid)),
+        is_valid,
+        format!("{all:?} are waiting for each other {how}, so {expectation}: {victims:?}"),
+    );
+    let bank = see_bank(w, A);
+    let mut remaining = bank.branches.iter().map(|branch| branch.gid).chain(bank.waiting);
+    w.expect(
+        !remaining.any(|gid| victims.contains(&gid)),
         "a transaction that gives up should be removed from the bank",
     );
 }
@@ -165,25 +180,28 @@ pub fn every_circle_is_broken(t: &mut Test) {
     for order in [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]] {
         let [holder, writer, reader] = order.map(tx);
         t.script(&scene, (), |w| {
-            does(w, holder, 1, &[at(0, Action::Share)]);
-            let circle = [
-                (writer, waits(w, writer, 1, &[at(0, change)])),
-                (reader, waits(w, reader, 1, &[at(1, change), at(0, Action::Share)])),
-                (holder, waits(w, holder, 2, &[at(1, change)])),
+            does(w, holder, 1, &[on_account(0, Action::Share)]);
+            let cycle = [
+                (writer, waits(w, writer, 1, &[on_account(0, change)])),
+                (
+                    reader,
+                    waits(w, reader, 1, &[on_account(1, change), on_account(0, Action::Share)]),
+                ),
+                (holder, waits(w, holder, 2, &[on_account(1, change)])),
             ];
-            one_gives_up(w, &circle, "(one of them is behind another in the queue)");
+            one_gives_up(w, &cycle, "(one of them is behind another in the queue)");
         });
     }
     let later = |seq| Gid { epoch: 2, ..tx(seq) };
     for (old, young) in [(tx(1), tx(2)), (tx(9), later(1))] {
         t.script(&scene, (), |w| {
-            does(w, later(5), 1, &[at(0, Action::Share)]);
-            does(w, old, 1, &[at(0, Action::Share)]);
-            let circle = [
-                (young, waits(w, young, 1, &[at(1, change), at(0, change)])),
-                (old, waits(w, old, 2, &[at(1, change)])),
+            does(w, later(5), 1, &[on_account(0, Action::Share)]);
+            does(w, old, 1, &[on_account(0, Action::Share)]);
+            let cycle = [
+                (young, waits(w, young, 1, &[on_account(1, change), on_account(0, change)])),
+                (old, waits(w, old, 2, &[on_account(1, change)])),
             ];
-            one_gives_up(w, &circle, "(one of them is also waiting for a younger reader)");
+            one_gives_up(w, &cycle, "(one of them is also waiting for a younger reader)");
         });
     }
 }

@@ -9,7 +9,7 @@ use dist_commit::{
 use sim::{Script, Test, ms};
 
 /// The transactions that the driver at [`A`] shows.
-fn known(w: &Script<Cast>) -> Vec<Gid> {
+fn driver_transactions(w: &Script<Cast>) -> Vec<Gid> {
     match w.view(A) {
         Some(View::Driver(driver)) => driver.transactions,
         other => panic!("{A} should be a driver, but its view is {other:?}"),
@@ -21,8 +21,9 @@ fn prepared() -> SqlResult {
 }
 
 /// The driver's votes about `gid` so far: how often yes, and how often another vote.
-fn votes_about(w: &Script<Cast>, gid: Gid) -> (usize, usize) {
-    let is_vote = |msg: &Msg| matches!(msg, Msg::Reply(of, Reply::Vote(_)) if *of == gid);
+fn count_votes(w: &Script<Cast>, gid: Gid) -> (usize, usize) {
+    let is_vote =
+        |msg: &Msg| matches!(msg, Msg::Reply(voted_on, Reply::Vote(_)) if *voted_on == gid);
     let yes = w.count_sent(A, CLIENT, |msg| *msg == Msg::Reply(gid, Reply::Vote(Vote::Yes)));
     (yes, w.count_sent(A, CLIENT, is_vote) - yes)
 }
@@ -35,11 +36,11 @@ pub fn a_copy_gets_no_early_vote(t: &mut Test) {
         for _ in 0..2 {
             ask(w, A, tx(1), prepare());
             let text = "the database hasn't replied yet. The driver's (yes votes, other votes)";
-            w.expect_eq(votes_about(w, tx(1)), (0, 0), text);
+            w.expect_eq(count_votes(w, tx(1)), (0, 0), text);
         }
         w.release(A, SERVER_A);
         w.run_for(ms(5));
-        let (yes, other) = votes_about(w, tx(1));
+        let (yes, other) = count_votes(w, tx(1));
         let text = format!(
             "the database prepared the transaction, so the driver should only vote yes, but \
             it sent {yes} yes votes and {other} others"
@@ -52,7 +53,7 @@ pub fn a_copy_gets_no_early_vote(t: &mut Test) {
         ask(w, A, tx(1), prepare());
         let text = "the database may have prepared the transaction, and the driver is asked again. \
             Its (yes votes, other votes)";
-        w.expect_eq(votes_about(w, tx(1)), (0, 0), text);
+        w.expect_eq(count_votes(w, tx(1)), (0, 0), text);
     });
 }
 
@@ -93,7 +94,7 @@ pub fn an_abort_in_every_phase(t: &mut Test) {
             w.release(A, SERVER_A);
             w.run_for(ms(5));
             let inquiries =
-                |w: &Script<Cast>| w.count_sent(A, CLIENT, |m| *m == Msg::Inquiry(tx(1)));
+                |w: &Script<Cast>| w.count_sent(A, CLIENT, |msg| *msg == Msg::Inquiry(tx(1)));
             let before = inquiries(w);
             w.fire(A, &Timer::Sweep);
             w.run_for(ms(5));
@@ -102,13 +103,17 @@ pub fn an_abort_in_every_phase(t: &mut Test) {
             }
             let when = format!("a transaction that {phase} is aborted");
             w.expect_eq(prepared_on(w, &SERVERS), Vec::new(), format!("{when}. Still prepared"));
-            w.expect_eq(known(w), vec![], format!("{when}. The driver's transactions"));
-            let acknowledged = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Finished(_)));
-            let sent = w.count_sent(A, CLIENT, acknowledged);
-            w.expect_eq(sent, 0, format!("{when}. Acknowledgments sent"));
-            let left = does(w, tx(2), 1, &[add(A, -20)]);
             w.expect_eq(
-                left,
+                driver_transactions(w),
+                vec![],
+                format!("{when}. The driver's transactions"),
+            );
+            let is_ack = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Finished(_)));
+            let sent = w.count_sent(A, CLIENT, is_ack);
+            w.expect_eq(sent, 0, format!("{when}. Acknowledgments sent"));
+            let balances = does(w, tx(2), 1, &[add(A, -20)]);
+            w.expect_eq(
+                balances,
                 vec![Some(80)],
                 format!("{when}. The balance after the next one withdraws 20 from 100"),
             );
@@ -118,31 +123,33 @@ pub fn an_abort_in_every_phase(t: &mut Test) {
 
 /// The driver acknowledges a commit when it has ended, and not before, and forgets it, also after a restart.
 pub fn a_commit_ends_with_its_result(t: &mut Test) {
-    let ends =
+    let final_results =
         [SqlResult::Tag("COMMIT PREPARED".into()), SqlResult::Error(UNDEFINED_OBJECT.into())];
-    for (end, restart) in ends.iter().flat_map(|end| [(end, false), (end, true)]) {
+    for (final_result, restart) in
+        final_results.iter().flat_map(|final_result| [(final_result, false), (final_result, true)])
+    {
         t.script(&driver_alone(), (), |w| {
             vote_after(w, 1, prepared());
             if restart {
                 restarts(w, A);
             }
             let query = Query::CommitPrepared(name_of(OWNER, A, tx(1)));
-            let open = [SqlResult::Lost, SqlResult::Error(OTHER_DATABASE.into())];
-            for (result, n) in open.iter().chain([end]).zip(1..) {
+            let inconclusive = [SqlResult::Lost, SqlResult::Error(OTHER_DATABASE.into())];
+            for (result, n) in inconclusive.iter().chain([final_result]).zip(1..) {
                 let commit = asks(w, A, tx(1), Request::Finish(Decision::Commit));
                 w.run_for(ms(5));
-                let is_it = |msg: &Msg| matches!(msg, Msg::Query(_, sent) if *sent == query);
-                let sent = w.count_sent(A, CLIENT, is_it);
+                let is_commit_query = |msg: &Msg| matches!(msg, Msg::Query(_, sent) if *sent == query);
+                let sent = w.count_sent(A, CLIENT, is_commit_query);
                 w.expect(
                     sent >= n,
                     format!("the decision arrived {n} times, but the driver only sent {query:?} {sent} times"),
                 );
                 answers(w, Session::Control, query.clone(), result.clone());
-                let text = format!("the database replied {result:?}");
-                let wanted = (result == end).then_some(Reply::Finished(Decision::Commit));
-                w.expect_eq(heard(w, commit), wanted, format!("{text}. The acknowledgment"));
+                let context = format!("the database replied {result:?}");
+                let expected = (result == final_result).then_some(Reply::Finished(Decision::Commit));
+                w.expect_eq(heard(w, commit), expected, format!("{context}. The acknowledgment"));
             }
-            w.expect_eq(known(w), vec![], "the commit has ended. The driver's transactions");
+            w.expect_eq(driver_transactions(w), vec![], "the commit has ended. The driver's transactions");
         });
     }
 }
@@ -153,15 +160,15 @@ pub fn every_orphan_is_asked_about(t: &mut Test) {
     t.script(&scene, (), |w| {
         vote_after(w, 1, prepared());
         vote_after(w, 2, SqlResult::Lost);
-        let own = [tx(1), tx(2), tx(3), Gid { coordinator: COORDINATOR, ..tx(4) }];
+        let ours = [tx(1), tx(2), tx(3), Gid { coordinator: COORDINATOR, ..tx(4) }];
         let mut names = vec!["payroll-7".to_owned(), name_of(OWNER, B, tx(5))];
-        names.extend(own.map(|gid| name_of(OWNER, A, gid)));
+        names.extend(ours.map(|gid| name_of(OWNER, A, gid)));
         for _ in 0..3 {
             let found = SqlResult::Prepared(names.clone());
             w.op(CLIENT, Op::Say(A, Msg::Result(Session::Control, Query::PreparedXacts, found)));
             w.run_for(SWEEP);
         }
-        for gid in own {
+        for gid in ours {
             let asked = w.count_sent(A, gid.coordinator, |msg| *msg == Msg::Inquiry(gid));
             w.expect(
                 asked > 0,
