@@ -66,6 +66,7 @@ fn a_follower_stores_what_it_fetched() {
         let scene = brokers(3, 1, &[S1, S2]).configured(one_batch);
         t.script(&scene, always(), |w| {
             start(w);
+
             // S2's requests take long. Meanwhile S1 commits three records alone.
             w.hold(S2, S1);
             drop_out(w, S2);
@@ -75,36 +76,61 @@ fn a_follower_stores_what_it_fetched() {
                 store(w, S1, text);
             }
             w.release(S2, S1);
+
             let deliver_response = |w: &mut Script<Cast>, value: &str, high_watermark: u64| {
                 let watermark = Offset(high_watermark);
-                let is_match = |msg: &Msg| matches!(msg, Msg::Fetched(response) if response.high_watermark == watermark && contains_value(response, value));
+                let is_match = |msg: &Msg| {
+                    let Msg::Fetched(response) = msg else { return false };
+                    response.high_watermark == watermark && contains_value(response, value)
+                };
                 let to_s2 = |(_, to, msg): &(Addr, Addr, &Msg)| *to == S2 && is_match(msg);
                 let was_sent = w.run_until(ms(100), |w| w.waiting().iter().any(to_s2));
-                w.expect(was_sent, format!("broker 2 asked for more, so it should be sent `{value}`"));
+                w.expect(
+                    was_sent,
+                    format!("broker 2 asked for more, so it should be sent `{value}`"),
+                );
                 w.deliver(S1, S2, is_match);
             };
+
             deliver_response(w, "a", 3);
-            let text = "the first response has one record and high watermark 3";
-            w.expect_eq(values(w, S2), vec!["a".to_owned()], text);
-            w.expect_eq(replica(w, S2).high_watermark, Offset(1), "the high watermark of broker 2, which has one record");
+            w.expect_eq(
+                values(w, S2),
+                vec!["a".to_owned()],
+                "the first response has one record and high watermark 3",
+            );
+            w.expect_eq(
+                replica(w, S2).high_watermark,
+                Offset(1),
+                "the high watermark of broker 2, which has one record",
+            );
+
             deliver_response(w, "a", 3);
             w.expect_eq(values(w, S2), vec!["a".to_owned()], "the same response arrived again");
+
             deliver_response(w, "b", 3);
             deliver_response(w, "a", 1);
-            let text = "an old response arrived after a newer one";
-            w.expect_eq(values(w, S2), vec!["a".to_owned(), "b".to_owned()], text);
+            w.expect_eq(
+                values(w, S2),
+                vec!["a".to_owned(), "b".to_owned()],
+                "an old response arrived after a newer one",
+            );
+
             w.release(S1, S2);
             agree(w, S1, S2);
         });
+
         marks::every_kind_of_answer(t);
     });
 }
 
 /// Whether an answer has this record.
 fn contains_value(fetched: &Fetched, value: &str) -> bool {
-    let records = fetched.batches.iter().flat_map(|batch| batch.records().unwrap_or_default());
-    let mut values = records.filter_map(|record| record.value);
-    values.any(|found| found.as_bytes() == value.as_bytes())
+    fetched
+        .batches
+        .iter()
+        .flat_map(|batch| batch.records().unwrap_or_default())
+        .filter_map(|record| record.value)
+        .any(|found| found.as_bytes() == value.as_bytes())
 }
 
 #[test]
@@ -122,6 +148,7 @@ fn what_is_committed() {
                 }
             }
         }
+
         marks::only_the_ends_commit(t);
     });
 }
@@ -140,15 +167,19 @@ fn check_committed(t: &mut Test, partition: &Partition, proposed: Option<&BTreeS
             });
             let mut progress = known_by_s1(0, 0, &followers.collect::<Vec<_>>());
             progress.proposed = proposed.cloned();
+
             // Each of them may be the next leader.
             let candidates = partition.isr.iter().chain(proposed.into_iter().flatten());
             let has_reached = |addr: &Addr, end: u64| {
-                let fetch = last_fetches.iter().find(|(last_fetches, _)| last_fetches == addr);
-                fetch.is_none_or(|(_, fetch)| fetch.is_some_and(|msg| msg.0 == 4 && msg.1 >= end))
+                let entry = last_fetches.iter().find(|(follower, _)| follower == addr);
+                entry.is_none_or(|(_, fetch)| {
+                    fetch.is_some_and(|(epoch, log_end)| epoch == 4 && log_end >= end)
+                })
             };
             let all_reached = |end: &u64| candidates.clone().all(|addr| has_reached(addr, *end));
             let enough = partition.isr.len() >= partition.min_insync;
             let expected = (1..=2).rev().find(all_reached).filter(|_| enough).unwrap_or(0);
+
             let actual = progress.committed(partition, Offset(2)).unwrap_or_default();
             t.check_eq(
                 actual,
@@ -217,8 +248,9 @@ fn who_is_in_sync() {
                 "it is missing records 3 and 4, which may be committed",
             ),
         ];
+
         for (member, fetch, since, expected, reason) in cases {
-            let isr = BTreeSet::from_iter([S1].into_iter().chain(member.then_some(S2)));
+            let isr: BTreeSet<Addr> = [S1].into_iter().chain(member.then_some(S2)).collect();
             let fetch = fetch.map(|(epoch, end, caught_up)| (S2, fetched(epoch, end, caught_up)));
             let progress = known_by_s1(since, 5, fetch.as_slice());
             let actual = progress.in_sync(&led_by_s1(1, &isr), Offset(3), at(1_000), ms(100));
@@ -234,6 +266,7 @@ fn who_is_in_sync() {
                 "broker 3 was dropped and never fetched, so it should stay out",
             );
         }
+
         let ahead = known_by_s1(500, 5, &[(S2, fetched(4, 6, 1_000))]);
         let alone = led_by_s1(1, &BTreeSet::from([S1]));
         let actual = ahead.in_sync(&alone, Offset(7), at(1_000), ms(100));
@@ -241,6 +274,7 @@ fn who_is_in_sync() {
             !actual.contains(&S2),
             "broker 2 is missing committed record 6, so it should stay out",
         );
+
         marks::fetching_is_not_catching_up(t);
     });
 }
@@ -252,17 +286,19 @@ fn who_may_lead() {
             for elr in sets().filter(|elr| elr.is_disjoint(&isr)) {
                 for alive in sets() {
                     let mut partition = Partition::new(ALL.to_vec(), 3, LeaderEpoch(4));
-                    (partition.isr, partition.elr) = (isr.clone(), elr.clone());
+                    partition.isr = isr.clone();
+                    partition.elr = elr.clone();
+
                     let live = |set: &BTreeSet<Addr>| -> BTreeSet<Addr> { set & &alive };
-                    let first = Some(live(&isr)).filter(|set| !set.is_empty());
-                    let candidates = first.unwrap_or_else(|| live(&elr));
+                    let candidates = if live(&isr).is_empty() { live(&elr) } else { live(&isr) };
                     let actual = partition.elect(&alive);
                     let is_valid =
                         actual.map_or(candidates.is_empty(), |leader| candidates.contains(&leader));
                     t.check(
                         is_valid,
                         format!(
-                            "in sync: {}; eligible: {}; alive: {}. Valid choices for the next leader: {}. Chosen: {}",
+                            "in sync: {}; eligible: {}; alive: {}. Valid choices for the next \
+                             leader: {}. Chosen: {}",
                             names(&isr),
                             names(&elr),
                             names(&alive),
@@ -294,7 +330,8 @@ fn who_else_may_lead() {
                             names(&partition.still_eligible(&next)),
                             names(&expected),
                             format!(
-                                "min_insync is {min_insync}. In sync: {}, changing to {}. Eligible before: {}. Eligible after",
+                                "min_insync is {min_insync}. In sync: {}, changing to {}. \
+                                 Eligible before: {}. Eligible after",
                                 names(&isr),
                                 names(&next),
                                 names(&elr)
@@ -313,16 +350,21 @@ fn whom_the_controller_believes() {
         let set = |all: &[Addr]| all.iter().copied().collect::<BTreeSet<_>>();
         let partition = led_by_s1(1, &set(&[S1, S3]));
         let propose = |from: Addr, version: u32, isr: &[Addr], alive: &[Addr]| {
-            let (leader_epoch, partition_epoch) = (LeaderEpoch(4), PartitionEpoch(version));
-            let proposal = AlterPartition { leader_epoch, partition_epoch, isr: set(isr) };
+            let proposal = AlterPartition {
+                leader_epoch: LeaderEpoch(4),
+                partition_epoch: PartitionEpoch(version),
+                isr: set(isr),
+            };
             partition.accepts(from, &proposal, &set(alive))
         };
+
         t.check(propose(S1, 9, &[S1], &ALL), "should accept: the leader drops broker 3");
         t.check(propose(S1, 9, &[S1, S2, S3], &ALL), "should accept: the leader adds broker 2");
         t.check(
             propose(S1, 9, &[S1, S2], &[S1, S2]),
             "should accept: broker 3 is down, but it is being dropped",
         );
+
         t.check(!propose(S3, 9, &[S1, S3], &ALL), "should reject: broker 3 is not the leader");
         t.check(
             !propose(S1, 8, &[S1, S2], &ALL),
@@ -337,13 +379,18 @@ fn whom_the_controller_believes() {
             "should reject: the set keeps broker 3, which is down",
         );
         t.check(!propose(S1, 9, &[S1], &[S2, S3]), "should reject: the leader is not alive");
+
         let stranger = Addr(7);
         let alive = [S1, S2, S3, stranger];
         t.check(!propose(S1, 9, &[S1, stranger], &alive), "should reject: node 7 is not a replica");
+
         let mut leaderless = partition.clone();
         leaderless.leader = None;
-        let (leader_epoch, partition_epoch) = (LeaderEpoch(4), PartitionEpoch(9));
-        let proposal = AlterPartition { leader_epoch, partition_epoch, isr: set(&[S1]) };
+        let proposal = AlterPartition {
+            leader_epoch: LeaderEpoch(4),
+            partition_epoch: PartitionEpoch(9),
+            isr: set(&[S1]),
+        };
         t.check(
             !leaderless.accepts(S1, &proposal, &set(&ALL)),
             "should reject: broker 1 is no longer the leader",
@@ -361,10 +408,13 @@ fn a_record_is_acknowledged() {
             let stored = w.run_until(ms(100), |w| is_stored(w, producer));
             w.expect(stored, "all brokers are up, so the record should be committed");
             for broker in ALL {
-                let text =
-                    format!("{} is in sync, so it should have the record by now", names([&broker]));
-                w.expect_eq(values(w, broker), vec!["pay 4711".to_owned()], text);
+                w.expect_eq(
+                    values(w, broker),
+                    vec!["pay 4711".to_owned()],
+                    format!("{} is in sync, so it should have the record by now", names([&broker])),
+                );
             }
+
             w.run_for(ms(1));
             w.expect(
                 w.answer(consumer).is_some(),
@@ -384,11 +434,13 @@ fn a_lagging_replica_never_leads() {
             cut(w, S1, S3);
             drop_out(w, S3);
             store(w, S1, "pay 4711");
+
             w.crash(S1);
             w.crash(S2);
             expire(w, S1);
             expire(w, S2);
             w.expect_eq(leader(w), None, "only broker 3 is alive, and it is missing the record");
+
             w.restart(S2);
             let leads = w.run_until(ms(100), |w| replica(w, S2).leads);
             w.expect(leads, "broker 2 is back and has the record, so it should lead");
@@ -412,13 +464,15 @@ fn the_last_replica_standing() {
             store(w, S1, "pay 4711");
             cut(w, S1, S2);
             drop_out(w, S2);
+
             // Its machine loses its power, and all that was not synced.
             w.crash(S1);
             w.restart(S1);
             let leads = w.run_until(ms(100), |w| replica(w, S2).leads);
             w.expect(
                 leads,
-                "broker 2 should lead: it is out of sync but has every committed record, and broker 1 may not",
+                "broker 2 should lead: it is out of sync but has every committed record, and \
+                 broker 1 may not",
             );
             w.expect_eq(values(w, S2), vec!["pay 4711".to_owned()], "broker 2's log");
         });
@@ -432,15 +486,18 @@ fn nothing_is_read_below_the_minimum() {
             start(w);
             cut(w, S1, S2);
             drop_out(w, S2);
+
             let consumer = w.op(S1, read(0));
             w.op(S1, produce_fast("pay 4711"));
             w.run_for(ms(5));
+
             lose(w, S1);
             w.expect_eq(leader(w), Some(S2), "broker 2 is alive and has every committed record");
             w.run_for(ms(5));
-            let text =
-                "a consumer read a record that only broker 1 had, but a commit needs two replicas";
-            w.expect(w.answer(consumer).is_none(), text);
+            w.expect(
+                w.answer(consumer).is_none(),
+                "a consumer read a record that only broker 1 had, but a commit needs two replicas",
+            );
         });
     });
 }
@@ -462,11 +519,13 @@ fn a_proposal_is_not_a_decision() {
             start(w);
             store(w, S1, "pay 4711");
             w.run_for(ms(5));
+
             cut(w, S1, S2);
             w.hold(S1, CONTROLLER);
             wait_for_proposal(w);
             let pay = w.op(S1, produce("pay 4712"));
             w.run_for(ms(5));
+
             lose(w, S1);
             w.expect_eq(
                 leader(w),
@@ -491,6 +550,7 @@ fn an_old_fetch_proves_nothing() {
             w.op(S1, produce_fast("a"));
             w.run_for(ms(5));
             w.expect_eq(values(w, S2), vec!["a".to_owned()], "broker 2 should fetch from broker 1");
+
             // S3 does not have the record, so it was not committed.
             elect(w, S3);
             w.run_for(ms(5));
@@ -499,13 +559,16 @@ fn an_old_fetch_proves_nothing() {
                 Vec::new(),
                 "broker 2 follows broker 3, which has no records",
             );
+
             w.hold(S2, S1);
             lose(w, S3);
             elect(w, S1);
             w.run_for(ms(5));
+
             let pay = w.op(S1, produce("pay 4711"));
             w.run_for(ms(5));
             let acked_early = is_stored(w, pay);
+
             lose(w, S1);
             w.expect_eq(leader(w), Some(S2), "only broker 2 is alive, and it is in sync");
             w.run_for(ms(5));
@@ -525,14 +588,17 @@ fn a_late_proposal() {
             cut(w, S1, S2);
             w.hold(S1, CONTROLLER);
             wait_for_proposal(w);
+
             elect(w, S3);
             cut(w, S1, S3);
             expire(w, S1);
             store(w, S3, "pay 4711");
+
             w.fire(S1, &Timer::Heartbeat);
             w.deliver(S1, CONTROLLER, |msg| matches!(msg, Msg::Heartbeat { .. }));
             w.deliver(S1, CONTROLLER, |msg| matches!(msg, Msg::AlterPartition(_)));
             w.run_for(ms(5));
+
             lose(w, S3);
             w.expect_eq(
                 leader(w),
@@ -557,6 +623,7 @@ fn every_order_of_a_shrinking_set() {
             start(w);
             store(w, S1, "pay 4711");
             w.run_for(ms(5));
+
             w.hold(S2, S1);
             w.hold(S1, CONTROLLER);
             wait_for_proposal(w);
@@ -582,8 +649,10 @@ fn producer(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
 fn many_followers_come_and_go() {
     grade("E-I1 CommittedDurable", |t| {
         let mut faults = Faults::network();
-        (faults.crash, faults.pause) = (0.04, 0.03);
+        faults.crash = 0.04;
+        faults.pause = 0.03;
         let faults = faults.only(FaultKind::Crash, &[S2, S3]);
+
         let long_session = |_: Addr, cfg: &mut CastConfig| {
             if let CastConfig::Controller(cfg) = cfg {
                 cfg.session = ms(3_600_000);

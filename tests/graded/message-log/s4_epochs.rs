@@ -28,6 +28,7 @@ fn a_message_of_one_leadership() {
             t.check(!partition.concerns(LeaderEpoch(3)), text(3));
             t.check(!partition.concerns(LeaderEpoch(5)), text(5));
         }
+
         t.check(
             partition.concerns(LeaderEpoch(4)),
             "in epoch 4, a message from epoch 4 should be accepted",
@@ -72,9 +73,13 @@ fn an_epoch_begins_with_its_first_record() {
             for (epoch, offset) in log.iter().zip(0..) {
                 epochs.assign(LeaderEpoch(*epoch), Offset(offset));
             }
-            let text = format!("where the epochs start, in a log with batches from epochs {log:?}");
-            t.check_eq(epochs.starts, starts(&log, 0), text);
+            t.check_eq(
+                epochs.starts,
+                starts(&log, 0),
+                format!("where the epochs start, in a log with batches from epochs {log:?}"),
+            );
         }
+
         let mut epochs = Epochs::default();
         for (epoch, offset) in [(2, 7), (2, 10), (5, 11), (5, 31)] {
             epochs.assign(LeaderEpoch(epoch), Offset(offset));
@@ -85,6 +90,7 @@ fn an_epoch_begins_with_its_first_record() {
             expected,
             "epoch 2 has batches at 7 and 10, and epoch 5 at 11 and 31",
         );
+
         let mut epochs = Epochs::default();
         epochs.assign(LeaderEpoch(0), Offset(0));
         t.check_eq(epochs.starts, starts(&[0], 0), "the log's first batch is from epoch 0");
@@ -107,14 +113,21 @@ fn where_an_epoch_ends() {
                 t.check_eq(
                     epochs.end_of(LeaderEpoch(asked), Offset(start), end),
                     expected,
-                    format!("the end of epoch {asked} in a log from {start} to {end} with epochs {log:?}"),
+                    format!(
+                        "the end of epoch {asked} in a log from {start} to {end} with epochs \
+                         {log:?}"
+                    ),
                 );
             }
         }
+
         let epochs = Epochs { starts: starts(&[1, 2, 2, 4], 0) };
         let expected = EpochEnd { epoch: Some(LeaderEpoch(2)), end_offset: Offset(3) };
-        let text = "the end of epoch 3 in the log [1, 2, 2, 4], with the first two records deleted";
-        t.check_eq(epochs.end_of(LeaderEpoch(3), Offset(2), Offset(4)), expected, text);
+        t.check_eq(
+            epochs.end_of(LeaderEpoch(3), Offset(2), Offset(4)),
+            expected,
+            "the end of epoch 3 in the log [1, 2, 2, 4], with the first two records deleted",
+        );
     });
 }
 
@@ -139,7 +152,7 @@ impl Checker<Cast> for Keeps {
 
 /// How many records two logs have in common; `None` if no two brokers can have these logs at the same time: one leader
 /// wrote all records of an epoch, so what stands before them is the same everywhere.
-fn common(a: &[u32], b: &[u32]) -> Option<u64> {
+fn common_prefix_len(a: &[u32], b: &[u32]) -> Option<u64> {
     let prefix_len = a.iter().zip(b).take_while(|(a, b)| a == b).count();
     let impossible = a[prefix_len..].iter().any(|epoch| b[prefix_len..].contains(epoch));
     (!impossible).then_some(prefix_len as u64)
@@ -153,17 +166,20 @@ fn two_logs_find_where_they_part() {
         let all = [logs(3), long.to_vec()].concat();
         for leader_log in &all {
             for follower_log in &all {
-                let Some(common) = common(leader_log, follower_log) else { continue };
+                let Some(common) = common_prefix_len(leader_log, follower_log) else { continue };
                 let scene = with_logs(1, &[(S1, leader_log), (S2, follower_log)]);
                 t.script(&scene, (Keeps(common), LogMatching::default()), |w| {
                     let converged = w.run_until(ms(60), |w| values(w, S1) == values(w, S2));
                     let log = replica(w, S2).log;
-                    let epochs = Vec::from_iter(log.iter().map(|batch| batch.leader_epoch().0));
-                    let text = format!(
-                        "{S2} started with records from epochs {follower_log:?} and now has {epochs:?}. It should truncate at \
-                         offset {common} and end up with the leader's {leader_log:?}"
+                    let epochs: Vec<_> = log.iter().map(|batch| batch.leader_epoch().0).collect();
+                    w.expect(
+                        converged,
+                        format!(
+                            "{S2} started with records from epochs {follower_log:?} and now has \
+                             {epochs:?}. It should truncate at offset {common} and end up with \
+                             the leader's {leader_log:?}"
+                        ),
                     );
-                    w.expect(converged, text);
                 });
             }
         }
@@ -181,17 +197,22 @@ fn a_new_follower_keeps_what_was_acknowledged() {
             w.cut_link(S1, S3);
             let stored = w.run_until(ms(20), |w| is_stored(w, pay));
             w.expect(stored, "all brokers have the record, so it should be acknowledged");
+
             w.crash(S1);
             w.hold(S2, S3);
             elect(w, S2);
             w.run_for(ms(5));
+
             w.crash(S2);
             expire(w, S1);
             expire(w, S2);
             w.expect_eq(leader(w), Some(S3), "only broker 3 is alive, and it is in sync");
             w.run_for(ms(5));
-            let text = "`pay 4711` was acknowledged, and broker 3 had it";
-            w.expect_eq(values(w, S3), vec!["pay 4711".to_owned()], text);
+            w.expect_eq(
+                values(w, S3),
+                vec!["pay 4711".to_owned()],
+                "`pay 4711` was acknowledged, and broker 3 had it",
+            );
         });
     });
 }
@@ -216,6 +237,7 @@ fn two_quick_elections() {
             two_leaders(w);
             elect(w, S1);
             w.run_for(ms(10));
+
             store(w, S1, "z");
             agree(w, S1, S2);
             let expected = vec!["x".to_owned(), "z".to_owned()];
@@ -249,14 +271,17 @@ fn an_answer_of_another_leadership() {
             start(w);
             w.hold(S1, S2);
             w.op(S1, produce_fast("x"));
+
             elect(w, S2);
             let_pass(w, S1, S2, has_records);
             w.expect_eq(values(w, S1), Vec::new(), "broker 2 is the leader and does not have `x`");
+
             elect(w, S1);
             let_pass(w, S1, S2, has_records);
             // This is the answer with `x`, from the time when S1 led before.
             w.deliver(S1, S2, has_records);
             w.run_for(ms(5));
+
             let pay = w.op(S1, produce("pay 4711"));
             w.run_for(ms(2));
             let acked_early = is_stored(w, pay);
@@ -288,10 +313,12 @@ fn the_latest_offset_never_goes_back() {
             w.expect(stored, "both brokers have the record, so it should be acknowledged");
             let reported = latest(w, S1);
             w.expect_eq(reported, Some(Offset(1)), "one record is committed");
+
             elect(w, S2);
             w.run_for(ms(2));
             // S2 does not know yet that the record is committed.
             latest(w, S2);
+
             w.release(S1, S2);
             agree(w, S1, S2);
             let reported = latest(w, S2);
@@ -301,12 +328,20 @@ fn the_latest_offset_never_goes_back() {
                 "broker 1 has caught up, so broker 2 should know the latest offset",
             );
         });
-        let (since, followers) = (LocalTime::from_micros(0), Default::default());
-        let progress = Progress { me: S1, since, start: Offset(5), followers, proposed: None };
+
+        let progress = Progress {
+            me: S1,
+            since: LocalTime::from_micros(0),
+            start: Offset(5),
+            followers: Default::default(),
+            proposed: None,
+        };
         for (known, expected) in [(0, None), (4, None), (5, Some(5)), (8, Some(8))] {
-            let text =
-                format!("the leader took over with 5 records and knows that {known} are committed");
-            t.check_eq(progress.latest(Offset(known)), expected.map(Offset), text);
+            t.check_eq(
+                progress.latest(Offset(known)),
+                expected.map(Offset),
+                format!("the leader took over with 5 records and knows that {known} are committed"),
+            );
         }
     });
 }
@@ -369,12 +404,14 @@ fn add_operator(scene: Scenario<Cast>) -> Scenario<Cast> {
 fn many_elections_over_a_bad_network() {
     grade("E-I1 CommittedDurable", |t| {
         let mut faults = Faults::network();
-        (faults.crash, faults.pause) = (0.03, 0.03);
+        faults.crash = 0.03;
+        faults.pause = 0.03;
         let faults = faults
             .only(FaultKind::Crash, &ALL)
             .aim("crash the leader", leads, Strike::Crash, 0.1)
             .aim("cut off the leader", leads, Strike::Isolate, 0.1)
             .aim("mute the leader", leads, Strike::Mute, 0.05);
+
         let scene = ["pay", "order"].into_iter().fold(lively(4, 2, &ALL), add_client);
         let scene = add_operator(scene)
             .with_faults(faults)

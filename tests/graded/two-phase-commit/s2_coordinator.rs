@@ -26,13 +26,17 @@ fn a_transfer_is_committed_at_both_banks() {
         t.script(&coordinated(2, &[A, B]), Agreement::default(), |w| {
             let id = w.op(COORDINATOR, transfer(A, B, 10));
             w.run_for(MOMENT);
+
             let rows = match w.answer(id) {
                 Some(Ret::Committed { rows, .. }) => rows.clone(),
                 _ => Vec::new(),
             };
             let rows: Vec<_> = rows.into_iter().map(|(bank, row)| (bank, row.balance)).collect();
-            let text = "the client should be told `Committed`, with a row for each statement";
-            w.expect_eq(rows, vec![(A, Some(90)), (B, Some(110))], text);
+            w.expect_eq(
+                rows,
+                vec![(A, Some(90)), (B, Some(110))],
+                "the client should be told `Committed`, with a row for each statement",
+            );
             w.expect_eq(
                 money(w, &[A, B]),
                 vec![90, 110],
@@ -59,6 +63,7 @@ fn a_refusal_aborts_at_all_banks() {
             );
             w.expect_eq(money(w, &[A, B]), vec![100, 100], "balances after the abort");
             w.expect(is_free(w, A), "A did its work, so it should be told about the abort");
+
             succeeds(w, transfer(A, B, 10), "no other transaction is running");
             w.expect_eq(
                 money(w, &[A, B]),
@@ -77,21 +82,32 @@ fn one_no_is_enough() {
                 cfg.max_prepared = 0;
             }
         });
+
         t.script(&scene, always(), |w| {
             succeeds(w, Op::Run(vec![add(A, 5)]), "A can commit, and is the only participant");
+
             w.delay(B, COORDINATOR, ms(3));
             let id = w.op(COORDINATOR, transfer(A, B, 10));
             w.run_for(MOMENT);
-            w.expect(is_aborted(w, id), "A voted yes and then B voted no, so the client should be told `Aborted`");
+            w.expect(
+                is_aborted(w, id),
+                "A voted yes and then B voted no, so the client should be told `Aborted`",
+            );
             w.expect_eq(money(w, &[A, B]), vec![105, 100], "balances after the aborted transfer");
             w.expect(is_free(w, A), "A voted yes, so it should be told the decision");
+
             let both_banks = BTreeSet::from([A, B]);
-            let lists_both = |msg: &Msg| {
-                matches!(msg, Msg::Request(_, Request::Prepare { participants }) if *participants == both_banks)
+            let lists_both = |msg: &Msg| match msg {
+                Msg::Request(_, Request::Prepare { participants }) => *participants == both_banks,
+                _ => false,
             };
             let was_sent = w.count_sent(COORDINATOR, A, lists_both) > 0;
-            w.expect(was_sent, "the request to prepare should tell A who the participants are: A and B");
+            w.expect(
+                was_sent,
+                "the request to prepare should tell A who the participants are: A and B",
+            );
         });
+
         votes::a_no_waits_for_no_other_vote(t);
     });
 }
@@ -101,6 +117,7 @@ fn every_participant_has_a_vote() {
     grade("F-I3 Validity", |t| {
         t.script(&coordinated(2, &[A, B]), always(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
+
             let (id, _) = all_work(w, transfer(A, B, 10), B);
             w.crash(B);
             w.restart(B);
@@ -132,6 +149,7 @@ fn a_vote_counts_once() {
                 !answered_early,
                 "the client got a result before C voted (three votes arrived, but two were from A)",
             );
+
             w.release(C, COORDINATOR);
             w.run_for(MOMENT);
             w.expect(
@@ -144,6 +162,7 @@ fn a_vote_counts_once() {
                 "balances after moving 20 from A to the other two",
             );
         });
+
         votes::the_last_vote_decides(t);
         votes::a_late_vote_changes_nothing(t);
     });
@@ -181,6 +200,7 @@ fn a_missing_vote_is_a_no() {
                 "one vote didn't arrive within `patience`, so the transaction should be aborted",
             );
             w.expect(is_free(w, A), "A voted yes, so it should be told the decision");
+
             client_votes(w, gid, Vote::Yes);
             w.expect_eq(
                 money(w, &[A]),
@@ -189,6 +209,7 @@ fn a_missing_vote_is_a_no() {
             );
             operator_ends(w, gid, &[A]);
         });
+
         votes::the_votes_have_their_own_time(t);
     });
 }
@@ -203,13 +224,16 @@ fn a_decision_is_on_the_disk_before_anybody_learns_it() {
                 w.run_for(MOMENT);
                 restarts(w, COORDINATOR);
                 operator_ends(w, gid, &[A, B]);
+
                 let money = money(w, &[A, B]);
-                let text =
-                    format!("both banks should have moved 10, or neither, but they have {money:?}");
-                w.expect(money == [90, 110] || money == [100, 100], text);
-                let text =
-                    "the client was told `Committed`, but the decision was lost in the crash";
-                w.expect(money == [90, 110] || !is_committed(w, id), text);
+                w.expect(
+                    money == [90, 110] || money == [100, 100],
+                    format!("both banks should have moved 10, or neither, but they have {money:?}"),
+                );
+                w.expect(
+                    money == [90, 110] || !is_committed(w, id),
+                    "the client was told `Committed`, but the decision was lost in the crash",
+                );
                 succeeds(w, transfer(A, B, 1), "both accounts should be unlocked again");
             });
         }
@@ -227,6 +251,7 @@ fn no_identifier_is_given_twice() {
                 is_committed(w, first),
                 "both banks voted yes, so the transfer should be committed",
             );
+
             for _ in 0..3 {
                 restarts(w, COORDINATOR);
                 let second = w.op(COORDINATOR, transfer(A, B, 10));
@@ -236,6 +261,7 @@ fn no_identifier_is_given_twice() {
                     "the first transfer still locks B's account, so the next one should be aborted",
                 );
             }
+
             operator_ends(w, gid, &[A, B]);
             w.expect_eq(
                 money(w, &[A, B]),
@@ -257,6 +283,7 @@ fn a_decision_is_final() {
                 is_committed(w, id),
                 "both banks voted yes, so the transfer should be committed",
             );
+
             w.heal();
             w.run_for(ms(1_000));
             operator_ends(w, gid, &[A, B]);
@@ -277,6 +304,7 @@ fn a_restart_reads_every_decision() {
                 cfg.remember = 100;
             }
         });
+
         t.script(&scene, (), |w| {
             let last = succeeds(w, transfer(A, B, 10), "both banks can commit");
             let old = |seq: u32| Gid { seq: 1_000 + seq, ..last };
@@ -290,29 +318,47 @@ fn a_restart_reads_every_decision() {
             let mut log: Vec<u8> = records.iter().flat_map(record).collect();
             let torn = record(&DecisionRecord::Committed(old(4), BTreeSet::from([A])));
             log.extend(&torn[..torn.len() - 2]);
+
             w.crash(COORDINATOR);
             w.damage(COORDINATOR, DECISION_FILE, |file| *file = log);
             w.restart(COORDINATOR);
             let view = see_coordinator(w);
-            w.expect_eq(unfinished(w), vec![old(3)], "`committed`, after reading a log with a torn end");
-            w.expect_eq(view.past, vec![old(1), old(2)], "`past`, after reading a log with a torn end");
+            w.expect_eq(
+                unfinished(w),
+                vec![old(3)],
+                "`committed`, after reading a log with a torn end",
+            );
+            w.expect_eq(
+                view.past,
+                vec![old(1), old(2)],
+                "`past`, after reading a log with a torn end",
+            );
 
             let next = succeeds(w, transfer(A, B, 10), "both banks can commit");
             restarts(w, COORDINATOR);
-            let text = "a commit was written after a torn end, which task 2.5 must remove first. \
-                The coordinator's message when it restarted";
-            w.expect_eq(w.stopped(COORDINATOR), None, text);
-            let text = "`committed`, after another commit was written following a torn end";
-            w.expect_eq(unfinished(w), vec![old(3), next], text);
+            w.expect_eq(
+                w.stopped(COORDINATOR),
+                None,
+                "a commit was written after a torn end, which task 2.5 must remove first. The \
+                 coordinator's message when it restarted",
+            );
+            w.expect_eq(
+                unfinished(w),
+                vec![old(3), next],
+                "`committed`, after another commit was written following a torn end",
+            );
 
             w.crash(COORDINATOR);
             w.damage(COORDINATOR, DECISION_FILE, |file| file[9] ^= 1);
             w.restart(COORDINATOR);
             let stop_message = w.stopped(COORDINATOR).unwrap_or_default();
-            let text =
-                "the log's first record is damaged, so the coordinator should stop with `broken disk: …`";
-            w.expect(stop_message.starts_with("broken disk:"), text);
+            w.expect(
+                stop_message.starts_with("broken disk:"),
+                "the log's first record is damaged, so the coordinator should stop with `broken \
+                 disk: …`",
+            );
         });
+
         crashes::other_logs_are_read(t);
         crashes::every_state_has_its_outcome(t);
         crashes::what_was_dropped_is_read(t);
@@ -327,7 +373,8 @@ fn a_reader_needs_no_decision() {
             client_votes(w, gid, Vote::ReadOnly);
             w.expect(
                 is_committed(w, id),
-                "A voted yes and the client voted `ReadOnly`, so the transaction should be committed",
+                "A voted yes and the client voted `ReadOnly`, so the transaction should be \
+                 committed",
             );
             let decisions = w.count_sent(COORDINATOR, CLIENT, is_decision);
             w.expect_eq(decisions, 0, "decisions sent to a participant that voted `ReadOnly`");
@@ -342,8 +389,13 @@ fn a_reader_needs_no_decision() {
                 "the only participant voted `ReadOnly`, so the transaction should be committed",
             );
             let writes = w.count_syncs(COORDINATOR) - before;
-            w.expect_eq(writes, 0, "forced writes for a commit that no participant needs to be told about");
+            w.expect_eq(
+                writes,
+                0,
+                "forced writes for a commit that no participant needs to be told about",
+            );
         });
+
         crashes::a_commit_of_one_writer_is_durable(t);
     });
 }
@@ -358,17 +410,31 @@ fn a_commit_costs_few_messages_and_writes() {
                 let jobs = banks.iter().map(|bank| add(*bank, 1)).collect();
                 let id = w.op(COORDINATOR, Op::Run(jobs));
                 w.run_until(ms(100), |w| w.answer(id).is_some());
-                w.expect(is_committed(w, id), "all banks can commit, so the transaction should be committed");
+                w.expect(
+                    is_committed(w, id),
+                    "all banks can commit, so the transaction should be committed",
+                );
+
                 let writes = forced_writes(w, &banks) - before;
-                let text =
-                    format!("{writes} forced writes before the client is told are too many for {n} participants");
-                w.expect(writes <= banks.len() + 1, text);
+                w.expect(
+                    writes <= banks.len() + 1,
+                    format!(
+                        "{writes} forced writes before the client is told are too many for {n} \
+                         participants"
+                    ),
+                );
+
                 w.run_for(MOMENT);
                 let messages = count(w, &banks, |msg| {
                     is_of_commit(msg) && !matches!(msg, Msg::Reply(_, Reply::Finished(_)))
                 });
-                let text = format!("{messages} prepares, votes and decisions are too many for {n} participants");
-                w.expect(messages <= 3 * banks.len(), text);
+                w.expect(
+                    messages <= 3 * banks.len(),
+                    format!(
+                        "{messages} prepares, votes and decisions are too many for {n} \
+                         participants"
+                    ),
+                );
             });
         }
     });
@@ -379,10 +445,12 @@ fn many_runs_with_a_bad_network() {
     const BANKS: &[Addr] = &[A, B, C];
     grade("F-I1 Agreement", |t| {
         let mut faults = Faults::network();
-        (faults.crash, faults.crash_in_handler) = (0.03, 0.01);
+        faults.crash = 0.03;
+        faults.crash_in_handler = 0.01;
         let faults = faults
             .only(FaultKind::Crash, &[COORDINATOR])
             .only(FaultKind::CrashInHandler, &[COORDINATOR]);
+
         let scene = wide(coordinated(2, BANKS));
         let scene =
             ["Ann", "Ben", "Cem"].iter().fold(scene, |scene, name| mover(scene, name, BANKS, WIDE));
@@ -394,6 +462,7 @@ fn many_runs_with_a_bad_network() {
 #[track_caller]
 fn run_until_prepare_is_sent(w: &mut Script<Cast>) -> Gid {
     succeeds(w, transfer(A, B, 1), "both banks can commit");
+
     let before = w.count_sent(COORDINATOR, B, is_prepare);
     let (_, gid) = starts(w, transfer(A, B, 10));
     let asked = w.run_until(MOMENT, |w| w.count_sent(COORDINATOR, B, is_prepare) > before);
@@ -410,6 +479,7 @@ fn every_order_around_a_decision() {
     grade("F-I1 Agreement", |t| {
         t.script(&manual(coordinated(2, &[A, B])), always(), |w| {
             let gid = run_until_prepare_is_sent(w);
+
             let budget = Budget { crashes_in_handler: 1, fires: 1, ..Budget::NONE };
             let ops = [(COORDINATOR, Op::Outcome(gid))];
             w.explore(&Scope::new().client(ops).budget(budget).only_timers(is_patience_timer));
@@ -428,11 +498,13 @@ fn every_order_around_a_second_start() {
                 is_committed(w, id),
                 "both banks voted yes, so the transfer should be committed",
             );
+
             w.crash(COORDINATOR);
             let budget = Budget { fires: 1, ..Budget::NONE };
             let ops = [(COORDINATOR, transfer(A, B, 10))];
             w.explore(&Scope::new().client(ops).budget(budget).only_timers(is_patience_timer));
         });
+
         crashes::every_start_has_a_greater_number(t);
     });
 }

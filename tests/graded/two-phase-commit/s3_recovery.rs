@@ -46,9 +46,12 @@ fn a_commit_is_forgotten_when_all_know_it() {
                 vec![90, 110],
                 "balances after a transfer of 10 from A to B",
             );
-            let text =
-                "both banks acknowledged the commit. What the coordinator still has in `committed`";
-            w.expect_eq(unfinished(w), Vec::new(), text);
+            w.expect_eq(
+                unfinished(w),
+                Vec::new(),
+                "both banks acknowledged the commit. What the coordinator still has in `committed`",
+            );
+
             let before = count(w, &[A, B], is_decision);
             w.run_for(ms(1_000));
             let after = count(w, &[A, B], is_decision);
@@ -69,12 +72,14 @@ fn a_bank_in_doubt_waits_for_the_decision() {
                 is_committed(w, id),
                 "both banks voted yes, so the transfer should be committed",
             );
+
             w.run_for(questions());
             let still_prepared = promises(w, B).contains(&gid);
             w.expect(
                 still_prepared,
                 "B voted yes and can't learn the decision, so it should stay prepared",
             );
+
             w.heal();
             w.run_for(questions());
             w.expect_eq(
@@ -91,15 +96,18 @@ fn an_unprepared_transaction_is_given_up() {
     grade("F-I7 Resolve", |t| {
         t.script(&coordinated(3, &[A, B]), always(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
+
             all_work(w, transfer(A, B, 10), B);
             w.crash(COORDINATOR);
             w.run_for(silence() * 2);
             for bank in [A, B] {
-                let text = format!(
-                    "{bank} hasn't voted and the coordinator is down, so the bank should \
-                     unlock its account"
+                w.expect(
+                    is_free(w, bank),
+                    format!(
+                        "{bank} hasn't voted and the coordinator is down, so the bank should \
+                         unlock its account"
+                    ),
                 );
-                w.expect(is_free(w, bank), text);
             }
             w.expect_eq(
                 money(w, &[A, B]),
@@ -107,6 +115,7 @@ fn an_unprepared_transaction_is_given_up() {
                 "only the first transfer should be committed. Balances",
             );
         });
+
         inquiries::what_was_given_up_gets_a_no(t);
     });
 }
@@ -123,18 +132,23 @@ fn a_commit_is_remembered_until_the_last_acknowledgement() {
                     is_committed(w, id),
                     "both banks voted yes, so the transfer should be committed",
                 );
+
                 w.crash(B);
                 if restart_coordinator {
                     restarts_with_all(w);
                 }
                 w.run_for(ms(10_000));
+
                 w.heal();
                 w.cut_link(A, B);
                 w.restart(B);
                 w.run_for(questions());
-                let text = "A acknowledged the commit, and B should learn of it after being \
-                     down for 10 s. Balances";
-                w.expect_eq(money(w, &[A, B]), vec![90, 110], text);
+                w.expect_eq(
+                    money(w, &[A, B]),
+                    vec![90, 110],
+                    "A acknowledged the commit, and B should learn of it after being down for 10 \
+                     s. Balances",
+                );
             });
         }
     });
@@ -147,14 +161,16 @@ fn an_inquiry_is_no_decision() {
             let (id, gid) = all_work(w, transfer(A, B, 10), B);
             w.hold(B, COORDINATOR);
             w.run_for(MOMENT);
+
             w.fire(A, &Timer::Silence(gid));
             w.run_for(MOMENT);
             let still_prepared = [A, B].iter().all(|bank| promises(w, *bank).contains(&gid));
             w.expect(
                 still_prepared,
-                "B's vote is still on its way, so there's no decision yet and both banks \
-                 should stay prepared",
+                "B's vote is still on its way, so there's no decision yet and both banks should \
+                 stay prepared",
             );
+
             w.release(B, COORDINATOR);
             w.run_for(MOMENT);
             w.expect(
@@ -175,12 +191,15 @@ fn a_crashed_coordinator_presumes_abort() {
     grade("F-I3 Validity", |t| {
         t.script(&coordinated(3, &[A, B, C]), Validity::default(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
+
             let jobs = vec![add(A, -20), add(B, 10), add(C, 10)];
             let (_, gid) = all_work(w, Op::Run(jobs), C);
             w.hold(COORDINATOR, C);
-            let ready = |w: &Script<Cast>| [A, B].iter().all(|bank| promises(w, *bank).contains(&gid));
-            let ready = w.run_until(MOMENT, ready);
+            let both_prepared =
+                |w: &Script<Cast>| [A, B].iter().all(|bank| promises(w, *bank).contains(&gid));
+            let ready = w.run_until(MOMENT, both_prepared);
             w.expect(ready, "A and B should be asked to prepare, and vote yes");
+
             w.crash(COORDINATOR);
             w.crash(C);
             w.restart(C);
@@ -191,8 +210,13 @@ fn a_crashed_coordinator_presumes_abort() {
                 free,
                 "the coordinator is back, so A and B should learn how the transaction ended",
             );
-            let text = "bank C lost its work, so the second transaction should be aborted everywhere. Balances";
-            w.expect_eq(money(w, &[A, B, C]), vec![90, 110, 100], text);
+            w.expect_eq(
+                money(w, &[A, B, C]),
+                vec![90, 110, 100],
+                "bank C lost its work, so the second transaction should be aborted everywhere. \
+                 Balances",
+            );
+
             w.release(COORDINATOR, C);
             w.run_for(MOMENT);
         });
@@ -210,21 +234,30 @@ fn banks_help_each_other() {
                 is_committed(w, id),
                 "both banks voted yes, so the transfer should be committed",
             );
+
             w.crash(COORDINATOR);
             w.run_for(questions());
-            let text = "the coordinator is down, but B can ask A, which has committed. Balances";
-            w.expect_eq(money(w, &[A, B]), vec![90, 110], text);
+            w.expect_eq(
+                money(w, &[A, B]),
+                vec![90, 110],
+                "the coordinator is down, but B can ask A, which has committed. Balances",
+            );
         });
+
         t.script(&manual(coordinated(3, &[A, B])), always(), |w| {
             succeeds(w, transfer(A, B, 10), "both banks can commit");
             let (id, gid) = all_work(w, transfer(A, B, 10), B);
             w.hold(COORDINATOR, B);
             w.run_for(MOMENT);
+
             w.fire(A, &Timer::Silence(gid));
             w.run_for(MOMENT);
-            let text = "A is in doubt and asks B, which hasn't voted and can still force an \
-                 abort, so both should unlock";
-            w.expect(is_free(w, A) && is_free(w, B), text);
+            w.expect(
+                is_free(w, A) && is_free(w, B),
+                "A is in doubt and asks B, which hasn't voted and can still force an abort, so \
+                 both should unlock",
+            );
+
             w.release(COORDINATOR, B);
             w.run_for(MOMENT);
             w.expect(
@@ -237,6 +270,7 @@ fn banks_help_each_other() {
                 "only the first transfer should be committed. Balances",
             );
         });
+
         inquiries::a_restarted_bank_asks_every_other(t);
     });
 }
@@ -248,6 +282,7 @@ fn a_bank_says_only_what_it_knows() {
             let (_, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.cut_link(COORDINATOR, B);
             w.run_for(MOMENT);
+
             succeeds(
                 w,
                 Op::Run(vec![add(A, 5)]),
@@ -257,9 +292,10 @@ fn a_bank_says_only_what_it_knows() {
             let still_prepared = promises(w, B).contains(&gid);
             w.expect(
                 still_prepared,
-                "B should stay prepared: A committed the transfer, even though it's no \
-                longer any account's last writer",
+                "B should stay prepared: A committed the transfer, even though it's no longer \
+                 any account's last writer",
             );
+
             w.heal();
             w.run_for(questions());
             w.expect_eq(
@@ -268,6 +304,7 @@ fn a_bank_says_only_what_it_knows() {
                 "B should have learned of the commit. Balances",
             );
         });
+
         inquiries::a_bank_is_asked_twice(t);
     });
 }
@@ -279,12 +316,14 @@ fn all_in_doubt_is_blocked() {
             let (_, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
             w.crash(COORDINATOR);
             w.run_for(questions());
+
             for bank in [A, B] {
                 let still_prepared = promises(w, bank).contains(&gid);
                 w.expect(
                     still_prepared,
                     format!(
-                        "{bank} voted yes and nobody knows the decision, so it should stay prepared"
+                        "{bank} voted yes and nobody knows the decision, so it should stay \
+                         prepared"
                     ),
                 );
                 let reply = ask(w, bank, tx(1), work(1, &[add(bank, 1)]));
@@ -295,6 +334,7 @@ fn all_in_doubt_is_blocked() {
                     "the reply to another transaction that wants the same account",
                 );
             }
+
             w.restart(COORDINATOR);
             w.run_for(questions());
             w.expect(
@@ -302,9 +342,10 @@ fn all_in_doubt_is_blocked() {
                 "the coordinator is back, so both banks should end the transaction",
             );
             let money = money(w, &[A, B]);
-            let text =
-                format!("both banks should have moved 10, or neither, but they have {money:?}");
-            w.expect(money == [90, 110] || money == [100, 100], text);
+            w.expect(
+                money == [90, 110] || money == [100, 100],
+                format!("both banks should have moved 10, or neither, but they have {money:?}"),
+            );
             succeeds(w, transfer(A, B, 1), "both accounts should be unlocked");
         });
     });
@@ -338,26 +379,36 @@ fn a_late_client_is_told_the_truth() {
             });
             t.script(&scene, always(), |w| {
                 let transfers = four_transfers(w);
-                let commits = transfers.iter().filter(|(_, expected)| *expected == Outcome::Committed);
+                let commits =
+                    transfers.iter().filter(|(_, expected)| *expected == Outcome::Committed);
                 let dropped = commits.rev().nth(remember).map(|(gid, _)| *gid);
+
                 for time in ["before", "after"] {
                     for (gid, expected) in &transfers {
                         let id = w.op(COORDINATOR, Op::Outcome(*gid));
                         let response = w.answer(id).cloned();
-                        let unknown =
-                            response == Some(Ret::Outcome(Outcome::Unknown)) && Some(*gid) <= dropped;
-                        let text = format!(
-                            "`remember` is {remember}, and transaction {gid} was \
-                             {expected:?}, but a client that asked {time} a restart got {response:?}"
+                        let unknown = response == Some(Ret::Outcome(Outcome::Unknown))
+                            && Some(*gid) <= dropped;
+                        w.expect(
+                            unknown || response == Some(Ret::Outcome(*expected)),
+                            format!(
+                                "`remember` is {remember}, and transaction {gid} was \
+                                 {expected:?}, but a client that asked {time} a restart got \
+                                 {response:?}"
+                            ),
                         );
-                        w.expect(unknown || response == Some(Ret::Outcome(*expected)), text);
                     }
+
                     restarts_with_all(w);
-                    let text = "all banks acknowledged all commits. `committed` after a restart";
-                    w.expect_eq(unfinished(w), Vec::new(), text);
+                    w.expect_eq(
+                        unfinished(w),
+                        Vec::new(),
+                        "all banks acknowledged all commits. `committed` after a restart",
+                    );
                 }
             });
         }
+
         forgetting::only_what_was_dropped_is_unknown(t);
         inquiries::a_commit_is_never_called_aborted(t);
     });
@@ -368,7 +419,8 @@ fn a_shorter_log_says_the_same() {
     grade("F-I9 SafeForget", |t| {
         let scene = coordinated(3, &[A, B]).configured(|_, cfg| {
             if let CastConfig::Coordinator(cfg) = cfg {
-                (cfg.log_limit, cfg.remember) = (0, 100);
+                cfg.log_limit = 0;
+                cfg.remember = 100;
             }
         });
         for effect in 0..EFFECTS {
@@ -376,7 +428,11 @@ fn a_shorter_log_says_the_same() {
                 let (id, gid) = all_vote_yes(w, transfer(A, B, 10), &[A, B]);
                 w.cut_link(COORDINATOR, B);
                 w.run_for(MOMENT);
-                w.expect(is_committed(w, id), "both banks voted yes, so the transfer should be committed");
+                w.expect(
+                    is_committed(w, id),
+                    "both banks voted yes, so the transfer should be committed",
+                );
+
                 w.crash(B);
                 restarts(w, COORDINATOR);
                 let (deposit, deposit_gid) = starts(w, Op::Run(vec![add(A, 5)]));
@@ -385,24 +441,35 @@ fn a_shorter_log_says_the_same() {
                     is_committed(w, deposit),
                     "A is the only participant and can commit, so the deposit should be committed",
                 );
+
                 // Its acknowledgement makes the log shorter.
                 w.crash_at_effect(COORDINATOR, effect);
                 w.run_for(MOMENT);
                 restarts(w, COORDINATOR);
-                let text = "B hasn't acknowledged the transfer, so it should be in `committed` after a restart";
-                w.expect(unfinished(w).contains(&gid), text);
+                w.expect(
+                    unfinished(w).contains(&gid),
+                    "B hasn't acknowledged the transfer, so it should be in `committed` after a \
+                     restart",
+                );
+
                 w.heal();
                 w.cut_link(A, B);
                 w.restart(B);
                 w.run_for(questions());
                 w.expect_eq(
-                    money(w, &[A, B]), vec![95, 110],
+                    money(w, &[A, B]),
+                    vec![95, 110],
                     "B should learn of the commit from the coordinator. Balances",
                 );
                 let past = see_coordinator(w).past;
-                w.expect_eq(past, vec![gid, deposit_gid], "all banks know about both commits. `past`");
+                w.expect_eq(
+                    past,
+                    vec![gid, deposit_gid],
+                    "all banks know about both commits. `past`",
+                );
             });
         }
+
         let scene = scene.configured(|_, cfg| {
             if let CastConfig::Coordinator(cfg) = cfg {
                 cfg.remember = 1;
@@ -415,11 +482,13 @@ fn a_shorter_log_says_the_same() {
             };
             let first_len = log_len_after_transfer();
             let last_len = (0..20).map(|_| log_len_after_transfer()).last().unwrap_or_default();
-            let text = format!(
-                "all banks know about all commits, so the log should stay short, but it \
-                 has {last_len} bytes and had {first_len} after the first transfer"
+            w.expect(
+                last_len < first_len + 200,
+                format!(
+                    "all banks know about all commits, so the log should stay short, but it has \
+                     {last_len} bytes and had {first_len} after the first transfer"
+                ),
             );
-            w.expect(last_len < first_len + 200, text);
         });
     });
 }
@@ -433,17 +502,20 @@ fn presumed_abort_costs_few_messages_and_writes() {
             t.script(&coordinated(3, &banks), always(), |w| {
                 let before = forced_writes(w, &banks);
                 succeeds(w, deposit_everywhere(), "all banks can commit");
-                let (writes, n) = (forced_writes(w, &banks) - before, banks.len());
+                let writes = forced_writes(w, &banks) - before;
+                let n = banks.len();
                 w.expect(
                     writes <= 2 * n + 1,
                     format!("{writes} forced writes are too many for a commit at {n} banks"),
                 );
+
                 let messages = count(w, &banks, is_of_commit);
                 w.expect(
                     messages <= 4 * n,
                     format!("{messages} messages are too many for a commit at {n} banks"),
                 );
             });
+
             // The last one votes no.
             let no_voter = banks[banks.len() - 1];
             let scene = coordinated(3, &banks).configured(|bank, cfg| match cfg {
@@ -454,16 +526,32 @@ fn presumed_abort_costs_few_messages_and_writes() {
                 let before = forced_writes(w, &banks);
                 let (id, _) = starts(w, deposit_everywhere());
                 w.run_for(MOMENT);
-                w.expect(is_aborted(w, id), format!("{no_voter} voted no, so the transaction should be aborted"));
-                let (writes, yes_votes) = (forced_writes(w, &banks) - before, banks.len() - 1);
-                let text = format!("{writes} forced writes are too many for an abort after {yes_votes} yes votes");
-                w.expect(writes <= yes_votes, text);
-                let (messages, max_messages) = (count(w, &banks, is_of_commit), 4 * banks.len());
-                let text =
-                    format!("an abort at {n} banks took {messages} messages, more than the {max_messages} of a commit");
-                w.expect(messages <= max_messages, text);
-                let acks =
-                    count(w, &banks, |msg| matches!(msg, Msg::Reply(_, Reply::Finished(_))));
+                w.expect(
+                    is_aborted(w, id),
+                    format!("{no_voter} voted no, so the transaction should be aborted"),
+                );
+
+                let writes = forced_writes(w, &banks) - before;
+                let yes_votes = banks.len() - 1;
+                w.expect(
+                    writes <= yes_votes,
+                    format!(
+                        "{writes} forced writes are too many for an abort after {yes_votes} yes \
+                         votes"
+                    ),
+                );
+
+                let messages = count(w, &banks, is_of_commit);
+                let max_messages = 4 * banks.len();
+                w.expect(
+                    messages <= max_messages,
+                    format!(
+                        "an abort at {n} banks took {messages} messages, more than the \
+                         {max_messages} of a commit"
+                    ),
+                );
+
+                let acks = count(w, &banks, |msg| matches!(msg, Msg::Reply(_, Reply::Finished(_))));
                 w.expect_eq(
                     acks,
                     0,
@@ -471,6 +559,7 @@ fn presumed_abort_costs_few_messages_and_writes() {
                 );
             });
         }
+
         inquiries::a_lost_abort_is_asked_for(t);
     });
 }
@@ -518,11 +607,13 @@ fn every_order_around_a_crash() {
             starts(w, transfer(A, B, 10));
             let asked = w.run_until(MOMENT, |w| w.count_sent(COORDINATOR, B, is_prepare) > before);
             w.expect(asked, "all work is done, so B should be asked for its vote");
+
             let two_timeouts = Budget { fires: 2, ..Budget::NONE };
             for budget in [ONE_CRASH, two_timeouts] {
                 w.explore(&Scope::new().budget(budget).only_timers(is_about_silence));
             }
         });
+
         // Each acknowledgement makes the log shorter.
         let scene = manual(coordinated(3, &[A, B])).configured(|_, cfg| {
             if let CastConfig::Coordinator(cfg) = cfg {
@@ -537,12 +628,14 @@ fn every_order_around_a_crash() {
                 is_committed(w, id),
                 "both banks voted yes, so the transfer should be committed",
             );
+
             restarts(w, COORDINATOR);
             w.run_for(MOMENT);
             w.heal();
             let ops = [(COORDINATOR, Op::Run(vec![add(A, 5)]))];
             w.explore(&Scope::new().client(ops).budget(ONE_CRASH).only_timers(is_about_silence));
         });
+
         forgetting::an_acknowledgement_counts_once(t);
         forgetting::a_crash_keeps_a_part_of_the_shorter_log(t);
     });

@@ -34,8 +34,10 @@ fn sum_of(w: &mut Script<Cast>, jobs: Vec<Job>, what: &str) -> i64 {
     let id = w.op(COORDINATOR, Op::Run(jobs));
     w.run_until(ms(1_000), |w| w.answer(id).is_some());
     let rows = committed_balances(w, id);
-    let text = format!("{what} should be committed, but the result was {:?}", w.answer(id));
-    w.expect(rows.is_some(), text);
+    w.expect(
+        rows.is_some(),
+        format!("{what} should be committed, but the result was {:?}", w.answer(id)),
+    );
     rows.into_iter().flatten().filter_map(|(_, balance)| balance).sum()
 }
 
@@ -63,6 +65,7 @@ fn an_audit_reads_every_account_once() {
         t.script(&locking(), sums(), |w| {
             sum_of(w, vec![add(A, -10), add(B, 10)], "a transfer");
             w.run_for(ms(20));
+
             let all = all_accounts(&[A, B]);
             let id = w.op(COORDINATOR, Op::Run(audit(&all)));
             w.run_for(ms(50));
@@ -74,6 +77,7 @@ fn an_audit_reads_every_account_once() {
                 );
                 return;
             };
+
             let mut actual: Vec<_> =
                 rows.iter().map(|(bank, row)| (*bank, row.account.clone(), row.balance)).collect();
             actual.sort();
@@ -97,6 +101,7 @@ fn two_readers_run_at_once() {
             for n in [3, 1, 2] {
                 votes(w, A, tx(n), Vote::ReadOnly);
             }
+
             does(w, tx(4), 1, &[add(A, -10)]);
             votes(w, A, tx(4), Vote::Yes);
             commits(w, A, tx(4));
@@ -113,6 +118,7 @@ fn an_audit_waits_for_a_transfer() {
             w.run_for(ms(10));
             holds(w, A, [90, 100], "the commit has reached A");
             holds(w, B, [100, 100], "the commit has not reached B");
+
             let id = w.op(COORDINATOR, Op::Run(share(&[A, B])));
             w.run_for(ms(10));
             w.deliver(COORDINATOR, B, is_work);
@@ -123,6 +129,7 @@ fn an_audit_waits_for_a_transfer() {
                 None,
                 "the reader should wait until the commit reaches B. Its result",
             );
+
             w.release(COORDINATOR, B);
             w.run_for(ms(30));
             let rows = committed_balances(w, id).unwrap_or_default();
@@ -141,10 +148,12 @@ fn an_audit_during_the_second_phase() {
             w.run_for(ms(10));
             holds(w, A, [90, 100], "the commit has reached A");
             holds(w, B, [100, 100], "the commit to B was lost");
+
             w.heal();
             // It reads the total, or is aborted.
             w.op(COORDINATOR, Op::Run(audit(&all_accounts(&[A, B]))));
             w.run_for(ms(1_000));
+
             let sum = sum_of(w, audit(&all_accounts(&[A, B])), "an audit after a second");
             w.expect_eq(sum, TOTAL, "the total after a second");
         });
@@ -163,19 +172,21 @@ fn what_was_read_stays_until_the_end() {
                 None,
                 "a write should wait while another transaction has a read lock. Its reply",
             );
+
             does(w, tx(1), 1, &[on(B, 0, Action::Share)]);
             w.expect_eq(
                 heard(w, write),
                 None,
                 "a write should wait until the reader has ended. Its reply",
             );
+
             votes(w, A, tx(1), Vote::ReadOnly);
-            let balances = heard(w, write);
-            let balances = left_by(w, tx(2), balances);
+            let balances = left_by(w, tx(2), heard(w, write));
             w.expect_eq(balances, vec![Some(90)], "the write's result after the reader voted");
             votes(w, A, tx(2), Vote::Yes);
             commits(w, A, tx(2));
         });
+
         for (first, again, balance) in
             [(add(A, -10), add(A, -5), 85), (share(&[A])[0].clone(), add(A, -5), 95)]
         {
@@ -184,10 +195,15 @@ fn what_was_read_stays_until_the_end() {
                 asks(w, A, tx(2), work(1, &[add(A, -20)]));
                 w.run_for(ms(5));
                 let balances = does(w, tx(1), 2, &[again]);
-                let text = "a transaction that already holds the lock should go ahead of one that's waiting for it";
-                w.expect_eq(balances, vec![Some(balance)], text);
+                w.expect_eq(
+                    balances,
+                    vec![Some(balance)],
+                    "a transaction that already holds the lock should go ahead of one that's \
+                     waiting for it",
+                );
             });
         }
+
         conflicts::every_action_meets_every_lock(t);
         conflicts::a_holder_does_not_queue(t);
     });
@@ -201,6 +217,7 @@ fn a_reader_that_also_writes_needs_the_decision() {
             does(w, tx(1), 1, &[add(B, 10)]);
             votes(w, A, tx(1), Vote::Yes);
             votes(w, B, tx(1), Vote::Yes);
+
             let next = asks(w, A, tx(2), work(1, &[add(A, -20)]));
             w.run_for(ms(5));
             w.expect_eq(
@@ -208,10 +225,10 @@ fn a_reader_that_also_writes_needs_the_decision() {
                 None,
                 "the next transaction should wait for the decision. Its reply",
             );
+
             commits(w, A, tx(1));
             commits(w, B, tx(1));
-            let balances = heard(w, next);
-            let balances = left_by(w, tx(2), balances);
+            let balances = left_by(w, tx(2), heard(w, next));
             w.expect_eq(
                 balances,
                 vec![Some(70)],
@@ -243,6 +260,7 @@ fn of_those_that_wait_for_each_other_one_gives_up() {
             t.script(&locking(), (), |w| {
                 let both = [first, second].map(|jobs| w.op(COORDINATOR, Op::Run(jobs.to_vec())));
                 w.run_for(ms(1_000));
+
                 let results = both.map(|id| w.answer(id).cloned());
                 let done = |result: &&Option<Ret>| matches!(result, Some(Ret::Committed { .. }));
                 let gave_up = |result: &&Option<Ret>| {
@@ -250,11 +268,14 @@ fn of_those_that_wait_for_each_other_one_gives_up() {
                 };
                 let counts =
                     (results.iter().filter(done).count(), results.iter().filter(gave_up).count());
-                let text = format!(
-                    "two transactions deadlocked {situation}. How many were (committed, \
-                     rejected with Deadlock) after 1 s"
+                w.expect_eq(
+                    counts,
+                    (1, 1),
+                    format!(
+                        "two transactions deadlocked {situation}. How many were (committed, \
+                         rejected with Deadlock) after 1 s"
+                    ),
                 );
-                w.expect_eq(counts, (1, 1), text);
                 sum_of(w, vec![add(A, -1), add(B, 1)], "the next transfer");
             });
         }
@@ -269,30 +290,37 @@ fn the_oldest_is_never_refused() {
             for (n, (bank, which)) in (2..).zip(accounts) {
                 does(w, tx(n), 1, &[on(bank, which, Action::Add(1))]);
             }
+
             for ((n, step), (bank, which)) in [(2, 1), (3, 2), (4, 1)].into_iter().zip(accounts) {
                 let oldest = asks(w, bank, tx(1), work(step, &[on(bank, which, Action::Add(-10))]));
                 // Ten times as long as a transaction waits before it looks whether to give up.
                 w.run_for(ms(1_000));
-                let text = format!(
-                    "the oldest transaction should keep waiting while {} holds the lock. Its reply",
-                    tx(n)
+                w.expect_eq(
+                    heard(w, oldest),
+                    None,
+                    format!(
+                        "the oldest transaction should keep waiting while {} holds the lock. Its \
+                         reply",
+                        tx(n)
+                    ),
                 );
-                w.expect_eq(heard(w, oldest), None, text);
+
                 commits(w, bank, tx(n));
-                let balances = heard(w, oldest);
-                let balances = left_by(w, tx(1), balances);
+                let balances = left_by(w, tx(1), heard(w, oldest));
                 w.expect_eq(
                     balances,
                     vec![Some(91)],
                     "the oldest transaction's result once the lock is free",
                 );
             }
+
             for bank in [A, B] {
                 votes(w, bank, tx(1), Vote::Yes);
                 commits(w, bank, tx(1));
             }
             holds(w, A, [91, 91], "after all commits");
         });
+
         waiting::the_timer_keeps_its_time(t);
         waiting::a_late_timer_ends_nothing(t);
         waiting::every_circle_is_broken(t);
@@ -314,19 +342,19 @@ fn nobody_waits_because_others_keep_coming() {
                 None,
                 "a write should wait while a reader holds the lock. Its reply",
             );
+
             votes(w, A, tx(2), Vote::ReadOnly);
-            let balances = heard(w, write);
-            let balances = left_by(w, tx(1), balances);
+            let balances = left_by(w, tx(1), heard(w, write));
             w.expect_eq(
                 balances,
                 vec![Some(90)],
                 "the first reader has ended, so the write should go next",
             );
+
             votes(w, A, tx(1), Vote::Yes);
             commits(w, A, tx(1));
             for (n, reader) in (3..).zip(readers) {
-                let balances = heard(w, reader);
-                let balances = left_by(w, tx(n), balances);
+                let balances = left_by(w, tx(n), heard(w, reader));
                 w.expect_eq(
                     balances,
                     vec![Some(90)],
@@ -334,6 +362,7 @@ fn nobody_waits_because_others_keep_coming() {
                 );
             }
         });
+
         t.script(&locking(), (), a_refusal_wakes_others);
         waiting::work_goes_on_in_its_order(t);
         waiting::ended_work_is_dropped(t);
@@ -349,6 +378,7 @@ fn a_refusal_wakes_others(w: &mut Script<Cast>) {
     let overdraft = asks(w, A, tx(3), work(2, &[on(A, 0, Action::Add(-200))]));
     w.run_for(ms(5));
     w.expect_eq(heard(w, blocked), None, "the work should wait for the locked account. Its reply");
+
     commits(w, A, tx(1));
     let reply = heard(w, overdraft);
     w.expect_eq(
@@ -356,8 +386,7 @@ fn a_refusal_wakes_others(w: &mut Script<Cast>) {
         Some(Reply::Refused(Refused::Overdrawn)),
         "the reply to withdrawing 200 from 101",
     );
-    let balances = heard(w, blocked);
-    let balances = left_by(w, tx(2), balances);
+    let balances = left_by(w, tx(2), heard(w, blocked));
     w.expect_eq(
         balances,
         vec![Some(107)],
@@ -376,19 +405,27 @@ fn a_reader_forces_no_write() {
                 w.run_for(ms(50));
                 let after = nodes.map(|node| w.count_syncs(node));
                 w.expect_eq(after, before, "forced writes at the coordinator, A and B");
+
                 let is_after_work =
                     |msg: &Msg| !is_work(msg) && !matches!(msg, Msg::Reply(_, Reply::Rows { .. }));
-                let sent = banks.iter().map(|bank| {
-                    w.count_sent(COORDINATOR, *bank, is_after_work)
-                        + w.count_sent(*bank, COORDINATOR, is_after_work)
-                });
-                let (sent, limit) = (sent.sum::<usize>(), 2 * banks.len());
-                let text = format!(
-                    "{sent} messages were sent after the work was done, but the limit is {limit}"
+                let sent: usize = banks
+                    .iter()
+                    .map(|bank| {
+                        w.count_sent(COORDINATOR, *bank, is_after_work)
+                            + w.count_sent(*bank, COORDINATOR, is_after_work)
+                    })
+                    .sum();
+                let limit = 2 * banks.len();
+                w.expect(
+                    sent <= limit,
+                    format!(
+                        "{sent} messages were sent after the work was done, but the limit is \
+                         {limit}"
+                    ),
                 );
-                w.expect(sent <= limit, text);
             });
         }
+
         conflicts::only_a_known_reader_votes_read_only(t);
     });
 }
@@ -398,8 +435,8 @@ fn add_client(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, |turn| {
         let all = [A, B, C];
         let after = ms(turn.draw.below(40));
-        let (from, to) =
-            (turn.draw.again(2).below(3) as usize, turn.draw.again(3).below(3) as usize);
+        let from = turn.draw.again(2).below(3) as usize;
+        let to = turn.draw.again(3).below(3) as usize;
         let which = turn.draw.again(4).below(2) as usize;
         let jobs = match turn.draw.again(1).below(3) {
             0 => audit(&all_accounts(&all)),
@@ -433,14 +470,11 @@ fn every_order_of_a_transfer_and_an_audit() {
         let scope = Scope::new().client([(COORDINATOR, reader)]);
         t.script(&manual(locking()), sums(), |w| {
             w.op(COORDINATOR, transfer(A, B, 10));
-            let asked = |w: &Script<Cast>| {
-                let prepare = |msg: &Msg| matches!(msg, Msg::Request(_, Request::Prepare { .. }));
-                w.count_sent(COORDINATOR, B, prepare) > 0
-            };
-            let asked = w.run_until(ms(50), asked);
+            let asked = w.run_until(ms(50), |w| w.count_sent(COORDINATOR, B, is_prepare) > 0);
             w.expect(asked, "the coordinator should ask both banks for their votes");
             w.explore(&scope);
         });
+
         conflicts::an_audit_locks_every_account(t);
     });
 }

@@ -39,13 +39,18 @@ fn a_name_belongs_to_one_driver() {
             for participant in [A, B, Addr(0), Addr(u32::MAX)] {
                 for gid in gids {
                     let name = name_of(owner, participant, gid);
-                    let text = format!(
-                        "`gid_of` for {name:?}, which the driver for {owner} at {participant} prepared"
+                    t.check_eq(
+                        gid_of(owner, participant, &name),
+                        Some(gid),
+                        format!(
+                            "`gid_of` for {name:?}, which the driver for {owner} at \
+                             {participant} prepared"
+                        ),
                     );
-                    t.check_eq(gid_of(owner, participant, &name), Some(gid), text);
                 }
             }
         }
+
         let mut foreign_names: Vec<String> = [
             "",
             "payroll-7",
@@ -85,10 +90,13 @@ fn a_name_belongs_to_one_driver() {
         foreign_names.push(name_of("shop-10", A, gid(1, 1, 1)));
         foreign_names.push(name_of("my-shop", A, gid(1, 1, 1)));
         foreign_names.push("x".repeat(200));
+
         for name in foreign_names {
-            let text =
-                format!("`gid_of` for {name:?}, which the driver for shop at {A} didn't prepare");
-            t.check_eq(gid_of("shop", A, &name), None, text);
+            t.check_eq(
+                gid_of("shop", A, &name),
+                None,
+                format!("`gid_of` for {name:?}, which the driver for shop at {A} didn't prepare"),
+            );
         }
     });
 }
@@ -104,7 +112,8 @@ fn answers(w: &mut Script<Cast>, session: Session, query: Query, result: SqlResu
 /// the driver's vote.
 #[track_caller]
 fn vote_after(w: &mut Script<Cast>, n: u32, result: SqlResult) -> Option<Reply> {
-    let (gid, jobs) = (tx(n), [add(A, -10)]);
+    let gid = tx(n);
+    let jobs = [add(A, -10)];
     asks(w, A, gid, work(1, &jobs));
     w.run_for(ms(5));
     let row = dist_commit::Row {
@@ -114,6 +123,7 @@ fn vote_after(w: &mut Script<Cast>, n: u32, result: SqlResult) -> Option<Reply> 
     };
     let statement = Query::Run(jobs[0].statements[0].clone());
     answers(w, Session::Of(gid), statement, SqlResult::Row(row));
+
     let asked = asks(w, A, gid, prepare());
     w.run_for(ms(5));
     let name = name_of(OWNER, A, gid);
@@ -123,6 +133,7 @@ fn vote_after(w: &mut Script<Cast>, n: u32, result: SqlResult) -> Option<Reply> 
         |msg| matches!(msg, Msg::Query(_, Query::Prepare(target)) if *target == name),
     );
     w.expect_eq(sent, 1, format!("requests to the database to prepare {name:?}"));
+
     answers(w, Session::Of(gid), Query::Prepare(name), result);
     heard(w, asked)
 }
@@ -149,6 +160,7 @@ fn what_cannot_be_prepared_is_a_no() {
                     format!("the driver's vote after the database replied {result:?} ({reason})");
                 let reply = vote_after(w, n, result);
                 w.expect_eq(reply, Some(Reply::Vote(vote)), &text);
+
                 let reply = ask(w, A, tx(n), prepare());
                 w.expect_eq(
                     reply,
@@ -157,6 +169,7 @@ fn what_cannot_be_prepared_is_a_no() {
                 );
             }
         });
+
         phases::lost_work_is_a_no(t);
     });
 }
@@ -173,13 +186,20 @@ fn a_broken_connection_is_no_vote() {
     grade("F-I3 Validity", |t| {
         t.script(&driver_alone(), (), |w| {
             let vote = vote_after(w, 1, SqlResult::Tag("PREPARE TRANSACTION".into()));
-            w.expect_eq(vote, Some(Reply::Vote(Vote::Yes)), "the driver's vote on a prepared transaction");
+            w.expect_eq(
+                vote,
+                Some(Reply::Vote(Vote::Yes)),
+                "the driver's vote on a prepared transaction",
+            );
+
             let vote = vote_after(w, 2, SqlResult::Lost);
             w.expect_eq(
                 vote,
                 None,
-                "the database may have prepared the transaction, or may still do so. The driver's vote",
+                "the database may have prepared the transaction, or may still do so. The \
+                 driver's vote",
             );
+
             // The coordinator decides without this vote. The transaction is prepared, as the driver finds out.
             decides(w, tx(2), Decision::Abort);
             let name = name_of(OWNER, A, tx(2));
@@ -187,12 +207,17 @@ fn a_broken_connection_is_no_vote() {
             w.run_for(ms(5));
             let found = SqlResult::Prepared(vec![name.clone()]);
             answers(w, Session::Control, Query::PreparedXacts, found);
+
             decides(w, tx(2), Decision::Abort);
             let rollbacks = w.count_sent(A, CLIENT, |msg| {
                 matches!(msg, Msg::Query(_, Query::RollbackPrepared(target)) if *target == name)
             });
-            w.expect(rollbacks > 0, "the transaction was aborted, so the driver should roll it back");
+            w.expect(
+                rollbacks > 0,
+                "the transaction was aborted, so the driver should roll it back",
+            );
         });
+
         t.script(&over_databases(SERVERS), (), |w| {
             does(w, tx(1), 1, &[add(A, -10)]);
             decides(w, tx(1), Decision::Abort);
@@ -201,9 +226,11 @@ fn a_broken_connection_is_no_vote() {
             w.expect_eq(
                 balances,
                 vec![Some(80)],
-                "the balance after an unprepared transaction was aborted and the next one withdrew 20",
+                "the balance after an unprepared transaction was aborted and the next one \
+                 withdrew 20",
             );
         });
+
         phases::a_copy_gets_no_early_vote(t);
     });
 }
@@ -222,10 +249,12 @@ fn expect_resolved(w: &mut Script<Cast>, servers: [Addr; 2], committed: bool, wh
     if committed {
         w.expect_eq(money, [90, 110], format!("{when}, and the client was told `Committed`"));
     } else {
-        let text = format!(
-            "{when}. Both databases should have moved 10, or neither, but they have {money:?}"
+        w.expect(
+            money == [90, 110] || money == [100, 100],
+            format!(
+                "{when}. Both databases should have moved 10, or neither, but they have {money:?}"
+            ),
         );
-        w.expect(money == [90, 110] || money == [100, 100], text);
     }
 }
 
@@ -240,6 +269,7 @@ fn killed_at_six_points() {
                 let (id, _) = starts(w, transfer(A, B, 10));
                 w.run_for(ms(time));
                 let committed = is_committed(w, id);
+
                 for node in [COORDINATOR, A, B] {
                     w.crash(node);
                 }
@@ -247,6 +277,7 @@ fn killed_at_six_points() {
                 for node in [A, B, COORDINATOR] {
                     w.restart(node);
                 }
+
                 let when = format!(
                     "the coordinator and drivers were killed after {time} ms and restarted"
                 );
@@ -262,34 +293,42 @@ fn a_late_prepare_is_found() {
     grade("F-I7 Resolve", |t| {
         t.script(&over_databases(SERVERS), (), |w| {
             succeeds(w, transfer(A, B, 10), "both databases can prepare it");
+
             let is_prepare = |msg: &Msg| matches!(msg, Msg::Query(_, Query::Prepare(_)));
             let is_row = |msg: &Msg| matches!(msg, Msg::Result(_, _, SqlResult::Row(_)));
             let before = w.count_sent(SERVER_B, B, is_row);
             let (id, _) = starts(w, transfer(A, B, 10));
             let worked = w.run_until(MOMENT, |w| w.count_sent(SERVER_B, B, is_row) > before);
             w.expect(worked, "B's database should be asked to do its work");
+
             w.hold(B, SERVER_B);
             w.run_for(ms(300));
             w.expect(
                 is_aborted(w, id),
                 "B's database didn't reply in time, so the transfer should be aborted",
             );
+
             while w.waiting().iter().any(|(_, _, msg)| !is_prepare(msg)) {
                 w.deliver(B, SERVER_B, |msg| !is_prepare(msg));
             }
             w.run_for(ms(5));
             w.release(B, SERVER_B);
             w.run_for(SWEEP * 3);
+
             let still_prepared = prepared_on(w, &SERVERS);
-            let text = "the database prepared the transaction after it was aborted. Still prepared \
-                after three sweeps";
-            w.expect_eq(still_prepared, Vec::new(), text);
+            w.expect_eq(
+                still_prepared,
+                Vec::new(),
+                "the database prepared the transaction after it was aborted. Still prepared \
+                 after three sweeps",
+            );
             w.expect_eq(
                 money_behind(w, SERVERS),
                 [90, 110],
                 "only the first transfer should be committed. Balances",
             );
         });
+
         phases::an_abort_in_every_phase(t);
     });
 }
@@ -305,6 +344,7 @@ fn two_databases_of_one_server() {
                 [110, 90],
                 "balances after a transfer of 10 from B to A",
             );
+
             succeeds(w, transfer(A, B, 10), "both databases can prepare it");
             let (id, _) = starts(w, transfer(A, B, 10));
             w.run_until(MOMENT, |w| is_committed(w, id));
@@ -312,6 +352,7 @@ fn two_databases_of_one_server() {
                 is_committed(w, id),
                 "both databases can prepare the transfer, so it should be committed",
             );
+
             for node in [COORDINATOR, A, B] {
                 w.crash(node);
                 w.restart(node);
@@ -344,11 +385,13 @@ fn others_are_left_alone() {
                 others.to_vec(),
                 "transactions that someone else prepared",
             );
+
             succeeds(
                 w,
                 transfer(A, B, 10),
                 "the other prepared transactions don't lock any account",
             );
+
             w.run_for(SWEEP * 10);
             restarts(w, A);
             w.run_for(SWEEP * 2);
@@ -358,6 +401,7 @@ fn others_are_left_alone() {
                 others.to_vec(),
                 "someone else's transactions that are still prepared",
             );
+
             let inquiries = w.count_sent(A, CLIENT, |msg| matches!(msg, Msg::Inquiry(_)));
             w.expect_eq(
                 inquiries,
@@ -365,6 +409,7 @@ fn others_are_left_alone() {
                 "the driver's inquiries about a transaction that it didn't prepare",
             );
         });
+
         phases::every_orphan_is_asked_about(t);
     });
 }
@@ -392,11 +437,16 @@ fn a_commit_may_be_carried_out_twice() {
                 vec![gid],
                 "the reply from B's database was lost. `committed`",
             );
+
             w.run_for(ms(1_000));
-            let text = "B's database says that there's no such transaction (42704), because it \
-                already committed it. `committed`";
-            w.expect_eq(unfinished(w), Vec::new(), text);
+            w.expect_eq(
+                unfinished(w),
+                Vec::new(),
+                "B's database says that there's no such transaction (42704), because it already \
+                 committed it. `committed`",
+            );
         });
+
         phases::a_commit_ends_with_its_result(t);
     });
 }
@@ -422,16 +472,23 @@ fn not_every_error_is_an_end() {
                     Some(Reply::Vote(Vote::Yes)),
                     "the driver's vote on a prepared transaction",
                 );
+
                 let commit = asks(w, A, gid, Request::Finish(Decision::Commit));
                 w.run_for(ms(5));
                 let query = || Query::CommitPrepared(name_of(OWNER, A, gid));
                 answers(w, Session::Control, query(), result);
-                let text =
-                    format!("{reason}, so the transaction is still prepared. The acknowledgment");
-                w.expect_eq(heard(w, commit), None, text);
+                w.expect_eq(
+                    heard(w, commit),
+                    None,
+                    format!("{reason}, so the transaction is still prepared. The acknowledgment"),
+                );
+
                 answers(w, Session::Control, query(), error(UNDEFINED_OBJECT));
-                let text = "the transaction had already ended. The acknowledgment";
-                w.expect_eq(heard(w, commit), Some(Reply::Finished(Decision::Commit)), text);
+                w.expect_eq(
+                    heard(w, commit),
+                    Some(Reply::Finished(Decision::Commit)),
+                    "the transaction had already ended. The acknowledgment",
+                );
             }
         });
     });
@@ -446,6 +503,7 @@ fn many_runs_over_databases() {
         let killed = [COORDINATOR, A, B];
         let faults =
             faults.only(FaultKind::Crash, &killed).only(FaultKind::CrashInHandler, &killed);
+
         let mut scene = over_databases_with(SERVERS, wide_accounts);
         scene.fifo = false;
         let scene =

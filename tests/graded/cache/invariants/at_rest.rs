@@ -17,17 +17,27 @@ impl Checker<Cast> for AtRest {
             _ => None,
         });
         let Some(database) = database else { return Ok(()) };
+
         for (addr, view) in step.views() {
             let View::Follower(server) = view else { continue };
-            let mut valid = server.copies.iter().filter(|copy| !copy.stale);
-            let old = valid.find(|copy| copy.version != database.row(&copy.key)).map(|copy| {
-                let (key, version, row) = (&copy.key, copy.version, database.row(&copy.key));
-                format!("no operation is in progress, but for the key `{key:?}` {addr} has {version}, while the database has {row}")
-            });
-            let mute =
-                || format!("no operation is in progress, but {addr} does not return its copies");
-            if let Some(text) = old.or_else(|| (!server.answers).then(mute)) {
-                return Err(Violation::new("C-I1 AtRest", text).at([addr]));
+            let violation = |message: String| Violation::new("C-I1 AtRest", message).at([addr]);
+
+            for copy in server.copies.iter().filter(|copy| !copy.stale) {
+                let key = &copy.key;
+                let version = copy.version;
+                let row = database.row(key);
+                if version != row {
+                    return Err(violation(format!(
+                        "no operation is in progress, but for the key `{key:?}` {addr} has \
+                         {version}, while the database has {row}"
+                    )));
+                }
+            }
+
+            if !server.answers {
+                return Err(violation(format!(
+                    "no operation is in progress, but {addr} does not return its copies"
+                )));
             }
         }
         Ok(())

@@ -12,10 +12,18 @@ fn each_row_has_its_server() {
                 sees(w, B, &key, 0, "it was never written");
                 has(w, owner, &key, Some(0), "the ring assigns it to this server");
             }
-            let reason = "the server has a valid copy";
-            within(w, SOON, B, get_old(&row()), Ret::Row(Version(0)), reason);
+
+            within(
+                w,
+                SOON,
+                B,
+                get_old(&row()),
+                Ret::Row(Version(0)),
+                "the server has a valid copy",
+            );
             w.expect_eq(fetched(w, A), 2, "the number of fetches by A");
             w.expect_eq(fetched(w, B), 0, "the number of fetches by B, when there are copies");
+
             let other = key_of("other");
             within(w, SOON, B, get_old(&other), Ret::Row(Version(0)), "there is no stale copy");
             w.run_for(SOON);
@@ -35,9 +43,11 @@ fn a_row_goes_to_the_server_whose_token_it_was() {
                 w.hold(DATABASE, A);
                 w.op(A, get(&row()));
                 w.run_for(ms(3));
+
                 cut(w, A, LEFT);
                 w.op(A, get(&key_of("other")));
                 w.run_for(PATIENCE + SOON);
+
                 heal(w, A, LEFT);
                 w.release(DATABASE, A);
                 w.run_for(SOON);
@@ -68,12 +78,14 @@ fn a_program_reads_what_it_has_written() {
                 }
                 w.run_for(HEARD);
             }
+
             // B reads while a write of A is on its way to the database.
             w.hold(A, DATABASE);
             let written = w.op(A, put(&row()));
             w.run_for(SOON);
             sees(w, B, &row(), 3, "the fourth write is not committed yet");
             w.run_for(ms(20));
+
             w.release(A, DATABASE);
             w.run_for(SOON);
             told(w, written, Ret::Written(Version(4)), "nothing is delaying the write anymore");
@@ -93,18 +105,24 @@ fn who_waits_for_another_fetches_nothing() {
                 told(w, id, Ret::Row(Version(0)), "it was never written");
             }
             w.expect_eq(fetched(w, A) + fetched(w, B), 1, "the number of fetches by both clients");
+
             // A has the token for another row, and the database is slow.
             w.hold(DATABASE, A);
-            let (other, before) = (key_of("other"), asked(w, B, LEFT));
+            let other = key_of("other");
+            let before = asked(w, B, LEFT);
             w.op(A, get(&other));
             w.run_for(ms(2));
             let late = w.op(B, get(&other));
             w.run_for(ms(16));
             let times = asked(w, B, LEFT) - before;
-            let text = format!(
-                "a client without a token should ask every 5 ms, but B asked {times} times in 16 ms"
+            w.expect(
+                times <= 4,
+                format!(
+                    "a client without a token should ask every 5 ms, but B asked {times} times \
+                     in 16 ms"
+                ),
             );
-            w.expect(times <= 4, text);
+
             w.release(DATABASE, A);
             w.run_for(SOON);
             told(w, late, Ret::Row(Version(0)), "A has fetched the row");
@@ -118,9 +136,12 @@ fn a_dead_server_is_no_error() {
         t.script(&cluster("A server is down, and the gutter replaces it"), judged(), |w| {
             w.run_for(SOON);
             sees(w, A, &price(), 0, "it was never written");
+
             w.crash(LEFT);
             within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(0)), "left is down");
-            let (requests_before, fetches_before) = (asked(w, A, LEFT), fetched(w, A));
+
+            let requests_before = asked(w, A, LEFT);
+            let fetches_before = fetched(w, A);
             for _ in 0..3 {
                 sees(w, A, &row(), 0, "the gutter has a copy, and left is out");
             }
@@ -148,13 +169,24 @@ fn only_the_rows_of_a_dead_server_go_elsewhere() {
         t.script(&with_client_of(scene, A, &[LEFT, RIGHT], &[]), judged(), |w| {
             w.run_for(SOON);
             sees(w, A, &price(), 0, "it was never written");
+
             w.crash(LEFT);
-            let reason = "left is down, and without a gutter the client uses the database";
-            within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(0)), reason);
+            within(
+                w,
+                PATIENCE + SOON,
+                A,
+                get(&row()),
+                Ret::Row(Version(0)),
+                "left is down, and without a gutter the client uses the database",
+            );
+
             let fetches_before = fetched(w, A);
             sees(w, A, &price(), 0, "it was never written");
-            let text = "the number of fetches of a row that right has";
-            w.expect_eq(fetched(w, A) - fetches_before, 0, text);
+            w.expect_eq(
+                fetched(w, A) - fetches_before,
+                0,
+                "the number of fetches of a row that right has",
+            );
             has(w, RIGHT, &row(), None, "a server never replaces its neighbor");
         });
     });
@@ -167,26 +199,44 @@ fn each_row_has_its_stand_in() {
         let scene = with_client_of(scene, A, &[LEFT], &[RIGHT, GUTTER]);
         // For B, these two are the servers, so it uses the ring of these two.
         let scene = with_client_of(scene, B, &[RIGHT, GUTTER], &[]);
+
         t.script(&scene, judged(), |w| {
             w.run_for(SOON);
             w.crash(LEFT);
             let rows: Vec<_> = (0..10).map(|n| key_of(&format!("row-{n}"))).collect();
             for key in &rows {
-                let reason = "left is down, and two others replace it";
-                within(w, PATIENCE + SOON, A, get(key), Ret::Row(Version(0)), reason);
+                within(
+                    w,
+                    PATIENCE + SOON,
+                    A,
+                    get(key),
+                    Ret::Row(Version(0)),
+                    "left is down, and two others replace it",
+                );
             }
             w.run_for(SOON);
+
             for key in &rows {
                 sees(w, B, key, 0, "it was never written");
             }
-            let text =
-                "the number of fetches of ten rows by B, after A stored each one on the server that owns it (right or gutter)";
-            w.expect_eq(fetched(w, B), 0, text);
+            w.expect_eq(
+                fetched(w, B),
+                0,
+                "the number of fetches of ten rows by B, after A stored each one on the server \
+                 that owns it (right or gutter)",
+            );
+
             let in_gutter = rows.iter().find(|key| copy_at(w, GUTTER, key).is_some());
             let row = in_gutter.unwrap_or(&rows[0]);
             w.crash(GUTTER);
-            let reason = "left and the gutter are down, and the gutter has replaced left for this row";
-            within(w, PATIENCE + SOON, A, get(row), Ret::Row(Version(0)), reason);
+            within(
+                w,
+                PATIENCE + SOON,
+                A,
+                get(row),
+                Ret::Row(Version(0)),
+                "left and the gutter are down, and the gutter has replaced left for this row",
+            );
             w.run_for(SOON);
             has(w, RIGHT, row, None, "a server never replaces its neighbor");
         });
@@ -202,12 +252,14 @@ fn who_is_behind_has_a_stand_in() {
             w.crash(LEFT);
             cut(w, LEFT, DATABASE);
             w.restart(LEFT);
+
             sees(w, A, &row(), 0, "left is behind, and the gutter replaces it");
             w.run_for(SOON);
             has(w, GUTTER, &row(), Some(0), "it replaces left, which is behind");
             sees(w, B, &row(), 0, "the gutter has a copy");
             w.expect_eq(fetched(w, B), 0, "the number of fetches of a row that the gutter has");
         });
+
         a_server_is_out_exactly_until_its_time(t);
         without_a_stale_copy_every_reader_uses_the_gutter(t);
     });
@@ -219,6 +271,7 @@ fn a_server_is_out_exactly_until_its_time(t: &mut Test) {
         w.drop_next(A, LEFT, 1);
         w.op(A, get(&row()));
         w.run_for(PATIENCE + OUT - ms(1));
+
         for (expected, when) in [((0, 1), "is out for another 1 ms"), ((1, 0), "is no longer out")]
         {
             let before = (asked(w, A, LEFT), asked(w, A, GUTTER));
@@ -243,6 +296,7 @@ fn without_a_stale_copy_every_reader_uses_the_gutter(t: &mut Test) {
                 cut(w, LEFT, DATABASE);
                 w.restart(LEFT);
             }
+
             let reason = if is_behind { "left is behind, without a copy" } else { "left is down" };
             within(w, PATIENCE + SOON, A, get_old(&row()), Ret::Row(Version(0)), reason);
             w.run_for(SOON);
@@ -258,6 +312,7 @@ fn who_was_out_is_asked_again() {
             w.run_for(SOON);
             w.crash(LEFT);
             within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(0)), "left is down");
+
             w.restart(LEFT);
             w.run_for(OUT);
             sees(w, A, &row(), 0, "left has restarted, and its 300 ms are over");
@@ -274,6 +329,7 @@ fn without_a_server_there_is_the_database() {
             w.run_for(SOON);
             w.crash(LEFT);
             w.crash(GUTTER);
+
             let two_timeouts = PATIENCE * 2 + SOON;
             within(
                 w,
@@ -285,8 +341,14 @@ fn without_a_server_there_is_the_database() {
             );
             within(w, SOON, A, put(&row()), Ret::Written(Version(1)), "both servers are out");
             sees(w, A, &row(), 1, "both servers are out");
-            let reason = "the write is committed, and B has waited for left and for the gutter";
-            within(w, two_timeouts, B, put(&row()), Ret::Written(Version(2)), reason);
+            within(
+                w,
+                two_timeouts,
+                B,
+                put(&row()),
+                Ret::Written(Version(2)),
+                "the write is committed, and B has waited for left and for the gutter",
+            );
         });
     });
 }
@@ -297,8 +359,12 @@ fn an_old_copy_for_those_whom_it_will_do() {
         t.script(&cluster("No server reaches the database"), judged(), |w| {
             w.run_for(SOON);
             sees(w, B, &row(), 0, "it was never written");
-            SERVERS.into_iter().for_each(|server| cut(w, server, DATABASE));
+
+            for server in SERVERS {
+                cut(w, server, DATABASE);
+            }
             w.run_for(TRUST + POLL);
+
             let fetches_before = fetched(w, A);
             let stale = Ret::Stale(Version(0));
             within(
@@ -314,6 +380,7 @@ fn an_old_copy_for_those_whom_it_will_do() {
                 0,
                 "the number of fetches for a reader that accepts a stale value",
             );
+
             within(w, SOON, B, get(&row()), Ret::Row(Version(0)), "all servers are behind");
             w.expect(asked(w, B, GUTTER) > 0, "B has not asked the gutter, which replaces left");
             w.expect_eq(
@@ -331,12 +398,20 @@ fn what_was_deleted_is_an_old_copy_too() {
         t.script(&cluster("A server is behind, and its copy was deleted"), judged(), |w| {
             w.run_for(SOON);
             sees(w, B, &row(), 0, "it was never written");
+
             cut(w, LEFT, DATABASE);
             w.run_for(TRUST + POLL);
             changes(w, B, &row(), 1);
-            let reason = "left is behind, and still has the copy that B deleted";
-            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
+            within(
+                w,
+                SOON,
+                A,
+                get_old(&row()),
+                Ret::Stale(Version(0)),
+                "left is behind, and still has the copy that B deleted",
+            );
         });
+
         the_last_copy_has_no_age_limit(t);
     });
 }
@@ -348,12 +423,21 @@ fn the_last_copy_has_no_age_limit(t: &mut Test) {
         changes(w, B, &row(), 1);
         cut(w, LEFT, DATABASE);
         w.run_for(TRUST + POLL);
-        let reason = "left is behind, and offers its last copy, however old it is";
-        within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
+
+        within(
+            w,
+            SOON,
+            A,
+            get_old(&row()),
+            Ret::Stale(Version(0)),
+            "left is behind, and offers its last copy, however old it is",
+        );
         w.run_for(POLL);
-        let text =
-            "the read ended with a stale value: A's requests to left, the gutter and the database";
-        w.expect_eq((asked(w, A, LEFT), asked(w, A, GUTTER), fetched(w, A)), (1, 0, 0), text);
+        w.expect_eq(
+            (asked(w, A, LEFT), asked(w, A, GUTTER), fetched(w, A)),
+            (1, 0, 0),
+            "the read ended with a stale value: A's requests to left, the gutter and the database",
+        );
     });
 }
 
@@ -364,6 +448,7 @@ fn who_can_live_with_an_old_copy_need_not_wait() {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
             w.run_for(ms(25));
+
             changes(w, A, &row(), 1);
             w.hold(DATABASE, A);
             let fetching = w.op(A, get(&row()));
@@ -377,6 +462,7 @@ fn who_can_live_with_an_old_copy_need_not_wait() {
                 stale,
                 "A has the token, and left has a stale copy",
             );
+
             w.release(DATABASE, A);
             w.run_for(SOON);
             told(w, fetching, Ret::Row(Version(1)), "A has fetched the row");
@@ -392,9 +478,11 @@ fn without_an_old_copy_everybody_waits() {
             w.hold(DATABASE, A);
             w.op(A, get(&row()));
             w.run_for(ms(3));
+
             let read = w.op(B, get_old(&row()));
             w.run_for(SOON);
             waits(w, read, "A is fetching the row, and there is no stale copy for B");
+
             w.release(DATABASE, A);
             w.run_for(SOON);
             told(w, read, Ret::Row(Version(0)), "A has fetched the row");
@@ -409,11 +497,13 @@ fn a_write_needs_no_server() {
         t.script(&cluster("A write while its server does not answer"), judged(), |w| {
             w.run_for(SOON);
             sees(w, B, &row(), 0, "it was never written");
+
             cut(w, A, LEFT);
             let limit = PATIENCE + SOON;
             within(w, limit, A, put(&row()), Ret::Written(Version(1)), "the write is committed");
             w.run_for(HEARD);
             sees(w, B, &row(), 1, "A's deletion did not reach left, but the log did");
+
             heal(w, A, LEFT);
             w.run_for(OUT);
             w.hold(A, LEFT);
@@ -424,6 +514,7 @@ fn a_write_needs_no_server() {
                 write,
                 "the write is committed, but the deletion has not reached left, which is not out",
             );
+
             w.release(A, LEFT);
             w.run_for(SOON);
             told(w, write, Ret::Written(Version(2)), "the deletion has reached left");
@@ -442,6 +533,7 @@ fn a_program_reads_its_write_at_the_stand_in() {
             within(w, limit, A, put(&row()), Ret::Written(Version(1)), "the write is committed");
             within(w, ms(50), A, get(&row()), Ret::Row(Version(1)), "A has written it");
         });
+
         a_write_waits_for_the_stand_in(t);
     });
 }
@@ -455,10 +547,12 @@ fn a_write_waits_for_the_stand_in(t: &mut Test) {
                 within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(0)), "left is down");
                 w.run_for(SOON);
             }
+
             w.hold(A, GUTTER);
             let write = w.op(A, put(&row()));
             w.run_for(if is_out { ms(5) } else { PATIENCE + ms(5) });
             waits(w, write, "the gutter replaces left, and the deletion has not reached it");
+
             w.release(A, GUTTER);
             w.run_for(ms(4));
             told(w, write, Ret::Written(Version(1)), "the gutter has deleted its copy");
@@ -480,14 +574,22 @@ fn a_stand_in_hears_of_it_too() {
                 Ret::Row(Version(0)),
                 "left does not answer",
             );
+
             heal(w, A, LEFT);
             w.run_for(OUT);
             changes(w, A, &row(), 1);
             sees(w, A, &row(), 1, "left is used again, and has deleted its copy");
             w.run_for(TRUST);
+
             cut(w, A, LEFT);
-            let reason = "the gutter replaces left again, and had a copy from the first time";
-            within(w, PATIENCE + SOON, A, get(&row()), Ret::Row(Version(1)), reason);
+            within(
+                w,
+                PATIENCE + SOON,
+                A,
+                get(&row()),
+                Ret::Row(Version(1)),
+                "the gutter replaces left again, and had a copy from the first time",
+            );
         });
     });
 }

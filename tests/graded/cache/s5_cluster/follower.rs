@@ -37,18 +37,24 @@ fn a_page_says_where_it_begins() {
         let log = log_of(&["a", "b", "c", "d", "e", "f"], 4);
         let oldest = page(2, &["c", "d"], 6);
         for from in 0..=2 {
-            let text =
-                format!("the page from {from}, when the first two commits are no longer kept");
-            t.check_eq(log.page(Some(Position(from)), 2), oldest.clone(), text);
+            t.check_eq(
+                log.page(Some(Position(from)), 2),
+                oldest.clone(),
+                format!("the page from {from}, when the first two commits are no longer kept"),
+            );
         }
+
         t.check_eq(
             log.page(Some(Position(3)), 2),
             page(3, &["d", "e"], 6),
             "the page from 3, which is still kept",
         );
         t.check_eq(log.page(None, 2), page(6, &[], 6), "the page for a server without a position");
-        let text = "the page from 9, when the log ends at 6";
-        t.check_eq(log.page(Some(Position(9)), 2), page(6, &[], 6), text);
+        t.check_eq(
+            log.page(Some(Position(9)), 2),
+            page(6, &[], 6),
+            "the page from 9, when the log ends at 6",
+        );
         t.check_eq(CommitLog::default().page(None, 2), page(0, &[], 0), "the page of an empty log");
     });
 }
@@ -60,10 +66,12 @@ fn a_server_hears_what_others_have_written() {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
             sees(w, A, &price(), 0, "it was never written");
+
             changes(w, B, &row(), 1);
             w.run_for(HEARD);
             has(w, LEFT, &row(), None, "it was written, and the log contains it");
             has(w, LEFT, &price(), Some(0), "no client has changed it");
+
             sees(w, A, &row(), 1, "the server has read the log");
             w.run_for(HEARD * 2);
             has(w, LEFT, &row(), Some(1), "it was fetched after the last write");
@@ -82,6 +90,7 @@ fn what_was_fetched_before_the_write_fills_nothing() {
                 a_copy_is_under_way(w);
                 changes(w, B, &row(), 1);
                 w.run_for(HEARD);
+
                 w.release(A, LEFT);
                 w.run_for(SOON);
                 has(
@@ -105,14 +114,21 @@ fn what_was_fetched_between_two_writes_fills_nothing() {
             sees(w, A, &row(), 0, "it was never written");
             changes(w, B, &row(), 1);
             w.run_for(HEARD);
+
             a_copy_is_under_way(w);
             w.run_for(SOON);
             changes(w, B, &row(), 2);
             w.run_for(HEARD);
+
             w.release(A, LEFT);
             w.run_for(SOON);
-            let reason = "v1 was fetched before the second write, which the log contains too";
-            has(w, LEFT, &row(), None, reason);
+            has(
+                w,
+                LEFT,
+                &row(),
+                None,
+                "v1 was fetched before the second write, which the log contains too",
+            );
         });
     });
 }
@@ -126,11 +142,14 @@ fn a_server_at_the_end_looks_again_every_50_ms() {
             let before = w.count_sent(LEFT, DATABASE, is_poll);
             w.run_for(POLL * 10);
             let polls = w.count_sent(LEFT, DATABASE, is_poll) - before;
-            let text = format!(
-                "the server asked for new commits {polls} times in 500 ms; expected 8 to 11"
+            w.expect(
+                (8..=11).contains(&polls),
+                format!(
+                    "the server asked for new commits {polls} times in 500 ms; expected 8 to 11"
+                ),
             );
-            w.expect((8..=11).contains(&polls), text);
         });
+
         timing::a_last_page_with_commits_is_the_end_too(t);
     });
 }
@@ -142,8 +161,10 @@ fn a_long_log_is_read_to_its_end() {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
             sees(w, A, &price(), 0, "it was never written");
+
             cut(w, LEFT, DATABASE);
             the_row_is_written_last(w);
+
             heal(w, LEFT, DATABASE);
             w.run_until(HEARD, |w| server(w, LEFT).position != Some(Position(0)));
             w.run_for(ms(3));
@@ -167,15 +188,21 @@ fn who_has_no_copies_reads_on_all_the_same() {
             w.run_for(SOON);
             a_copy_is_under_way(w);
             w.run_for(SOON);
+
             cut(w, LEFT, DATABASE);
             the_row_is_written_last(w);
             heal(w, LEFT, DATABASE);
             w.run_for(HEARD + SOON);
+
             w.release(A, LEFT);
             w.run_for(SOON);
-            let reason =
-                "its token is older than the write, which is on the second page of the log";
-            has(w, LEFT, &row(), None, reason);
+            has(
+                w,
+                LEFT,
+                &row(),
+                None,
+                "its token is older than the write, which is on the second page of the log",
+            );
         });
     });
 }
@@ -188,10 +215,12 @@ fn whoever_missed_a_part_forgets_everything() {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
             sees(w, A, &price(), 0, "it was never written");
+
             cut(w, LEFT, DATABASE);
             three_writes(w);
             heal(w, LEFT, DATABASE);
             w.run_for(HEARD + SOON);
+
             has(w, LEFT, &row(), None, "it was written, and the log no longer contains it");
             has(
                 w,
@@ -213,13 +242,18 @@ fn whoever_missed_a_part_trusts_no_token() {
             w.run_for(SOON);
             a_copy_is_under_way(w);
             w.run_for(SOON);
+
             cut(w, LEFT, DATABASE);
             three_writes(w);
             w.run_for(TRUST);
+
             heal(w, LEFT, DATABASE);
             w.run_for(PATIENCE + SOON);
-            let text = "left has read the log to the end, but does not return its copies";
-            w.expect(server(w, LEFT).answers, text);
+            w.expect(
+                server(w, LEFT).answers,
+                "left has read the log to the end, but does not return its copies",
+            );
+
             w.release(A, LEFT);
             w.run_for(SOON);
             has(w, LEFT, &row(), None, "the token is older than the gap in the log");
@@ -237,12 +271,14 @@ fn whoever_missed_a_part_misses_nothing_more() {
             w.hold(DATABASE, LEFT);
             let asked = w.run_until(POLL * 2, |w| !w.waiting().is_empty());
             w.expect(asked, "the server should ask for new commits every 50 ms, but it hasn't");
+
             // If the server sends another request, it arrives after the next write.
             w.hold(LEFT, DATABASE);
             w.deliver(DATABASE, LEFT, |_| true);
             a_copy_is_under_way(w);
             w.run_for(ms(3));
             changes(w, B, &row(), 2);
+
             w.release(LEFT, DATABASE);
             w.release(DATABASE, LEFT);
             w.run_for(HEARD);
@@ -251,6 +287,7 @@ fn whoever_missed_a_part_misses_nothing_more() {
             let is_old = copy_at(w, LEFT, &row()) == Some(Version(1));
             w.expect(!is_old, "left has the copy v1, but v2 was written after the gap");
         });
+
         timing::after_a_gap_no_copy_stays_and_the_server_reads_on(t);
     });
 }
@@ -261,6 +298,7 @@ fn who_hears_nothing_hands_out_nothing() {
         t.script(&strangers("A server cannot reach the database"), judged(), |w| {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
+
             cut(w, LEFT, DATABASE);
             changes(w, B, &row(), 1);
             w.run_for(ms(100));
@@ -271,6 +309,7 @@ fn who_hears_nothing_hands_out_nothing() {
                 0,
                 "the server read the log at most 150 ms ago, and may trust its copies for 200 ms",
             );
+
             w.run_for(TRUST);
             let late = w.op(A, read());
             w.run_for(ms(16));
@@ -279,6 +318,7 @@ fn who_hears_nothing_hands_out_nothing() {
                 late,
                 "its server has not read the log for 300 ms, and may trust its copies for 200 ms",
             );
+
             heal(w, LEFT, DATABASE);
             w.run_until(HEARD + SOON, |w| w.answer(late).is_some());
             told(w, late, Ret::Row(Version(1)), "the server has read the log to the end");
@@ -294,9 +334,11 @@ fn who_hears_nothing_still_does_as_it_is_told() {
             a_copy_is_under_way(w);
             cut(w, LEFT, DATABASE);
             w.run_for(TRUST + POLL);
+
             w.release(A, LEFT);
             w.run_for(SOON);
             has(w, LEFT, &row(), Some(0), "it handed out the token, and the row is unchanged");
+
             changes(w, B, &row(), 1);
             has(w, LEFT, &row(), None, "B has sent it the deletion");
             w.expect_eq(
@@ -305,6 +347,7 @@ fn who_hears_nothing_still_does_as_it_is_told() {
                 "the number of requests to the gutter, after left replied",
             );
         });
+
         timing::a_server_that_is_behind_stores_a_set(t);
     });
 }
@@ -319,11 +362,16 @@ fn who_is_behind_gives_no_token() {
             cut(w, LEFT, DATABASE);
             w.run_for(TRUST + POLL);
             sees(w, B, &row(), 0, "left is behind, and the gutter replaces it");
+
             w.release(A, LEFT);
             w.run_for(SOON);
-            let reason =
-                "A has the last token, because a server that's behind doesn't hand out any";
-            has(w, LEFT, &row(), Some(0), reason);
+            has(
+                w,
+                LEFT,
+                &row(),
+                Some(0),
+                "A has the last token, because a server that's behind doesn't hand out any",
+            );
         });
     });
 }
@@ -334,9 +382,11 @@ fn who_is_still_reading_hands_out_nothing() {
         t.script(&strangers("A server catches up, page by page"), judged(), |w| {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
+
             cut(w, LEFT, DATABASE);
             the_row_is_written_last(w);
             w.run_for(TRUST);
+
             heal(w, LEFT, DATABASE);
             w.hold(DATABASE, LEFT);
             w.run_until(PATIENCE * 2, |w| !w.waiting().is_empty());
@@ -345,9 +395,11 @@ fn who_is_still_reading_hands_out_nothing() {
                 LEFT,
                 |msg| matches!(msg, Msg::FromLog(_, page) if page.to() < page.end),
             );
+
             let early = w.op(A, read());
             w.run_for(SOON);
             waits(w, early, "its server has read only two of three missed commits");
+
             w.release(DATABASE, LEFT);
             w.run_for(HEARD);
             told(w, early, Ret::Row(Version(1)), "the server has read the log to the end");
@@ -364,23 +416,38 @@ fn another_log_is_no_log() {
             w.run_for(HEARD);
             sees(w, A, &row(), 1, "B has written it");
             w.run_for(HEARD);
+
             let keys: Vec<_> = (0..20).map(|n| key_of(&format!("row-{n}"))).collect();
             for key in &keys {
                 w.op(A, get(key));
             }
             w.run_for(SOON);
+
             w.crash(DATABASE);
             w.restart_with_amnesia(DATABASE);
             w.run_for(HEARD + SOON);
-            has(w, LEFT, &row(), None, "the log ends before the server's position, so it's a different log");
+            has(
+                w,
+                LEFT,
+                &row(),
+                None,
+                "the log ends before the server's position, so it's a different log",
+            );
+
             for key in &keys {
                 w.op(A, get(key));
             }
             w.run_for(SOON);
             let issued = tokens(w, LEFT, A);
-            let (count, distinct) = (issued.len(), issued.iter().collect::<BTreeSet<_>>().len());
-            let text = format!("the server handed out {count} tokens with {distinct} different numbers; expected at least 40, all different");
-            w.expect(count >= 40 && distinct == count, text);
+            let count = issued.len();
+            let distinct = issued.iter().collect::<BTreeSet<_>>().len();
+            w.expect(
+                count >= 40 && distinct == count,
+                format!(
+                    "the server handed out {count} tokens with {distinct} different numbers; \
+                     expected at least 40, all different"
+                ),
+            );
         });
     });
 }
@@ -392,10 +459,12 @@ fn another_log_may_become_as_long() {
             w.run_for(SOON);
             three_writes(w);
             w.run_for(HEARD);
+
             w.crash(DATABASE);
             w.restart_with_amnesia(DATABASE);
             w.run_for(HEARD + SOON);
             sees(w, A, &row(), 0, "the database has lost all its data");
+
             cut(w, LEFT, DATABASE);
             three_writes(w);
             heal(w, LEFT, DATABASE);
@@ -411,19 +480,24 @@ fn an_answer_is_as_old_as_its_question() {
         t.script(&unhurried("The database's answer is slow"), judged(), |w| {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
+
             w.hold(DATABASE, LEFT);
             let asked = w.run_until(POLL * 2, |w| !w.waiting().is_empty());
             w.expect(asked, "the server should ask for new commits every 50 ms, but it hasn't");
+
             changes(w, B, &row(), 1);
             w.run_for(ms(100));
             cut(w, LEFT, DATABASE);
             w.deliver(DATABASE, LEFT, |_| true);
             w.run_for(ms(120));
+
             let late = w.op(A, read());
             w.run_for(ms(20));
-            let reason =
-                "its server's last page arrived 130 ms ago, in reply to a request sent 230 ms ago";
-            waits(w, late, reason);
+            waits(
+                w,
+                late,
+                "its server's last page arrived 130 ms ago, in reply to a request sent 230 ms ago",
+            );
         });
     });
 }
@@ -437,18 +511,31 @@ fn a_question_may_be_older_than_a_copy() {
             w.hold(LEFT, DATABASE);
             let asked = w.run_until(POLL * 2, |w| !w.waiting().is_empty());
             w.expect(asked, "the server should ask for new commits every 50 ms, but it hasn't");
+
             sees(w, A, &row(), 0, "it was never written");
             changes(w, B, &row(), 1);
             w.run_for(ms(100));
+
             w.release(LEFT, DATABASE);
             w.run_for(SOON);
-            let reason =
-                "it was fetched after the server's request for the page and before the write, which the log contains";
-            has(w, LEFT, &row(), None, reason);
-            let reason =
-                "left learned about the write at most 9 ms ago, and keeps a stale copy for 100 ms";
-            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
+            has(
+                w,
+                LEFT,
+                &row(),
+                None,
+                "it was fetched after the server's request for the page and before the write, \
+                 which the log contains",
+            );
+            within(
+                w,
+                SOON,
+                A,
+                get_old(&row()),
+                Ret::Stale(Version(0)),
+                "left learned about the write at most 9 ms ago, and keeps a stale copy for 100 ms",
+            );
         });
+
         timing::trust_lasts_exactly_from_the_question(t);
     });
 }
@@ -460,11 +547,13 @@ fn who_was_away_forgets_no_more_than_it_must() {
             w.run_for(SOON);
             sees(w, A, &row(), 0, "it was never written");
             sees(w, A, &price(), 0, "it was never written");
+
             cut(w, LEFT, DATABASE);
             // The page begins with a row of which left has no entry.
             changes(w, B, &key_of("other"), 1);
             changes(w, B, &row(), 1);
             w.run_for(TRUST + POLL);
+
             let late = w.op(A, get(&price()));
             w.run_for(SOON);
             waits(
@@ -472,16 +561,28 @@ fn who_was_away_forgets_no_more_than_it_must() {
                 late,
                 "its server has not read the log for 250 ms, and may trust its copies for 200 ms",
             );
+
             heal(w, LEFT, DATABASE);
             w.run_for(HEARD);
             told(w, late, Ret::Row(Version(0)), "the server has read the log to the end");
             has(w, LEFT, &row(), None, "it was written, and the log contains it");
             has(w, LEFT, &price(), Some(0), "the log has no gap, and does not contain it");
-            let text = "the number of fetches of two rows, when left has had both copies since the first reads";
-            w.expect_eq(fetched(w, A), 2, text);
-            let reason = "left learned about the write at most 60 ms ago, and keeps a stale copy for 100 ms";
-            within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), reason);
+            w.expect_eq(
+                fetched(w, A),
+                2,
+                "the number of fetches of two rows, when left has had both copies since the \
+                 first reads",
+            );
+            within(
+                w,
+                SOON,
+                A,
+                get_old(&row()),
+                Ret::Stale(Version(0)),
+                "left learned about the write at most 60 ms ago, and keeps a stale copy for 100 ms",
+            );
         });
+
         timing::a_page_in_the_middle_leaves_the_trust_alone(t);
     });
 }
@@ -495,16 +596,22 @@ fn who_keeps_up_always_answers() {
         t.script(&scene, judged(), |w| {
             w.run_for(SOON);
             sees(w, A, &price(), 0, "it was never written");
+
             let mut reads = Vec::new();
             for time in 0..300 {
                 w.op(B, put(&key_of("other")));
                 reads.push(w.op(A, get(&price())));
                 w.run_for(ms(1));
                 if let Some(index) = reads.len().checked_sub(4) {
-                    let reason = format!(
-                        "after {time} ms with one commit per ms, left has a copy, and has read the log to the end less than 50 ms ago"
+                    told(
+                        w,
+                        reads[index],
+                        Ret::Row(Version(0)),
+                        format!(
+                            "after {time} ms with one commit per ms, left has a copy, and has \
+                             read the log to the end less than 50 ms ago"
+                        ),
                     );
-                    told(w, reads[index], Ret::Row(Version(0)), reason);
                 }
             }
         });

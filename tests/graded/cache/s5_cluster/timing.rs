@@ -28,14 +28,20 @@ pub(super) fn trust_lasts_exactly_from_the_question(t: &mut Test) {
             write_other_row(w, commits);
             w.run_for(ms(40));
             w.deliver(LEFT, DATABASE, |_| true);
+
             let context =
                 format!("the last page had {commits} new commits, and the request for it is");
             w.run_for(TRUST - ms(1) - w.now().since(polled_at));
-            let text = format!("{context} 199 ms old, but the server does not return its copies");
-            w.expect(server(w, LEFT).answers, text);
+            w.expect(
+                server(w, LEFT).answers,
+                format!("{context} 199 ms old, but the server does not return its copies"),
+            );
+
             w.run_for(ms(2));
-            let text = format!("{context} 201 ms old, but the server still returns its copies");
-            w.expect(!server(w, LEFT).answers, text);
+            w.expect(
+                !server(w, LEFT).answers,
+                format!("{context} 201 ms old, but the server still returns its copies"),
+            );
         });
     }
 }
@@ -47,14 +53,21 @@ pub(super) fn a_page_in_the_middle_leaves_the_trust_alone(t: &mut Test) {
         let polled_at = w.now();
         write_other_row(w, 3);
         w.deliver(LEFT, DATABASE, |_| true);
+
         // The last complete answer belongs to the question before, which is 50 ms and one exchange older.
-        let context = "the server has read only two of three new commits, and last reached the end of the log";
+        let context = "the server has read only two of three new commits, and last reached \
+                       the end of the log";
         w.run_for(ms(140) - w.now().since(polled_at));
-        let text = format!("{context} less than 200 ms ago, but it does not return its copies");
-        w.expect(server(w, LEFT).answers, text);
+        w.expect(
+            server(w, LEFT).answers,
+            format!("{context} less than 200 ms ago, but it does not return its copies"),
+        );
+
         w.run_for(ms(15));
-        let text = format!("{context} more than 200 ms ago, but it still returns its copies");
-        w.expect(!server(w, LEFT).answers, text);
+        w.expect(
+            !server(w, LEFT).answers,
+            format!("{context} more than 200 ms ago, but it still returns its copies"),
+        );
     });
 }
 
@@ -65,20 +78,32 @@ pub(super) fn after_a_gap_no_copy_stays_and_the_server_reads_on(t: &mut Test) {
             w.run_for(SOON);
             sees(w, A, &price(), 0, "it was never written");
             w.run_for(SOON);
+
             hold_next_poll(w);
             write_other_row(w, 7);
             w.release(LEFT, DATABASE);
             w.run_for(SOON);
             let view = server(w, LEFT);
-            let text = "the server's copies, valid or stale, after it missed commits";
-            w.expect_eq(view.copies, Vec::new(), text);
-            let text = "the server's position 9 ms after it found the gap, since it should ask for each page right away";
-            w.expect_eq(view.position, Some(Position(7)), text);
+            w.expect_eq(
+                view.copies,
+                Vec::new(),
+                "the server's copies, valid or stale, after it missed commits",
+            );
+            w.expect_eq(
+                view.position,
+                Some(Position(7)),
+                "the server's position 9 ms after it found the gap, since it should ask for each \
+                 page right away",
+            );
 
             changes(w, B, &row(), 1);
             w.run_for(HEARD);
-            let text = "the server's position 60 ms after the next commit, since it should ask every 50 ms";
-            w.expect_eq(server(w, LEFT).position, Some(Position(8)), text);
+            w.expect_eq(
+                server(w, LEFT).position,
+                Some(Position(8)),
+                "the server's position 60 ms after the next commit, since it should ask every 50 \
+                 ms",
+            );
         });
     }
 }
@@ -90,15 +115,17 @@ pub(super) fn a_server_that_is_behind_stores_a_set(t: &mut Test) {
 
     let wall = node::WallTime::from_unix_micros(0);
     let moment = Moment { me: LEFT, now: node::LocalTime::default(), wall };
-    let (cfg, mut files) = (following(), Files::default());
+    let cfg = following();
+    let mut files = Files::default();
     let mut server: Follower = driver::boot(moment, &cfg, &mut files, &mut Output::default());
+
     for (request, expected) in [
         (CacheRequest::Set { key: row(), version: Version(4) }, CacheReply::Stored),
         (CacheRequest::Get { key: row() }, CacheReply::Behind { old: Some(Version(4)) }),
     ] {
         let text = format!("the reply to {request:?}, from a server that has not read the log yet");
-        let (input, mut out) =
-            (Input::Message(A, Msg::ToCache(RequestId(1), request)), Output::default());
+        let input = Input::Message(A, Msg::ToCache(RequestId(1), request));
+        let mut out = Output::default();
         driver::step(&mut server, moment, &cfg, &mut files, input, &mut out);
         let msg = Msg::FromCache(RequestId(1), expected);
         t.check_eq(out.effects, vec![Effect::Send { to: A, msg }], text);
@@ -111,14 +138,21 @@ pub(super) fn a_last_page_with_commits_is_the_end_too(t: &mut Test) {
         hold_next_poll(w);
         write_other_row(w, 1);
         w.release(LEFT, DATABASE);
-        let polls = |w: &Script<Cast>| w.count_sent(LEFT, DATABASE, |msg| matches!(msg, Msg::ToLog(..)));
+
+        let polls =
+            |w: &Script<Cast>| w.count_sent(LEFT, DATABASE, |msg| matches!(msg, Msg::ToLog(..)));
         let before = polls(w);
         let arrived = w.run_until(SOON, |w| server(w, LEFT).position == Some(Position(1)));
         w.expect(arrived, "the database replied with one commit, but the server has not read it");
+
         for (step, expected) in [(45, 0), (6, 1)] {
             w.run_for(ms(step));
-            let text = "the number of new requests 45 ms and then 51 ms after the server reached the end of the log";
-            w.expect_eq(polls(w) - before, expected, text);
+            w.expect_eq(
+                polls(w) - before,
+                expected,
+                "the number of new requests 45 ms and then 51 ms after the server reached the \
+                 end of the log",
+            );
         }
     });
 }

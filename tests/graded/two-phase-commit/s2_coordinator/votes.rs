@@ -18,6 +18,7 @@ pub fn the_votes_have_their_own_time(t: &mut Test) {
         let context = "the work took two thirds of `patience`, and so did the votes";
         w.expect(is_committed(w, id), format!("{context}: the transfer should be committed"));
     });
+
     t.script(&coordinated(2, &[A, B]), always(), |w| {
         let (id, _) = commits_with_client(w);
         let other = w.op(COORDINATOR, Op::Run(vec![add(B, 1)]));
@@ -30,6 +31,7 @@ pub fn the_votes_have_their_own_time(t: &mut Test) {
             w.answer(id).is_none(),
             "one vote is missing but can still arrive in time, so there should be no decision yet",
         );
+
         w.run_for(ms(4));
         w.expect(
             is_aborted(w, id),
@@ -45,10 +47,12 @@ pub fn a_no_waits_for_no_other_vote(t: &mut Test) {
         for bank in [A, B] {
             does(w, gid, 1, &[add(bank, 1)]);
         }
+
         let disk = |w: &Script<Cast>| {
             (w.file(COORDINATOR, DECISION_FILE).unwrap_or_default(), w.count_syncs(COORDINATOR))
         };
         let before = disk(w);
+
         w.hold(B, COORDINATOR);
         let all = BTreeSet::from([A, B, CLIENT]);
         let id = w.op(COORDINATOR, Op::Commit(gid, all.clone()));
@@ -56,11 +60,24 @@ pub fn a_no_waits_for_no_other_vote(t: &mut Test) {
         let request = Msg::Request(gid, Request::Prepare { participants: all.clone() });
         for participant in all {
             let asked = w.count_sent(COORDINATOR, participant, |msg| *msg == request) > 0;
-            w.expect(asked, format!("{participant} should be asked to prepare, with a list of all three participants"));
+            w.expect(
+                asked,
+                format!(
+                    "{participant} should be asked to prepare, with a list of all three \
+                     participants"
+                ),
+            );
         }
+
         client_votes(w, gid, Vote::No);
-        w.expect(is_aborted(w, id), "one participant voted no, so the abort shouldn't wait for B's vote");
-        w.expect(is_free(w, A) && is_free(w, B), "A and B are prepared, so they should be told the decision");
+        w.expect(
+            is_aborted(w, id),
+            "one participant voted no, so the abort shouldn't wait for B's vote",
+        );
+        w.expect(
+            is_free(w, A) && is_free(w, B),
+            "A and B are prepared, so they should be told the decision",
+        );
         w.expect(disk(w) == before, "an abort shouldn't write or sync anything");
         w.expect_eq(unfinished(w), vec![], "`committed` after an abort");
     });
@@ -79,6 +96,7 @@ pub fn the_last_vote_decides(t: &mut Test) {
                 format!("one participant voted {vote:?} twice while A's vote was missing");
             let actual = outcome(w, gid);
             w.expect_eq(actual, Outcome::InProgress, &context);
+
             w.release(COORDINATOR, A);
             w.run_for(ms(5));
             w.expect(
@@ -104,6 +122,7 @@ pub fn a_late_vote_changes_nothing(t: &mut Test) {
         t.script(&coordinated(2, &[A]), (), |w| {
             let (_, gid) = commits_with_client(w);
             client_votes(w, gid, first_vote);
+
             for when in ["after the decision", "after a restart"] {
                 for late_vote in [Vote::Yes, Vote::ReadOnly, Vote::No] {
                     client_votes(w, gid, late_vote);

@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 fn remembering(remember: usize, log_limit: u64) -> Scenario<Cast> {
     manual(coordinated(3, &[A])).configured(|_, cfg| {
         if let CastConfig::Coordinator(cfg) = cfg {
-            (cfg.remember, cfg.log_limit) = (remember, log_limit);
+            cfg.remember = remember;
+            cfg.log_limit = log_limit;
         }
     })
 }
@@ -32,26 +33,44 @@ pub fn an_acknowledgement_counts_once(t: &mut Test) {
         w.run_for(ms(5));
         w.hold(COORDINATOR, A);
         client_votes(w, gid, Vote::Yes);
+
         for _ in 0..2 {
             acknowledges(w, gid);
             let open = see_coordinator(w).committed;
             let waits_for_a = open.iter().any(|commit| commit.unacknowledged.contains(&A));
             w.expect(
                 waits_for_a,
-                format!("the coordinator should still be waiting for A's acknowledgment, but `committed` is {open:?}"),
+                format!(
+                    "the coordinator should still be waiting for A's acknowledgment, but \
+                     `committed` is {open:?}"
+                ),
             );
         }
+
         w.release(COORDINATOR, A);
         w.run_for(ms(5));
         for _ in 0..2 {
-            w.expect_eq(unfinished(w), vec![], "both participants acknowledged the commit. `committed`");
-            w.expect_eq(see_coordinator(w).past, vec![gid], "both participants acknowledged the commit. `past`");
+            w.expect_eq(
+                unfinished(w),
+                vec![],
+                "both participants acknowledged the commit. `committed`",
+            );
+            w.expect_eq(
+                see_coordinator(w).past,
+                vec![gid],
+                "both participants acknowledged the commit. `past`",
+            );
             acknowledges(w, gid);
         }
+
         let reader = begins(w);
         w.op(COORDINATOR, Op::Commit(reader, BTreeSet::from([CLIENT])));
         client_votes(w, reader, Vote::ReadOnly);
-        w.expect_eq(unfinished(w), vec![], "no participant can ask about a read-only transaction. `committed`");
+        w.expect_eq(
+            unfinished(w),
+            vec![],
+            "no participant can ask about a read-only transaction. `committed`",
+        );
     });
 }
 
@@ -64,14 +83,20 @@ pub fn only_what_was_dropped_is_unknown(t: &mut Test) {
             };
             let expect_outcome =
                 |w: &mut Script<Cast>, gid: Gid, expected: Outcome, state: &str| {
-                    let text = format!("`remember` is 0. The outcome of {gid}, which {state}");
                     let actual = outcome(w, gid);
-                    w.expect_eq(actual, expected, text);
+                    w.expect_eq(
+                        actual,
+                        expected,
+                        format!("`remember` is 0. The outcome of {gid}, which {state}"),
+                    );
                 };
-            let (open, unacknowledged) = (begins(w), committed_without_the_client(w));
+
+            let open = begins(w);
+            let unacknowledged = committed_without_the_client(w);
             let first = deposit(w);
             expect_outcome(w, open, Outcome::InProgress, "is undecided");
             expect_outcome(w, unacknowledged, Outcome::Committed, "is still in `committed`");
+
             restarts_with_all(w);
             let aborted = begins(w);
             w.op(COORDINATOR, Op::Abort(aborted));
@@ -87,6 +112,7 @@ pub fn only_what_was_dropped_is_unknown(t: &mut Test) {
                 Outcome::Unknown,
                 "was committed and dropped before a restart",
             );
+
             restarts_with_all(w);
             let second = deposit(w);
             restarts_with_all(w);
@@ -110,19 +136,24 @@ pub fn a_crash_keeps_a_part_of_the_shorter_log(t: &mut Test) {
         t.script(&remembering(100, 0), (), |w| {
             let ended = succeeds(w, Op::Run(vec![add(A, 1)]), "A is the only participant");
             let [first, second, third] = [(); 3].map(|()| committed_without_the_client(w));
+
             w.pause_at_effect(COORDINATOR, effect);
             acknowledges(w, second);
             w.crash_keeping(COORDINATOR, |_| Kept { whole, torn: 0 });
             w.restart(COORDINATOR);
+
             let when = format!("a crash after {effect} effects kept {whole} unsynced writes");
             for gid in [ended, first, second, third] {
-                let text = format!("{when}: the outcome of {gid}");
                 let actual = outcome(w, gid);
-                w.expect_eq(actual, Outcome::Committed, text);
+                w.expect_eq(actual, Outcome::Committed, format!("{when}: the outcome of {gid}"));
             }
-            let mut open = see_coordinator(w).committed;
-            open.retain(|commit| commit.gid != second && commit.unacknowledged.contains(&CLIENT));
-            let open: Vec<Gid> = open.iter().map(|commit| commit.gid).collect();
+
+            let open: Vec<Gid> = see_coordinator(w)
+                .committed
+                .iter()
+                .filter(|commit| commit.gid != second && commit.unacknowledged.contains(&CLIENT))
+                .map(|commit| commit.gid)
+                .collect();
             w.expect_eq(open, vec![first, third], format!("{when}: commits that are still open"));
         });
     }

@@ -39,19 +39,25 @@ pub fn work_goes_on_in_its_order(t: &mut Test) {
                 ],
             )
         });
+
         commits(w, A, tx(9));
         for ((n, id), balance) in order.into_iter().zip(ops).zip(102..) {
             let balances = left_by(w, tx(n), heard(w, id));
-            let text = format!("work arrived in the order {order:?}: the rows of {}", tx(n));
-            w.expect_eq(balances, vec![Some(101), Some(balance), Some(101)], text);
+            w.expect_eq(
+                balances,
+                vec![Some(101), Some(balance), Some(101)],
+                format!("work arrived in the order {order:?}: the rows of {}", tx(n)),
+            );
             commits(w, A, tx(n));
         }
     });
+
     t.script(&wide(locking()), (), |w| {
         does(w, tx(9), 1, &[on_account(1, Action::Add(1))]);
         let reader =
             waits(w, tx(3), 1, &[on_account(0, Action::Share), on_account(1, Action::Share)]);
         let writers = [0, 1].map(|n| waits(w, tx(1 + n), 1, &[on_account(n, Action::Add(1))]));
+
         commits(w, A, tx(9));
         left_by(w, tx(3), heard(w, reader));
         let early = writers.map(|id| heard(w, id));
@@ -60,6 +66,7 @@ pub fn work_goes_on_in_its_order(t: &mut Test) {
             [None, None],
             "a reader that had to wait now holds both locks. The writers' replies",
         );
+
         votes(w, A, tx(3), Vote::ReadOnly);
         for (id, n) in writers.into_iter().zip(1..) {
             left_by(w, tx(n), heard(w, id));
@@ -73,14 +80,19 @@ pub fn ended_work_is_dropped(t: &mut Test) {
         does(w, tx(9), 1, &[on_account(0, Action::Share)]);
         waits(w, tx(2), 1, &[on_account(0, Action::Add(1))]);
         let reader = waits(w, tx(1), 1, &[on_account(0, Action::Share)]);
+
         aborts(w, A, tx(2));
         left_by(w, tx(1), heard(w, reader));
+
         for n in [9, 1] {
             votes(w, A, tx(n), Vote::ReadOnly);
         }
         let bank = see_bank(w, A);
-        let text = "all transactions have ended. The remaining branches and waiting work";
-        w.expect_eq((bank.branches, bank.waiting), (vec![], vec![]), text);
+        w.expect_eq(
+            (bank.branches, bank.waiting),
+            (vec![], vec![]),
+            "all transactions have ended. The remaining branches and waiting work",
+        );
     });
 }
 
@@ -91,10 +103,15 @@ pub fn refusals_follow_each_other(t: &mut Test) {
             does(w, tx(n), 1, &[on_account(n, Action::Add(1))]);
         }
         let ops = [1, 2, 3, 4].map(|n| waits(w, tx(n), 2, &[on_account(n + 1, Action::Add(-200))]));
+
         commits(w, A, tx(5));
         for id in ops {
-            let text = "four transactions wait in a chain, and each overdraws its account. One of the replies";
-            w.expect_eq(heard(w, id), Some(Reply::Refused(Refused::Overdrawn)), text);
+            w.expect_eq(
+                heard(w, id),
+                Some(Reply::Refused(Refused::Overdrawn)),
+                "four transactions wait in a chain, and each overdraws its account. One of the \
+                 replies",
+            );
         }
     });
 }
@@ -113,9 +130,11 @@ pub fn a_late_timer_ends_nothing(t: &mut Test) {
 
 /// The timer counts from the first wait of the work, whatever happens in between, and from each time that it has fired.
 pub fn the_timer_keeps_its_time(t: &mut Test) {
-    let (cfg, mut files) = (bank_config(4, A), Files::default());
+    let cfg = bank_config(4, A);
+    let mut files = Files::default();
     let patience = cfg.lock_patience.as_millis() as u64;
     let mut bank: Participant = driver::boot(moment(A), &cfg, &mut files, &mut Output::default());
+
     let request = |n, request| Input::Op(OpId::inner(u64::from(n)), (tx(n), request));
     let both = [add(A, 1), on(A, 1, Action::Add(1))];
     let commit = || Request::Finish(Decision::Commit);
@@ -129,6 +148,7 @@ pub fn the_timer_keeps_its_time(t: &mut Test) {
         (10 + patience, fires(), Some(10 + patience), "the oldest transaction doesn't give up"),
         (20 + patience, request(4, commit()), Some(10 + patience), "another transaction ends"),
     ];
+
     let mut due = None;
     for (millis, input, since, what) in steps {
         let step_time = Moment { now: LocalTime::from_micros(millis * 1_000), ..moment(A) };
@@ -144,10 +164,14 @@ pub fn the_timer_keeps_its_time(t: &mut Test) {
                 _ => {}
             }
         }
-        let text = format!(
-            "at {millis} ms, {what}. When the oldest transaction's `LockWait` is due, in ms"
+
+        t.check_eq(
+            due,
+            since.map(|since| since + patience),
+            format!(
+                "at {millis} ms, {what}. When the oldest transaction's `LockWait` is due, in ms"
+            ),
         );
-        t.check_eq(due, since.map(|since| since + patience), text);
     }
 }
 
@@ -155,6 +179,7 @@ pub fn the_timer_keeps_its_time(t: &mut Test) {
 #[track_caller]
 fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
     w.run_for(ms(1_000));
+
     let refused = |id: OpId| heard(w, id) == Some(Reply::Refused(Refused::Deadlock));
     let victims: Vec<Gid> =
         cycle.iter().filter(|(_, id)| refused(*id)).map(|(gid, _)| *gid).collect();
@@ -166,6 +191,7 @@ fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
         is_valid,
         format!("{all:?} are waiting for each other {how}, so {expectation}: {victims:?}"),
     );
+
     let bank = see_bank(w, A);
     let mut remaining = bank.branches.iter().map(|branch| branch.gid).chain(bank.waiting);
     w.expect(
@@ -176,7 +202,8 @@ fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
 
 /// Circles in each order of age, through the queue, beside another reader, and across a restart of the coordinator.
 pub fn every_circle_is_broken(t: &mut Test) {
-    let (scene, change) = (wide(locking()), Action::Add(1));
+    let scene = wide(locking());
+    let change = Action::Add(1);
     for order in [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]] {
         let [holder, writer, reader] = order.map(tx);
         t.script(&scene, (), |w| {
@@ -192,6 +219,7 @@ pub fn every_circle_is_broken(t: &mut Test) {
             one_gives_up(w, &cycle, "(one of them is behind another in the queue)");
         });
     }
+
     let later = |seq| Gid { epoch: 2, ..tx(seq) };
     for (old, young) in [(tx(1), tx(2)), (tx(9), later(1))] {
         t.script(&scene, (), |w| {

@@ -35,25 +35,35 @@ pub fn a_copy_gets_no_early_vote(t: &mut Test) {
         w.hold(A, SERVER_A);
         for _ in 0..2 {
             ask(w, A, tx(1), prepare());
-            let text = "the database hasn't replied yet. The driver's (yes votes, other votes)";
-            w.expect_eq(count_votes(w, tx(1)), (0, 0), text);
+            w.expect_eq(
+                count_votes(w, tx(1)),
+                (0, 0),
+                "the database hasn't replied yet. The driver's (yes votes, other votes)",
+            );
         }
+
         w.release(A, SERVER_A);
         w.run_for(ms(5));
         let (yes, other) = count_votes(w, tx(1));
-        let text = format!(
-            "the database prepared the transaction, so the driver should only vote yes, but \
-            it sent {yes} yes votes and {other} others"
+        w.expect(
+            yes > 0 && other == 0,
+            format!(
+                "the database prepared the transaction, so the driver should only vote yes, but \
+                 it sent {yes} yes votes and {other} others"
+            ),
         );
-        w.expect(yes > 0 && other == 0, text);
         votes(w, A, tx(1), Vote::Yes);
     });
+
     t.script(&driver_alone(), (), |w| {
         vote_after(w, 1, SqlResult::Lost);
         ask(w, A, tx(1), prepare());
-        let text = "the database may have prepared the transaction, and the driver is asked again. \
-            Its (yes votes, other votes)";
-        w.expect_eq(count_votes(w, tx(1)), (0, 0), text);
+        w.expect_eq(
+            count_votes(w, tx(1)),
+            (0, 0),
+            "the database may have prepared the transaction, and the driver is asked again. Its \
+             (yes votes, other votes)",
+        );
     });
 }
 
@@ -88,11 +98,13 @@ pub fn an_abort_in_every_phase(t: &mut Test) {
             if phase == "was prepared before a restart" {
                 restarts(w, A);
             }
+
             for _ in 0..2 {
                 decides(w, tx(1), Decision::Abort);
             }
             w.release(A, SERVER_A);
             w.run_for(ms(5));
+
             let inquiries =
                 |w: &Script<Cast>| w.count_sent(A, CLIENT, |msg| *msg == Msg::Inquiry(tx(1)));
             let before = inquiries(w);
@@ -101,6 +113,7 @@ pub fn an_abort_in_every_phase(t: &mut Test) {
             if inquiries(w) > before {
                 decides(w, tx(1), Decision::Abort);
             }
+
             let when = format!("a transaction that {phase} is aborted");
             w.expect_eq(prepared_on(w, &SERVERS), Vec::new(), format!("{when}. Still prepared"));
             w.expect_eq(
@@ -111,6 +124,7 @@ pub fn an_abort_in_every_phase(t: &mut Test) {
             let is_ack = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Finished(_)));
             let sent = w.count_sent(A, CLIENT, is_ack);
             w.expect_eq(sent, 0, format!("{when}. Acknowledgments sent"));
+
             let balances = does(w, tx(2), 1, &[add(A, -20)]);
             w.expect_eq(
                 balances,
@@ -133,23 +147,34 @@ pub fn a_commit_ends_with_its_result(t: &mut Test) {
             if restart {
                 restarts(w, A);
             }
+
             let query = Query::CommitPrepared(name_of(OWNER, A, tx(1)));
             let inconclusive = [SqlResult::Lost, SqlResult::Error(OTHER_DATABASE.into())];
             for (result, n) in inconclusive.iter().chain([final_result]).zip(1..) {
                 let commit = asks(w, A, tx(1), Request::Finish(Decision::Commit));
                 w.run_for(ms(5));
-                let is_commit_query = |msg: &Msg| matches!(msg, Msg::Query(_, sent) if *sent == query);
+                let is_commit_query =
+                    |msg: &Msg| matches!(msg, Msg::Query(_, sent) if *sent == query);
                 let sent = w.count_sent(A, CLIENT, is_commit_query);
                 w.expect(
                     sent >= n,
-                    format!("the decision arrived {n} times, but the driver only sent {query:?} {sent} times"),
+                    format!(
+                        "the decision arrived {n} times, but the driver only sent {query:?} \
+                         {sent} times"
+                    ),
                 );
+
                 answers(w, Session::Control, query.clone(), result.clone());
                 let context = format!("the database replied {result:?}");
-                let expected = (result == final_result).then_some(Reply::Finished(Decision::Commit));
+                let expected =
+                    (result == final_result).then_some(Reply::Finished(Decision::Commit));
                 w.expect_eq(heard(w, commit), expected, format!("{context}. The acknowledgment"));
             }
-            w.expect_eq(driver_transactions(w), vec![], "the commit has ended. The driver's transactions");
+            w.expect_eq(
+                driver_transactions(w),
+                vec![],
+                "the commit has ended. The driver's transactions",
+            );
         });
     }
 }
@@ -160,6 +185,7 @@ pub fn every_orphan_is_asked_about(t: &mut Test) {
     t.script(&scene, (), |w| {
         vote_after(w, 1, prepared());
         vote_after(w, 2, SqlResult::Lost);
+
         let ours = [tx(1), tx(2), tx(3), Gid { coordinator: COORDINATOR, ..tx(4) }];
         let mut names = vec!["payroll-7".to_owned(), name_of(OWNER, B, tx(5))];
         names.extend(ours.map(|gid| name_of(OWNER, A, gid)));
@@ -168,6 +194,7 @@ pub fn every_orphan_is_asked_about(t: &mut Test) {
             w.op(CLIENT, Op::Say(A, Msg::Result(Session::Control, Query::PreparedXacts, found)));
             w.run_for(SWEEP);
         }
+
         for gid in ours {
             let asked = w.count_sent(A, gid.coordinator, |msg| *msg == Msg::Inquiry(gid));
             w.expect(
@@ -175,6 +202,7 @@ pub fn every_orphan_is_asked_about(t: &mut Test) {
                 format!("{gid} is still prepared, so the driver should ask its coordinator"),
             );
         }
+
         let asked = w.count_sent(A, CLIENT, |msg| *msg == Msg::Inquiry(tx(5)));
         w.expect_eq(asked, 0, "inquiries about another driver's transaction");
         let ended = w.count_sent(A, CLIENT, |msg| {
