@@ -1,4 +1,5 @@
-//! The scenes of `cargo lab explore cache`, for stages 4 and 5, and the paths that were saved in them.
+//! The scenes of `cargo lab explore cache`, for stages 4 and 5, and the paths that were saved in
+//! them.
 
 mod invariants;
 pub(crate) mod support {
@@ -15,7 +16,7 @@ use sim::interactive::{self, Scene};
 use support::cluster::*;
 use support::*;
 
-/// All combinations of `frontends` and `ops`.
+/// Returns all combinations of `frontends` and `ops`.
 fn each(frontends: &[Addr], ops: &[Op]) -> Vec<(Addr, Op)> {
     let of = |by: &Addr| {
         let by = *by;

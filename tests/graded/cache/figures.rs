@@ -1,4 +1,4 @@
-//! The figure of stage 3.
+//! Computes stage 3's diagram, which shows what a scan does to a cache under each eviction policy.
 
 use cache::{PolicyKind, Slot};
 use live::Figure;
@@ -21,7 +21,7 @@ struct Scan {
     reads: u8,
 }
 
-/// The item in each slot after the scan, whose own items are numbered from 1.
+/// Returns the item in each slot after the scan. The scanned items are numbered from 1.
 fn scan(scan: Scan) -> Value {
     let mut policy = scan.part.policy();
     let mut items: Vec<String> = POPULAR.into_iter().chain(UNREAD).map(String::from).collect();

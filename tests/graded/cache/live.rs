@@ -23,7 +23,7 @@ const PAIR: [Addr; 2] = [A, B];
 const OF_LEASES: [&str; 4] =
     ["C-I1 QuiescentCoherence", "C-I1 OwnWrites", "C-I2 LeaseGate", "C-I3 HerdBound"];
 
-/// Adds a program that reads two rows. Every fourth of its operations is a write.
+/// Adds a client that uses two rows. Every fourth operation is a write, and the rest are reads.
 fn browsing(scenario: Scenario<Cast>, node: Addr) -> Scenario<Cast> {
     scenario.client(letter(node), move |turn: &Turn<'_, Cast>| {
         let key = turn.one_of(1, &[row(), price()]).clone();
@@ -45,7 +45,7 @@ fn scene(name: &str, scenario: Scenario<Cast>, checker: impl Checker<Cast>) -> S
         .allowing([Fault::Hold])
 }
 
-/// A scene of stage 4.
+/// Builds a scene with stage 4's checkers.
 fn with_leases(name: &str, scenario: Scenario<Cast>) -> AnyScene {
     let checkers = (
         QuiescentCoherence::default(),

@@ -16,7 +16,7 @@ pub fn scenes() -> Vec<AnyScene> {
     vec![race(), popular_row(), short_log()]
 }
 
-/// Slow messages, and nodes that wait for them.
+/// Slows the network down, and lengthens the timeouts to match.
 fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     scenario.titled(title).with_delay(ms(30)..ms(35)).configured(|_, cfg| match cfg {
         CastConfig::Frontend(cfg) => (cfg.retry_after, cfg.ask_again) = (ms(300), ms(80)),
@@ -25,7 +25,7 @@ fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     })
 }
 
-/// A program that does `op` at the time `first`, and then again after each `pause`.
+/// Adds a client that runs `op` at the time `first`, and again after each `pause`.
 fn repeating(
     scenario: Scenario<Cast>,
     node: Addr,
@@ -37,7 +37,7 @@ fn repeating(
     })
 }
 
-/// Stage 4. The frontends do only what moves ask for.
+/// Stage 4. The frontends only read or write when the player tells them to.
 fn race() -> AnyScene {
     let scenario = slow(one_cache(&[A, B]), "A reader and a writer");
     Scene::new("race", PACE, scenario, QuiescentCoherence::default())

@@ -128,7 +128,8 @@ fn a_storage_command_says_what_to_store() {
         ];
         for (name, mode) in modes {
             let unique = if name == "cas" { " 18446744073709551615" } else { "" };
-            // The second is a date that needs more than 31 bits. The last is a key with a name of its own.
+            // The second expiry time is a date that needs more than 31 bits. In the last case, the
+            // key itself is `noreply`.
             for (noreply, last, exptime, k) in [
                 (false, "", -60, "k"),
                 (true, " noreply", 4_102_444_800, "k"),
@@ -242,7 +243,7 @@ fn a_value_may_be_anything() {
 #[test]
 fn a_value_ends_where_its_length_says() {
     grade("C-I7 WireFidelity", |t| {
-        // Both bytes that ought to be the end are used up, whatever they are.
+        // The two bytes where the line ending belongs are consumed, whatever they are.
         for (stream, wanted) in [
             ("set k 0 0 3\r\nabcdeget a\r\n", ["BadData", "get a\\r\\n"]),
             ("set k 0 0 3\r\nabc\r\rget a\r\n", ["BadData", "get a\\r\\n"]),
@@ -358,7 +359,7 @@ fn a_refused_request_takes_its_data_along() {
             let text = format!("the request in {line:?}, with a limit of 300 bytes per value");
             t.check_eq(told, vec!["too large: Set k".into()], text);
         }
-        // The decoder does not even check whether the data has the right end.
+        // The decoder doesn't even check the line ending after a rejected request's data.
         let told = decode_whole(t, b"set k\t 0 0 2\r\nabcdget a\r\n");
         let wanted = vec!["BadLine".into(), "get a\\r\\n".into()];
         t.check_eq(told, wanted, "a rejected set whose data has no line ending, followed by a get");

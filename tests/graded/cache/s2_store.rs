@@ -1,4 +1,4 @@
-//! Stage 2: the store, its answers, and the expiry of items.
+//! Stage 2: tests the store's commands and the expiry of items.
 
 mod commands;
 mod expiry;
@@ -23,7 +23,7 @@ fn set(store: &mut Store, name: &str, value: &str, expiry: Expiry, now: u32) -> 
     store.put(Mode::Set, &key(name), value.as_bytes(), 7, expiry, at(now))
 }
 
-/// The value that a reader gets.
+/// Returns the value that a reader gets at second `now`.
 fn get(store: &mut Store, name: &str, now: u32) -> Option<String> {
     let item = store.get(&key(name), at(now));
     item.map(|item| item.value.escape_ascii().to_string())

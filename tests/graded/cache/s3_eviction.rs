@@ -1,4 +1,4 @@
-//! Stage 3: the eviction policies, and the limit of the memory.
+//! Stage 3: tests the eviction policies and the memory limit.
 
 use crate::support::oracle::{at, key};
 use crate::support::policies::{Op, Pair, PlainLru, PlainS3Fifo, PlainSieve, numbers};
@@ -9,7 +9,7 @@ use cache::{
 };
 use sim::{Map, Test, grade};
 
-/// `a` is slot 0, `b` slot 1.
+/// Maps `a` to slot 0, `b` to slot 1, and so on.
 fn slot(name: char) -> Slot {
     Slot::new(name as usize - 'a' as usize)
 }
@@ -18,7 +18,8 @@ fn name(slot: Slot) -> char {
     char::from(b'a' + slot.number() as u8)
 }
 
-/// Reports events to a policy: `a` is stored, `+a` is used, `-a` is deleted. Then evicts `count` items, and returns them in order.
+/// Reports events to a policy: `a` is stored, `+a` is used, `-a` is deleted. Then evicts `count`
+/// items, and returns them in order.
 fn tell(policy: &mut impl Eviction, story: &str, count: usize) -> String {
     for word in story.split(' ') {
         let letter = word.chars().last().expect("a word has a letter");
@@ -31,7 +32,7 @@ fn tell(policy: &mut impl Eviction, story: &str, count: usize) -> String {
     (0..count).filter_map(|_| policy.evict()).map(name).collect()
 }
 
-/// The slots of a queue from both ends, and its length.
+/// Returns a queue's slots, walked from each end, and its length.
 fn look(queue: &Queue, links: &Links) -> (Vec<usize>, Vec<usize>, usize) {
     let older = |slot: &Slot| links[*slot].older;
     let back = std::iter::successors(queue.newest(), older).take(9).collect();
@@ -41,7 +42,8 @@ fn look(queue: &Queue, links: &Links) -> (Vec<usize>, Vec<usize>, usize) {
 #[test]
 fn a_slot_leaves_its_queue_from_anywhere() {
     grade("C-I6 Memory", |t| {
-        // Every order in which four slots can be removed: the digits of a number to base 4. Another queue uses the same table.
+        // Remove four slots in every order, given by the digits of `number` in base 4. Another
+        // queue shares the same table.
         for number in 0..256_usize {
             let order: Vec<usize> = (0..4).map(|digit| number / 4_usize.pow(digit) % 4).collect();
             let (mut links, mut queue, mut other) =
@@ -180,8 +182,8 @@ fn s3_fifo_soon_lets_go_who_came_once() {
     });
 }
 
-/// Whether S3-FIFO still knows an item that was evicted from the small queue, after `others` more were evicted. If so, the item
-/// is added to the main queue when it is stored again.
+/// Returns true if S3-FIFO still remembers an item that it evicted from the small queue, after
+/// `others` more evictions. If so, storing the item again adds it to the main queue.
 fn is_known(main: usize, small: usize, others: usize) -> bool {
     let mut policy = S3Fifo::default();
     for number in 0..main + small {
@@ -229,7 +231,8 @@ fn s3_fifo_looks_again_at_who_is_in_the_main_queue() {
             "j".to_owned(),
             "one of ten items is in the small queue: the evicted item",
         );
-        // This must work for any number of items. After the first eviction, nine tenths are in the main queue.
+        // This must work for any number of items. After the first eviction, nine tenths are in the
+        // main queue.
         let mut policy = S3Fifo::default();
         (0..3_000).for_each(|number| policy.insert(Slot::new(number), number as u32));
         (0..6_000).for_each(|number| policy.hit(Slot::new(number % 3_000)));
@@ -261,7 +264,8 @@ where
         for step in 0..400 {
             let ops = pair.ops();
             let mut below = |end: usize| random.next() as usize % end;
-            // The oldest slots are used most. Free slots are filled, and when there is none, an item is evicted.
+            // The oldest slots are used most. Free slots are filled, and when there is none, an
+            // item is evicted.
             let used = ops[below(ops.len()).min(below(ops.len()))];
             let op = match below(10) {
                 0..4 if matches!(ops[0], Op::Insert(_)) => ops[0],
@@ -349,7 +353,8 @@ fn a_new_item_takes_the_place_of_as_many_as_it_needs() {
             set(&mut many, number, 1);
         }
         let before = many.stats().evictions;
-        // Free slots still need memory, so a policy with many bytes for each leaves less memory for the large item.
+        // Free slots still use memory, so a policy with a high overhead per slot leaves less room
+        // for the large item.
         let text =
             "an item of 60,000 bytes, in a store of 200,000 bytes that is full of small items";
         t.check_eq(set(&mut many, 6_000, 60_000), Stored::Stored, text);
@@ -360,7 +365,7 @@ fn a_new_item_takes_the_place_of_as_many_as_it_needs() {
                 "{gone} small items were evicted for one of 60,000 bytes; expected more than 1,000"
             ),
         );
-        // Whatever the unused rest is, one item is evicted for one of the same size.
+        // However much memory is left over, a new item evicts only one item of the same size.
         for memory in (20_000..20_200).step_by(4) {
             let policy = PolicyKind::Lru;
             let mut store = Store::new(StoreConfig { memory, item_max: 20_000, policy });
@@ -424,7 +429,7 @@ fn only_a_read_or_a_new_value_is_a_use() {
     });
 }
 
-/// Checks that the policy and the index know the same items, each of them once.
+/// Checks that the policy and the index contain the same items, without duplicates.
 fn agrees(store: &Store, values: &Map<u64, usize>) -> Result<(), String> {
     let stats = store.stats();
     let mut listed: Vec<Vec<u8>> = store.keys().into_iter().map(<[u8]>::to_vec).collect();

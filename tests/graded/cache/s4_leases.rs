@@ -37,7 +37,7 @@ fn empty() -> Leases {
     Leases::new(leases(), Numbers::default())
 }
 
-/// The token in an answer, if there is one.
+/// Returns the token in a response, if any.
 fn token(look: Look) -> Option<Token> {
     match look {
         Look::Miss { token, .. } => token,
@@ -45,7 +45,7 @@ fn token(look: Look) -> Option<Token> {
     }
 }
 
-/// The stale copy in an answer, if there is one.
+/// Returns the stale copy in a response, if any.
 fn stale(look: Look) -> Option<Version> {
     match look {
         Look::Miss { stale, .. } => stale,

@@ -16,7 +16,7 @@ fn judged() -> (BoundedStaleness, PositionTruth) {
     (BoundedStaleness::new(TRUST, 10_000), PositionTruth::default())
 }
 
-/// A log of these commits, of which it keeps the last `keep`.
+/// Returns a log with one commit for each of `keys`, which only retains the last `keep`.
 fn log_of(keys: &[&str], keep: usize) -> CommitLog {
     let mut log = CommitLog::default();
     keys.iter().for_each(|key| log.append(key_of(key), keep));
@@ -27,21 +27,21 @@ fn page(from: u64, keys: &[&str], end: u64) -> Page {
     Page { from: Position(from), keys, end: Position(end) }
 }
 
-/// A has read the row from the database with a token of `left`, and its fill is held on the way to `left`.
+/// Has A fetch the row with a token from `left`, and holds its fill on the way to `left`.
 fn a_copy_is_under_way(w: &mut Script<Cast>) {
     let before = fetched(w, A);
     w.op(A, read());
     w.run_until(SOON, |w| fetched(w, A) > before);
     w.hold(A, LEFT);
 }
-/// B writes the row once and another one twice.
+/// Has B write the row once, and then another row twice.
 #[track_caller]
 fn three_writes(w: &mut Script<Cast>) {
     changes(w, B, &row(), 1);
     changes(w, B, &key_of("other"), 1);
     changes(w, B, &key_of("other"), 2);
 }
-/// The same in another order: the row is on the second page of the log.
+/// Has B write another row twice before the row, which puts the row on the log's second page.
 #[track_caller]
 fn the_row_is_written_last(w: &mut Script<Cast>) {
     changes(w, B, &key_of("other"), 1);

@@ -1,4 +1,4 @@
-//! What `cargo lab explore message-log` offers: the scenes of the stages, and the paths that were saved in them.
+//! The scenes of `cargo lab explore message-log`, and the paths that were saved in them.
 
 mod invariants;
 pub(crate) mod support {

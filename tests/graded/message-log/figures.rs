@@ -1,4 +1,4 @@
-//! The figure of stage 1.
+//! Computes stage 1's diagram of a damaged segment.
 
 use dist_message_log::{Batch, LeaderEpoch, Offset, Record, recover};
 use live::Figure;
@@ -16,7 +16,7 @@ struct Damage {
     flip: bool,
 }
 
-/// What recovery makes of a damaged segment with three batches.
+/// Damages a segment of three batches, and returns what recovery finds in it.
 fn segment(Damage { byte, flip }: Damage) -> Value {
     // With these values, a batch has the chapter's 152 bytes.
     let batch = Batch::of(&[Record::of(&"a".repeat(38)), Record::of(&"b".repeat(39))]);

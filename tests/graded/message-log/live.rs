@@ -32,7 +32,7 @@ fn replicas() -> Scenario<Cast> {
     })
 }
 
-/// Adds a producer that appends one record after the other. When a broker refuses, it tries the next one.
+/// Adds a producer that appends one record at a time, and tries the next broker after a rejection.
 fn producing(scenario: Scenario<Cast>) -> Scenario<Cast> {
     let next = |turn: &Turn<'_, Cast>| {
         let node = turn.past().next().map_or(S1, |call| call.node);
@@ -56,7 +56,7 @@ fn replicated(name: &str, scenario: Scenario<Cast>) -> AnyScene {
             })
             .asking(&BROKERS, "read", "Read the log", |_, _| read(0))
             .allowing([Fault::Hold])
-            // The lab's controller stands for a replicated one.
+            // The lab's controller stands in for a replicated one.
             .sparing(&[CONTROLLER]);
     for (broker, name) in BROKERS.into_iter().zip(["elect-1", "elect-2", "elect-3"]) {
         let label = format!("Elect broker {}", broker.0);

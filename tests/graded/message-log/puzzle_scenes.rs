@@ -12,7 +12,7 @@ pub fn scenes() -> Vec<AnyScene> {
     vec![producer(), three_brokers(), group(), idempotent()]
 }
 
-/// Slow messages, and nodes that wait for them.
+/// Slows the network down, and lengthens the timeouts to match.
 fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     scenario.titled(title).with_delay(ms(30)..ms(35)).configured(|_, cfg| match cfg {
         CastConfig::Producer(cfg) => cfg.retry_after = ms(120),
@@ -41,7 +41,7 @@ fn producer() -> AnyScene {
         .erased()
 }
 
-/// Stages 3 and 4. The brokers append only what moves ask for.
+/// Stages 3 and 4. The brokers only append a record when the player tells them to.
 fn three_brokers() -> AnyScene {
     let all = [S1, S2, S3];
     let scenario = slow(lively(4, 2, &all), "Three brokers and a controller");
@@ -88,8 +88,8 @@ impl Checker<Cast> for NoDuplicate {
     }
 }
 
-/// Stage 6. There is one partition, so B has work only when it replaces A. A is always a little behind the producer,
-/// so it has something to commit at any time.
+/// Stage 6. There is one partition, so B has work only when it replaces A. A is always a little
+/// behind the producer, so it has something to commit at any time.
 fn group() -> AnyScene {
     let mut scenario = slow(consuming(&[A, B], 1), "Two members and one partition");
     for (node, first) in [(A, 1), (B, 60)] {
@@ -102,7 +102,7 @@ fn group() -> AnyScene {
     });
     Scene::new("takeover", ms(150), scenario, OneOwner::default())
         .watching_from(crate::WORDING, &["E-I6 GroupFence"])
-        // The lab's coordinator stands for a replicated one.
+        // The lab's coordinator stands in for a replicated one.
         .sparing(&[COORDINATOR])
         .erased()
 }

@@ -1,4 +1,4 @@
-//! Stage 1: what a log has on the disk, and what a crash leaves of it.
+//! Stage 1: tests the log's format on disk, and its recovery after a crash.
 
 mod appends;
 mod damage;
@@ -73,7 +73,8 @@ fn a_damaged_batch_is_none() {
             for end in 0..bytes.len() {
                 is_not_whole(t, &bytes[..end], &format!("the first {end} bytes of {batch:?}"));
             }
-            // Base offset and leader epoch are not covered: a broker writes them.
+            // The checksum doesn't cover the base offset or the leader epoch, because the broker
+            // sets them.
             for at in (8..12).chain(16..bytes.len()) {
                 let mut changed = bytes.to_vec();
                 changed[at] ^= 0x10;
@@ -85,7 +86,7 @@ fn a_damaged_batch_is_none() {
     });
 }
 
-/// Bytes whose length field is negative, small or huge.
+/// Checks batches whose length field is negative, too small or too large.
 fn lengths_that_lie(t: &mut Test) {
     for length in [i32::MIN, -13, -12, -1, 0, 1, 48, 49, 1_000, i32::MAX] {
         let mut bytes = batch(0, 2).bytes().to_vec();
@@ -93,7 +94,7 @@ fn lengths_that_lie(t: &mut Test) {
         is_not_whole(t, &bytes, &format!("a batch whose length field is {length}"));
         is_not_whole(t, &bytes[..12], &format!("a 12-byte header whose length field is {length}"));
     }
-    // A right checksum over a wrong number of records.
+    // The checksum is valid, but the record count is wrong.
     let mut bytes = batch(0, 2).bytes().to_vec();
     bytes[60] = 3;
     let checksum = crc32c(&bytes[21..]);
@@ -136,7 +137,7 @@ fn small_segments() -> Scenario<Cast> {
     })
 }
 
-/// The broker appends records `from` to `to`, one a batch, and answers each.
+/// Appends the records `from..to`, one per batch, and expects a response to each.
 fn append(w: &mut Script<Cast>, from: u64, to: u64) {
     for n in from..to {
         let id = w.op(S1, produce(&format!("order {n:03}")));
@@ -149,12 +150,12 @@ fn append(w: &mut Script<Cast>, from: u64, to: u64) {
     }
 }
 
-/// The broker's machine goes down, and starts again.
+/// Crashes and restarts the broker.
 fn restarts(w: &mut Script<Cast>) {
     restarts_with(w, &[]);
 }
 
-/// The same. The crash leaves `torn` at the end of the first segment.
+/// Crashes and restarts the broker, leaving `torn` at the end of its first segment.
 fn restarts_with(w: &mut Script<Cast>, torn: &[u8]) {
     w.crash(S1);
     w.damage(S1, FIRST, |bytes| bytes.extend(torn));
@@ -162,7 +163,7 @@ fn restarts_with(w: &mut Script<Cast>, torn: &[u8]) {
     w.run_for(ms(5));
 }
 
-/// The broker works, and its log has records 0 to `records`.
+/// Expects the broker to be online, with the records `0..records` in its log.
 fn has_records(w: &mut Script<Cast>, records: u64, when: &str) {
     let offline = replica(w, S1).offline;
     w.expect_eq(offline, None, format!("{when}: the broker should be online"));
@@ -170,7 +171,7 @@ fn has_records(w: &mut Script<Cast>, records: u64, when: &str) {
     w.expect_eq(values(w, S1), wanted, format!("{when}: the records in the log"));
 }
 
-/// A file of the broker must consist of these batches.
+/// Expects the broker's `file` to contain exactly these batches.
 fn file_has(w: &mut Script<Cast>, file: &str, batches: &[Batch], when: &str) {
     let bytes = w.file(S1, file).unwrap_or_default();
     let same = bytes == joined(batches);
@@ -284,7 +285,8 @@ fn a_clean_stop_speaks_for_one_run() {
     });
 }
 
-/// The last segment of a log that was closed lacks a byte. However often the broker starts, it must not use the log.
+/// Removes a byte from the last segment of a cleanly closed log. The broker mustn't use that log,
+/// however often it restarts.
 fn damage_stays_damage(t: &mut Test) {
     t.script(&small_segments(), (), |w| {
         append(w, 0, 5);
@@ -313,7 +315,7 @@ fn nothing_is_committed_before_the_log() {
         let mut files = Files::default();
         let segment = Arc::new(batch(11, 1).bytes().to_vec());
         files.0.insert("00000000000000000011.log".into(), segment);
-        // It waits for its controller, so it knows no more than its files say.
+        // The broker is waiting for its controller, so it only knows what's in its files.
         let cfg = ReplicaConfig::of_stage(1, Some(CONTROLLER));
         let broker = start(S1, &cfg, &mut files).view(LocalTime::from_micros(1_000_000));
         let (first, committed, end) = (broker.log_start, broker.high_watermark, broker.log_end);

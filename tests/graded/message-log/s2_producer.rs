@@ -1,4 +1,5 @@
-//! Stage 2: which partition a record goes to, and in which order batches leave.
+//! Stage 2: the producer. Tests which partition a record goes to, and the order in which batches
+//! are sent.
 
 mod decisions;
 
@@ -48,7 +49,7 @@ fn murmur2_as_kafka_computes_it() {
             ("lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8", -58_897_971),
             ("abc", 479_470_107),
             ("", 275_646_681),
-            // One byte is left, and bytes above 127.
+            // These keys have a single trailing byte, or bytes above 127.
             ("a", -1_563_381_124),
             ("order", 1_818_166_172),
             ("café", -1_358_007_374),
@@ -62,7 +63,7 @@ fn murmur2_as_kafka_computes_it() {
     });
 }
 
-/// Record `n` joins the queue at this time.
+/// Adds record `n` to the queue at the time `now`.
 fn push(queue: &mut Queue, batching: &Batching, now: u64, n: u64) {
     queue.push(batching, at(now), OpId::external(n), Record::of(&format!("order {n}")));
 }
@@ -72,7 +73,7 @@ fn numbers(batch: &Outgoing) -> Vec<u64> {
     batch.records.iter().map(|(id, _)| id.number()).collect()
 }
 
-/// The next batch leaves: the numbers of its records.
+/// Sends the next batch, if one is ready, and returns its records' numbers.
 fn leaves(queue: &mut Queue, batching: &Batching, now: u64) -> Option<Vec<u64>> {
     let batch = queue.next(batching, at(now))?;
     let sent = numbers(&batch);
@@ -94,7 +95,8 @@ fn records_share_a_batch() {
             "four records are waiting, and a batch holds three",
         );
         t.check_eq(leaves(&mut queue, &three, 20), Some(vec![4]), "record 4 has waited for 20 ms");
-        // Batch 4 fails, and waits again. A broker can have it already, so it does not grow.
+        // The batch with record 4 fails and is requeued. A broker may already have it, so it
+        // mustn't grow.
         let failed = queue.take(1).expect("the second batch is in flight");
         queue.retry(failed);
         push(&mut queue, &three, 21, 5);
@@ -231,7 +233,7 @@ fn a_topic_grows_under_a_producer() {
     });
 }
 
-/// The decision alone.
+/// Tests the partitioner directly, without a producer.
 fn unacknowledged_records_hold_a_key(t: &mut Test) {
     let start = |unacknowledged| Partitioner { partitions: 2, announced: 3, unacknowledged };
     let (moves, stays) = (b"pay", b"order-1");

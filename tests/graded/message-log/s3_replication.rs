@@ -1,4 +1,5 @@
-//! Stage 3: replication: what is committed, who is in sync, and who may lead.
+//! Stage 3: replication. Tests which records count as committed, which replicas are in sync, and
+//! which of them may become the leader.
 
 mod marks;
 
@@ -15,18 +16,18 @@ use std::collections::BTreeSet;
 
 const ALL: [Addr; 3] = [S1, S2, S3];
 
-/// The invariants of every run.
+/// Returns the checkers for the invariants that must hold in every run.
 fn always() -> (Committed, LogMatching, NoUnread) {
     Default::default()
 }
 
-/// All subsets of the three brokers.
+/// Returns all subsets of the three brokers.
 fn sets() -> impl Iterator<Item = BTreeSet<Addr>> {
     let member = |set: u32, n: usize| set & (1 << n) != 0;
     (0..8).map(move |set| (0..3).filter(|n| member(set, *n)).map(|n| ALL[n]).collect())
 }
 
-/// S1 leads in epoch 4.
+/// Returns a partition that S1 leads in epoch 4.
 fn led_by_s1(min_insync: usize, isr: &BTreeSet<Addr>) -> Partition {
     let mut partition = Partition::new(ALL.to_vec(), min_insync, LeaderEpoch(4));
     partition.leader = Some(S1);
@@ -35,7 +36,8 @@ fn led_by_s1(min_insync: usize, isr: &BTreeSet<Addr>) -> Partition {
     partition
 }
 
-/// What S1 knows. Its leadership began at `since`, and its log ended at `start` then.
+/// Returns S1's record of its followers. S1 became the leader at `since` ms, when its log ended at
+/// `start`.
 fn known_by_s1(since: u64, start: u64, followers: &[(Addr, Follower)]) -> Progress {
     Progress {
         me: S1,
@@ -50,7 +52,7 @@ fn at(millis: u64) -> LocalTime {
     LocalTime::from_micros(millis * 1_000)
 }
 
-/// A follower that has fetched in this epoch.
+/// Returns a follower that last fetched in `epoch`, and last had the whole log at `caught_up` ms.
 fn fetched(epoch: u32, log_end: u64, caught_up: u64) -> Follower {
     Follower::at(LeaderEpoch(epoch), Offset(log_end), at(caught_up))
 }
@@ -67,7 +69,7 @@ fn a_follower_stores_what_it_fetched() {
         t.script(&scene, always(), |w| {
             start(w);
 
-            // S2's requests take long. Meanwhile S1 commits three records alone.
+            // While S2's requests are delayed, S1 commits three records on its own.
             w.hold(S2, S1);
             drop_out(w, S2);
             w.run_for(ms(5));
@@ -123,7 +125,7 @@ fn a_follower_stores_what_it_fetched() {
     });
 }
 
-/// Whether an answer has this record.
+/// Returns true if the response has a record with this value.
 fn contains_value(fetched: &Fetched, value: &str) -> bool {
     fetched
         .batches
@@ -141,7 +143,8 @@ fn what_is_committed() {
         for min_insync in [1, 2] {
             for isr in with_s1() {
                 for proposed in proposals() {
-                    // Whether the minimum holds is not certain then.
+                    // Skip proposals below the minimum, where it's uncertain whether enough
+                    // replicas are in sync.
                     if proposed.as_ref().is_none_or(|set| set.len() >= min_insync) {
                         check_committed(t, &led_by_s1(min_insync, &isr), proposed.as_ref());
                     }
@@ -153,7 +156,8 @@ fn what_is_committed() {
     });
 }
 
-/// All marks of S2 and S3, for one state of the partition. S1's log ends at 2.
+/// Checks `Progress::committed` for every combination of last fetches by S2 and S3. A fetch is an
+/// (epoch, log end) pair, and S1's own log ends at 2.
 fn check_committed(t: &mut Test, partition: &Partition, proposed: Option<&BTreeSet<Addr>>) {
     let fetches = || {
         let ends = |epoch| (0..=2).map(move |end| Some((epoch, end)));
@@ -168,7 +172,7 @@ fn check_committed(t: &mut Test, partition: &Partition, proposed: Option<&BTreeS
             let mut progress = known_by_s1(0, 0, &followers.collect::<Vec<_>>());
             progress.proposed = proposed.cloned();
 
-            // Each of them may be the next leader.
+            // Any of these could be the next leader.
             let candidates = partition.isr.iter().chain(proposed.into_iter().flatten());
             let has_reached = |addr: &Addr, end: u64| {
                 let entry = last_fetches.iter().find(|(follower, _)| follower == addr);
@@ -207,7 +211,13 @@ fn describe_fetch(fetch: Option<(u32, u64)>) -> String {
     }
 }
 
-/// Whether S2 is in sync, what S1 knows of it, when S1's leadership began, whether S1 wants it in sync, and why.
+/// A case of [`who_is_in_sync`]:
+///
+/// 1. Whether S2 is in sync now.
+/// 2. Its last fetch, as the arguments of [`fetched`].
+/// 3. When S1 became the leader, in ms.
+/// 4. Whether S2 should be in the new set.
+/// 5. The reason, for the failure message.
 type Case = (bool, Option<(u32, u64, u64)>, u64, bool, &'static str);
 
 #[test]
@@ -465,7 +475,7 @@ fn the_last_replica_standing() {
             cut(w, S1, S2);
             drop_out(w, S2);
 
-            // Its machine loses its power, and all that was not synced.
+            // S1 loses power, and with it everything that it hadn't synced.
             w.crash(S1);
             w.restart(S1);
             let leads = w.run_until(ms(100), |w| replica(w, S2).leads);
@@ -502,7 +512,8 @@ fn nothing_is_read_below_the_minimum() {
     });
 }
 
-/// S1's proposal to change the in-sync replicas is under way.
+/// Waits until S1 has sent a proposal to change the in-sync replicas. The caller must be holding
+/// S1's messages to the controller.
 #[track_caller]
 fn wait_for_proposal(w: &mut Script<Cast>) {
     let proposal = |(_, to, msg): &(Addr, Addr, &Msg)| {
@@ -632,7 +643,7 @@ fn every_order_of_a_shrinking_set() {
     });
 }
 
-/// A program that appends records at S1.
+/// Adds a client that appends records at S1, and sometimes reads.
 fn producer(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, move |turn| {
         let after = ms(*turn.one_of(1, &[1, 10, 40, 150]));

@@ -1,4 +1,5 @@
-//! Stage 4: leader epochs: a new follower finds where its log and the leader's part.
+//! Stage 4: leader epochs. Tests that after an election, a follower finds the point where its log
+//! diverges from the leader's.
 
 use crate::support::brokers::*;
 use crate::support::*;
@@ -12,7 +13,7 @@ use sim::{Ask, Checker, FaultKind, Faults, Scenario, Script, Step, Strike, Viola
 
 const ALL: [Addr; 3] = [S1, S2, S3];
 
-/// The invariants of every run.
+/// Returns the checkers for the invariants that must hold in every run.
 fn always() -> (Committed, LogMatching, NoUnread) {
     Default::default()
 }
@@ -36,7 +37,8 @@ fn a_message_of_one_leadership() {
     });
 }
 
-/// All logs with up to `len` records of the epochs 1 to 3, each as the epochs of its records.
+/// Returns every log of up to `len` records from epochs 1 to 3. A log is written as its records'
+/// epochs, such as `[1, 1, 3]`.
 fn logs(len: usize) -> Vec<Vec<u32>> {
     let mut all = vec![Vec::new()];
     let mut from = 0;
@@ -54,7 +56,7 @@ fn logs(len: usize) -> Vec<Vec<u32>> {
     all
 }
 
-/// The first offset of each epoch, in a log that begins at `start`.
+/// Returns the first offset of each epoch, in a log that starts at `start`.
 fn starts(log: &[u32], start: u64) -> Vec<(LeaderEpoch, Offset)> {
     let mut starts: Vec<(LeaderEpoch, Offset)> = Vec::new();
     for (epoch, offset) in log.iter().zip(start..) {
@@ -131,7 +133,8 @@ fn where_an_epoch_ends() {
     });
 }
 
-/// S2 never removes a record that its leader has. The number is that of the records that both have at first.
+/// Checks that S2 never truncates a record that its leader has. The field is the number of records
+/// that they have in common at the start.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Keeps(u64);
 
@@ -150,8 +153,9 @@ impl Checker<Cast> for Keeps {
     }
 }
 
-/// How many records two logs have in common; `None` if no two brokers can have these logs at the same time: one leader
-/// wrote all records of an epoch, so what stands before them is the same everywhere.
+/// Returns the length of the logs' common prefix, or `None` if two brokers can't have these logs at
+/// the same time. One leader writes all of an epoch's records, so they follow the same prefix in
+/// every log.
 fn common_prefix_len(a: &[u32], b: &[u32]) -> Option<u64> {
     let prefix_len = a.iter().zip(b).take_while(|(a, b)| a == b).count();
     let impossible = a[prefix_len..].iter().any(|epoch| b[prefix_len..].contains(epoch));
@@ -161,7 +165,7 @@ fn common_prefix_len(a: &[u32], b: &[u32]) -> Option<u64> {
 #[test]
 fn two_logs_find_where_they_part() {
     grade("E-I2 LogMatching", |t| {
-        // Between these, a follower has to ask up to four times.
+        // With these logs, a follower has to ask up to four times.
         let long = [vec![1, 2, 4, 6], vec![1, 1, 3, 5, 7], vec![2, 4, 6], vec![1, 3, 5, 7]];
         let all = [logs(3), long.to_vec()].concat();
         for leader_log in &all {
@@ -192,7 +196,7 @@ fn a_new_follower_keeps_what_was_acknowledged() {
         t.script(&brokers(4, 2, &ALL), always(), |w| {
             start(w);
             let pay = spread(w, S1, &[S2, S3], "pay 4711");
-            // The answers that tell S2 and S3 of the commit are lost.
+            // Lose the responses that would tell S2 and S3 about the commit.
             w.cut_link(S1, S2);
             w.cut_link(S1, S3);
             let stored = w.run_until(ms(20), |w| is_stored(w, pay));
@@ -217,7 +221,7 @@ fn a_new_follower_keeps_what_was_acknowledged() {
     });
 }
 
-/// S1 has `x` from epoch 1, and does not know that S2 leads epoch 2 and has `y`.
+/// Leaves S1 with `x` from epoch 1, unaware that S2 leads epoch 2 and has `y`.
 #[track_caller]
 fn two_leaders(w: &mut Script<Cast>) {
     start(w);
@@ -278,7 +282,7 @@ fn an_answer_of_another_leadership() {
 
             elect(w, S1);
             let_pass(w, S1, S2, has_records);
-            // This is the answer with `x`, from the time when S1 led before.
+            // This is the response with `x`, from S1's earlier epoch.
             w.deliver(S1, S2, has_records);
             w.run_for(ms(5));
 
@@ -292,7 +296,8 @@ fn an_answer_of_another_leadership() {
     });
 }
 
-/// What a consumer is told about the end of the log; `None` if it has to ask again.
+/// Asks `broker` for the latest offset, as a consumer would. Returns `None` if the consumer would
+/// have to ask again.
 fn latest(w: &mut Script<Cast>, broker: Addr) -> Option<Offset> {
     let id = w.op(broker, Op::Ask(Request::Latest));
     w.run_for(ms(1));
@@ -379,7 +384,7 @@ fn leads(view: &View) -> bool {
     matches!(view, View::Replica(replica) if replica.leads)
 }
 
-/// A program that appends records and reads them, at any broker.
+/// Adds a client that appends and reads records at random brokers.
 fn add_client(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, move |turn| {
         let after = ms(*turn.one_of(1, &[1, 10, 40, 150]));
@@ -392,7 +397,7 @@ fn add_client(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     })
 }
 
-/// Somebody balances the leaders now and then.
+/// Adds an operator who occasionally asks for a random broker to be elected.
 fn add_operator(scene: Scenario<Cast>) -> Scenario<Cast> {
     scene.client("operator", |turn| {
         let after = ms(*turn.one_of(1, &[5, 100, 400]));

@@ -41,7 +41,7 @@ fn numbers_go_round() {
     });
 }
 
-/// A broker's side: appends what is new, and says what became of the batch.
+/// Handles a batch like a broker: appends it if it's new, and returns the verdict.
 fn arrives(table: &mut Producers, log: &mut Vec<u32>, stamp: Stamp, records: u32) -> Verdict {
     let verdict = table.check(stamp, records);
     if verdict == Verdict::New {
@@ -80,7 +80,7 @@ fn new_again_or_out_of_order() {
     });
 }
 
-/// Four batches of two records arrive in every order, again and again until all are in the log.
+/// Delivers four batches of two records in every order, repeating until they're all in the log.
 fn every_order_of_four_batches(t: &mut Test, from: u32) {
     for code in 0..256 {
         let (mut table, mut log) = (Producers::default(), Vec::new());
@@ -126,7 +126,7 @@ fn the_last_batches_are_known() {
     });
 }
 
-/// A queue of an idempotent producer with batches of these sizes.
+/// Returns an idempotent producer's queue with batches of these sizes.
 fn queue_of(sizes: &[u64]) -> Queue {
     let mut queue = Queue { producer: Some((ID, ProducerEpoch(0))), ..Queue::default() };
     let mut n = 0;
@@ -146,7 +146,7 @@ fn queue_of(sizes: &[u64]) -> Queue {
     queue
 }
 
-/// The next batch leaves: its number and its stamp.
+/// Sends the next batch, if there is one, and returns its number and stamp.
 fn leaves(queue: &mut Queue) -> Option<(u64, Option<Stamp>)> {
     let now = LocalTime::from_micros(1_000_000);
     let mut batch = queue.next(&ONE, now)?;
@@ -232,7 +232,8 @@ fn send(n: u64) -> Op {
     Op::Send(Record::of(&format!("order {n}")))
 }
 
-/// The producer sends records 0 to `records`, and after some time the log has each once and in order.
+/// Waits for the producer, and then expects the log to have the records `0..records`, once each and
+/// in order.
 fn all_are_there(w: &mut Script<Cast>, records: u64, what: &str) {
     w.run_for(ms(400));
     let wanted: Vec<String> = (0..records).map(|n| format!("order {n}")).collect();

@@ -1,4 +1,5 @@
-//! Stage 6: consumer groups: one owner for each partition, and no commit for work that is not done.
+//! Stage 6: consumer groups. Tests that each partition has one owner, and that only finished work
+//! is committed.
 
 mod generations;
 
@@ -65,7 +66,7 @@ fn shares_are_fair(t: &mut Test, members: usize, partitions: u32) {
     );
 }
 
-/// A member that has asked to join by request `joining`, or has not.
+/// Returns a member. `joining` is the ID of its request to join, if it has sent one.
 fn member(session: u64, joining: Option<u64>) -> GroupMember {
     let mut member = GroupMember::new(at(0), ms(session), ms(2_000));
     member.protocols = vec![("even".into(), Bytes::from("orders"))];
@@ -133,7 +134,7 @@ fn a_new_generation() {
     });
 }
 
-/// a and b have asked by the requests 7 and 9.
+/// Checks the responses to members a and b, whose requests had the IDs 7 and 9.
 fn all_are_told(t: &mut Test, answers: &[(Caller, GroupReply)], chosen: &MemberId) {
     for (id, request) in [("a", 7), ("b", 9)] {
         let caller = Caller::Client(OpId::external(request));
@@ -195,7 +196,8 @@ fn who_may_commit() {
     });
 }
 
-/// How far a member is: fetched, handed over, handed over before the last poll, committed.
+/// Builds a member's position from how far it has fetched, handed records to the application,
+/// handed them over before the last poll, and committed.
 fn position([fetched, handed, handed_before, committed]: [u64; 4]) -> Position {
     let mut position = Position::at(Offset(fetched));
     position.handed = Offset(handed);
@@ -208,7 +210,7 @@ fn work(positions: &[[u64; 4]]) -> Work {
     Work { positions: positions.collect(), ..Work::default() }
 }
 
-/// Positions, what to commit of them, and why.
+/// A member's positions, the (partition, offset) pairs that it should commit, and the reason.
 type Case = (&'static [[u64; 4]], &'static [(u32, u64)], &'static str);
 
 #[test]
@@ -243,7 +245,7 @@ fn finish_then_join() {
         t.check_eq(next(&[[9, 6, 3, 3]]), Step::Wait, busy);
         t.check_eq(next(&[[9, 6, 3, 3], [4, 4, 4, 4]]), Step::Wait, busy);
         t.check_eq(next(&[[4, 4, 4, 4], [9, 6, 3, 3]]), Step::Wait, busy);
-        // To commit what is done already does no harm.
+        // Committing the finished records would be harmless, so only rule out joining.
         t.check(next(&[[9, 6, 3, 0]]) != Step::Join, busy);
         t.check(next(&[[9, 6, 3, 3], [4, 4, 4, 0]]) != Step::Join, busy);
         let done = "the application has finished, but the next owner does not know it yet";
@@ -287,7 +289,7 @@ fn busy_is_not_stuck() {
     });
 }
 
-/// The invariants of every run.
+/// Returns the checkers for the invariants that must hold in every run.
 fn always() -> (OneOwner, ProcessedFirst) {
     Default::default()
 }
@@ -323,7 +325,7 @@ fn two_members_share_a_topic() {
     });
 }
 
-/// Members that commit only when their program says so, and are never stuck.
+/// Turns off automatic commits, and keeps members from treating their application as stuck.
 fn by_hand(scene: Scenario<Cast>) -> Scenario<Cast> {
     scene.configured(|_, cfg| {
         if let CastConfig::Member(cfg) = cfg {
@@ -361,7 +363,7 @@ fn a_crash_before_the_work_is_done() {
         t.script(&consuming(&[A, B], 1), always(), |w| {
             fill(w, S1, 3);
             consume(w, &[A], 3);
-            // Automatic commits are due meanwhile.
+            // Automatic commits come due during this time.
             w.run_for(ms(500));
             w.crash(A);
             let got = consume(w, &[B], 3);
@@ -380,7 +382,7 @@ fn finished_work_is_not_repeated() {
             fill(w, S2, 2);
             consume(w, &[A], 4);
             w.op(B, Op::Poll);
-            // A learns of the rebalance while its program works.
+            // A learns of the rebalance while its application is still working.
             w.run_for(HEARTBEAT * 4);
             fill(w, S1, 1);
             fill(w, S2, 1);
@@ -422,7 +424,7 @@ fn a_stuck_program_is_replaced() {
             let lost = owned(w, A)[0];
             fill(w, Addr(lost + 1), 1);
             consume(w, &[A], 1);
-            // A's program never comes back.
+            // A's application never polls again.
             let got = consume(w, &[B], 1);
             let text = "A's application is stuck, so B should get the record";
             w.expect_eq(got, vec![(B, lost, 0)], text);
@@ -452,7 +454,7 @@ fn every_order_of_a_commit_and_a_rebalance() {
     });
 }
 
-/// A program that polls, works for a while, and sometimes commits by itself.
+/// Adds an application that polls, works for a while, and sometimes commits explicitly.
 fn program(scene: Scenario<Cast>, member: Addr) -> Scenario<Cast> {
     scene.client(format!("program {}", letter(member)), move |turn| {
         let op = if turn.draw.below(5) == 0 { Op::Commit } else { Op::Poll };

@@ -1,4 +1,4 @@
-//! The scenes of the live pictures and puzzles of two-phase commit.
+//! The scenes for the two-phase commit lab's interactive diagrams and puzzles.
 
 mod invariants;
 mod puzzle_scenes;
@@ -61,7 +61,7 @@ fn scene(name: &str, scenario: Scenario<Cast>) -> AnyScene {
         .erased()
 }
 
-/// The first scene is the picture of the lab's first page.
+/// The first scene is the diagram on the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
     [scene("transferring", transferring(banks()))]
         .into_iter()

@@ -45,7 +45,7 @@ fn databases() -> Scenario<Cast> {
     slow(over_databases([SERVER_A, SERVER_B]), "Two drivers and their databases")
 }
 
-/// Slow messages, and timers that wait for them.
+/// Slows the network down, and lengthens the timeouts to match.
 fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     let mut scenario = scenario.titled(title).with_delay(ms(30)..ms(35));
     scenario.places.retain(|place| place.addr != CLIENT);
@@ -56,7 +56,7 @@ fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
     })
 }
 
-/// The coordinator runs only the transfers that moves ask for.
+/// Builds a scene in which the coordinator only runs a transfer when the player asks for one.
 fn transfers(name: &str, scenario: Scenario<Cast>, checker: impl Checker<Cast>) -> Scene<Cast> {
     Scene::new(name, ms(70), scenario, checker).asking(
         &[COORDINATOR],
@@ -66,8 +66,9 @@ fn transfers(name: &str, scenario: Scenario<Cast>, checker: impl Checker<Cast>) 
     )
 }
 
-/// Resolve is judged only when all faults are over, which a reader never promises. So this counts
-/// how often in a row each driver has found a prepared transaction, and has not asked about it.
+/// Counts how many times in a row each driver has found a prepared transaction without asking about
+/// it. `Resolve` won't do here, because it only applies once the faults have stopped, and a player
+/// can always add more.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct NoOrphan(Map<Addr, u32>);
 

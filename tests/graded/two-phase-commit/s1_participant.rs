@@ -16,11 +16,11 @@ use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
 use sim::{Ask, FaultKind, Faults, Scenario, Script, Test, Turn, grade, ms};
 
-/// No handler of a bank asks for more effects, a checkpoint included. Where it asks for fewer, the crash comes behind
-/// the last one.
+/// An upper bound on the effects of a bank's handler, including a checkpoint. If a handler has
+/// fewer, the crash comes after its last one.
 const EFFECTS: usize = 10;
 
-/// One bank with another configuration.
+/// Returns a scenario with one bank, whose configuration is adjusted by `change`.
 fn configured(change: impl Fn(&mut ParticipantConfig)) -> Scenario<Cast> {
     by_hand(&[A]).configured(move |_, cfg| {
         if let CastConfig::Participant(cfg) = cfg {
@@ -191,7 +191,8 @@ fn a_promise_keeps_its_locks() {
     });
 }
 
-/// What a server has kept with a transaction is there after the next start, from the log or from a checkpoint.
+/// Checks that the label that a server stored with a transaction survives a restart, whether it's
+/// in the log or in a checkpoint.
 fn a_label_survives(t: &mut Test, log_limit: u64) {
     let (cfg, mut files) = (ParticipantConfig { log_limit, ..bank_config(1, A) }, Files::default());
     let mut out = Output::default();
@@ -273,7 +274,7 @@ fn a_commit_without_prepare_is_whole_or_absent() {
     });
 }
 
-/// The client repeats a commit until the bank acknowledges it.
+/// Sends a commit. If the bank doesn't acknowledge it, restarts the bank and sends it again.
 fn insists(w: &mut Script<Cast>, gid: Gid) {
     if ask(w, A, gid, Request::Finish(Decision::Commit)).is_none() {
         restarts(w, A);
@@ -300,7 +301,7 @@ fn a_checkpoint_loses_nothing_and_repeats_nothing() {
                     w.crash_at_effect(A, k);
                 }
                 if ask(w, A, tx(2), prepare()).is_none() {
-                    // It may have been lost with the vote: then the work begins again.
+                    // The transaction may have been lost along with the vote, so redo the work.
                     restarts(w, A);
                     aborts(w, A, tx(2));
                     does(w, tx(3), 1, &[on(A, 1, Action::Add(10))]);
@@ -411,7 +412,7 @@ fn a_torn_record_is_cut_off_and_a_damaged_one_stops_the_bank() {
     });
 }
 
-/// The first record of many is damaged, or the last one, which is whole.
+/// Damages the first of several records, or the last one, which is complete rather than torn.
 fn a_damaged_record_stops_the_bank(t: &mut Test, in_last: bool) {
     t.script(&by_hand(&[A]), (), |w| {
         for n in 1..4 {
@@ -429,7 +430,8 @@ fn a_damaged_record_stops_the_bank(t: &mut Test, in_last: bool) {
     });
 }
 
-/// Damages the first or the last record of the bank's log, or its checkpoint if it keeps no log. Returns the file.
+/// Damages the first or the last record of the bank's log, or its checkpoint if it keeps no log.
+/// Returns the file.
 fn damages(w: &mut Script<Cast>, in_last: bool) -> &'static str {
     if w.file(A, LOG_FILE).is_some_and(|bytes| bytes.len() > 10) {
         w.damage(A, LOG_FILE, |bytes| {
@@ -442,7 +444,7 @@ fn damages(w: &mut Script<Cast>, in_last: bool) -> &'static str {
     CHECKPOINT_FILE
 }
 
-/// The bank handles a request with at most so many forced writes.
+/// Expects the bank to handle `request` with no more than `most` forced writes.
 fn forces(w: &mut Script<Cast>, gid: Gid, request: Request, most: usize, what: &str) {
     let before = w.count_syncs(A);
     ask(w, A, gid, request);
@@ -474,8 +476,9 @@ fn a_participant_forces_few_writes() {
     });
 }
 
-/// A program that does one transaction after another, each at one bank. It aborts every fourth one, and ends each:
-/// it repeats a commit until the bank acknowledges it, and an abort until the bank no longer knows the transaction.
+/// Adds a client that runs one transaction at a time, each at a single bank, and aborts every
+/// fourth. It retries a commit until it's acknowledged, and an abort until the bank no longer knows
+/// the transaction.
 fn program(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, |turn| {
         Some(Ask { node: CLIENT, op: next(turn), after: ms(turn.draw.below(8)) })
@@ -510,7 +513,7 @@ fn next(turn: &Turn<'_, Cast>) -> Op {
     Op::Ask(*bank, Msg::Request(*gid, request))
 }
 
-/// The first step of the program's next transaction.
+/// Returns the first step of the client's next transaction.
 fn begin(turn: &Turn<'_, Cast>) -> Op {
     let gid = Gid { epoch: turn.client + 1, ..tx(turn.nth as u32 + 1) };
     let bank = *turn.one_of(1, &[A, B]);

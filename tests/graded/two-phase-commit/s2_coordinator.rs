@@ -1,4 +1,5 @@
-//! Stage 2: the coordinator: votes, the commit point, and identifiers that are never given twice.
+//! Stage 2: the coordinator. Tests how it counts votes, when a commit becomes durable, and that it
+//! never reuses a transaction ID.
 
 mod crashes;
 mod first_steps;
@@ -15,7 +16,7 @@ use sim::explore::{Budget, Scope};
 use sim::{FaultKind, Faults, Script, grade, ms};
 use std::collections::BTreeSet;
 
-/// The invariants of every run.
+/// Returns the checkers for the invariants that must hold in every run.
 fn always() -> (Agreement, Validity, ClientTruth) {
     Default::default()
 }
@@ -168,8 +169,8 @@ fn a_vote_counts_once() {
     });
 }
 
-/// Begins a transaction whose work the client has asked for: 10 from A. Then the client wants it committed, and is a
-/// participant itself.
+/// Has the client withdraw 10 from A in a new transaction, and then request the commit. The client
+/// is a participant too, so the test decides when and how it votes.
 #[track_caller]
 fn commits_with_client(w: &mut Script<Cast>) -> (OpId, Gid) {
     let gid = begins(w);
@@ -458,7 +459,8 @@ fn many_runs_with_a_bad_network() {
     });
 }
 
-/// Both banks have done their work, and the requests for their votes are under way. Some transfer before was committed.
+/// Commits one transfer, and runs a second one until the coordinator has sent its requests to
+/// prepare. Returns the second transfer's ID.
 #[track_caller]
 fn run_until_prepare_is_sent(w: &mut Script<Cast>) -> Gid {
     succeeds(w, transfer(A, B, 1), "both banks can commit");

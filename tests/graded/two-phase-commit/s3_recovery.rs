@@ -1,4 +1,5 @@
-//! Stage 3: what participants and coordinator do when they lose each other, and what may be forgotten.
+//! Stage 3: recovery. Tests what the participants and the coordinator do when they lose contact,
+//! and when the coordinator may forget a transaction.
 
 mod first_steps;
 mod forgetting;
@@ -14,22 +15,22 @@ use sim::explore::{Budget, Scope};
 use sim::{Faults, Scenario, Script, Strike, grade, ms};
 use std::time::Duration;
 
-/// The invariants of every run.
+/// Returns the checkers for the invariants that must hold in every run.
 fn always() -> (Agreement, Validity, ClientTruth, Promise, SafeForget) {
     Default::default()
 }
 
-/// How long a bank hears nothing before it does something.
+/// Returns how long a bank waits for a message about a transaction before it acts on its own.
 fn silence() -> Duration {
     bank_config(3, A).silence
 }
 
-/// Long enough for every bank in doubt to ask everybody, several times.
+/// Returns enough time for every bank in doubt to ask all the other nodes several times.
 fn questions() -> Duration {
     silence() * 5
 }
 
-/// The coordinator keeps all that it has written, also what was not synced, and starts again.
+/// Crashes and restarts the coordinator, keeping all of its writes, even the unsynced ones.
 #[track_caller]
 fn restarts_with_all(w: &mut Script<Cast>) {
     w.crash_keeping(COORDINATOR, |_| Kept::ALL);
@@ -351,7 +352,7 @@ fn all_in_doubt_is_blocked() {
     });
 }
 
-/// Three committed transfers, and an aborted one behind the second, each with how it has ended.
+/// Runs four transfers, of which only the third aborts. Returns their IDs and outcomes.
 #[track_caller]
 fn four_transfers(w: &mut Script<Cast>) -> Vec<(Gid, Outcome)> {
     let mut transfers = Vec::new();
@@ -442,7 +443,7 @@ fn a_shorter_log_says_the_same() {
                     "A is the only participant and can commit, so the deposit should be committed",
                 );
 
-                // Its acknowledgement makes the log shorter.
+                // A's acknowledgment of the deposit makes the coordinator compact its log.
                 w.crash_at_effect(COORDINATOR, effect);
                 w.run_for(MOMENT);
                 restarts(w, COORDINATOR);
@@ -516,7 +517,7 @@ fn presumed_abort_costs_few_messages_and_writes() {
                 );
             });
 
-            // The last one votes no.
+            // This time, the last bank votes no.
             let no_voter = banks[banks.len() - 1];
             let scene = coordinated(3, &banks).configured(|bank, cfg| match cfg {
                 CastConfig::Participant(cfg) if bank == no_voter => cfg.max_prepared = 0,
@@ -564,12 +565,13 @@ fn presumed_abort_costs_few_messages_and_writes() {
     });
 }
 
-/// A coordinator that works on a transaction.
+/// Returns true for a coordinator that has an undecided transaction.
 fn is_deciding(view: &View) -> bool {
     matches!(view, View::Coordinator(coordinator) if !coordinator.undecided.is_empty())
 }
 
-/// The faults after which every transaction must end: all machines come back with what they have synced.
+/// Returns faults that mustn't stop any transaction from ending, because every machine comes back
+/// with the data that it synced.
 fn recoverable_faults() -> Faults<Cast> {
     let faults: Faults<Cast> = Faults { bad_sync: 0.0, full_disk: 0.0, ..Faults::all() };
     faults.aim("crash the coordinator", is_deciding, Strike::CrashInHandler, 0.05).aim(
@@ -595,7 +597,7 @@ fn many_runs_with_crashes_of_all() {
     });
 }
 
-/// A crash at any effect of a handler, and a timer.
+/// Allows one crash, at any effect of a handler, and one timeout.
 const ONE_CRASH: Budget = Budget { crashes_in_handler: 1, fires: 1, ..Budget::NONE };
 
 #[test]
@@ -614,7 +616,7 @@ fn every_order_around_a_crash() {
             }
         });
 
-        // Each acknowledgement makes the log shorter.
+        // With a limit of 0, the coordinator compacts its log at every opportunity.
         let scene = manual(coordinated(3, &[A, B])).configured(|_, cfg| {
             if let CastConfig::Coordinator(cfg) = cfg {
                 cfg.log_limit = 0;

@@ -1,4 +1,5 @@
-//! Stage 4: locks, waits, and sums that are right.
+//! Stage 4: isolation. Tests locking, waiting and deadlocks, and that an audit sees the right total
+//! while transfers are running.
 
 mod conflicts;
 mod first_steps;
@@ -10,15 +11,16 @@ use node::{Addr, OpId};
 use sim::explore::Scope;
 use sim::{Ask, Faults, Scenario, Script, grade, ms};
 
-/// What all accounts of two banks hold together.
+/// The sum of all balances at two banks.
 const TOTAL: i64 = 4 * START;
 
-/// The checker of sums for [`locking`].
+/// Returns the checker of the total balance in a [`locking`] scenario.
 fn sums() -> Conservation {
     Conservation { accounts: 4, total: TOTAL }
 }
 
-/// The results of a transaction of the coordinator: each balance with its participant. `None` if it is not committed.
+/// Returns the bank and balance of each row in the result of `id`, or `None` if the client hasn't
+/// been told that it committed.
 fn committed_balances(w: &Script<Cast>, id: OpId) -> Option<Vec<(Addr, Option<i64>)>> {
     match w.answer(id) {
         Some(Ret::Committed { rows, .. }) => {
@@ -28,7 +30,7 @@ fn committed_balances(w: &Script<Cast>, id: OpId) -> Option<Vec<(Addr, Option<i6
     }
 }
 
-/// Asks for a transaction, which must be committed within 1 s. Returns the sum of its balances.
+/// Runs a transaction, which must commit within 1 s, and returns the sum of its balances.
 #[track_caller]
 fn sum_of(w: &mut Script<Cast>, jobs: Vec<Job>, what: &str) -> i64 {
     let id = w.op(COORDINATOR, Op::Run(jobs));
@@ -41,12 +43,12 @@ fn sum_of(w: &mut Script<Cast>, jobs: Vec<Job>, what: &str) -> i64 {
     rows.into_iter().flatten().filter_map(|(_, balance)| balance).sum()
 }
 
-/// One job for each account of these banks: reads it, and locks it.
+/// Returns jobs that read and lock every account at `banks`.
 fn share(banks: &[Addr]) -> Vec<Job> {
     banks.iter().flat_map(|bank| [0, 1].map(|which| on(*bank, which, Action::Share))).collect()
 }
 
-/// A transfer of 10 from A to B is prepared at both banks, and its decision is not there yet.
+/// Runs a transfer of 10 from A to B until both banks are prepared and waiting for the decision.
 fn prepares_a_transfer(w: &mut Script<Cast>) -> OpId {
     let id = w.op(COORDINATOR, transfer(A, B, 10));
     let ready = |w: &Script<Cast>| [A, B].iter().all(|bank| promises(w, *bank).len() == 1);
@@ -150,7 +152,7 @@ fn an_audit_during_the_second_phase() {
             holds(w, B, [100, 100], "the commit to B was lost");
 
             w.heal();
-            // It reads the total, or is aborted.
+            // This audit may abort. If it commits, the checker verifies its total.
             w.op(COORDINATOR, Op::Run(audit(&all_accounts(&[A, B]))));
             w.run_for(ms(1_000));
 
@@ -293,7 +295,7 @@ fn the_oldest_is_never_refused() {
 
             for ((n, step), (bank, which)) in [(2, 1), (3, 2), (4, 1)].into_iter().zip(accounts) {
                 let oldest = asks(w, bank, tx(1), work(step, &[on(bank, which, Action::Add(-10))]));
-                // Ten times as long as a transaction waits before it looks whether to give up.
+                // This is ten times as long as a transaction waits before it considers giving up.
                 w.run_for(ms(1_000));
                 w.expect_eq(
                     heard(w, oldest),
@@ -370,7 +372,7 @@ fn nobody_waits_because_others_keep_coming() {
     });
 }
 
-/// A transaction goes on, is refused, and ends. Another one has waited for it.
+/// Checks that a transaction that's rejected after a wait unblocks the one waiting for it.
 fn a_refusal_wakes_others(w: &mut Script<Cast>) {
     does(w, tx(1), 1, &[on(A, 0, Action::Add(1))]);
     does(w, tx(3), 1, &[on(A, 1, Action::Add(1))]);
@@ -430,7 +432,7 @@ fn a_reader_forces_no_write() {
     });
 }
 
-/// A program that moves money between three banks, and now and then reads all accounts.
+/// Adds a client that moves money between three banks, and sometimes audits all accounts.
 fn add_client(scene: Scenario<Cast>, name: &'static str) -> Scenario<Cast> {
     scene.client(name, |turn| {
         let all = [A, B, C];

@@ -1,4 +1,4 @@
-//! Stage 5: drivers make participants out of databases that know prepared transactions.
+//! Stage 5: tests the driver, which turns a database with prepared transactions into a participant.
 
 mod first_steps;
 mod phases;
@@ -101,15 +101,15 @@ fn a_name_belongs_to_one_driver() {
     });
 }
 
-/// The client sends the driver what its database answers.
+/// Has the client, acting as the database, send the driver the `result` of `query`.
 #[track_caller]
 fn answers(w: &mut Script<Cast>, session: Session, query: Query, result: SqlResult) {
     w.op(CLIENT, Op::Say(A, Msg::Result(session, query, result)));
     w.run_for(ms(5));
 }
 
-/// Transaction `n` works at the driver, which is then asked to prepare it; the database answers with `result`. Returns
-/// the driver's vote.
+/// Runs transaction `n` at the driver and asks it to prepare, to which the database responds with
+/// `result`. Returns the driver's vote, if any.
 #[track_caller]
 fn vote_after(w: &mut Script<Cast>, n: u32, result: SqlResult) -> Option<Reply> {
     let gid = tx(n);
@@ -174,7 +174,7 @@ fn what_cannot_be_prepared_is_a_no() {
     });
 }
 
-/// The client plays the coordinator, and tells the driver its decision.
+/// Has the client, acting as the coordinator, send the driver a decision.
 #[track_caller]
 fn decides(w: &mut Script<Cast>, gid: Gid, decision: Decision) {
     w.op(CLIENT, Op::Say(A, Msg::Request(gid, Request::Finish(decision))));
@@ -200,7 +200,8 @@ fn a_broken_connection_is_no_vote() {
                  driver's vote",
             );
 
-            // The coordinator decides without this vote. The transaction is prepared, as the driver finds out.
+            // The coordinator decides without this vote. Later, the driver finds out that the
+            // database did prepare the transaction.
             decides(w, tx(2), Decision::Abort);
             let name = name_of(OWNER, A, tx(2));
             w.fire(A, &Timer::Sweep);
@@ -235,7 +236,8 @@ fn a_broken_connection_is_no_vote() {
     });
 }
 
-/// Everything has run again for a while: both banks have moved the money, or none has, and no lock is left.
+/// Gives the nodes time to recover, and then expects that nothing is still prepared, and that both
+/// databases applied the transfer or neither did. If `committed`, both must have.
 #[track_caller]
 fn expect_resolved(w: &mut Script<Cast>, servers: [Addr; 2], committed: bool, when: &str) {
     w.run_for(ms(1_500));
@@ -261,8 +263,9 @@ fn expect_resolved(w: &mut Script<Cast>, servers: [Addr; 2], committed: bool, wh
 #[test]
 fn killed_at_six_points() {
     grade("F-I7 Resolve", |t| {
-        // B's database is slower, so each millisecond is another point: before the first prepare, between two, behind
-        // all votes, behind the decision, between two commits, before the end record.
+        // B's database is slower, so trying every millisecond hits all six points: before the first
+        // prepare, between the prepares, after the votes, after the decision, between the commits,
+        // and before the end record.
         for time in 0..30 {
             t.script(&over_databases(SERVERS), (), |w| {
                 w.delay(B, SERVER_B, ms(3));

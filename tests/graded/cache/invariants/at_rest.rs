@@ -1,8 +1,8 @@
 use cache::{Cast, View};
 use sim::{Checker, Step, Violation};
 
-/// Checks **C-I1 AtRest** of `invariants.md`.
-/// Looks at the servers once, at the end of a run.
+/// Checks **C-I1 AtRest** of `invariants.md`. At the end of a run, every server must be serving its
+/// copies, and each valid copy must match the database.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct AtRest;
 

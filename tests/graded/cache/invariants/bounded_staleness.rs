@@ -16,8 +16,8 @@ pub struct BoundedStaleness {
 }
 
 impl BoundedStaleness {
-    /// For servers that trust their copies for `trust`, with clocks that are slow by at most
-    /// `drift_ppm`.
+    /// Creates a checker for servers that trust their copies for `trust`, and whose clocks are slow
+    /// by at most `drift_ppm`.
     pub fn new(trust: Duration, drift_ppm: u32) -> Self {
         BoundedStaleness {
             bound: trust * 1_000_000 / (1_000_000 - drift_ppm),
@@ -26,7 +26,8 @@ impl BoundedStaleness {
         }
     }
 
-    /// The content of the row at the time `bound` before `now`.
+    /// Returns the oldest version that a read may return: the one that was current `bound` before
+    /// `now`.
     fn least(&self, now: SimTime, key: &Key) -> Version {
         let commits = self.commits.get(key).into_iter().flatten();
         let old = commits.take_while(|(at, _)| *at + self.bound < now);

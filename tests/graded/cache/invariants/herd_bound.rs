@@ -8,23 +8,23 @@ use std::time::Duration;
 /// Checks **C-I3 HerdBound** of `invariants.md`.
 /// Counts tokens and fetches in stage 4, and measures the interval on the server's clock.
 ///
-/// A server that restarts has forgotten when it gave out the last token. A repeated request has the
-/// same id and counts once.
+/// A server that restarts forgets when it issued the last token. A retried request keeps its ID,
+/// and only counts once.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct HerdBound {
     interval: Duration,
     asked: Asked,
-    /// When a server handled each `Get`, and each repetition of it. The answers leave in this
-    /// order, and perhaps later.
+    /// When a server handled each `Get`, including retries. The responses are sent in this order,
+    /// but possibly later.
     looked: Map<(Addr, Addr, RequestId), VecDeque<LocalTime>>,
     last: Map<(Addr, Key), LocalTime>,
-    /// The tokens that a frontend has got and not used for a fetch, by key.
+    /// How many tokens each frontend has received and not yet used for a fetch, by key.
     unused: Map<(Addr, Key), u32>,
     fetched: Set<(Addr, RequestId)>,
 }
 
 impl HerdBound {
-    /// For servers with this interval.
+    /// Creates a checker for servers that issue one token per key and `interval`.
     pub fn new(interval: Duration) -> Self {
         HerdBound {
             interval,
@@ -36,7 +36,7 @@ impl HerdBound {
         }
     }
 
-    /// When the server handled the request whose answer leaves now.
+    /// Returns when the server handled the request that it's responding to in this step.
     fn looked_at(&mut self, step: &Step<'_, Cast>) -> LocalTime {
         let looked = match step.event {
             Event::Sent { to, msg: Msg::FromCache(id, CacheReply::Look(_)) } => {

@@ -6,8 +6,8 @@ use sim::{Checker, Event, Map, Set, Step, Violation};
 /// Checks **C-I2 LeaseGate** of `invariants.md`.
 /// Tracks the tokens in the messages, and compares the copy before and after each request.
 ///
-/// How many tokens of a key are valid at once is not checked here, and neither is whether a token
-/// is used twice. A plain `set` needs no token; C-I1 finds the harm that it does.
+/// This doesn't check how many of a key's tokens are valid at the same time, or whether a token is
+/// used twice. A plain `set` needs no token, and C-I1 catches any harm that it does.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct LeaseGate {
     asked: Asked,
@@ -15,7 +15,7 @@ pub struct LeaseGate {
     live: Map<(Addr, Key), Set<(Addr, Token)>>,
     /// The valid copies before this step.
     copies: Map<(Addr, Key), Version>,
-    /// The keys for which a server has handled a request while it showed no view.
+    /// The keys for which a server handled a request while its view was unavailable.
     unseen: Set<(Addr, Key)>,
 }
 

@@ -1,5 +1,5 @@
-//! The invariants of stages 4 and 5, each as a small checker. They look only at `View`s, messages
-//! and answers, so that a correct cache with another internal structure passes.
+//! One checker for each invariant of stages 4 and 5. They only look at `View`s, messages and
+//! results, so a correct cache passes however it's structured.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -23,8 +23,8 @@ use cache::{CacheReply, CacheRequest, Cast, Key, Look, Msg, RequestId, Token};
 use node::Addr;
 use sim::{Event, Map, Step};
 
-/// The request that a cache server has just handled, and its sender. Only for checkers that watch
-/// messages.
+/// Returns the request that a cache server just handled, with its sender and ID. This only works in
+/// checkers that watch messages.
 pub fn handled<'a>(step: &Step<'a, Cast>) -> Option<(Addr, RequestId, &'a CacheRequest)> {
     match step.event {
         Event::Message { from, msg: Some(Msg::ToCache(id, request)) } => Some((from, *id, request)),
@@ -42,7 +42,7 @@ pub struct Given {
     pub token: Token,
 }
 
-/// Connects answers with their `Get`, because an answer does not contain the key.
+/// Remembers the key of each `Get`, because the response doesn't contain it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Asked(Map<(Addr, RequestId), Key>);
 

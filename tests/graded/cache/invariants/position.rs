@@ -7,13 +7,14 @@ use sim::{Checker, Step, Violation};
 /// of events.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct PositionTruth {
-    /// The rows that were written, each with a position before which its commit is. While its disk
-    /// is slow, a database shows nothing, and then several commits at once, whose order is unknown.
+    /// The key of each write, and a position that its commit comes before. The exact position may
+    /// be unknown: a database has no view while it waits for a slow disk, and then several commits
+    /// appear together.
     log: Vec<(Key, u64)>,
 }
 
 impl PositionTruth {
-    /// How often a row was certainly written before this position.
+    /// Returns how many writes of `key` are known to come before the position `place`.
     fn written(&self, key: &Key, place: u64) -> u64 {
         let before = self.log.iter().filter(|(k, end)| k == key && *end <= place);
         before.count() as u64

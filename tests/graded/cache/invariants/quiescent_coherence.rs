@@ -4,9 +4,9 @@ use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// Checks **C-I1 QuiescentCoherence** of `invariants.md`.
 ///
-/// A write is in progress from the operation to its answer. Reads may be in progress at any point.
-/// A frontend that crashed during a write may have deleted nothing. Stage 5 solves this, so its row
-/// is not checked here.
+/// A write is in progress from its call until it returns. Reads may be in progress at any point. A
+/// frontend that crashed during a write may not have deleted the copy. Only stage 5 solves that, so
+/// this checker skips such a row.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct QuiescentCoherence {
     writing: Map<OpId, (Addr, Key)>,

@@ -30,7 +30,7 @@ fn at_its_expiry_an_item_is_gone() {
         let stats = store.stats();
         t.check_eq(stats.items, 0, "the number of items after a request found that a had expired");
         t.check_eq((stats.hits, stats.misses), (1, 1), "hits and misses after two reads");
-        // For each of these commands, there is no item any more.
+        // Each of these commands must treat the item as missing.
         let gone = |t: &mut Test, what: &str, ask: &dyn Fn(&mut Store) -> bool| {
             let mut store = small_store();
             set(&mut store, "a", "5", until(20), 10);
@@ -87,7 +87,7 @@ fn to_append_keeps_flags_and_expiry() {
     });
 }
 
-/// A change of a store by another client.
+/// A change that another client makes to the store.
 type Change = dyn Fn(&mut Store);
 
 #[test]
@@ -144,7 +144,8 @@ fn a_cas_stores_over_what_was_read_and_nothing_else() {
     });
 }
 
-/// Lets three clients read a counter and write it back in a given order. Clients whose cas fails retry. Returns the final value.
+/// Lets three clients read a counter and write it back in a given order. Clients whose cas fails
+/// retry. Returns the final value.
 fn increments(order: &[usize]) -> Option<String> {
     let mut store = small_store();
     set(&mut store, "n", "0", NEVER, 1);
@@ -169,7 +170,8 @@ fn increments(order: &[usize]) -> Option<String> {
 #[test]
 fn no_increment_by_cas_is_lost() {
     grade("C-I4 CasAtomic", |t| {
-        // Every order of two steps of three clients: the digits of a number to base 3, each twice.
+        // Try every interleaving of three clients with two steps each. Those are the six-digit
+        // numbers in base 3 in which each digit appears twice.
         for number in 0..729 {
             let order: Vec<usize> = (0..6).map(|digit| number / 3_usize.pow(digit) % 3).collect();
             if (0..3).all(|client| order.iter().filter(|other| **other == client).count() == 2) {

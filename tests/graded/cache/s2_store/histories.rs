@@ -1,4 +1,4 @@
-//! Whole histories, compared with a map.
+//! Runs sequences of operations on the store and on a simple model, and compares the results.
 
 use super::*;
 

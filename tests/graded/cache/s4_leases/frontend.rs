@@ -1,4 +1,4 @@
-//! Reads and writes of front ends, in the simulator.
+//! Tests the frontends' reads and writes in the simulator.
 
 use super::*;
 

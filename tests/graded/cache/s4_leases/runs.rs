@@ -1,4 +1,4 @@
-//! Every order of events, and random runs.
+//! Tests stage 4 with the explorer, which tries every order of events, and with random runs.
 
 use super::*;
 
@@ -18,7 +18,8 @@ fn every_order_of_two_readers_and_a_writer() {
         let trouble = Budget { fires: 1, crashes: 1, duplicates: 1, ..Budget::default() };
         let troubled = scope.clone().budget(trouble);
         t.explore(&scene, watched(), &troubled.client([(A, read())]).client([(C, write())]));
-        // Two programs at one frontend, which join each other's fetches. The cache has a copy at the start.
+        // Two clients share a frontend, so they join each other's fetches. The cache starts with a
+        // copy.
         let together = scope.client([(A, read())]).client([(A, write()), (A, read())]);
         t.script(&scene, watched(), |w| {
             reads(w, A, 0, "the row was never written");
@@ -31,7 +32,8 @@ fn every_order_of_two_readers_and_a_writer() {
 #[test]
 fn many_runs_with_a_bad_network() {
     grade("C-I1 QuiescentCoherence", |t| {
-        // A frontend that crashes during a write can leave a stale copy in the cache. Stage 5 solves this.
+        // A frontend that crashes during a write can leave a stale copy in the cache. Stage 5
+        // solves this.
         let faults = Faults { bad_sync: 0.0, full_disk: 0.0, cancel: 0.02, ..Faults::all() };
         let mut scene = one_cache(&[A, B, C]).with_faults(faults).lasting(ms(3_000), ms(2_000));
         for (frontend, writes) in [(A, 0), (B, 2), (C, 1)] {

@@ -112,7 +112,7 @@ fn a_leased_read_needs_no_luck() {
             let told = matches!(tasks[1].answer, Some(Err(_)));
             t.check(told, "the cache cannot be reached, but the reader didn't get an error");
 
-            // One token in 10 s, and the task that got it was dropped.
+            // The cache issues one token every 10 s, and the task that gets it is dropped.
             let (cache, loads) = (NearCache::new(LeaseConfig::default()), Loads::default());
             let load = |version| loads.load(Version(version), ms(50));
             let reader = |v| Task::new(read_through(&cache, &key, STEP, load(v)));
@@ -176,7 +176,7 @@ fn many_tasks_load_once() {
                 );
             }
             t.check_eq(loads.begun(), 2, "the number of loads for two keys");
-            // A solution that decides at random at this moment loses one of these.
+            // With this many keys, a solution that breaks the tie at random fails for at least one.
             let keys: Vec<_> = (0..64).map(|n| key_of(&format!("row-{n}"))).collect();
             let mut tasks: Vec<_> = keys.iter().map(|key| task(key, 1, 100)).collect();
             settle(&mut tasks);
@@ -207,7 +207,8 @@ fn who_waits_neither_loads_nor_gives_up_early() {
             let task = |value| Task::new(flight.run(&key, loads.load(value, ms(90))));
             let mut tasks = vec![task(0)];
             settle(&mut tasks);
-            // Time passes in small steps, so that a task that wakes up too early acts before the value is ready.
+            // Time passes in small steps, so that a task that wakes up too early acts before the
+            // value is ready.
             for passed in 1..=8 {
                 tasks.push(task(passed));
                 settle(&mut tasks);
@@ -396,7 +397,8 @@ fn nobody_waits_beyond_its_patience() {
                 clock.pass(ms(40));
                 tasks.push(task(value, time));
             }
-            // At 100 ms, one of the others becomes the leader. If it is the second, the third follows at 140 ms, and has its value at 160 ms.
+            // At 100 ms, one of the others becomes the leader. If it is the second, the third
+            // follows at 140 ms, and has its value at 160 ms.
             for _ in 0..10 {
                 settle(&mut tasks);
                 clock.pass(ms(10));
@@ -419,7 +421,8 @@ fn nobody_waits_beyond_its_patience() {
             let text = "the number of loads that fifty tasks start, when they all time out at the same moment";
             t.check_eq(slow.begun(), 1, text);
 
-            // A leader can stop without being dropped, because its owner is busy with something else.
+            // A leader can stop without being dropped, because its owner is busy with something
+            // else.
             let mut idle = task(0);
             idle.rest();
             let mut tasks = [task(1), task(2)];
@@ -438,7 +441,8 @@ fn nobody_waits_beyond_its_patience() {
     });
 }
 
-/// The leader ends at each moment of a task's wait, and perhaps the task has waited for other leaders before.
+/// Ends the leader at each point in another task's wait. In some runs, that task has already waited
+/// for earlier leaders.
 fn a_task_takes_over_at_any_moment_of_its_wait(t: &mut Test) {
     for (waited, leaders) in (0..100).flat_map(|waited| [(waited, 1), (waited, 3)]) {
         Clockwork::run(|clock| {

@@ -1,4 +1,5 @@
-//! The client that spreads rows over the servers.
+//! Stage 5: tests the client, which spreads rows over the servers, and falls back to the gutter or
+//! the database when a server is down or behind.
 
 use super::*;
 
@@ -79,7 +80,7 @@ fn a_program_reads_what_it_has_written() {
                 w.run_for(HEARD);
             }
 
-            // B reads while a write of A is on its way to the database.
+            // B reads while A's write is on its way to the database.
             w.hold(A, DATABASE);
             let written = w.op(A, put(&row()));
             w.run_for(SOON);
@@ -197,7 +198,7 @@ fn each_row_has_its_stand_in() {
     grade("C-I3 HerdBound", |t| {
         let scene = followed("Two servers replace a third one", &SERVERS);
         let scene = with_client_of(scene, A, &[LEFT], &[RIGHT, GUTTER]);
-        // For B, these two are the servers, so it uses the ring of these two.
+        // B's regular servers are A's gutter servers, so B finds a row where A should have put it.
         let scene = with_client_of(scene, B, &[RIGHT, GUTTER], &[]);
 
         t.script(&scene, judged(), |w| {

@@ -1,4 +1,5 @@
-//! The commit log, and the server that follows it.
+//! Stage 5: tests the database's commit log, and the cache server that follows it to find out which
+//! of its copies are out of date.
 
 use super::*;
 
@@ -549,7 +550,7 @@ fn who_was_away_forgets_no_more_than_it_must() {
             sees(w, A, &price(), 0, "it was never written");
 
             cut(w, LEFT, DATABASE);
-            // The page begins with a row of which left has no entry.
+            // The page starts with a row that `left` has no entry for.
             changes(w, B, &key_of("other"), 1);
             changes(w, B, &row(), 1);
             w.run_for(TRUST + POLL);
@@ -590,7 +591,8 @@ fn who_was_away_forgets_no_more_than_it_must() {
 #[test]
 fn who_keeps_up_always_answers() {
     grade("C-I3 HerdBound", |t| {
-        // In 50 ms, more rows are written than a page contains, and during each answer there is a new commit.
+        // More than a page of rows is written every 50 ms, and there's a new commit while each
+        // response is in flight.
         let log = LogConfig { keep: 1_000, page: 20 };
         let scene = logging(strangers("Another client writes all the time"), log);
         t.script(&scene, judged(), |w| {

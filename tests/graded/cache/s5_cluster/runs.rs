@@ -1,4 +1,4 @@
-//! Random runs, and every order of events.
+//! Tests stage 5 with random runs, and with the explorer, which tries every order of events.
 
 use super::*;
 
@@ -29,7 +29,8 @@ fn many_runs_of_servers_that_come_and_go() {
     });
 }
 
-/// `left` is the only server, and has a copy of the row. Then every order of the events in `scope` follows.
+/// Explores every order of the events in `scope`. At the start, the only server, `left`, has a copy
+/// of the row.
 #[track_caller]
 fn every_order(t: &mut Test, keep: usize, scope: Scope<Cast>) {
     let scene = keeping(followed("Writes, reads, and the log", &[LEFT]), keep);
@@ -40,7 +41,7 @@ fn every_order(t: &mut Test, keep: usize, scope: Scope<Cast>) {
     t.script(&scene, PositionTruth::default(), |w| {
         w.run_for(SOON);
         sees(w, B, &row(), 0, "it was never written");
-        // From now on, a reader that misses gets a token at once.
+        // After this, a reader that misses gets a token immediately.
         w.run_for(ms(25));
         w.explore(&scope);
     });

@@ -1,8 +1,8 @@
-//! When a follower asks for commits, and how long it trusts its copies.
+//! Stage 5: tests when a follower polls for commits, and how long it trusts its copies.
 
 use super::*;
 
-/// `left` sends its next question for commits, and the question is held on its way.
+/// Waits for `left` to poll for commits, and holds that request in the network.
 #[track_caller]
 fn hold_next_poll(w: &mut Script<Cast>) {
     w.hold(LEFT, DATABASE);
@@ -10,7 +10,7 @@ fn hold_next_poll(w: &mut Script<Cast>) {
     w.expect(asked, "the server should ask for new commits every 50 ms, but it hasn't");
 }
 
-/// B writes another row so many times.
+/// Has B write an unrelated row `count` times.
 #[track_caller]
 fn write_other_row(w: &mut Script<Cast>, count: u64) {
     for version in 1..=count {
@@ -54,7 +54,8 @@ pub(super) fn a_page_in_the_middle_leaves_the_trust_alone(t: &mut Test) {
         write_other_row(w, 3);
         w.deliver(LEFT, DATABASE, |_| true);
 
-        // The last complete answer belongs to the question before, which is 50 ms and one exchange older.
+        // The last response that reached the end of the log was for the previous poll, which is
+        // older by 50 ms plus one round trip.
         let context = "the server has read only two of three new commits, and last reached \
                        the end of the log";
         w.run_for(ms(140) - w.now().since(polled_at));
@@ -72,7 +73,7 @@ pub(super) fn a_page_in_the_middle_leaves_the_trust_alone(t: &mut Test) {
 }
 
 pub(super) fn after_a_gap_no_copy_stays_and_the_server_reads_on(t: &mut Test) {
-    // What the log still has after the gap is one page, or three.
+    // After the gap, the log has either one page or three.
     for keep in [2, 6] {
         t.script(&keeping(unhurried("A server has missed commits"), keep), (), |w| {
             w.run_for(SOON);
@@ -108,7 +109,7 @@ pub(super) fn after_a_gap_no_copy_stays_and_the_server_reads_on(t: &mut Test) {
     }
 }
 
-/// No client of the lab sends a `Set`, so the test calls the server's handler itself.
+/// Calls the server's handler directly, because none of the lab's clients sends a `Set`.
 pub(super) fn a_server_that_is_behind_stores_a_set(t: &mut Test) {
     use cache::{CacheReply, CacheRequest, Follower, RequestId};
     use node::driver::{self, Effect, Files, Input, Moment, Output};

@@ -1,4 +1,5 @@
-//! Stage 5: clients, servers that follow the log, and the database; and the steps of its scripts.
+//! Scenarios and script steps for stage 5, which has clients, a database, and servers that follow
+//! its log.
 
 #![allow(dead_code)]
 
@@ -24,14 +25,14 @@ pub const SERVERS: [Addr; 3] = [LEFT, RIGHT, GUTTER];
 pub const POLL: Duration = ms(50);
 /// How long a server trusts its copies.
 pub const TRUST: Duration = ms(200);
-/// How long a server is out that did not answer.
+/// How long a client avoids a server that didn't respond. The server is "out" during that time.
 pub const OUT: Duration = ms(300);
-/// How long clients and servers wait for an answer.
+/// How long clients and servers wait for a response.
 pub const PATIENCE: Duration = ms(10);
 /// How many commits the database keeps, and how many a page contains.
 pub const KEEP: usize = 8;
 pub const PAGE: usize = 2;
-/// In this time after a commit, every server that can reach the database learns of it.
+/// Long enough for every server that can reach the database to learn of a commit.
 pub const HEARD: Duration = ms(50 + 10);
 
 /// A row that the ring assigns to `left`.
@@ -55,7 +56,7 @@ pub fn put(key: &Key) -> Op {
     Op::Write { key: key.clone() }
 }
 
-/// The clients' names of the servers.
+/// Returns the name that clients know `server` by.
 pub fn name(server: Addr) -> &'static str {
     match server {
         LEFT => "left",
@@ -64,7 +65,7 @@ pub fn name(server: Addr) -> &'static str {
     }
 }
 
-/// The database, and servers that follow its log.
+/// Returns a scenario with the database, and with `servers` following its log.
 pub fn followed(title: &str, servers: &[Addr]) -> Scenario<Cast> {
     let log = Some(LogConfig { keep: KEEP, page: PAGE });
     let database = DatabaseConfig { log, ..DatabaseConfig::default() };
@@ -85,11 +86,11 @@ pub fn following() -> FollowerConfig {
     }
 }
 
-/// The same with a database that keeps `keep` commits.
+/// Makes the scenario's database keep `keep` commits.
 pub fn keeping(scene: Scenario<Cast>, keep: usize) -> Scenario<Cast> {
     logging(scene, LogConfig { keep, page: PAGE })
 }
-/// The same with a database that has this log.
+/// Configures the log of the scenario's database.
 pub fn logging(mut scene: Scenario<Cast>, log: LogConfig) -> Scenario<Cast> {
     for place in scene.places.iter_mut().filter(|place| place.addr == DATABASE) {
         let log = Some(log.clone());
@@ -130,13 +131,14 @@ pub fn with_frontend(scene: Scenario<Cast>, frontend: Addr, cache: Addr) -> Scen
     scene.node(frontend, letter(frontend), "frontend", CastConfig::Frontend(cfg))
 }
 
-/// Frontend A reads through `left`. Frontend B writes, and knows only `right`.
+/// Returns a scenario in which frontend A reads through `left`, while frontend B writes and only
+/// knows `right`.
 pub fn strangers(title: &str) -> Scenario<Cast> {
     let scene = followed(title, &[LEFT, RIGHT]);
     with_frontend(with_frontend(scene, A, LEFT), B, RIGHT)
 }
 
-/// The same with servers that wait 150 ms for the database to answer.
+/// Like [`strangers`], but the servers wait 150 ms for the database to respond.
 pub fn unhurried(title: &str) -> Scenario<Cast> {
     let mut scene = strangers(title);
     for place in scene.places.iter_mut().filter(|place| [LEFT, RIGHT].contains(&place.addr)) {
@@ -146,25 +148,26 @@ pub fn unhurried(title: &str) -> Scenario<Cast> {
     scene
 }
 
-/// Two clients, two servers, the gutter, the database.
+/// Returns a scenario with two clients, two servers, the gutter and the database.
 pub fn cluster(title: &str) -> Scenario<Cast> {
     with_client(with_client(followed(title, &SERVERS), A), B)
 }
 
-/// The view of a server.
+/// Returns a server's view, or an empty one if it has none.
 pub fn server(w: &Script<Cast>, server: Addr) -> FollowerView {
     match w.view(server) {
         Some(View::Follower(view)) => view,
         _ => FollowerView::default(),
     }
 }
-/// A server's valid copy of a row.
+/// Returns a server's valid copy of a row.
 pub fn copy_at(w: &Script<Cast>, addr: Addr, key: &Key) -> Option<Version> {
     let copies = server(w, addr).copies;
     let mut valid = copies.iter().filter(|copy| !copy.stale && copy.key == *key);
     valid.next().map(|copy| copy.version)
 }
-/// A server must have this copy, or none.
+/// Expects the server's valid copy of `key` to be version `wanted`, or to be missing if that's
+/// `None`.
 #[track_caller]
 pub fn has(w: &mut Script<Cast>, server: Addr, key: &Key, wanted: Option<u64>, why: impl Display) {
     let seen = copy_at(w, server, key);
@@ -179,7 +182,7 @@ pub fn has(w: &mut Script<Cast>, server: Addr, key: &Key, wanted: Option<u64>, w
     w.expect(seen == wanted, said);
 }
 
-/// The operation `op` of `by` must be answered with `wanted` within `time`.
+/// Runs `op` at the node `by`, and expects it to return `wanted` within `time`.
 #[track_caller]
 pub fn within(
     w: &mut Script<Cast>,
@@ -199,21 +202,22 @@ pub fn within(
     );
     w.expect(w.answer(id) == Some(&wanted), text);
 }
-/// `by` reads a row, and must get this version soon: every server answers, and no other client has the token.
+/// Has `by` read a row, and expects `version` within `SOON`. That assumes that every server
+/// responds, and that no other client has the token.
 #[track_caller]
 pub fn sees(w: &mut Script<Cast>, by: Addr, key: &Key, version: u64, why: impl Display) {
     within(w, SOON, by, get(key), Ret::Row(Version(version)), why);
 }
-/// `by` writes a row, and must get an answer soon.
+/// Has `by` write a row, and expects the write to return `version` within `SOON`.
 #[track_caller]
 pub fn changes(w: &mut Script<Cast>, by: Addr, key: &Key, version: u64) {
     within(w, SOON, by, put(key), Ret::Written(Version(version)), "nothing is delaying the write");
 }
-/// How often `by` has read rows from the database.
+/// Counts the reads that `by` has sent to the database.
 pub fn fetched(w: &Script<Cast>, by: Addr) -> usize {
     w.count_sent(by, DATABASE, |msg| matches!(msg, Msg::ToDatabase(_, RowRequest::Read { .. })))
 }
-/// All tokens that a server has handed out to `to`.
+/// Returns all tokens that `server` has issued to `to`.
 pub fn tokens(w: &Script<Cast>, server: Addr, to: Addr) -> Vec<Token> {
     let given = RefCell::new(Vec::new());
     w.count_sent(server, to, |msg| {
@@ -225,11 +229,11 @@ pub fn tokens(w: &Script<Cast>, server: Addr, to: Addr) -> Vec<Token> {
     });
     given.into_inner()
 }
-/// How many requests `by` has sent to a server.
+/// Counts the requests that `by` has sent to `server`.
 pub fn asked(w: &Script<Cast>, by: Addr, server: Addr) -> usize {
     w.count_sent(by, server, |msg| matches!(msg, Msg::ToCache(..)))
 }
-/// Cuts or repairs the links between two nodes, in both directions.
+/// Cuts the link between two nodes in both directions. [`heal`] restores it.
 pub fn cut(w: &mut Script<Cast>, a: Addr, b: Addr) {
     w.cut_link(a, b);
     w.cut_link(b, a);
@@ -239,7 +243,7 @@ pub fn heal(w: &mut Script<Cast>, a: Addr, b: Addr) {
     w.heal_link(b, a);
 }
 
-/// A program of a random run, which reads and writes a few rows through `client`.
+/// Adds an application for random runs, which reads and writes a few rows through `client`.
 pub fn browses(scene: Scenario<Cast>, client: Addr, program: u64) -> Scenario<Cast> {
     scene.client(format!("program {program}"), move |turn: &Turn<'_, Cast>| {
         let name: &&str = turn.one_of(1, &["row", "row", "price", "other"]);

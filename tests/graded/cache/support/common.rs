@@ -1,11 +1,11 @@
-//! The nodes, the operations and the traces of the graded tests of stages 4 and 5.
+//! The nodes, operations and scenarios that the tests of stages 4 and 5 share.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
 mod labels;
 mod runs;
 mod steps;
-// The live scenes are no test, and need no tokio-test.
+// The interactive diagrams use this module too, and don't need tokio-test.
 #[cfg(test)]
 pub mod tasks;
 
@@ -27,9 +27,9 @@ pub const C: Addr = Addr(3);
 pub const CACHE: Addr = Addr(10);
 pub const DATABASE: Addr = Addr(20);
 
-/// In this time, a key gets one token.
+/// The minimum time between two tokens for the same key.
 pub const INTERVAL: Duration = ms(200);
-/// For this time, a deleted copy is kept as stale.
+/// How long a deleted copy is kept as a stale value.
 pub const KEEP_STALE: Duration = ms(500);
 /// How long a frontend without a token waits before it asks again.
 pub const PAUSE: Duration = ms(40);
@@ -55,7 +55,7 @@ pub fn leases() -> LeaseConfig {
     LeaseConfig { interval: INTERVAL, keep_stale: KEEP_STALE }
 }
 
-/// A scenario of this lab without nodes.
+/// Returns an empty scenario for this lab.
 pub fn scene(title: &str) -> Scenario<Cast> {
     let good = |ret: &Ret| matches!(ret, Ret::Row(_) | Ret::Written(_));
     Scenario::new("cache").showing_fields().titled(title).shown(show()).success(good)
@@ -81,7 +81,7 @@ pub fn one_cache(frontends: &[Addr]) -> Scenario<Cast> {
     )
 }
 
-/// The name of a frontend in messages: A, B, and so on.
+/// Returns a frontend's name for messages, such as `frontend A`.
 pub fn letter(frontend: Addr) -> String {
     match u8::try_from(frontend.0) {
         Ok(n @ 1..=9) => format!("frontend {}", char::from(b'A' + n - 1)),
@@ -89,7 +89,7 @@ pub fn letter(frontend: Addr) -> String {
     }
 }
 
-/// For exploring: frontends that do not repeat a request within a scope.
+/// Makes the frontends' retry timeout so long that it doesn't expire while exploring.
 pub fn patient(mut scene: Scenario<Cast>) -> Scenario<Cast> {
     for place in &mut scene.places {
         let mut cfg = (*place.cfg).clone();

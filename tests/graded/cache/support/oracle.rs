@@ -73,7 +73,7 @@ impl Pair {
         }
     }
 
-    /// Carries out an operation on both, and returns the first difference.
+    /// Applies `op` to the store and the model, and describes the first difference, if any.
     pub fn step(&mut self, key: &Key, op: Op) -> Option<String> {
         let (seen, wanted) = (self.ask(key, op), self.answer(key, op));
         if seen != wanted {
@@ -189,7 +189,7 @@ impl Pair {
         });
     }
 
-    /// The difference between the store's item with this key and the model's.
+    /// Describes how the store's item for `key` differs from the model's, if it does.
     fn difference(&mut self, key: &Key) -> Option<String> {
         let seen = self.store.peek(key, at(self.now));
         let cas = seen.map(|item| item.cas);

@@ -1,10 +1,10 @@
-//! Simple models of the policies: lists that are searched from one end to the other.
+//! Simple models of the eviction policies, built on linear searches, to compare the real ones with.
 
 #![allow(dead_code)]
 
 use cache::{Eviction, Ghost, Slot};
 
-/// Removes a slot from a list, and returns its place.
+/// Removes the first matching element, and returns it with its index.
 fn take<T>(list: &mut Vec<T>, is: impl Fn(&T) -> bool) -> Option<(usize, T)> {
     let place = list.iter().position(is)?;
     Some((place, list.remove(place)))
@@ -33,7 +33,7 @@ impl Eviction for PlainLru {
     }
 }
 
-/// SIEVE: each slot with its visited bit, and the place of the hand. `None` is the oldest.
+/// SIEVE: each slot with its visited bit, and the hand's index. `None` means the oldest slot.
 #[derive(Clone, Default)]
 pub struct PlainSieve {
     queue: Vec<(Slot, bool)>,
@@ -135,7 +135,7 @@ pub enum Op {
     Evict,
 }
 
-/// A policy, its model, and the operations that were carried out on both.
+/// A policy, its model, and the operations that have been applied to both.
 #[derive(Clone)]
 pub struct Pair<P, M> {
     policy: P,
@@ -151,7 +151,8 @@ impl<P: Eviction + Default + Clone, M: Eviction + Default + Clone> Pair<P, M> {
         Pair { policy, model, there: vec![false; slots], history: Vec::new() }
     }
 
-    /// The operations that are possible now. A new item gets the first free slot, and the key of the last item there.
+    /// Returns the operations that are possible now. A new item gets the first free slot, and
+    /// reuses the key of that slot's previous item.
     pub fn ops(&self) -> Vec<Op> {
         let numbers = 0..self.there.len();
         let there = |number: &usize| self.there[*number];
@@ -161,7 +162,7 @@ impl<P: Eviction + Default + Clone, M: Eviction + Default + Clone> Pair<P, M> {
         new.into_iter().chain(used).chain(removed).chain([Op::Evict]).collect()
     }
 
-    /// Carries out an operation on both, and returns the first difference.
+    /// Applies `op` to the policy and the model, and describes the first difference, if any.
     pub fn step(&mut self, op: Op) -> Option<String> {
         self.history.push(op);
         let mut gone = (None, None);
@@ -190,7 +191,8 @@ impl<P: Eviction + Default + Clone, M: Eviction + Default + Clone> Pair<P, M> {
             .then(|| format!("the slots are {seen:?} instead of {wanted:?} (oldest first)"))
     }
 
-    /// The first difference in any history of up to `steps` more operations, with this history.
+    /// Tries every sequence of up to `steps` more operations. Describes the first difference that
+    /// it finds, and the operations that led to it.
     pub fn search(&self, steps: usize) -> Option<String> {
         if steps == 0 {
             return None;

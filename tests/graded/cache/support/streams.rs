@@ -7,7 +7,7 @@ use std::fmt::Display;
 /// The longest line and data block of most tests, in bytes.
 pub const LONGEST: usize = 300;
 
-/// A request as a client writes it, or why it was rejected.
+/// Formats a request as a client would send it, or says why it was rejected.
 fn tell(request: &Request<'_>) -> String {
     let silent = if request.noreply { ", with noreply" } else { "" };
     match &request.command {
@@ -21,8 +21,9 @@ fn tell(request: &Request<'_>) -> String {
     }
 }
 
-/// The requests that a decoder finds in a stream that arrives in these pieces. As in a server, the decoder is called until it
-/// needs more bytes, and unused bytes are passed again. Also returns the maximum number of bytes that had to stay in memory.
+/// Decodes a stream that arrives in `pieces`. Like a server, this calls the decoder until it needs
+/// more input, and passes unused bytes again. Returns the requests, and the most bytes that had to
+/// stay buffered.
 pub fn decode<'a>(
     t: &mut Test,
     pieces: impl IntoIterator<Item = &'a [u8]>,
@@ -55,7 +56,7 @@ pub fn decode<'a>(
     (told, kept)
 }
 
-/// The decoder must have found the right requests. The message names only the first wrong one.
+/// Checks that the decoded requests, `told`, equal `wanted`. Only reports the first mismatch.
 #[track_caller]
 pub fn same(t: &mut Test, told: &[String], wanted: &[String], stream: impl Display) {
     let both = told.iter().zip(wanted);
@@ -76,12 +77,12 @@ pub fn same(t: &mut Test, told: &[String], wanted: &[String], stream: impl Displ
     t.check(told == wanted, text);
 }
 
-/// The requests that a decoder finds in a stream that arrives in one piece.
+/// Decodes a stream that arrives in one piece.
 pub fn decode_whole(t: &mut Test, stream: &[u8]) -> Vec<String> {
     decode(t, [stream]).0
 }
 
-/// A stream of all kinds of requests, and the requests that a decoder must find in it.
+/// Returns a stream with every kind of request, and what a decoder must find in it.
 pub fn conversation() -> (Vec<u8>, Vec<String>) {
     // The data of rejected requests looks like commands.
     let trap = |length: usize| "flush_all\r\n".repeat(length.div_ceil(11))[..length].to_string();

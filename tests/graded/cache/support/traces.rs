@@ -1,4 +1,5 @@
-//! For miss ratios: requests for objects with different popularity, and a cache that counts objects.
+//! Measures miss ratios, using requests for objects of varying popularity and a cache whose
+//! capacity is a number of objects.
 
 #![allow(dead_code)]
 
@@ -15,20 +16,20 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// From 0 to 1, without 1.
+    /// Returns a number in `0.0..1.0`.
     pub fn part(&mut self) -> f64 {
         (self.next() >> 11) as f64 / (1_u64 << 53) as f64
     }
 }
 
-/// The popularity of each object, the most popular first: in proportion to 1/rank^alpha.
+/// Returns each object's probability, most popular first. It's proportional to 1/rank^alpha.
 pub fn zipf(objects: u32, alpha: f64) -> Vec<f64> {
     let weights: Vec<f64> = (1..=objects).map(|rank| f64::from(rank).powf(-alpha)).collect();
     let all: f64 = weights.iter().sum();
     weights.iter().map(|weight| weight / all).collect()
 }
 
-/// A number of requests, each independent of the others.
+/// Draws `count` independent requests.
 pub fn requests(popularity: &[f64], count: usize, seed: u64) -> Vec<u32> {
     let mut sum = 0.0;
     let up_to: Vec<f64> = popularity
@@ -58,7 +59,7 @@ pub struct Counting {
 }
 
 impl Counting {
-    /// Creates a cache for `room` of `objects` objects.
+    /// Creates a cache that holds `room` objects, out of `objects` in total.
     pub fn new(policy: PolicyKind, room: usize, objects: usize) -> Counting {
         Counting { policy: policy.policy(), room, slots: vec![None; objects], objects: Vec::new() }
     }
@@ -83,7 +84,7 @@ impl Counting {
         false
     }
 
-    /// The share of the requests that miss. The first `warm_up` requests do not count.
+    /// Returns the fraction of requests that miss, ignoring the first `warm_up`.
     pub fn miss_ratio(&mut self, requests: &[u32], warm_up: usize) -> f64 {
         for object in &requests[..warm_up] {
             self.ask(*object);
@@ -94,8 +95,9 @@ impl Counting {
     }
 }
 
-/// The miss ratio, if `there` is the probability that an object is in the cache, given the number of its requests in a certain time.
-/// This time is chosen so that the cache contains `room` objects on average.
+/// Estimates the miss ratio. `there` maps an object's expected number of requests in a time window
+/// to the probability that it's cached. The window is chosen so that the cache holds `room` objects
+/// on average.
 fn missed(popularity: &[f64], room: usize, there: impl Fn(f64) -> f64) -> f64 {
     let (mut low, mut high) = (0.0, 1e12);
     for _ in 0..50 {
@@ -109,13 +111,13 @@ fn missed(popularity: &[f64], room: usize, there: impl Fn(f64) -> f64) -> f64 {
     1.0 - popularity.iter().map(|p| p * there(p * low)).sum::<f64>()
 }
 
-/// The calculated miss ratio of LRU for `room` objects (Che, Tung and Wang, 2002): an object is in the cache if it was requested
-/// within the time in which `room` different objects are requested.
+/// Estimates LRU's miss ratio for `room` objects (Che, Tung and Wang, 2002). An object is cached if
+/// it was requested within the time it takes to see `room` different objects.
 pub fn che(popularity: &[f64], room: usize) -> f64 {
     missed(popularity, room, |asked| 1.0 - (-asked).exp())
 }
 
-/// The same for FIFO: an object is stored after a miss, and stays for a time that no request extends.
+/// Estimates FIFO's miss ratio. An object is stored after a miss, and hits don't extend its stay.
 pub fn fifo(popularity: &[f64], room: usize) -> f64 {
     missed(popularity, room, |asked| asked / (1.0 + asked))
 }

@@ -2,7 +2,7 @@ use dist_message_log::{Cast, View};
 use sim::{Checker, Step, Violation};
 
 /// Checks **E-I8 CleanRecovery** of `invariants.md`.
-/// Looks at the log of the broker that has just made a step. A broker that is offline fails too.
+/// Inspects the log of the broker that just took a step. An offline broker is a violation too.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct CleanLog;
 

@@ -1,4 +1,5 @@
-//! What no later leader may lack. [`super::Committed`] and [`super::NoUnread`] say which batches these are.
+//! Tracks the batches that must survive a change of leader. [`super::Committed`] and
+//! [`super::NoUnread`] decide which batches those are.
 
 use dist_message_log::{Batch, Cast, LeaderEpoch, Offset, ReplicaView, View};
 use sim::{Map, Set, Step, Violation};
@@ -6,22 +7,23 @@ use sim::{Map, Set, Step, Violation};
 /// Batches that every later leader must have.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Durable {
-    /// By offset, each with the epoch of the leader that has shown it.
+    /// The batches by offset, each with the epoch of the leader that exposed it.
     batches: Map<Offset, (LeaderEpoch, Batch)>,
-    /// The epochs whose leaders have all of them. A leader removes nothing from its log.
+    /// The epochs whose leaders are known to have every batch. That stays true, because a leader
+    /// doesn't truncate its log.
     complete: Set<LeaderEpoch>,
 }
 
-/// What a violation says.
+/// The wording of a violation.
 #[derive(Clone, Copy)]
 pub struct Why {
     pub invariant: &'static str,
-    /// What was done with the batches: `committed`.
+    /// What happened to the batches, such as `committed`.
     pub done: &'static str,
 }
 
 impl Durable {
-    /// The leader that has just made a step has shown these batches.
+    /// Records batches that were exposed by the leader that just took a step.
     pub fn add<'b>(
         &mut self,
         step: &Step<'_, Cast>,
@@ -50,7 +52,7 @@ impl Durable {
         Ok(())
     }
 
-    /// Finds a leader of a later epoch that does not have one of them.
+    /// Fails if the leader of a later epoch is missing one of the batches.
     pub fn demand(&mut self, step: &Step<'_, Cast>, why: Why) -> Result<(), Violation> {
         for (addr, view) in step.views() {
             let View::Replica(leader) = view else { continue };
@@ -82,7 +84,7 @@ impl Durable {
     }
 }
 
-/// Whether two batches are the same records, with the same offset and the same epoch.
+/// Returns true if two batches have the same records, offset and epoch.
 pub fn same_batch(a: &Batch, b: &Batch) -> bool {
     std::ptr::eq(a.bytes(), b.bytes()) || a.bytes() == b.bytes()
 }

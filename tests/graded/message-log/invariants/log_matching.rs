@@ -39,9 +39,10 @@ impl Checker<Cast> for LogMatching {
     }
 }
 
-/// The last batch that two logs have in common, and one up to there in which they differ.
+/// Finds the last batch with the same offset and epoch in both logs. If the logs differ up to that
+/// point, returns it along with a batch that differs.
 fn conflict<'a>(a: &'a [Batch], b: &'a [Batch]) -> Option<(&'a Batch, &'a Batch)> {
-    // Each can have deleted another part of its beginning.
+    // The logs may have deleted prefixes of different lengths.
     let start = a.first()?.base_offset().max(b.first()?.base_offset());
     let rest = |log: &'a [Batch]| &log[log.partition_point(|one| one.base_offset() < start)..];
     let (a, b) = (rest(a), rest(b));

@@ -1,5 +1,5 @@
-//! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that a correct log
-//! with another structure passes.
+//! One checker for each of the lab's invariants. They only look at `View`s, messages and results,
+//! so a correct log passes however it's structured.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 

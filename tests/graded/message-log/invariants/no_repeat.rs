@@ -2,8 +2,8 @@ use dist_message_log::{Cast, Offset, Ret, TopicPartition};
 use node::Addr;
 use sim::{Checker, Event, Map, Step, Violation};
 
-/// Checks **E-I13 NoNeedlessRepeat** of `invariants.md`.
-/// Reports any record that two polls return, so it is only for runs that meet the condition.
+/// Checks **E-I13 NoNeedlessRepeat** of `invariants.md`. Reports any record that two polls return,
+/// so only use it in runs that meet the invariant's condition.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct NoRepeat {
     handed: Map<(TopicPartition, Offset), Addr>,

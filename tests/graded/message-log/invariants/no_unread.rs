@@ -3,7 +3,7 @@ use dist_message_log::{Cast, LeaderEpoch, Offset, Reply, Ret};
 use sim::{Checker, Event, Step, Violation};
 
 /// Checks **E-I3 NoUnread** of `invariants.md`.
-/// Collects the batches and the latest offsets in the answers to consumers.
+/// Collects the batches and latest offsets from the responses to consumers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct NoUnread {
     read: Durable,

@@ -3,12 +3,12 @@ use node::Addr;
 use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// Checks **E-I7 ProcessedBeforeCommit** of `invariants.md`.
-/// Counts the records of a poll as processed when the program polls again or commits.
+/// Counts a poll's records as processed once the application polls again or commits.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ProcessedFirst {
-    /// What each program has received and not processed yet.
+    /// The records that each application has received and not yet processed.
     in_hand: Map<Addr, Vec<(TopicPartition, Offset)>>,
-    /// Records without which nothing behind them counts.
+    /// Processed records that come after a gap, so `processed` doesn't cover them yet.
     apart: Set<(TopicPartition, Offset)>,
     /// All records before this offset are processed.
     processed: Map<TopicPartition, Offset>,
@@ -25,7 +25,7 @@ impl Checker<Cast> for ProcessedFirst {
                 self.apart.extend(self.in_hand.remove(&step.node).into_iter().flatten());
                 self.join();
             }
-            // The program goes down with its member.
+            // The application crashes along with its member.
             Event::Crash => drop(self.in_hand.remove(&step.node)),
             _ => {}
         }
@@ -44,7 +44,7 @@ impl Checker<Cast> for ProcessedFirst {
 }
 
 impl ProcessedFirst {
-    /// Moves what follows without a gap from `apart` to `processed`.
+    /// Advances `processed` over the records in `apart` that follow it without a gap.
     fn join(&mut self) {
         for (partition, offset) in std::mem::take(&mut self.apart) {
             let end = self.processed.entry(partition.clone()).or_default();

@@ -1,8 +1,8 @@
 use dist_message_log::{Cast, Offset, View};
 use sim::{Checker, Step, Violation};
 
-/// Checks **E-I12 Progress** of `invariants.md`.
-/// At the end of a run, demands a leader whose log end every replica has reached and committed.
+/// Checks **E-I12 Progress** of `invariants.md`. At the end of a run, there must be a leader, and
+/// every replica must have reached and committed its log end.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct SameLogs;
 

@@ -6,7 +6,7 @@ use sim::{Checker, Event, Map, Set, Step, Violation};
 /// Reads the order of sending from the records' values, which end with a number: `order 017`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct SendOrder {
-    /// Values that a producer has not answered.
+    /// The values whose sends haven't returned yet.
     asked: Map<OpId, String>,
 }
 
@@ -32,7 +32,7 @@ impl Checker<Cast> for SendOrder {
             }
             Event::Ret { id, ret: Ret::Sent { .. }, .. } => {
                 let Some(value) = self.asked.remove(&id) else { return Ok(()) };
-                // A broker that is down shows nothing.
+                // A broker that's down has no view.
                 let shown = || step.views().filter(|(_, view)| matches!(view, View::Replica(_)));
                 let all_up = step.addrs().iter().all(|addr| step.view(*addr).is_some());
                 if all_up && !shown().any(|(_, view)| values(view).contains(&value)) {

@@ -1,4 +1,4 @@
-//! Stage 1: where a segment ends, and crashes in the append that begins the next one.
+//! Stage 1: tests when the log rolls over to a new segment, and crashes while it does.
 
 use super::{FIRST, append, file_has, has_records, small_segments};
 use crate::support::batches::*;
@@ -7,7 +7,8 @@ use dist_message_log::{Acks, CastConfig, Flush, Op, Request};
 use sim::Test;
 use sim::disk::Kept;
 
-/// Batches of different sizes: only a segment with a single batch is larger than the limit.
+/// Appends batches of different sizes. A segment may only exceed the limit if it has a single
+/// batch.
 pub fn a_segment_keeps_its_limit(t: &mut Test) {
     t.script(&small_segments(), (), |w| {
         let segments = [
@@ -26,8 +27,8 @@ pub fn a_segment_keeps_its_limit(t: &mut Test) {
     });
 }
 
-/// The machine goes down at each effect of an append. The first segment loses what was not synced, and the next one
-/// loses it or keeps it.
+/// Crashes at each effect of an append in turn. The first segment loses its unsynced writes, and
+/// the next one may lose or keep them.
 pub fn every_crash_of_a_roll(t: &mut Test) {
     let cases = [
         (Flush::Synced, 2, Kept::SYNCED),

@@ -1,18 +1,18 @@
-//! Stage 1: headers that lie under a right checksum, and damage in the middle of a segment.
+//! Stage 1: tests invalid headers with a valid checksum, and damage in the middle of a segment.
 
 use super::{crc32c, found};
 use crate::support::batches::*;
 use dist_message_log::{Offset, next_batch, recover};
 use sim::Test;
 
-/// Bytes with the checksum of what they contain now.
+/// Updates a batch's checksum to match its contents.
 fn sealed(mut bytes: Vec<u8>) -> Vec<u8> {
     let checksum = crc32c(&bytes[21..]);
     bytes[17..21].copy_from_slice(&checksum.to_be_bytes());
     bytes
 }
 
-/// The checksum is right, and the magic, the number of records or the length is not.
+/// Checks batches with a valid checksum, but a wrong magic byte, record count or length.
 pub fn a_right_checksum_is_not_enough(t: &mut Test) {
     let two = batch(0, 2).bytes().to_vec();
     for magic in [0, 1, 3] {
@@ -31,7 +31,7 @@ pub fn a_right_checksum_is_not_enough(t: &mut Test) {
         let text = format!("a batch with last offset delta {delta} and {records} records");
         is_not_whole(t, &with(delta, records), &text);
     }
-    // Read with a sign, these two numbers fit. So any answer is right, and a panic is not.
+    // These two numbers are consistent if they're read as signed, so accept anything but a panic.
     next_batch(&with(u32::MAX, 0));
     for length in [9u32, 20, 48] {
         let mut bytes = two[..12 + length as usize].to_vec();
@@ -44,7 +44,8 @@ pub fn a_right_checksum_is_not_enough(t: &mut Test) {
     }
 }
 
-/// Whatever is wrong with a batch, an intact one after it proves damage.
+/// Checks that an invalid batch counts as damage if an intact one follows it, whatever is wrong
+/// with it.
 pub fn an_intact_batch_proves_damage(t: &mut Test) {
     let batches = [batch(10, 1), batch(11, 2), batch(13, 1)];
     let bytes = joined(&batches);

@@ -1,4 +1,4 @@
-//! Stage 1: what a start makes of the files that it finds.
+//! Stage 1: tests how a broker handles the files that it finds at startup.
 
 use crate::support::batches::*;
 use crate::support::files::start_and_effects;
@@ -13,7 +13,7 @@ fn name(base: u64) -> String {
     format!("{base:020}.log")
 }
 
-/// A segment with one batch for each of these offsets, and these bytes after them.
+/// Returns the base offset and bytes of a segment with one batch per offset, followed by `rest`.
 fn segment(offsets: std::ops::Range<u64>, rest: &[u8]) -> (u64, Vec<u8>) {
     let batches: Vec<_> = offsets.clone().map(|n| batch(n, 1)).collect();
     (offsets.start, [&joined(&batches), rest].concat())
@@ -25,16 +25,16 @@ fn files_of(segments: &[(u64, Vec<u8>)], clean: bool) -> Files {
     Files(segments.chain(closed).collect())
 }
 
-/// What a start has made of its files.
+/// The state of a broker and its files after startup.
 struct Started {
     view: ReplicaView,
     /// The segments' files and `CLEAN_FILE`.
     files: Files,
-    /// The files that it has synced, and not changed since.
+    /// The files that the broker synced, and hasn't changed since.
     synced: Vec<String>,
 }
 
-/// Starts a broker. It waits for its controller, so it knows no more than its files say.
+/// Starts a broker. It's left waiting for its controller, so it only knows what's in its files.
 fn started(mut files: Files) -> Started {
     let cfg = ReplicaConfig::of_stage(1, Some(CONTROLLER));
     let (broker, effects) = start_and_effects(S1, &cfg, &mut files);
@@ -50,7 +50,8 @@ fn started(mut files: Files) -> Started {
     Started { view: broker.view(LocalTime::from_micros(1_000_000)), files, synced }
 }
 
-/// After a start, the files durably hold what counts, and only what is before the first segment is committed.
+/// Checks that after startup, the valid batches are durable, and only offsets before the first
+/// segment count as committed.
 pub fn what_counts_is_durable(t: &mut Test) {
     let torn = &batch(15, 1).bytes()[..40].to_vec();
     let cases = [
@@ -81,7 +82,8 @@ pub fn what_counts_is_durable(t: &mut Test) {
     t.check_eq(seen, (11, 11, 11), text);
 }
 
-/// A gap, an overlap and damage are errors, with and without a clean stop, and an error changes no file.
+/// Checks that gaps, overlaps and damage are errors, with or without a clean shutdown, and that an
+/// error leaves the files untouched.
 pub fn an_error_changes_no_file(t: &mut Test) {
     let torn = &batch(9, 1).bytes()[..40].to_vec();
     let one = batch(0, 1).bytes().len();

@@ -1,10 +1,11 @@
-//! Stage 2: the partitioner and the queue over several calls.
+//! Stage 2: tests the partitioner and the queue across several calls.
 
 use super::{batching, leaves, push};
 use dist_message_log::{Partitioner, Queue, murmur2, partition_of};
 use sim::Test;
 
-/// While a record is unacknowledged, no key moves, whatever was routed before and however often the topic grows.
+/// Checks that no key moves while a record is unacknowledged, whatever was routed before and
+/// however often the topic grows.
 pub fn no_key_moves_early(t: &mut Test) {
     let keys: Vec<String> = (0..24).map(|n| format!("lamp-{n}")).collect();
     for (first, old) in keys.iter().flat_map(|first| [(first, 2), (first, 3)]) {
@@ -28,7 +29,8 @@ pub fn no_key_moves_early(t: &mut Test) {
     }
 }
 
-/// The linger counts from a batch's first record, and a record joins the newest batch as long as it has not left.
+/// Checks that the linger time starts with a batch's first record, and that records join the newest
+/// batch until it's sent.
 pub fn the_first_record_sets_the_time(t: &mut Test) {
     let (three, mut queue) = (batching(3, 2), Queue::default());
     push(&mut queue, &three, 0, 1);
@@ -57,7 +59,7 @@ pub fn the_first_record_sets_the_time(t: &mut Test) {
     t.check_eq(numbers, vec![0, 2], "the numbers of the first and third batches");
 }
 
-/// Some batches have failed more often than others.
+/// Checks that batches keep their order even if some have failed more often than others.
 pub fn attempts_do_not_change_the_order(t: &mut Test) {
     for often in 0..3 {
         let (one, mut queue) = (batching(1, 3), Queue::default());

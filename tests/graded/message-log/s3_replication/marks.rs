@@ -1,4 +1,5 @@
-//! Stage 3: answers that a follower gets late, and what a leader may conclude from a follower's last fetch.
+//! Stage 3: tests responses that reach a follower late, and what a leader may conclude from a
+//! follower's last fetch.
 
 use super::{ALL, at, fetched, known_by_s1, led_by_s1};
 use crate::support::batches::batch;
@@ -9,11 +10,16 @@ use node::driver::Files;
 use sim::{Test, ms};
 use std::collections::BTreeSet;
 
-/// The first offset and the number of records of each batch, the leader's high watermark, the follower's log end and
-/// high watermark afterwards, and what the answer is.
+/// A response to a fetch, and its expected effect:
+///
+/// 1. Each batch's first offset and record count.
+/// 2. The leader's high watermark.
+/// 3. The follower's log end and high watermark afterward.
+/// 4. A description, for the failure message.
 type Answer = (&'static [(u64, u64)], u64, (u64, u64), &'static str);
 
-/// Answers with several batches, without any, out of order, and twice.
+/// Sends a follower responses that have several batches, are empty, are out of order, or are
+/// duplicates.
 pub fn every_kind_of_answer(t: &mut Test) {
     let (cfg, mut files) = (ReplicaConfig::of_stage(3, Some(CONTROLLER)), Files::default());
     let mut follower = start(S2, &cfg, &mut files);
@@ -47,7 +53,8 @@ fn behind(log_end: u64, caught_up: u64) -> Follower {
     Follower { fetched_at: at(1_000), end_then: Offset(9), ..fetched(4, log_end, caught_up) }
 }
 
-/// Only the ends of the logs count: not the beginning of the leadership, and not a smaller proposal.
+/// Checks that only the log ends determine what's committed. Where the leader's epoch started
+/// doesn't matter, and neither does a proposal to shrink the set.
 pub fn only_the_ends_commit(t: &mut Test) {
     let mut progress = known_by_s1(0, 7, &[(S2, behind(5, 0)), (S3, behind(3, 0))]);
     for min_insync in 1..=3 {
@@ -67,7 +74,8 @@ pub fn only_the_ends_commit(t: &mut Test) {
     );
 }
 
-/// A fetch alone keeps no replica in sync, and a member needs no record that a newcomer needs.
+/// Checks that fetching isn't enough to stay in sync, and that a member of the set doesn't need the
+/// records that a replica needs to join it.
 pub fn fetching_is_not_catching_up(t: &mut Test) {
     let cases = [
         (
@@ -98,9 +106,9 @@ pub fn fetching_is_not_catching_up(t: &mut Test) {
     for (member, mark, since, wanted, why) in cases {
         let isr = BTreeSet::from_iter([S1].into_iter().chain(member.then_some(S2)));
         let progress = known_by_s1(since, 5, mark.map(|mark| (S2, mark)).as_slice());
-        // A leader that is 50 ms old does not know yet how much is committed.
+        // A leader that was elected 50 ms ago doesn't know yet how much is committed.
         let known = Offset(if since == 950 { 2 } else { 7 });
-        // The minimum is no reason to keep a replica.
+        // `min_insync` isn't a reason to keep a replica in the set.
         let seen = progress.in_sync(&led_by_s1(2, &isr), known, at(1_000), ms(100));
         let place = if member { "in sync" } else { "not in sync" };
         t.check_eq(

@@ -1,4 +1,4 @@
-//! Stage 5: batches on both sides of the largest sequence number, and several producers and runs.
+//! Stage 5: tests sequence numbers that wrap around, and multiple producers and producer epochs.
 
 use super::{ID, leaves, queue_of, stamp};
 use dist_message_log::{
@@ -10,10 +10,10 @@ use std::cmp::Ordering;
 /// How many sequence numbers there are.
 const ALL: u64 = 1 << 31;
 
-/// A run writes all numbers once, and goes on. After each batch, every batch arrives that is less than half of all
-/// numbers away.
+/// Has a producer use every sequence number and wrap around. After each batch, delivers every batch
+/// that's less than half of the range away.
 pub fn early_and_late_across_the_wrap(t: &mut Test) {
-    // The wrap falls into a batch, or between two.
+    // The numbers wrap either inside a batch or between two.
     for short in [7, 8] {
         all_arrive(
             t,
@@ -56,7 +56,7 @@ fn all_arrive(t: &mut Test, sizes: impl Iterator<Item = u64>) {
     }
 }
 
-/// Producers do not disturb each other, and a run knows nothing of the numbers of an earlier one.
+/// Checks that each producer, and each epoch of a producer, has its own sequence numbers.
 pub fn each_run_has_its_own_numbers(t: &mut Test) {
     let other = |epoch, sequence| Stamp { id: ProducerId(8), ..stamp(epoch, sequence) };
     let mut table = Producers::default();
@@ -88,7 +88,7 @@ pub fn each_run_has_its_own_numbers(t: &mut Test) {
     }
 }
 
-/// A producer numbers its batches across the wrap, in its own epoch.
+/// Checks that a producer's sequence numbers wrap around without a change of epoch.
 pub fn a_producer_goes_round(t: &mut Test) {
     let (max, mut queue) = (Sequence::MAX.0, queue_of(&[3, 1]));
     (queue.producer, queue.next_sequence) = (Some((ID, ProducerEpoch(4))), Sequence(max - 1));

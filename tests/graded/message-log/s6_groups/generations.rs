@@ -5,7 +5,8 @@ use dist_message_log::{Generation, GroupError, MemberId, Offset, Phase, TopicPar
 use sim::Test;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The shares are fair over all topics together, in whatever order members and partitions are named.
+/// Checks that the assignment is balanced across all topics, in whatever order the members and
+/// partitions are listed.
 pub fn several_topics_are_shared(t: &mut Test) {
     let topics = [("mails", 0), ("orders", 0), ("orders", 1), ("orders", 7), ("refunds", 0)];
     let all = topics.map(|(topic, partition)| TopicPartition::new(topic, partition));
@@ -28,7 +29,8 @@ pub fn several_topics_are_shared(t: &mut Test) {
     }
 }
 
-/// A member commits after its request to join, twice, and backwards. A refusal says what to do, and changes nothing.
+/// Has a member commit after asking to join, commit twice, and commit a lower offset. A rejection
+/// must say what to do, and change nothing.
 pub fn a_commit_in_every_phase(t: &mut Test) {
     let a = MemberId::from("a");
     let mut group = joining("b", vec![("a", member(300, Some(7))), ("b", member(300, None))]);
@@ -64,7 +66,7 @@ pub fn a_commit_in_every_phase(t: &mut Test) {
     }
 }
 
-/// The committed offsets outlive every generation, also one without members.
+/// Checks that committed offsets survive every generation, even one without members.
 pub fn a_generation_keeps_the_offsets(t: &mut Test) {
     for request in [Some(7), None] {
         let mut group = joining("a", vec![("a", member(300, request))]);

@@ -1,4 +1,4 @@
-//! What the graded tests of the message log share: the nodes, their operations, and how a trace shows them.
+//! The nodes, operations and scenarios that the message log's tests share.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -34,7 +34,7 @@ pub const C: Addr = Addr(43);
 /// Longer than any script.
 const NEVER: Duration = ms(3_600_000);
 
-/// A scenario of this lab without nodes.
+/// Returns an empty scenario for this lab.
 pub fn scene(title: &str) -> Scenario<Cast> {
     let good = |ret: &Ret| match ret {
         Ret::Reply(Reply::Produced { .. } | Reply::Records { .. }) | Ret::Sent { .. } => true,
@@ -49,14 +49,16 @@ fn with_broker(scene: Scenario<Cast>, broker: Addr, cfg: ReplicaConfig) -> Scena
     scene.node(broker, format!("broker {}", broker.0), "broker", CastConfig::Replica(cfg))
 }
 
-/// One broker without a controller, which leads.
+/// Returns a scenario with a single broker, which leads without a controller.
 pub fn alone(stage: u32) -> Scenario<Cast> {
     with_broker(scene("one broker"), S1, ReplicaConfig::of_stage(stage, None))
 }
 
-/// The controller, which starts first, and these brokers. The first one leads after 3 ms. Heartbeats and
-/// sessions are so long that only a script fires them; followers repeat a request after 20 ms, and are no
-/// longer in sync after 100 ms.
+/// Returns a scenario with the controller, which starts first, and the brokers `all`. The first
+/// broker leads after 3 ms.
+///
+/// Heartbeat and session timers only fire when a script fires them. Followers retry after 20 ms,
+/// and fall out of sync after 100 ms.
 pub fn brokers(stage: u32, min_insync: usize, all: &[Addr]) -> Scenario<Cast> {
     cluster(stage, min_insync, all, LeaderEpoch(0)).configured(|_, cfg| match cfg {
         CastConfig::Replica(cfg) => cfg.heartbeat = NEVER,
@@ -65,8 +67,8 @@ pub fn brokers(stage: u32, min_insync: usize, all: &[Addr]) -> Scenario<Cast> {
     })
 }
 
-/// Brokers of stage 4 that start with logs: for each, the leader epochs of its records, one record a batch.
-/// The content of a record follows from its offset and its epoch.
+/// Returns a stage 4 scenario whose brokers start with `logs`. Each log is given as its records'
+/// leader epochs, with one record per batch. A record's value is derived from its offset and epoch.
 pub fn with_logs(min_insync: usize, logs: &[(Addr, &[u32])]) -> Scenario<Cast> {
     let all: Vec<Addr> = logs.iter().map(|(broker, _)| *broker).collect();
     let last = logs.iter().flat_map(|(_, epochs)| epochs.iter()).max();
@@ -90,7 +92,7 @@ pub fn log_of(epochs: &[u32]) -> Vec<Batch> {
     records.collect()
 }
 
-/// The controller and these brokers with the timers of a running cluster, for random runs.
+/// Like [`brokers`], but heartbeat and session timers fire by themselves, as random runs need.
 pub fn lively(stage: u32, min_insync: usize, all: &[Addr]) -> Scenario<Cast> {
     cluster(stage, min_insync, all, LeaderEpoch(0))
 }
@@ -109,7 +111,7 @@ fn cluster(stage: u32, min_insync: usize, all: &[Addr], epoch: LeaderEpoch) -> S
     })
 }
 
-/// A producer, and for each partition a broker that is alone.
+/// Returns a scenario with a producer, and one unreplicated broker per partition.
 pub fn producing(stage: u32, partitions: u32, batching: Batching) -> Scenario<Cast> {
     let producer = CastConfig::Producer(ProducerConfig {
         brokers: (1..=partitions).map(|n| vec![Addr(n)]).collect(),
@@ -124,7 +126,7 @@ pub fn producing(stage: u32, partitions: u32, batching: Batching) -> Scenario<Ca
     partitioned(scene, stage, partitions)
 }
 
-/// A broker for each partition: the first one is [`S1`].
+/// Adds a broker for each partition, starting with [`S1`].
 fn partitioned(scene: Scenario<Cast>, stage: u32, partitions: u32) -> Scenario<Cast> {
     (1..=partitions).fold(scene, |scene, n| {
         let cfg = CastConfig::Replica(ReplicaConfig::of_stage(stage, None));
@@ -132,8 +134,8 @@ fn partitioned(scene: Scenario<Cast>, stage: u32, partitions: u32) -> Scenario<C
     })
 }
 
-/// The members of a consumer group, their coordinator, and a broker for each partition. A member commits
-/// every 100 ms.
+/// The members of a consumer group, their coordinator, and a broker for each partition. A member
+/// commits every 100 ms.
 pub fn consuming(members: &[Addr], partitions: u32) -> Scenario<Cast> {
     let title = format!("a consumer group with {} members", members.len());
     let scene = members.iter().fold(scene(&title), |scene, member| {
@@ -156,37 +158,37 @@ pub fn consuming(members: &[Addr], partitions: u32) -> Scenario<Cast> {
     partitioned(scene, 6, partitions).fifo()
 }
 
-/// The times of [`consuming`].
+/// The members' timing in [`consuming`].
 pub const HEARTBEAT: Duration = ms(50);
 pub const SESSION: Duration = ms(300);
 pub const MAX_POLL: Duration = ms(1_500);
 
-/// What a reader calls a member: A, B, … .
+/// Returns a member's name for messages: A, B, and so on.
 pub fn letter(member: Addr) -> char {
     u8::try_from(member.0 - A.0).map_or('?', |n| char::from(b'A' + n))
 }
 
-/// Appends a record, and is answered when it is committed.
+/// Appends a record. The response comes once it's committed.
 pub fn produce(text: &str) -> Op {
     Op::Ask(Request::Produce { acks: Acks::All, batch: Batch::of(&[Record::of(text)]) })
 }
-/// Appends a record, and is answered when the leader has written it.
+/// Appends a record. The response comes once the leader has written it.
 pub fn produce_fast(text: &str) -> Op {
     Op::Ask(Request::Produce { acks: Acks::Leader, batch: Batch::of(&[Record::of(text)]) })
 }
-/// Reads from an offset on.
+/// Reads records, starting at `offset`.
 pub fn read(offset: u64) -> Op {
     Op::Ask(Request::Fetch { offset: Offset(offset), max_bytes: 1 << 20 })
 }
 
-/// What a broker shows.
+/// Returns a broker's view.
 pub fn replica(w: &Script<Cast>, broker: Addr) -> ReplicaView {
     match w.view(broker) {
         Some(View::Replica(view)) => view,
         other => panic!("{broker} shows {other:?}, but should show a replica"),
     }
 }
-/// What the controller shows.
+/// Returns the controller's view of the partition.
 pub fn partition(w: &Script<Cast>) -> Partition {
     match w.view(CONTROLLER) {
         Some(View::Controller(partition)) => partition,

@@ -5,7 +5,8 @@ use sim::{Checker, Step, Violation};
 
 /// **F-I1 Agreement** (see `invariants.md`). Compares how each transaction has ended at the banks.
 ///
-/// A bank that has crashed may show an aborted transaction as prepared again; it must abort it again.
+/// After a crash, an aborted transaction may reappear as prepared. The bank must then abort it
+/// again.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Agreement(Fates);
 

@@ -6,7 +6,8 @@ use sim::{Checker, Event, Map, Step, Violation};
 /// **F-I4 ClientTruth** (see `invariants.md`). Compares the clients' answers with each other and
 /// with the banks.
 ///
-/// Ask for the outcome only of transactions that change something: of others a coordinator keeps no record.
+/// Tests should only ask for the outcome of a transaction that writes, because the coordinator
+/// keeps no record of the others.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ClientTruth {
     fates: Fates,
@@ -23,7 +24,7 @@ impl<N: Node<Op = Op, Ret = Ret, View = View>> Checker<N> for ClientTruth {
         let told = match step.event {
             Event::Ret { ret: Ret::Committed { gid, .. }, .. } => Some((*gid, Decision::Commit)),
             Event::Ret { ret: Ret::Aborted { gid, .. }, .. } => Some((*gid, Decision::Abort)),
-            // It is answered at once.
+            // `Op::Outcome` returns immediately, so this is the result for `asked`.
             Event::Ret { ret: Ret::Outcome(outcome), .. } => match outcome {
                 Outcome::Committed => self.asked.take().map(|gid| (gid, Decision::Commit)),
                 Outcome::Aborted => self.asked.take().map(|gid| (gid, Decision::Abort)),

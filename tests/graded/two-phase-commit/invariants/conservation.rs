@@ -2,16 +2,16 @@ use dist_commit::{Ret, View};
 use node::Node;
 use sim::{Checker, Event, Step, Violation};
 
-/// **F-I8 Conservation** (see `invariants.md`). Adds up each committed audit, and all banks when no
-/// transaction is left.
+/// **F-I8 Conservation** (see `invariants.md`). Checks the total of each committed audit, and the
+/// total of all banks once no transaction is left.
 ///
-/// An audit is a transaction that reads and changes nothing, so it is told by its answer: it has as many rows as
-/// there are accounts.
+/// An audit is a read-only transaction. It's recognized by its result, which has one row for every
+/// account.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Conservation {
     /// How many accounts there are.
     pub accounts: usize,
-    /// What they hold together.
+    /// The sum of their balances.
     pub total: i64,
 }
 

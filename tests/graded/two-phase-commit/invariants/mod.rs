@@ -1,5 +1,5 @@
-//! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that a right
-//! solution with another structure passes.
+//! One checker for each of the lab's invariants. They only look at `View`s, messages and results,
+//! so a correct solution passes however it's structured.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -25,7 +25,7 @@ use dist_commit::{Cast, Gid, Msg, ParticipantView, Reply, View, Vote};
 use node::{Addr, Node};
 use sim::{Event, Map, Set, Step};
 
-/// What the bank shows where something has just happened; `None` if it was no bank, or if it shows nothing.
+/// Returns the view of the node that just took a step, or `None` if it isn't a bank or has no view.
 pub fn bank<'a>(step: &Step<'a, impl Node<View = View>>) -> Option<&'a ParticipantView> {
     match step.stepped() {
         Some(View::Participant(bank)) => Some(bank),
@@ -33,11 +33,12 @@ pub fn bank<'a>(step: &Step<'a, impl Node<View = View>>) -> Option<&'a Participa
     }
 }
 
-/// What became of transactions at each bank, as the banks' views show it.
+/// How each transaction ended at each bank, inferred from the banks' views.
 ///
-/// A transaction that a bank has shown with changes, and does not show any more, has ended there: with a
-/// commit if an account names it as its last writer, else with an abort. Each commit is seen: the next
-/// transaction gets the answer to its work when this one is durable, and a bank shows itself then.
+/// When a transaction with writes disappears from a bank's view, it has ended there. It committed
+/// if it's an account's last writer, and aborted otherwise. We can't miss a commit, because the
+/// bank only responds to the next transaction's work once the commit is durable, and its view is
+/// available at that point.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Fates {
     open: Set<(Gid, Addr)>,
@@ -46,7 +47,7 @@ pub struct Fates {
 }
 
 impl Fates {
-    /// Learns from a step. Tells which transactions have ended at a bank in it.
+    /// Observes a step, and returns the transactions that ended at a bank during it.
     pub fn learn(&mut self, step: &Step<'_, impl Node<View = View>>) -> Vec<Gid> {
         let Some(bank) = bank(step) else { return Vec::new() };
         let (node, mut news) = (step.node, Vec::new());
@@ -83,7 +84,8 @@ impl Fates {
     }
 }
 
-/// A message that has just left its node. Only for checkers that watch messages.
+/// Returns the recipient and the message, if this step sent one. This only works in checkers that
+/// watch messages.
 pub fn sent<'a>(step: &Step<'a, Cast>) -> Option<(Addr, &'a Msg)> {
     match step.event {
         Event::Sent { to, msg } => Some((to, msg)),
@@ -91,8 +93,8 @@ pub fn sent<'a>(step: &Step<'a, Cast>) -> Option<(Addr, &'a Msg)> {
     }
 }
 
-/// The transaction of which this message says that its sender can commit it: a vote, or the inquiry of a
-/// participant in doubt.
+/// Returns the transaction that the sender is ready to commit, if `msg` is a vote in favor or an
+/// inquiry from a participant in doubt.
 pub fn can_commit(msg: &Msg) -> Option<Gid> {
     match msg {
         Msg::Reply(gid, Reply::Vote(Vote::Yes | Vote::ReadOnly)) | Msg::Inquiry(gid) => Some(*gid),

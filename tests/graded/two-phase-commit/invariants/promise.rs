@@ -3,13 +3,15 @@ use dist_commit::{Account, BranchView, Cast, Gid, Msg, Reply, Request, Vote};
 use node::Addr;
 use sim::{Checker, Event, Map, Set, Step, Violation};
 
-/// **F-I5 WAL rule, F-I6 HoldLocks** (see `invariants.md`). From a yes until the decision arrives,
-/// looks in the bank's view for the prepared branch, and for other writers of its accounts.
+/// **F-I5 WAL rule, F-I6 HoldLocks** (see `invariants.md`). Between a yes vote and the decision,
+/// checks that the bank's view has the prepared branch, and that nothing else writes its accounts.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Promise {
-    /// The accounts of each promise; none as long as the bank has not shown it.
+    /// The accounts that each yes vote covers. The list is empty until the branch appears in the
+    /// bank's view.
     promised: Map<(Gid, Addr), Vec<Account>>,
-    /// What each bank was told the decision of. A slow disk can hold a vote back until then.
+    /// The transactions whose decision each bank has received. A slow disk can delay a vote until
+    /// after that.
     told: Set<(Gid, Addr)>,
 }
 

@@ -2,8 +2,8 @@ use dist_commit::View;
 use node::Node;
 use sim::{Checker, Step, Violation};
 
-/// **F-I7 Resolve** (see `invariants.md`). At the end of a run, looks for a transaction at any bank
-/// or database.
+/// **F-I7 Resolve** (see `invariants.md`). Checks that no bank or database has a transaction left
+/// at the end of a run.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Resolve;
 

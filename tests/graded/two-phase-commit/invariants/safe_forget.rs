@@ -3,15 +3,15 @@ use dist_commit::{Cast, Decision, Gid, Msg, Reply, Request, View};
 use node::Addr;
 use sim::{Checker, Event, Map, Set, Step, Violation};
 
-/// **F-I9 SafeForget** (see `invariants.md`). From the first commit message until the last
-/// acknowledgement, looks for the commit in the coordinator's view.
+/// **F-I9 SafeForget** (see `invariants.md`). Checks that a commit stays in the coordinator's view
+/// from the first commit message until the last acknowledgment.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct SafeForget {
     /// The participants that have said yes, for each transaction without a decision.
     able: Map<Gid, Set<Addr>>,
     /// The transactions that their coordinator has committed.
     decided: Set<Gid>,
-    /// Of the committed transactions, those that have not acknowledged.
+    /// For each committed transaction, the participants that haven't acknowledged it.
     waiting: Map<Gid, Set<Addr>>,
 }
 

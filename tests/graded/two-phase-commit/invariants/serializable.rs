@@ -4,11 +4,12 @@ use node::Addr;
 use sim::txn::{End, Level, Mop, Txn, check};
 use sim::{Call, Checker, Map, Set, Step, Violation};
 
-/// **F-I8 Atomic visibility.** The committed transactions look as if they had run one after another, each at a
-/// moment between its question and its answer.
+/// **F-I8 Atomic visibility.** The committed transactions must appear to have run one at a time,
+/// each at some point between its request and its response.
 ///
-/// An account is a list of the transactions that have changed it. The order comes from the banks' views; what a
-/// transaction has seen comes from the rows that it was answered with. Plain reads promise nothing and are left out.
+/// We model an account as the list of transactions that changed it. Their order comes from the
+/// banks' views, and what a transaction saw comes from the rows in its result. Plain reads
+/// guarantee nothing, so they're left out.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Serializable {
     versions: Map<Key, Vec<Gid>>,
@@ -41,7 +42,7 @@ impl Checker<Cast> for Serializable {
                 );
             }
         }
-        // Their clients were told nothing, and somebody has seen what they wrote.
+        // These transactions never returned to their clients, but their writes are visible.
         let mut silent: Map<Gid, Vec<Mop<Key, Gid>>> = Map::new();
         for (key, versions) in &self.versions {
             for gid in versions.iter().filter(|gid| !known.contains(*gid)) {
@@ -56,7 +57,7 @@ impl Checker<Cast> for Serializable {
 }
 
 impl Serializable {
-    /// The transaction of a call that was answered.
+    /// Converts a call that returned into a transaction of the history.
     fn told(
         &self,
         call: &Call<Op, Ret>,
@@ -97,7 +98,7 @@ impl Serializable {
         Ok(Some(Txn { mops, end, begun: call.asked_order, ended }))
     }
 
-    /// The transactions that had changed an account when a statement saw it.
+    /// Returns the transactions that had changed an account by the time a statement read it.
     fn seen(&self, key: &Key, row: &Row, own: Option<Gid>) -> Result<Vec<Gid>, String> {
         let versions = self.versions.get(key).map_or(&[][..], Vec::as_slice);
         let last = match row.writer {

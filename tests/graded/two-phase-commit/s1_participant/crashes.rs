@@ -1,4 +1,4 @@
-//! Stage 1: what a restart finds, whatever a crash has kept of the writes that were not synced.
+//! Stage 1: tests that a bank recovers, whichever of its unsynced writes survive a crash.
 
 use super::configured;
 use crate::support::*;
@@ -6,7 +6,8 @@ use dist_commit::{Action, CHECKPOINT_FILE, Cast, Decision, Job, LOG_FILE, Reques
 use sim::disk::Kept;
 use sim::{Script, Test};
 
-/// An abort leaves the balances as they were, and no crash undoes it once its account is committed again.
+/// Checks that an abort leaves the balances unchanged, and that a crash can't undo it once another
+/// transaction has committed on the same account.
 pub fn an_abort_stays_an_abort(t: &mut Test) {
     for log_limit in [1 << 20, 0] {
         t.script(&configured(|cfg| cfg.log_limit = log_limit), (), |w| {
@@ -27,7 +28,7 @@ pub fn an_abort_stays_an_abort(t: &mut Test) {
     }
 }
 
-/// A crash keeps some of the writes of a commit without a prepare.
+/// Commits a transaction that wasn't prepared, with a crash that only keeps some of the writes.
 pub fn a_part_of_a_commit_is_kept(t: &mut Test) {
     for whole in 0..4 {
         t.script(&by_hand(&[A]), (), |w| {
@@ -44,7 +45,7 @@ pub fn a_part_of_a_commit_is_kept(t: &mut Test) {
     }
 }
 
-/// The balances, and each prepared transaction with the accounts that it has locked.
+/// Describes the balances, and each prepared transaction with the accounts that it has locked.
 fn state(w: &Script<Cast>) -> String {
     let bank = see_bank(w, A);
     let rows = bank.accounts.iter();
@@ -53,7 +54,7 @@ fn state(w: &Script<Cast>) -> String {
     rows.chain(open).collect::<Vec<_>>().join(", ")
 }
 
-/// A transaction's number, its work, the request after the work, and the bank's [`state`] then.
+/// A transaction's number, its work, the request that follows, and the bank's [`state`] afterward.
 type Step = (u32, Vec<Job>, Request, &'static str);
 
 fn history() -> [Step; 6] {
@@ -70,8 +71,8 @@ fn history() -> [Step; 6] {
     ]
 }
 
-/// The bank does the work of a step, and gets its request; with `pause`, it stops after so many effects of that
-/// handler. Returns whether it has answered.
+/// Sends the bank a step's work and request, and returns whether it responded. With `pause`, the
+/// bank stops after that many effects of the request's handler.
 fn takes(w: &mut Script<Cast>, (n, jobs, request, _): &Step, pause: Option<usize>) -> bool {
     if !jobs.is_empty() {
         does(w, tx(*n), 1, jobs);
@@ -82,8 +83,8 @@ fn takes(w: &mut Script<Cast>, (n, jobs, request, _): &Step, pause: Option<usize
     ask(w, A, tx(*n), request.clone()).is_some()
 }
 
-/// Transactions overlap, and open and close accounts. The bank crashes at each effect of each step, and one of its two
-/// files keeps what was not synced.
+/// Runs overlapping transactions that open and close accounts, and crashes at each effect of each
+/// step in turn. One of the bank's two files keeps its unsynced writes.
 pub fn every_crash_of_a_history(t: &mut Test) {
     for (log_limit, kept) in [(0, LOG_FILE), (0, CHECKPOINT_FILE), (60, LOG_FILE)] {
         let scene = configured(|cfg| cfg.log_limit = log_limit);
@@ -125,7 +126,7 @@ fn crashes_in_history(w: &mut Script<Cast>, (at, k): (usize, usize), kept: &str)
     inside
 }
 
-/// A crash does not bring back the records that a checkpoint has replaced.
+/// Checks that a crash doesn't bring back the records that a checkpoint replaced.
 pub fn a_short_log_stays_short(t: &mut Test) {
     t.script(&configured(|cfg| cfg.log_limit = 200), (), |w| {
         let len = |w: &Script<Cast>| w.file(A, LOG_FILE).map_or(0, |bytes| bytes.len());

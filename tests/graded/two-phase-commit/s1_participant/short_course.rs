@@ -1,10 +1,10 @@
-//! Tests that only the short course runs. The full course needs the rest of a branch in
+//! Tests that only the short course runs. The full course checks the rest of a branch's state in
 //! stages 3 and 4, whose tests need a coordinator.
 
 use super::*;
 use node::Addr;
 
-/// Bank A reads one account, changes the other, votes yes, and restarts.
+/// Returns bank A after it has changed one account, read the other, voted yes, and restarted.
 fn restarted_after_a_yes(participants: [Addr; 2]) -> Participant {
     let (cfg, mut files, mut out) = (bank_config(4, A), Files::default(), Output::default());
     let mut bank: Participant = driver::boot(moment(A), &cfg, &mut files, &mut out);
@@ -29,7 +29,7 @@ fn a_promise_saves_the_whole_branch() {
         let keeps_reads = branches.iter().any(|branch| !branch.reads.is_empty());
         let text = "after a yes and a restart, the accounts that the transaction read are unlocked";
         t.check(keeps_reads, format!("{text}. {advice}"));
-        // No view shows the participants, so two banks are compared.
+        // The view doesn't include the participants, so compare two banks instead.
         let keeps_participants = bank != restarted_after_a_yes([A, C]);
         let text = "after a yes and a restart, the bank doesn't know the other participants";
         t.check(keeps_participants, format!("{text}. {advice}"));

@@ -53,7 +53,8 @@ pub fn accounts_are_opened_and_closed(t: &mut Test) {
     });
 }
 
-/// Only prepared transactions count for `max_prepared`, also after a restart, and a vote does not change.
+/// Checks that only prepared transactions count toward `max_prepared`, even after a restart, and
+/// that a vote never changes.
 pub fn a_second_vote_is_the_first(t: &mut Test) {
     t.script(&configured(|cfg| cfg.max_prepared = 2), Promise::default(), |w| {
         does(w, tx(1), 1, &[add(A, -10)]);

@@ -11,7 +11,8 @@ use node::record;
 use sim::{Script, Test, ms};
 use std::collections::BTreeSet;
 
-/// Each start has a greater number, also if the one before it has committed nothing and the date goes back.
+/// Checks that each incarnation has a higher number, even if the previous one committed nothing and
+/// the wall clock goes backward.
 pub fn every_start_has_a_greater_number(t: &mut Test) {
     t.script(&coordinated(2, &[A]), (), |w| {
         let mut last: Option<Gid> = None;
@@ -28,7 +29,8 @@ pub fn every_start_has_a_greater_number(t: &mut Test) {
     });
 }
 
-/// A commit that only one participant needs is durable too, before that participant or the client learns it.
+/// Checks that even a commit with a single writer is durable before that participant or the client
+/// learns of it.
 pub fn a_commit_of_one_writer_is_durable(t: &mut Test) {
     for k in 0..EFFECTS {
         t.script(&coordinated(2, &[A]), (), |w| {
@@ -46,7 +48,8 @@ pub fn a_commit_of_one_writer_is_durable(t: &mut Test) {
     }
 }
 
-/// What task 2.6 says of a transaction in each state, before and after a restart.
+/// Checks the outcome that task 2.6 reports for a transaction in each state, before and after a
+/// restart.
 pub fn every_state_has_its_outcome(t: &mut Test) {
     t.script(&coordinated(2, &[A, B]), (), |w| {
         let committed = succeeds(w, transfer(A, B, 10), "both banks can commit");
@@ -75,14 +78,15 @@ pub fn every_state_has_its_outcome(t: &mut Test) {
     });
 }
 
-/// The coordinator starts again with this log.
+/// Restarts the coordinator with `log` as its decision log.
 fn starts_with(w: &mut Script<Cast>, log: Vec<u8>) {
     w.crash(COORDINATOR);
     w.damage(COORDINATOR, DECISION_FILE, |file| *file = log);
     w.restart(COORDINATOR);
 }
 
-/// `past` keeps its limit. A torn end can be all of the log, and damage can be in its last record.
+/// Checks that `past` stays within its limit, and tries a log that's nothing but a torn record, and
+/// one whose last record is damaged.
 pub fn other_logs_are_read(t: &mut Test) {
     let scene = coordinated(2, &[A, B]).configured(|_, cfg| {
         if let CastConfig::Coordinator(cfg) = cfg {
@@ -113,7 +117,8 @@ pub fn other_logs_are_read(t: &mut Test) {
     });
 }
 
-/// `Past::dropped` is read too. No view shows it before stage 3, so two coordinators are compared.
+/// Checks that `Past::dropped` is restored too. No view reveals it before stage 3, so this compares
+/// two coordinators.
 pub fn what_was_dropped_is_read(t: &mut Test) {
     let [with, without] = [Some(tx(7)), None].map(|dropped| -> Coordinator {
         let log = record(&DecisionRecord::Past(Past { committed: BTreeSet::new(), dropped }));

@@ -1,4 +1,4 @@
-//! Stage 2: when the votes decide, and what late ones change.
+//! Stage 2: tests when the coordinator has enough votes to decide, and how it handles late ones.
 
 use super::{always, commits_with_client};
 use crate::support::*;
@@ -8,7 +8,8 @@ use dist_commit::{
 use sim::{Script, Test, ms};
 use std::collections::BTreeSet;
 
-/// The patience begins again when the votes are asked for, and each transaction has its own.
+/// Checks that the `patience` timeout restarts when the coordinator requests the votes, and that
+/// each transaction has its own timeout.
 pub fn the_votes_have_their_own_time(t: &mut Test) {
     let patience = CoordinatorConfig::of_stage(2).patience;
     t.script(&coordinated(2, &[A, B]), always(), |w| {
@@ -40,7 +41,8 @@ pub fn the_votes_have_their_own_time(t: &mut Test) {
     });
 }
 
-/// A no decides at once. Every participant learns who the others are, and learns of the abort.
+/// Checks that a single no vote aborts immediately. Every participant must be told who the others
+/// are, and the prepared ones must learn of the abort.
 pub fn a_no_waits_for_no_other_vote(t: &mut Test) {
     t.script(&coordinated(2, &[A, B]), (), |w| {
         let gid = begins(w);
@@ -83,7 +85,7 @@ pub fn a_no_waits_for_no_other_vote(t: &mut Test) {
     });
 }
 
-/// One of two participants has voted twice. Whatever its vote is, the other one decides.
+/// Checks that a participant that votes twice doesn't make up for the other one's missing vote.
 pub fn the_last_vote_decides(t: &mut Test) {
     for vote in [Vote::Yes, Vote::ReadOnly] {
         t.script(&coordinated(2, &[A]), (), |w| {
@@ -112,7 +114,7 @@ fn count_decisions(w: &Script<Cast>, gid: Gid, decision: Decision) -> usize {
     w.count_sent(COORDINATOR, A, is_match) + w.count_sent(COORDINATOR, CLIENT, is_match)
 }
 
-/// Votes arrive after the decision, and after a restart.
+/// Checks that votes have no effect once there's a decision, even after a restart.
 pub fn a_late_vote_changes_nothing(t: &mut Test) {
     let cases = [
         (Vote::Yes, Outcome::Committed, Decision::Abort),

@@ -1,4 +1,4 @@
-//! Stage 3: when the coordinator forgets a commit, and what it can still tell a client.
+//! Stage 3: tests when the coordinator forgets a commit, and what it can tell a client afterward.
 
 use super::restarts_with_all;
 use crate::support::*;
@@ -7,7 +7,7 @@ use sim::disk::Kept;
 use sim::{Scenario, Script, Test, ms};
 use std::collections::BTreeSet;
 
-/// A coordinator and A, whose timers do not fire.
+/// Returns a scenario with bank A and a coordinator with these settings. No timer fires by itself.
 fn remembering(remember: usize, log_limit: u64) -> Scenario<Cast> {
     manual(coordinated(3, &[A])).configured(|_, cfg| {
         if let CastConfig::Coordinator(cfg) = cfg {
@@ -17,14 +17,15 @@ fn remembering(remember: usize, log_limit: u64) -> Scenario<Cast> {
     })
 }
 
-/// The client acknowledges a commit, as a participant.
+/// Has the client, acting as a participant, acknowledge the commit of `gid`.
 #[track_caller]
 fn acknowledges(w: &mut Script<Cast>, gid: Gid) {
     w.op(CLIENT, Op::Say(COORDINATOR, Msg::Reply(gid, Reply::Finished(Decision::Commit))));
     w.run_for(ms(5));
 }
 
-/// Copies of an acknowledgement arrive before the last one, and after it. Readers acknowledge nothing.
+/// Checks that duplicate acknowledgments have no effect, before or after the last participant's,
+/// and that a read-only transaction needs none.
 pub fn an_acknowledgement_counts_once(t: &mut Test) {
     t.script(&remembering(100, 1 << 20), (), |w| {
         let gid = begins(w);
@@ -74,7 +75,8 @@ pub fn an_acknowledgement_counts_once(t: &mut Test) {
     });
 }
 
-/// `past` has dropped commits of two epochs. Only a transaction that can be one of them is unknown.
+/// Makes `past` drop commits from two epochs, and checks that a transaction's outcome is only
+/// unknown if it could be one of them.
 pub fn only_what_was_dropped_is_unknown(t: &mut Test) {
     for log_limit in [1 << 20, 0] {
         t.script(&remembering(0, log_limit), (), |w| {
@@ -129,7 +131,8 @@ pub fn only_what_was_dropped_is_unknown(t: &mut Test) {
     }
 }
 
-/// The log becomes shorter while two commits are open. A crash at each effect keeps some of the unsynced writes.
+/// Compacts the log while two commits are unacknowledged, and crashes at each effect in turn,
+/// keeping some of the unsynced writes. No commit may be lost.
 pub fn a_crash_keeps_a_part_of_the_shorter_log(t: &mut Test) {
     for (whole, effect) in (1..=3).flat_map(|whole| (1..EFFECTS).map(move |effect| (whole, effect)))
     {

@@ -1,4 +1,4 @@
-//! Stage 3: whom a bank in doubt asks, and what it is answered in each state.
+//! Stage 3: tests which nodes a bank in doubt asks, and how they respond in each state.
 
 use super::{always, questions};
 use crate::support::*;
@@ -6,7 +6,7 @@ use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Request, Ret
 use node::Addr;
 use sim::{Script, Test, ms};
 
-/// The client asks a node how `gid` has ended. Returns the answer.
+/// Has the client ask `node` how `gid` ended, and returns the decision, if it gets one.
 #[track_caller]
 fn inquires(w: &mut Script<Cast>, node: Addr, gid: Gid) -> Option<Decision> {
     let id = w.op(CLIENT, Op::Ask(node, Msg::Inquiry(gid)));
@@ -17,7 +17,8 @@ fn inquires(w: &mut Script<Cast>, node: Addr, gid: Gid) -> Option<Decision> {
     }
 }
 
-/// A bank in doubt restarts, from its log or from its checkpoint. Only one of the two other banks can be reached.
+/// A bank in doubt restarts, from its log or from its checkpoint. Only one of the two other banks
+/// can be reached.
 pub fn a_restarted_bank_asks_every_other(t: &mut Test) {
     for (log_limit, down) in [(1 << 20, A), (1 << 20, C), (0, A)] {
         let scene = coordinated(3, &[A, B, C]).configured(|_, cfg| {
@@ -37,7 +38,7 @@ pub fn a_restarted_bank_asks_every_other(t: &mut Test) {
             w.crash(COORDINATOR);
             w.crash(down);
             restarts(w, B);
-            // For a bank that asks one other bank at a time.
+            // These choices are for a solution that only asks one other bank at a time.
             w.next_choices(B, &[0, 1, 2, 0, 1, 2]);
             w.run_for(questions());
             let text = "B restarted, and can ask a bank that has committed. B's balance";
@@ -79,7 +80,7 @@ pub fn a_bank_is_asked_twice(t: &mut Test) {
     });
 }
 
-/// A transaction without a vote is given up for good, also if it has only read.
+/// Checks that a bank votes no on a transaction that it gave up on, even a read-only one.
 pub fn what_was_given_up_gets_a_no(t: &mut Test) {
     t.script(&coordinated(3, &[A]), (), |w| {
         does(w, tx(1), 1, &[add(A, -10)]);
@@ -92,7 +93,8 @@ pub fn what_was_given_up_gets_a_no(t: &mut Test) {
     });
 }
 
-/// An inquiry about a commit never gets an abort: not from a later start, and not after a part of the acknowledgements.
+/// Checks that an inquiry about a committed transaction never gets an abort, even after a restart
+/// or after some participants have acknowledged it.
 pub fn a_commit_is_never_called_aborted(t: &mut Test) {
     t.script(&manual(coordinated(3, &[A])), (), |w| {
         let gid = committed_without_the_client(w);
@@ -113,7 +115,7 @@ pub fn a_commit_is_never_called_aborted(t: &mut Test) {
     });
 }
 
-/// The abort is lost, and the coordinator stays up: only its answer to an inquiry frees the bank.
+/// Loses an abort while the coordinator stays up, so only an inquiry can unblock the bank.
 pub fn a_lost_abort_is_asked_for(t: &mut Test) {
     t.script(&coordinated(3, &[A]), always(), |w| {
         let (id, _) = all_work(w, Op::Run(vec![add(A, -10)]), A);

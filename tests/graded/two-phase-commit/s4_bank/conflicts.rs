@@ -27,7 +27,7 @@ pub fn an_audit_locks_every_account(t: &mut Test) {
     }
 }
 
-/// [`locking`] with banks that write a checkpoint after so many bytes.
+/// Like [`locking`], but the banks write a checkpoint after `log_limit` bytes.
 fn with_log_limit(log_limit: u64) -> Scenario<Cast> {
     locking().configured(|_, cfg| {
         if let CastConfig::Participant(cfg) = cfg {
@@ -36,8 +36,8 @@ fn with_log_limit(log_limit: u64) -> Scenario<Cast> {
     })
 }
 
-/// Each action meets each lock: of a transaction that works, that is prepared, and that a restart has found in the log
-/// or in the checkpoint.
+/// Tries each action against each kind of lock. The holder is still working, is prepared, or was
+/// restored from the log or the checkpoint.
 pub fn every_action_meets_every_lock(t: &mut Test) {
     let actions = [Action::Read, Action::Share, Action::Add(0), Action::Set(7), Action::Close];
     let states = [
@@ -72,14 +72,16 @@ pub fn every_action_meets_every_lock(t: &mut Test) {
     }
 }
 
-/// A writer waits for all readers, also if it is one of them. A transaction that has the lock waits behind no other.
+/// Checks that a writer waits for all other readers, even if it's a reader itself, and that a
+/// lock's holder doesn't queue behind other transactions.
 pub fn a_holder_does_not_queue(t: &mut Test) {
     for first in [Action::Share, Action::Add(1)] {
         t.script(&locking(), (), |w| {
             does(w, tx(2), 1, &[on(A, 0, first)]);
             asks(w, A, tx(1), work(1, &[add(A, -10), on(A, 1, Action::Add(10))]));
             does(w, tx(2), 2, &[on(A, 0, Action::Share)]);
-            // Neither a plain read nor another account is in the way of the work that waits.
+            // The waiting work doesn't conflict with a plain read, or with a write to another
+            // account.
             does(w, tx(3), 1, &[on(A, 0, Action::Read), on(A, 1, Action::Add(1))]);
         });
     }
@@ -101,7 +103,8 @@ pub fn a_holder_does_not_queue(t: &mut Test) {
     });
 }
 
-/// Only a reader that the bank knows votes read-only, and it needs neither the disk nor room among the prepared ones.
+/// Checks that a bank only votes read-only for a reader that it knows, and that this neither uses
+/// the disk nor counts toward `max_prepared`.
 pub fn only_a_known_reader_votes_read_only(t: &mut Test) {
     let scene = locking().configured(|_, cfg| {
         if let CastConfig::Participant(cfg) = cfg {

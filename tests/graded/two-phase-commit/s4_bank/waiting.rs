@@ -1,4 +1,5 @@
-//! Stage 4: the order in which waiting work goes on, its timer, and deadlocks of several transactions.
+//! Stage 4: tests work that has to wait for a lock: the order in which it resumes, its timer, and
+//! deadlocks among several transactions.
 
 use crate::support::*;
 use dist_commit::{
@@ -8,12 +9,12 @@ use node::driver::{self, Files, Input, Moment, Output, TimerChange};
 use node::{LocalTime, OpId};
 use sim::{Script, Test, ms};
 
-/// A statement on account `n` of a bank of [`wide`].
+/// Returns a job for account `n` of bank A in a [`wide`] scenario.
 fn on_account(n: u32, action: Action) -> Job {
     named(A, &format!("a{n}"), action)
 }
 
-/// The transaction asks for work, which must wait.
+/// Sends `jobs` to bank A, and expects them to block.
 #[track_caller]
 fn waits(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job]) -> OpId {
     let id = asks(w, A, gid, work(step, jobs));
@@ -22,7 +23,8 @@ fn waits(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job]) -> OpId {
     id
 }
 
-/// Work goes on in the order of its arrival, where it has stopped, and keeps what it has locked.
+/// Checks that blocked work resumes in order of arrival, continues where it stopped, and keeps the
+/// locks that it already has.
 pub fn work_goes_on_in_its_order(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
         does(w, tx(9), 1, &[on_account(0, Action::Add(1))]);
@@ -74,7 +76,8 @@ pub fn work_goes_on_in_its_order(t: &mut Test) {
     });
 }
 
-/// A transaction is aborted while its work waits. The work is dropped, and the work behind it goes on.
+/// Checks that an abort drops the transaction's waiting work, and unblocks the work queued after
+/// it.
 pub fn ended_work_is_dropped(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
         does(w, tx(9), 1, &[on_account(0, Action::Share)]);
@@ -96,7 +99,8 @@ pub fn ended_work_is_dropped(t: &mut Test) {
     });
 }
 
-/// Each refusal frees the account that the work before it in the queue waits for.
+/// Checks a chain of rejections, where each one unlocks the account that the previous work in the
+/// queue is waiting for.
 pub fn refusals_follow_each_other(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
         for n in 1..=5 {
@@ -116,7 +120,7 @@ pub fn refusals_follow_each_other(t: &mut Test) {
     });
 }
 
-/// Work that has got its lock does not give up when its timer fires.
+/// Checks that work doesn't give up if its timer fires after it got its lock.
 pub fn a_late_timer_ends_nothing(t: &mut Test) {
     t.script(&wide(locking()), (), |w| {
         does(w, tx(1), 1, &[on_account(0, Action::Share)]);
@@ -128,7 +132,8 @@ pub fn a_late_timer_ends_nothing(t: &mut Test) {
     });
 }
 
-/// The timer counts from the first wait of the work, whatever happens in between, and from each time that it has fired.
+/// Checks that the timer runs from when the work first blocked, whatever happens in between, and
+/// restarts each time it fires.
 pub fn the_timer_keeps_its_time(t: &mut Test) {
     let cfg = bank_config(4, A);
     let mut files = Files::default();
@@ -139,6 +144,7 @@ pub fn the_timer_keeps_its_time(t: &mut Test) {
     let both = [add(A, 1), on(A, 1, Action::Add(1))];
     let commit = || Request::Finish(Decision::Commit);
     let fires = || Input::Timer(Timer::LockWait(tx(1)));
+    // (time in ms, input, when the timer should have last started, description)
     let steps = [
         (0, request(2, work(1, &both[..1])), None, "no work is waiting"),
         (0, request(3, work(1, &both[1..])), None, "no work is waiting"),
@@ -175,7 +181,8 @@ pub fn the_timer_keeps_its_time(t: &mut Test) {
     }
 }
 
-/// The transactions of `cycle` wait for each other. One must give up and free its locks, and it is not the oldest.
+/// Expects at least one of the deadlocked transactions in `cycle` to give up and release its locks,
+/// but not the oldest.
 #[track_caller]
 fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
     w.run_for(ms(1_000));
@@ -200,7 +207,8 @@ fn one_gives_up(w: &mut Script<Cast>, cycle: &[(Gid, OpId)], how: &str) {
     );
 }
 
-/// Circles in each order of age, through the queue, beside another reader, and across a restart of the coordinator.
+/// Checks deadlocks with the transactions' ages in every order. The cycles go through the wait
+/// queue, involve a lock shared with another reader, or span a restart of the coordinator.
 pub fn every_circle_is_broken(t: &mut Test) {
     let scene = wide(locking());
     let change = Action::Add(1);

@@ -1,4 +1,5 @@
-//! Stage 5: requests, their copies and the look for orphans, in each phase of a transaction.
+//! Stage 5: tests how the driver handles requests, duplicates and the sweep for orphans in each
+//! phase of a transaction.
 
 use super::{SERVERS, answers, decides, vote_after};
 use crate::support::*;
@@ -8,7 +9,7 @@ use dist_commit::{
 };
 use sim::{Script, Test, ms};
 
-/// The transactions that the driver at [`A`] shows.
+/// Returns the transactions in the view of the driver at [`A`].
 fn driver_transactions(w: &Script<Cast>) -> Vec<Gid> {
     match w.view(A) {
         Some(View::Driver(driver)) => driver.transactions,
@@ -20,7 +21,7 @@ fn prepared() -> SqlResult {
     SqlResult::Tag("PREPARE TRANSACTION".into())
 }
 
-/// The driver's votes about `gid` so far: how often yes, and how often another vote.
+/// Returns how many yes votes, and how many other votes, the driver has sent for `gid`.
 fn count_votes(w: &Script<Cast>, gid: Gid) -> (usize, usize) {
     let is_vote =
         |msg: &Msg| matches!(msg, Msg::Reply(voted_on, Reply::Vote(_)) if *voted_on == gid);
@@ -28,7 +29,8 @@ fn count_votes(w: &Script<Cast>, gid: Gid) -> (usize, usize) {
     (yes, w.count_sent(A, CLIENT, is_vote) - yes)
 }
 
-/// A copy of the request to prepare arrives while the database works on the first one, and after its answer was lost.
+/// Checks that a duplicate request to prepare gets no vote while the database is still handling the
+/// first one, or after the database's response was lost.
 pub fn a_copy_gets_no_early_vote(t: &mut Test) {
     t.script(&over_databases(SERVERS), (), |w| {
         does(w, tx(1), 1, &[add(A, -10)]);
@@ -67,7 +69,7 @@ pub fn a_copy_gets_no_early_vote(t: &mut Test) {
     });
 }
 
-/// A restart of the driver has broken the connection on which the transaction has worked.
+/// Checks that the driver votes no if its restart broke the connection that the transaction used.
 pub fn lost_work_is_a_no(t: &mut Test) {
     t.script(&over_databases(SERVERS), (), |w| {
         does(w, tx(1), 1, &[add(A, -10)]);
@@ -83,7 +85,8 @@ pub fn lost_work_is_a_no(t: &mut Test) {
     });
 }
 
-/// An abort arrives twice, in each phase. After the next look for orphans, nothing of the transaction is left.
+/// Sends an abort twice in each phase, and checks that nothing is left of the transaction after the
+/// next sweep.
 pub fn an_abort_in_every_phase(t: &mut Test) {
     for phase in ["is working", "is being prepared", "is prepared", "was prepared before a restart"]
     {
@@ -135,7 +138,8 @@ pub fn an_abort_in_every_phase(t: &mut Test) {
     }
 }
 
-/// The driver acknowledges a commit when it has ended, and not before, and forgets it, also after a restart.
+/// Checks that the driver only acknowledges a commit once the database has completed it, and then
+/// forgets the transaction, even if it restarted after voting.
 pub fn a_commit_ends_with_its_result(t: &mut Test) {
     let final_results =
         [SqlResult::Tag("COMMIT PREPARED".into()), SqlResult::Error(UNDEFINED_OBJECT.into())];
@@ -179,7 +183,8 @@ pub fn a_commit_ends_with_its_result(t: &mut Test) {
     }
 }
 
-/// The driver asks about each of its prepared transactions, whether it knows it or not, and ends none by itself.
+/// Checks that the driver asks about every transaction that it prepared, whether or not it
+/// remembers it, and never ends one without a decision.
 pub fn every_orphan_is_asked_about(t: &mut Test) {
     let scene = driver_alone().node(COORDINATOR, "other", "client", CastConfig::Client);
     t.script(&scene, (), |w| {

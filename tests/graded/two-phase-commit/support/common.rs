@@ -1,4 +1,4 @@
-//! What the graded tests of the lab share: the nodes, their operations, and the steps of scripts.
+//! The nodes, operations, scenarios and script steps that this lab's tests share.
 //!
 //! Messages take 1 ms, and keep their order on each link, as on a connection.
 
@@ -31,11 +31,11 @@ pub const COORDINATOR: Addr = Addr(1);
 pub const A: Addr = Addr(2);
 pub const B: Addr = Addr(3);
 pub const C: Addr = Addr(4);
-/// A node that says what the test tells it to: in stage 1 it is the coordinator of [`by_hand`], in stage 2 a
-/// participant.
+/// A node that sends whatever the test tells it to. It acts as the coordinator in stage 1 (see
+/// [`by_hand`]), and as a participant in stage 2.
 pub const CLIENT: Addr = Addr(9);
 
-/// What each account holds at first.
+/// Each account's initial balance.
 pub const START: i64 = 100;
 
 /// The accounts at a bank: `a1` and `a2` at A, and so on.
@@ -44,7 +44,7 @@ pub fn accounts(bank: Addr) -> [Account; 2] {
     [1, 2].map(|n| Account::from(format!("{letter}{n}")))
 }
 
-/// What a reader calls a bank: A, B, C.
+/// Returns a bank's name for messages: A, B or C.
 pub fn letter(bank: Addr) -> String {
     char::from(b'A' + (bank.0 - A.0) as u8).to_string()
 }
@@ -67,7 +67,7 @@ pub fn transfer(from: Addr, to: Addr, amount: i64) -> Op {
     Op::Run(vec![add(from, -amount), add(to, amount)])
 }
 
-/// A scenario of this lab without nodes.
+/// Returns an empty scenario for this lab.
 pub fn scene(title: &str) -> Scenario<Cast> {
     let good = |ret: &Ret| match ret {
         Ret::Committed { .. } => true,
@@ -80,12 +80,13 @@ pub fn scene(title: &str) -> Scenario<Cast> {
     scene.success(good).fifo().stops_on("broken disk")
 }
 
-/// Whether a bank has done some work. This is the success of a test that ends before the vote.
+/// Returns true if a bank did the requested work. That counts as success in a test that ends before
+/// the vote.
 pub fn has_rows(ret: &Ret) -> bool {
     matches!(ret, Ret::Heard(dist_commit::Msg::Reply(_, Reply::Rows { .. })))
 }
 
-/// What a bank is set up as, when this stage is done.
+/// Returns a bank's configuration for the tests of `stage`.
 pub fn bank_config(stage: u32, bank: Addr) -> ParticipantConfig {
     let all = accounts(bank).map(|account| (account, START));
     ParticipantConfig::of_stage(stage, &all)
@@ -118,7 +119,7 @@ pub fn coordinated(stage: u32, banks: &[Addr]) -> Scenario<Cast> {
     with_banks(title, stage, banks).node(CLIENT, "client", "client", CastConfig::Client)
 }
 
-/// The same with timers that fire only when a script or the explorer says so.
+/// Makes the timeouts so long that they only fire when a script or the explorer fires them.
 pub fn manual(scene: Scenario<Cast>) -> Scenario<Cast> {
     let ever = ms(1_000_000);
     scene.configured(|_, cfg| match cfg {
@@ -128,8 +129,8 @@ pub fn manual(scene: Scenario<Cast>) -> Scenario<Cast> {
     })
 }
 
-/// Coordinators and banks that give up on nobody within so long: what ends a deadlock then is the deadlock's own
-/// rule.
+/// Keeps the coordinator and the banks from timing out within `patience`, so that only deadlock
+/// handling can end a deadlock.
 pub fn patient(scene: Scenario<Cast>, patience: Duration) -> Scenario<Cast> {
     scene.configured(|_, cfg| match cfg {
         CastConfig::Coordinator(cfg) => cfg.patience = patience,

@@ -1,4 +1,4 @@
-//! How traces show the lab: the names of messages, operations, timers and copies.
+//! The labels that traces use for this lab's messages, operations, timers and copies.
 
 use cache::{
     CacheReply, CacheRequest, Cast, CopyView, Look, Msg, Op, Page, Ret, RowRequest, Timer, View,
@@ -6,7 +6,7 @@ use cache::{
 use sim::trace::Class;
 use sim::{BandLabel, Label, Show};
 
-/// How traces show the lab.
+/// Returns the functions that label this lab's traces.
 pub fn show() -> Show<Cast> {
     Show {
         msg: |msg| match msg {
@@ -56,7 +56,7 @@ pub fn show() -> Show<Cast> {
             }
             View::Frontend(_) => Vec::new(),
         },
-        // Most answers about the log contain no commits.
+        // Most polls of the log return no commits.
         dull: |msg| matches!(msg, Msg::ToLog(..) | Msg::FromLog(..)),
     }
 }

@@ -1,9 +1,9 @@
-//! The clients of random runs. Each of them starts one operation at a time, a random time after the last answer.
+//! The clients for random runs. Each runs one operation at a time, with a random pause in between.
 
 use super::*;
 use sim::{Ask, Turn};
 
-/// Reads two rows, and writes them sometimes. Some of the reads accept a stale value.
+/// Adds a client that reads two rows, and sometimes writes them. Some reads accept a stale value.
 pub fn reads_and_writes(scene: Scenario<Cast>, node: Addr, writes_of_ten: u64) -> Scenario<Cast> {
     scene.client(letter(node), move |turn: &Turn<'_, Cast>| {
         let key = if turn.draw.again(1).below(3) < 2 { key() } else { key_of("other") };

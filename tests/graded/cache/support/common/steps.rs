@@ -1,5 +1,5 @@
-//! The steps that scripts are made of. A step that fails says in one sentence what went wrong; `why` is its
-//! first half: "the row was never written", "but the result is Row(v1) instead of Row(v0)".
+//! Steps for scripted tests. A step's `why` is the first half of its failure message, as in "the
+//! row was never written, but the result is Row(v1) instead of Row(v0)".
 
 use super::*;
 use cache::{Msg, Ret, RowRequest, Version, View};
@@ -7,10 +7,10 @@ use node::OpId;
 use sim::{Checker, Script};
 use std::fmt::Display;
 
-/// A message takes 1 ms, so this is time for three requests and their answers.
+/// Long enough for three round trips, at 1 ms per message.
 pub const SOON: Duration = ms(9);
 
-/// The operation `id` must have been answered with `wanted`.
+/// Expects operation `id` to have returned `wanted`.
 #[track_caller]
 pub fn told(w: &mut Script<Cast>, id: OpId, wanted: Ret, why: impl Display) {
     let seen = w.answer(id).copied();
@@ -21,7 +21,7 @@ pub fn told(w: &mut Script<Cast>, id: OpId, wanted: Ret, why: impl Display) {
     w.expect(seen == Some(wanted), text);
 }
 
-/// The operation `id` must not have been answered.
+/// Expects operation `id` to still be pending.
 #[track_caller]
 pub fn waits(w: &mut Script<Cast>, id: OpId, why: impl Display) {
     let seen = w.answer(id).copied();
@@ -29,7 +29,7 @@ pub fn waits(w: &mut Script<Cast>, id: OpId, why: impl Display) {
     w.expect(seen.is_none(), text);
 }
 
-/// `by` reads the row, and must get `version` at once.
+/// Has `by` read the row, and expects `version` within [`SOON`].
 #[track_caller]
 pub fn reads(w: &mut Script<Cast>, by: Addr, version: u64, why: impl Display) {
     let id = w.op(by, read());
@@ -37,7 +37,7 @@ pub fn reads(w: &mut Script<Cast>, by: Addr, version: u64, why: impl Display) {
     told(w, id, Ret::Row(Version(version)), format!("{} reads the row, and {why}", letter(by)));
 }
 
-/// `by` writes the row, and must learn at once that its version is now `version`.
+/// Has `by` write the row, and expects the write to return `version` within [`SOON`].
 #[track_caller]
 pub fn writes(w: &mut Script<Cast>, by: Addr, version: u64) {
     let id = w.op(by, write());
@@ -45,7 +45,7 @@ pub fn writes(w: &mut Script<Cast>, by: Addr, version: u64) {
     told(w, id, Ret::Written(Version(version)), format!("{} writes the row", letter(by)));
 }
 
-/// How many reads `by` has sent to the database.
+/// Counts the reads that `by` has sent to the database.
 pub fn fetches(w: &Script<Cast>, by: Addr) -> usize {
     w.count_sent(by, DATABASE, |msg| matches!(msg, Msg::ToDatabase(_, RowRequest::Read { .. })))
 }

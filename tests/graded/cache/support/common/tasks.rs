@@ -1,5 +1,5 @@
-//! Async code with a paused clock: the test polls each task itself, in any order, and decides when time
-//! passes.
+//! Async code with a paused clock: the test polls each task itself, in any order, and decides when
+//! time passes.
 
 use cache::{Key, LeaseCache, LeaseConfig, Leases, Look, Token, Version};
 use node::LocalTime;
@@ -18,7 +18,7 @@ use tokio_test::task::{Spawn, spawn};
 pub struct Clockwork(Runtime);
 
 impl Clockwork {
-    /// Runs `test` where tokio's timers work.
+    /// Runs `test` inside a runtime, so that it can use tokio's timers.
     pub fn run<T>(test: impl FnOnce(&Clockwork) -> T) -> T {
         let runtime = Builder::new_current_thread().enable_time().start_paused(true).build();
         let clockwork = Clockwork(runtime.expect("a runtime without sockets"));
@@ -32,8 +32,8 @@ impl Clockwork {
     }
 }
 
-/// A task, as an executor treats it: it is polled when it is new and when it was woken, and never otherwise. A task that is
-/// never woken makes no progress.
+/// A future that's only polled when it's new or has been woken, as in a real executor. If nothing
+/// wakes it, it makes no progress.
 pub struct Task<F: Future> {
     future: Option<Spawn<F>>,
     new: bool,
@@ -70,8 +70,7 @@ impl<F: Future> Task<F> {
     }
 }
 
-/// Polls tasks in their order until all of them wait. Returns false if one of them wakes itself up again
-/// and again.
+/// Polls the tasks in order until none can make progress. Returns false if one keeps waking itself.
 pub fn settle<F: Future>(tasks: &mut [Task<F>]) -> bool {
     (0..10).any(|_| tasks.iter_mut().filter_map(|task| task.go().then_some(())).count() == 0)
 }
@@ -115,12 +114,12 @@ impl NearCache {
         NearCache { leases, began: Instant::now(), down, looks }
     }
 
-    /// How often tasks have looked for a key.
+    /// Returns how many lookups the tasks have made.
     pub fn looks(&self) -> u32 {
         self.looks.load(Ordering::Relaxed)
     }
 
-    /// From now on the cache cannot be reached.
+    /// Makes the cache unreachable from now on.
     pub fn goes_down(&self) {
         self.down.store(true, Ordering::Relaxed);
     }

@@ -6,7 +6,7 @@ use sim::Test;
 /// A segment that Apache Kafka 4.1.0 wrote: seven batches with 28 records.
 pub const SAMPLE: &[u8] = include_bytes!("../../samples/sample.log");
 
-/// The batches of [`SAMPLE`], by their lengths alone.
+/// Splits [`SAMPLE`] into batches, using only their length fields.
 pub fn sample() -> Vec<Batch> {
     let mut rest = SAMPLE;
     let mut batches = Vec::new();
@@ -18,19 +18,19 @@ pub fn sample() -> Vec<Batch> {
     batches
 }
 
-/// A batch of `records` records at this place of a log.
+/// Returns a batch of `records` records that starts at `offset`.
 pub fn batch(offset: u64, records: u64) -> Batch {
     let records: Vec<Record> =
         (offset..offset + records).map(|n| Record::of(&format!("order {n:03}"))).collect();
     Batch::of(&records).placed(Offset(offset), LeaderEpoch(0))
 }
 
-/// The bytes of batches, one after the other.
+/// Concatenates the batches' bytes.
 pub fn joined(batches: &[Batch]) -> Vec<u8> {
     batches.iter().flat_map(|batch| batch.bytes().to_vec()).collect()
 }
 
-/// What [`next_batch`] says about these bytes must not be that they are a whole batch.
+/// Checks that [`next_batch`] doesn't accept `bytes` as a whole batch.
 #[track_caller]
 pub fn is_not_whole(t: &mut Test, bytes: &[u8], what: &str) {
     let whole = matches!(next_batch(bytes), Found::Whole(_));

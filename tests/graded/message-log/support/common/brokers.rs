@@ -1,4 +1,4 @@
-//! Steps of scripts with replicated brokers.
+//! Steps for scripted tests with replicated brokers.
 
 use super::{CONTROLLER, partition, produce, replica, values};
 use dist_message_log::{Cast, Msg, Op, Reply, Ret, Timer};
@@ -6,16 +6,16 @@ use node::{Addr, OpId};
 use sim::{Script, ms};
 use std::time::Duration;
 
-/// A follower that has not had the whole log for this long is dropped, whatever the order of the timers.
+/// Long enough for a lagging follower to be dropped, in whatever order the timers fire.
 pub const DROPPED: Duration = ms(300);
 
-/// The brokers as the stories call them: `S1, S3`.
+/// Formats a list of brokers for a message, as in `S1, S3`.
 pub fn names<'b>(brokers: impl IntoIterator<Item = &'b Addr>) -> String {
     let names: Vec<String> = brokers.into_iter().map(|broker| format!("S{}", broker.0)).collect();
     if names.is_empty() { "none".into() } else { names.join(", ") }
 }
 
-/// The brokers register, and the followers wait for records.
+/// Gives the brokers time to register, and the followers time to start fetching.
 pub fn start(w: &mut Script<Cast>) {
     w.run_for(ms(10));
 }
@@ -36,8 +36,8 @@ pub fn store(w: &mut Script<Cast>, leader: Addr, text: &str) {
     );
 }
 
-/// Appends a record at the leader. Returns when the followers have it, and have asked for more: their requests are
-/// under way, and the leader does not know yet that it can commit.
+/// Appends a record at the leader, and returns once the followers have it. Their next fetches are
+/// still in flight, so the leader doesn't know yet that it can commit.
 #[track_caller]
 pub fn spread(w: &mut Script<Cast>, leader: Addr, followers: &[Addr], text: &str) -> OpId {
     let id = w.op(leader, produce(text));
@@ -50,7 +50,7 @@ pub fn spread(w: &mut Script<Cast>, leader: Addr, followers: &[Addr], text: &str
     id
 }
 
-/// The controller makes this broker the leader.
+/// Has the controller make `broker` the leader.
 #[track_caller]
 pub fn elect(w: &mut Script<Cast>, broker: Addr) {
     let id = w.op(CONTROLLER, Op::Elect(broker));
@@ -83,14 +83,14 @@ pub fn drop_out(w: &mut Script<Cast>, follower: Addr) {
     );
 }
 
-/// The controller has received no heartbeat from this broker for a session.
+/// Expires the broker's session, as if the controller had stopped getting its heartbeats.
 #[track_caller]
 pub fn expire(w: &mut Script<Cast>, broker: Addr) {
     w.fire(CONTROLLER, &Timer::Session(broker));
     w.run_for(ms(5));
 }
 
-/// The broker crashes, and its session expires.
+/// Crashes the broker, and expires its session.
 #[track_caller]
 pub fn lose(w: &mut Script<Cast>, broker: Addr) {
     w.crash(broker);
@@ -106,7 +106,8 @@ pub fn agree(w: &mut Script<Cast>, a: Addr, b: Addr) {
     w.expect_eq(a, b, "both brokers should have the same log and high watermark");
 }
 
-/// Delivers all waiting messages from one node to another, now and for a moment, except for those that `stays` names.
+/// Keeps delivering the held messages from `from` to `to` for a short while, except those that
+/// match `stays`.
 pub fn let_pass(w: &mut Script<Cast>, from: Addr, to: Addr, stays: impl Fn(&Msg) -> bool) {
     for _ in 0..20 {
         let passes = |m: &Msg| !stays(m);

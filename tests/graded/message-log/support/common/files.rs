@@ -1,4 +1,4 @@
-//! A broker without the simulator, for what only a call of the log can show.
+//! Runs a broker without the simulator, for tests that have to call it directly.
 
 use dist_message_log::{Msg, Replica, ReplicaConfig, Ret};
 use node::driver::{self, Effect, Files, Input, Moment, Output};
@@ -13,7 +13,7 @@ pub fn start(broker: Addr, cfg: &ReplicaConfig, files: &mut Files) -> Replica {
     start_and_effects(broker, cfg, files).0
 }
 
-/// As [`start`], with the effects that the start has asked for.
+/// Like [`start`], but also returns the effects that the broker requested during startup.
 pub fn start_and_effects(
     broker: Addr,
     cfg: &ReplicaConfig,
@@ -24,7 +24,7 @@ pub fn start_and_effects(
     (replica, out.effects)
 }
 
-/// A broker receives a message.
+/// Delivers a message to a broker.
 pub fn receives(
     (broker, replica): (Addr, &mut Replica),
     cfg: &ReplicaConfig,

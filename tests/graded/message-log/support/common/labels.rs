@@ -1,4 +1,4 @@
-//! How traces show the lab: what messages, operations and timers are called.
+//! The labels that traces use for this lab's messages, operations and timers.
 
 use dist_message_log::{
     Acks, Batch, Cast, GroupReply, GroupRequest, Msg, Op, Refusal, Reply, Request, Ret, Timer, View,
@@ -6,7 +6,7 @@ use dist_message_log::{
 use sim::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
-/// How traces show the lab.
+/// Returns the functions that label this lab's traces.
 pub fn show() -> Show<Cast> {
     Show { msg, op, ret, timer, bands, dull }
 }
@@ -60,7 +60,8 @@ fn msg(msg: &Msg) -> Label {
     }
 }
 
-/// `pay 4711, pay 4712`; long batches by their offsets.
+/// Lists the records' values, as in `pay 4711, pay 4712`, or their offsets if there are more than
+/// three.
 fn records(batches: &[Batch]) -> String {
     let all: Vec<_> = batches.iter().flat_map(|b| b.records().unwrap_or_default()).collect();
     if all.is_empty() || all.len() > 3 {
@@ -199,7 +200,7 @@ fn bands(view: &View) -> Vec<BandLabel> {
     vec![BandLabel { text, until: None }]
 }
 
-/// What a trace leaves out if it changed nothing.
+/// Returns true for a message that a trace leaves out unless it changed something.
 fn dull(msg: &Msg) -> bool {
     match msg {
         Msg::Fetched(fetched) => fetched.batches.is_empty() && fetched.high_watermark.0 == 0,

@@ -1,11 +1,11 @@
-//! Steps of scripts with a consumer group.
+//! Steps for scripted tests with a consumer group.
 
 use super::{COORDINATOR, produce};
 use dist_message_log::{Cast, GroupView, Op, Ret, View};
 use node::{Addr, OpId};
 use sim::{Script, ms};
 
-/// A record that a program has received: the member, the partition, the offset.
+/// A record that an application received, as (member, partition, offset).
 pub type Got = (Addr, u32, u64);
 
 /// Appends `records` records to the partition of this broker.
@@ -16,12 +16,12 @@ pub fn fill(w: &mut Script<Cast>, broker: Addr, records: usize) {
     w.run_for(ms(10));
 }
 
-/// The programs of these members ask for records again and again, until they have received `wanted` in all. Then
-/// they work on their last ones.
+/// Keeps polling `members` until they've returned `wanted` records in total. Their applications are
+/// then still working on the last ones.
 pub fn consume(w: &mut Script<Cast>, members: &[Addr], wanted: usize) -> Vec<Got> {
     let mut open: Vec<(Addr, OpId)> = members.iter().map(|m| (*m, w.op(*m, Op::Poll))).collect();
     let mut all = Vec::new();
-    // An empty answer takes 100 ms.
+    // A poll that finds nothing takes 100 ms.
     for _ in 0..60 * members.len() {
         w.run_until(ms(200), |w| open.iter().any(|(_, id)| w.answer(*id).is_some()));
         for (member, id) in &mut open {
@@ -36,7 +36,7 @@ pub fn consume(w: &mut Script<Cast>, members: &[Addr], wanted: usize) -> Vec<Got
     all
 }
 
-/// Partition and offset of each record, in order.
+/// Returns each record's partition and offset, sorted.
 pub fn records(got: &[Got]) -> Vec<(u32, u64)> {
     let mut records: Vec<_> =
         got.iter().map(|(_, partition, offset)| (*partition, *offset)).collect();
@@ -44,7 +44,7 @@ pub fn records(got: &[Got]) -> Vec<(u32, u64)> {
     records
 }
 
-/// What the coordinator shows.
+/// Returns the coordinator's view of the group.
 pub fn group(w: &Script<Cast>) -> GroupView {
     match w.view(COORDINATOR) {
         Some(View::Group(group)) => group,

@@ -1,4 +1,4 @@
-//! Steps of scripts in which the client plays the coordinator of banks.
+//! Steps for scripted tests in which the client acts as the banks' coordinator.
 
 use super::{A, B, CLIENT, accounts, coordinated, patient};
 use dist_commit::{
@@ -10,29 +10,29 @@ use node::{Addr, LocalTime, Node, OpId, WallTime};
 use sim::{Scenario, Script, ms};
 use std::collections::BTreeSet;
 
-/// Transaction `n` of the client.
+/// Returns the ID of the client's transaction number `n`.
 pub fn tx(n: u32) -> Gid {
     Gid { epoch: 1, seq: n, coordinator: CLIENT }
 }
 
-/// The bank is to do these jobs as one step of a transaction's work.
+/// Returns a request to run `jobs` as one step of a transaction.
 pub fn work(step: u32, jobs: &[Job]) -> Request {
     let statements = jobs.iter().flat_map(|job| job.statements.clone()).collect();
     Request::Work { step, statements }
 }
 
-/// The bank is to vote.
+/// Returns a request to vote.
 pub fn prepare() -> Request {
     Request::Prepare { participants: BTreeSet::from([A]) }
 }
 
-/// The client sends a bank a request. [`heard`] has the answer.
+/// Sends a bank a request without waiting. Use [`heard`] to get the reply.
 #[track_caller]
 pub fn asks(w: &mut Script<Cast>, bank: Addr, gid: Gid, request: Request) -> OpId {
     w.op(CLIENT, Op::Ask(bank, Msg::Request(gid, request)))
 }
 
-/// What a bank has answered.
+/// Returns the bank's reply to request `id`, if it has arrived.
 pub fn heard(w: &Script<Cast>, id: OpId) -> Option<Reply> {
     match w.answer(id) {
         Some(Ret::Heard(Msg::Reply(_, reply))) => Some(reply.clone()),
@@ -40,7 +40,7 @@ pub fn heard(w: &Script<Cast>, id: OpId) -> Option<Reply> {
     }
 }
 
-/// The client sends a bank a request, and gives it 5 ms for its answer.
+/// Sends a bank a request, waits 5 ms, and returns the reply, if any.
 #[track_caller]
 pub fn ask(w: &mut Script<Cast>, bank: Addr, gid: Gid, request: Request) -> Option<Reply> {
     let id = asks(w, bank, gid, request);
@@ -48,14 +48,15 @@ pub fn ask(w: &mut Script<Cast>, bank: Addr, gid: Gid, request: Request) -> Opti
     heard(w, id)
 }
 
-/// The bank of these jobs must do them, as one step. Returns the balance that each statement has left.
+/// Runs `jobs` as one step at their bank, and expects them to succeed. Returns the balance after
+/// each statement.
 #[track_caller]
 pub fn does(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job]) -> Vec<Option<i64>> {
     let reply = ask(w, jobs[0].participant, gid, work(step, jobs));
     left_by(w, gid, reply)
 }
 
-/// The balance that each statement has left. The answer to work of this transaction must contain them.
+/// Returns the balance after each statement in `reply`. Fails the test if the work didn't succeed.
 #[track_caller]
 pub fn left_by(w: &mut Script<Cast>, gid: Gid, reply: Option<Reply>) -> Vec<Option<i64>> {
     match reply {
@@ -70,7 +71,7 @@ pub fn left_by(w: &mut Script<Cast>, gid: Gid, reply: Option<Reply>) -> Vec<Opti
     }
 }
 
-/// The bank of these jobs must refuse them, for this reason.
+/// Sends `jobs` to their bank, and expects it to reject them with `why`.
 #[track_caller]
 pub fn refuses(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job], why: Refused) {
     let reply = ask(w, jobs[0].participant, gid, work(step, jobs));
@@ -78,14 +79,14 @@ pub fn refuses(w: &mut Script<Cast>, gid: Gid, step: u32, jobs: &[Job], why: Ref
     w.expect_eq(reply, Some(Reply::Refused(why)), text);
 }
 
-/// The bank is asked to prepare the transaction, and must vote so.
+/// Asks the bank to prepare the transaction, and expects `vote`.
 #[track_caller]
 pub fn votes(w: &mut Script<Cast>, bank: Addr, gid: Gid, vote: Vote) {
     let reply = ask(w, bank, gid, prepare());
     w.expect_eq(reply, Some(Reply::Vote(vote)), format!("the vote on transaction {gid}"));
 }
 
-/// The bank is told to commit the transaction, and must acknowledge that.
+/// Tells the bank to commit the transaction, and expects an acknowledgment.
 #[track_caller]
 pub fn commits(w: &mut Script<Cast>, bank: Addr, gid: Gid) {
     let reply = ask(w, bank, gid, Request::Finish(Decision::Commit));
@@ -93,7 +94,7 @@ pub fn commits(w: &mut Script<Cast>, bank: Addr, gid: Gid) {
     w.expect_eq(reply, Some(Reply::Finished(Decision::Commit)), text);
 }
 
-/// The bank is told to abort the transaction. That has no answer.
+/// Tells the bank to abort the transaction. There's no reply to an abort.
 #[track_caller]
 pub fn aborts(w: &mut Script<Cast>, bank: Addr, gid: Gid) {
     let abort = Request::Finish(Decision::Abort);
@@ -101,7 +102,7 @@ pub fn aborts(w: &mut Script<Cast>, bank: Addr, gid: Gid) {
     w.run_for(ms(5));
 }
 
-/// The node crashes, if it has not crashed already, and starts again.
+/// Crashes the node, unless it's already down, and restarts it.
 #[track_caller]
 pub fn restarts(w: &mut Script<Cast>, node: Addr) {
     if w.view(node).is_some() {
@@ -110,7 +111,7 @@ pub fn restarts(w: &mut Script<Cast>, node: Addr) {
     w.restart(node);
 }
 
-/// What a bank shows.
+/// Returns a bank's view.
 pub fn see_bank(w: &Script<impl Node<View = View>>, bank: Addr) -> ParticipantView {
     match w.view(bank) {
         Some(View::Participant(bank)) => bank,
@@ -118,7 +119,8 @@ pub fn see_bank(w: &Script<impl Node<View = View>>, bank: Addr) -> ParticipantVi
     }
 }
 
-/// Fails the test, because a node does not show its role. A node that has stopped itself has said why.
+/// Fails the test because `node` has no view for `role`. If the node stopped itself, the message
+/// includes its reason.
 pub fn not_there(w: &Script<impl Node<View = View>>, node: Addr, role: &str) -> ! {
     match w.stopped(node) {
         Some(said) => panic!(
@@ -128,7 +130,7 @@ pub fn not_there(w: &Script<impl Node<View = View>>, node: Addr, role: &str) -> 
     }
 }
 
-/// The committed balances of a bank's two accounts.
+/// Expects the bank's two accounts to have the committed balances `wanted`.
 #[track_caller]
 pub fn holds(w: &mut Script<Cast>, bank: Addr, wanted: [i64; 2], when: &str) {
     let rows = see_bank(w, bank).accounts;
@@ -136,7 +138,7 @@ pub fn holds(w: &mut Script<Cast>, bank: Addr, wanted: [i64; 2], when: &str) {
     w.expect_eq(seen, wanted.to_vec(), format!("{when}: the committed balances"));
 }
 
-/// The transactions that a bank has promised to commit.
+/// Returns the transactions that are prepared at a bank.
 pub fn promises(w: &Script<impl Node<View = View>>, bank: Addr) -> Vec<Gid> {
     let branches = see_bank(w, bank).branches;
     branches.iter().filter(|branch| branch.prepared).map(|branch| branch.gid).collect()
@@ -147,13 +149,13 @@ pub fn all_accounts(banks: &[Addr]) -> Vec<(Addr, Account)> {
     banks.iter().flat_map(|bank| accounts(*bank).map(|account| (*bank, account))).collect()
 }
 
-/// Stage 4: a coordinator and two banks that give up on nobody within 5 s, so that nothing but the rules for locks
-/// ends a wait.
+/// Returns stage 4's scenario, with a coordinator and two banks. They don't time out for 5 s, so
+/// only the locking rules can end a wait.
 pub fn locking() -> Scenario<Cast> {
     patient(coordinated(4, &[A, B]), ms(5_000))
 }
 
-/// Where and when a node runs without the simulator.
+/// Returns the address and time for running a node without the simulator.
 pub fn moment(me: Addr) -> Moment {
     Moment { me, now: LocalTime::from_micros(1_000_000), wall: WallTime::from_unix_micros(0) }
 }

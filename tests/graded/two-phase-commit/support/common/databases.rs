@@ -32,13 +32,13 @@ pub fn driver_alone() -> Scenario<Cast> {
     with_driver(scene, A, CLIENT).node(CLIENT, "client", "client", CastConfig::Client)
 }
 
-/// A coordinator, and a driver at [`A`] and [`B`] with these servers, which may be one. The accounts of each driver
-/// are in a database of its own.
+/// Returns a scenario with a coordinator, and drivers at [`A`] and [`B`] that use `servers`. Each
+/// driver has its own database, even if they share a server.
 pub fn over_databases(servers: [Addr; 2]) -> Scenario<Cast> {
     over_databases_with(servers, |driver| accounts(driver).map(|name| (name, START)).to_vec())
 }
 
-/// As [`over_databases`], with these accounts behind each driver.
+/// Like [`over_databases`], but `accounts` supplies the accounts in each driver's database.
 pub fn over_databases_with(
     servers: [Addr; 2],
     accounts: impl Fn(Addr) -> Vec<(Account, i64)>,
@@ -68,7 +68,7 @@ pub fn over_databases_with(
     scene.node(CLIENT, "client", "client", CastConfig::Client)
 }
 
-/// What a database server shows.
+/// Returns a database server's view.
 pub fn see_database(w: &Script<Cast>, server: Addr) -> DatabaseView {
     match w.view(server) {
         Some(View::Database(database)) => database,
@@ -81,7 +81,7 @@ pub fn prepared_on(w: &Script<Cast>, servers: &[Addr]) -> Vec<String> {
     servers.iter().flat_map(|server| see_database(w, *server).prepared).collect()
 }
 
-/// The committed balance of the first account behind the drivers [`A`] and [`B`].
+/// Returns the committed balance of the first account in the databases of [`A`] and [`B`].
 pub fn money_behind(w: &Script<Cast>, servers: [Addr; 2]) -> [i64; 2] {
     let mut money = [0, 0];
     for ((money, driver), server) in money.iter_mut().zip([A, B]).zip(servers) {

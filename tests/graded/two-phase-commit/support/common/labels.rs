@@ -1,4 +1,4 @@
-//! How traces show the lab: what messages, operations and timers are called.
+//! The labels that traces use for this lab's messages, operations and timers.
 
 use dist_commit::{
     Action, Cast, Decision, Gid, Job, Msg, Op, Query, Refused, Reply, Request, Ret, Row, SqlResult,
@@ -7,7 +7,7 @@ use dist_commit::{
 use sim::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
-/// How traces show the lab.
+/// Returns the functions that label this lab's traces.
 pub fn show() -> Show<Cast> {
     Show { msg, op, ret, timer, bands, dull }
 }
@@ -17,7 +17,7 @@ fn label(text: impl Into<String>, class: Class) -> Label {
     Label { text, class }
 }
 
-/// A transaction's number. There is one coordinator in a trace.
+/// Formats a transaction's ID without its coordinator, since a trace only has one.
 fn short(gid: &Gid) -> String {
     format!("{}.{}", gid.epoch, gid.seq)
 }
@@ -180,7 +180,7 @@ fn bands(view: &View) -> Vec<BandLabel> {
     }
 }
 
-/// What a trace leaves out if it changed nothing.
+/// Returns true for a message that a trace leaves out unless it changed something.
 fn dull(msg: &Msg) -> bool {
     match msg {
         Msg::Query(_, Query::PreparedXacts) => true,

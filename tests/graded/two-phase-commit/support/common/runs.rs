@@ -13,12 +13,12 @@ fn account(bank: Addr, n: u32) -> Account {
     Account::from(format!("{}{n}", letter(bank).to_lowercase()))
 }
 
-/// [`WIDE`] accounts of a bank, so that a locked one is in the way of few transactions.
+/// Returns [`WIDE`] accounts for a bank. With that many, a locked account blocks few transactions.
 pub fn wide_accounts(bank: Addr) -> Vec<(Account, i64)> {
     (0..WIDE).map(|n| (account(bank, n), START)).collect()
 }
 
-/// The same banks with [`WIDE`] accounts each.
+/// Gives each of the scenario's banks [`WIDE`] accounts.
 pub fn wide(scene: Scenario<Cast>) -> Scenario<Cast> {
     scene.configured(|bank, cfg| {
         if let CastConfig::Participant(cfg) = cfg {
@@ -27,7 +27,7 @@ pub fn wide(scene: Scenario<Cast>) -> Scenario<Cast> {
     })
 }
 
-/// Adds a client that moves money between accounts of these banks. They have the first `accounts` accounts of [`wide`].
+/// Adds a client that moves money between `banks`, using the first `accounts` accounts of [`wide`].
 pub fn mover(
     scene: Scenario<Cast>,
     name: &str,

@@ -1,4 +1,4 @@
-//! Steps of scripts with a coordinator.
+//! Steps for scripted tests with a coordinator.
 
 use super::{A, CLIENT, COORDINATOR, accounts, add, does, not_there, promises, see_bank};
 use dist_commit::{
@@ -10,14 +10,14 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::time::Duration;
 
-/// A transaction of two banks or databases takes less than this, if all goes well.
+/// Long enough for a transaction across two banks or databases, if nothing goes wrong.
 pub const MOMENT: Duration = ms(50);
 
-/// No handler of a coordinator asks for more effects in these tests. Where it asks for fewer, [`super::restarts`] lets
-/// the node crash behind the last one.
+/// An upper bound on the effects of a coordinator's handler in these tests. If a handler has fewer,
+/// [`super::restarts`] crashes the node after its last one.
 pub const EFFECTS: usize = 8;
 
-/// What the coordinator shows.
+/// Returns the coordinator's view.
 pub fn see_coordinator(w: &Script<Cast>) -> CoordinatorView {
     match w.view(COORDINATOR) {
         Some(View::Coordinator(view)) => view,
@@ -25,7 +25,8 @@ pub fn see_coordinator(w: &Script<Cast>) -> CoordinatorView {
     }
 }
 
-/// The committed transactions that some participant may not know of, as the coordinator shows them.
+/// Returns the commits that the coordinator is still tracking, because a participant may not know
+/// of them.
 pub fn unfinished(w: &Script<Cast>) -> Vec<Gid> {
     see_coordinator(w).committed.iter().map(|commit| commit.gid).collect()
 }
@@ -40,7 +41,7 @@ pub fn is_aborted(w: &Script<Cast>, id: OpId) -> bool {
     matches!(w.answer(id), Some(Ret::Aborted { .. }))
 }
 
-/// Whether no transaction has changes at this bank that are not committed.
+/// Returns true if the bank has no uncommitted writes.
 pub fn is_free(w: &Script<impl Node<View = View>>, bank: Addr) -> bool {
     see_bank(w, bank).branches.iter().all(|branch| branch.writes.is_empty())
 }
@@ -55,7 +56,7 @@ pub fn money(w: &Script<impl Node<View = View>>, banks: &[Addr]) -> Vec<i64> {
     banks.iter().map(first).collect()
 }
 
-/// Asks for a transaction that nothing prevents, and waits until all participants know that it is committed.
+/// Runs a transaction that's expected to commit, and waits until all participants know that it did.
 #[track_caller]
 pub fn succeeds(w: &mut Script<Cast>, op: Op, why: impl Display) -> Gid {
     let id = w.op(COORDINATOR, op);
@@ -72,7 +73,7 @@ pub fn succeeds(w: &mut Script<Cast>, op: Op, why: impl Display) -> Gid {
     gid
 }
 
-/// Asks for a transaction. Its work has not begun.
+/// Starts a transaction, and returns before any of its work is done.
 #[track_caller]
 pub fn starts(w: &mut Script<Cast>, op: Op) -> (OpId, Gid) {
     let id = w.op(COORDINATOR, op);
@@ -81,7 +82,7 @@ pub fn starts(w: &mut Script<Cast>, op: Op) -> (OpId, Gid) {
     (id, newest.expect("the coordinator's view should show the transaction that it just started"))
 }
 
-/// Asks for a transaction, and waits until these banks have voted yes: their votes are under way.
+/// Runs a transaction until `banks` have voted yes. Their votes are still in flight.
 #[track_caller]
 pub fn all_vote_yes(w: &mut Script<Cast>, op: Op, banks: &[Addr]) -> (OpId, Gid) {
     let (id, gid) = starts(w, op);
@@ -90,7 +91,7 @@ pub fn all_vote_yes(w: &mut Script<Cast>, op: Op, banks: &[Addr]) -> (OpId, Gid)
     (id, gid)
 }
 
-/// Asks for a transaction, and waits until the last one of these banks has done its work: its answer is under way.
+/// Runs a transaction until the bank `last` has done its work. Its reply is still in flight.
 #[track_caller]
 pub fn all_work(w: &mut Script<Cast>, op: Op, last: Addr) -> (OpId, Gid) {
     let (id, gid) = starts(w, op);
@@ -99,8 +100,8 @@ pub fn all_work(w: &mut Script<Cast>, op: Op, last: Addr) -> (OpId, Gid) {
     (id, gid)
 }
 
-/// The operator asks the coordinator how `gid` has ended, and tells the banks that still hold it. Before stage 3 nobody
-/// else does.
+/// Acts as an operator: asks the coordinator how `gid` ended, and tells the banks that still hold
+/// it. Before stage 3, nothing else would.
 #[track_caller]
 pub fn operator_ends(w: &mut Script<Cast>, gid: Gid, banks: &[Addr]) {
     let id = w.op(COORDINATOR, Op::Outcome(gid));
@@ -138,14 +139,15 @@ pub fn begins(w: &mut Script<Cast>) -> Gid {
     }
 }
 
-/// The client votes, as a participant.
+/// Has the client vote as a participant.
 #[track_caller]
 pub fn client_votes(w: &mut Script<Cast>, gid: Gid, vote: Vote) {
     w.op(CLIENT, Op::Say(COORDINATOR, Msg::Reply(gid, Reply::Vote(vote))));
     w.run_for(ms(5));
 }
 
-/// Commits a deposit at A in which the client is a participant too. A acknowledges the commit, and the client does not.
+/// Commits a deposit at A in which the client is a participant too. A acknowledges the commit, and
+/// the client does not.
 #[track_caller]
 pub fn committed_without_the_client(w: &mut Script<Cast>) -> Gid {
     let gid = begins(w);
@@ -159,7 +161,7 @@ pub fn committed_without_the_client(w: &mut Script<Cast>) -> Gid {
     gid
 }
 
-/// What the coordinator tells a client about `gid`.
+/// Asks the coordinator for the outcome of `gid`, as a client would.
 #[track_caller]
 pub fn outcome(w: &mut Script<Cast>, gid: Gid) -> Outcome {
     let id = w.op(COORDINATOR, Op::Outcome(gid));
@@ -171,21 +173,21 @@ pub fn outcome(w: &mut Script<Cast>, gid: Gid) -> Outcome {
     }
 }
 
-/// A request for a vote.
+/// Returns true for a request to vote.
 pub fn is_prepare(msg: &Msg) -> bool {
     matches!(msg, Msg::Request(_, Request::Prepare { .. }))
 }
-/// A decision.
+/// Returns true for a request to commit or abort.
 pub fn is_decision(msg: &Msg) -> bool {
     matches!(msg, Msg::Request(_, Request::Finish(_)))
 }
-/// A message that belongs to the commit and not to the work before it.
+/// Returns true for a message of the commit protocol, as opposed to the work before it.
 pub fn is_of_commit(msg: &Msg) -> bool {
     let answers = matches!(msg, Msg::Reply(_, Reply::Vote(_) | Reply::Finished(_)));
     answers || is_prepare(msg) || is_decision(msg)
 }
 
-/// How many messages of this kind the coordinator and these participants have sent each other.
+/// Counts the messages that match `which` between the coordinator and `banks`, in both directions.
 pub fn count(w: &Script<Cast>, banks: &[Addr], which: fn(&Msg) -> bool) -> usize {
     let between = |bank: &Addr| {
         w.count_sent(COORDINATOR, *bank, which) + w.count_sent(*bank, COORDINATOR, which)
@@ -204,7 +206,8 @@ pub fn many_banks(n: u32) -> Vec<Addr> {
     (A.0..).map(Addr).filter(|bank| *bank != CLIENT).take(n as usize).collect()
 }
 
-/// The timers of a bank and of a coordinator that have waited in vain for each other.
+/// Returns true for the timers that fire when a bank or the coordinator hasn't heard from the
+/// other.
 pub fn is_about_silence(_: Addr, timer: &Timer) -> bool {
     matches!(timer, Timer::Silence(_) | Timer::Undecided(_))
 }
