@@ -210,8 +210,9 @@ fn a_broken_connection_is_no_vote() {
             answers(w, Session::Control, Query::PreparedXacts, found);
 
             decides(w, tx(2), Decision::Abort);
-            let rollbacks = w.count_sent(A, CLIENT, |msg| {
-                matches!(msg, Msg::Query(_, Query::RollbackPrepared(target)) if *target == name)
+            let rollbacks = w.count_sent(A, CLIENT, |msg| match msg {
+                Msg::Query(_, Query::RollbackPrepared(target)) => *target == name,
+                _ => false,
             });
             w.expect(
                 rollbacks > 0,
