@@ -38,17 +38,17 @@ fn expect_passing(run: &mut Run, wanted: &[&str], when: &str) {
 fn expect_instances(
     run: &mut Run,
     when: &str,
-    must: &str,
-    good: impl Fn(&[&str], &History) -> bool,
+    requirement: &str,
+    is_expected: impl Fn(&[&str], &History) -> bool,
 ) {
     let reply = run.call(Call::Passing { service: SERVICE.to_string() });
     let Reply::Instances(instances) = reply else { unreachable!("the registry lists instances") };
     let seen: Vec<&str> = instances.iter().map(|instance| instance.id.as_str()).collect();
     run.check(|history| {
-        let text = format!("{when}, the passing processes are {seen:?}, but {must}");
+        let text = format!("{when}, the passing processes are {seen:?}, but {requirement}");
         let calls = history.sent.iter().filter(|sent| sent.call.service() == Service::Registry);
         let latest = calls.rev().take(6).map(|sent| sent.id.into());
-        if good(&seen, history) {
+        if is_expected(&seen, history) {
             Ok(())
         } else {
             Err(Violation::new(REGISTERED, text).about(latest))
@@ -56,16 +56,16 @@ fn expect_instances(
     });
 }
 
-/// The buyers of a flash sale. They send each request once, to `door`.
+/// The buyers of a flash sale. They send each request once, to `target`.
 struct Load {
-    door: Addr,
+    target: Addr,
     ticks: u32,
     fans: u32,
 }
 
 impl Load {
-    fn at(door: Addr) -> Load {
-        Load { door, ticks: 0, fans: 0 }
+    fn at(target: Addr) -> Load {
+        Load { target, ticks: 0, fans: 0 }
     }
 
     /// For each second: 10 orders, 20 lists, and `fans` further orders for Hamlet. Returns the time that this has taken.
@@ -76,12 +76,12 @@ impl Load {
             let (order, phase) = (self.ticks / 5, self.ticks % 5);
             let show = [HAMLET, TOSCA][order as usize % 2];
             match phase {
-                0 => drop(run.ask(self.door, buy(&format!("ann-{order}"), show, order / 2))),
-                1 | 3 => drop(run.ask(self.door, list(show))),
+                0 => drop(run.ask(self.target, buy(&format!("ann-{order}"), show, order / 2))),
+                1 | 3 => drop(run.ask(self.target, list(show))),
                 _ => {}
             }
             for _ in 0..fans / 50 {
-                run.ask(self.door, buy(&format!("bob-{}", self.fans), HAMLET, 499 - self.fans));
+                run.ask(self.target, buy(&format!("bob-{}", self.fans), HAMLET, 499 - self.fans));
                 self.fans += 1;
             }
             if self.ticks.is_multiple_of(25) {
@@ -97,20 +97,20 @@ impl Load {
 /// The answer, if it has come within a second and is neither `Busy` nor `Unknown`.
 fn served(asked: &Asked) -> Option<&Answer> {
     let (at, answer) = asked.answer.as_ref()?;
-    let good = *at <= asked.at + ms(1_000) && !matches!(answer, Answer::Busy | Answer::Unknown);
-    good.then_some(answer)
+    let is_served = *at <= asked.at + ms(1_000) && !matches!(answer, Answer::Busy | Answer::Unknown);
+    is_served.then_some(answer)
 }
 
-fn during<'h>(history: &'h History, time: &Range<SimTime>) -> Vec<&'h Asked> {
-    history.requests.iter().filter(|asked| time.contains(&asked.at)).collect()
+fn during<'h>(history: &'h History, period: &Range<SimTime>) -> Vec<&'h Asked> {
+    history.requests.iter().filter(|asked| period.contains(&asked.at)).collect()
 }
 
 /// Demands that `percent` of the orders and of the lists of this time were served. No seat was taken and no buyer was poor.
 #[track_caller]
-fn expect_served(run: &mut Run, time: &Range<SimTime>, percent: usize, when: &str) {
+fn expect_served(run: &mut Run, period: &Range<SimTime>, percent: usize, when: &str) {
     run.check(|history| {
-        let all = during(history, time).into_iter();
-        let (orders, lists): (Vec<_>, Vec<_>) = all.partition(|it| it.request.order().is_some());
+        let all = during(history, period).into_iter();
+        let (orders, lists): (Vec<_>, Vec<_>) = all.partition(|asked| asked.request.order().is_some());
         for (kind, mut asked) in [("orders", orders), ("lists", lists)] {
             let all = asked.len();
             asked.retain(|asked| served(asked).is_none_or(|answer| *answer == Answer::Failed));
@@ -141,18 +141,18 @@ pub fn the_usual_load_is_served() {
         });
         large_theater().script(t, |run| {
             run.run_for(START);
-            let time = Load::at(shop(1)).run(run, 3, 0);
+            let period = Load::at(shop(1)).run(run, 3, 0);
             run.run_for(ms(1_000));
-            expect_served(run, &time, 100, "with the usual load at one process");
+            expect_served(run, &period, 100, "with the usual load at one process");
         });
     });
 }
 
 /// Demands that 5 of the orders of this second of the burst were completed.
 #[track_caller]
-fn expect_sales(run: &mut Run, second: usize, time: &Range<SimTime>) {
+fn expect_sales(run: &mut Run, second: usize, period: &Range<SimTime>) {
     run.check(|history| {
-        let mut orders = during(history, time);
+        let mut orders = during(history, period);
         orders.retain(|asked| asked.request.order().is_some());
         let done = orders.iter().filter(|asked| served(asked) == Some(&Answer::Done)).count();
         let text = format!("of the orders from second {second} of the burst, {done} were Done within a second, but at least 5 must be");
@@ -192,8 +192,8 @@ pub fn the_shop_sells_during_a_burst_and_recovers() {
             let after = load.run(run, 2, 0);
             run.run_for(ms(1_000));
             expect_served(run, &after, 90, "starting two seconds after the burst");
-            for (second, time) in (1..).zip(&burst) {
-                expect_sales(run, second, time);
+            for (second, period) in (1..).zip(&burst) {
+                expect_sales(run, second, period);
             }
             large_theater().settle(run);
             expect_busy_did_nothing(run);
@@ -239,7 +239,7 @@ fn repeat_refused_orders(run: &mut Run) {
             asked.request.order().is_some()
                 && asked.answer.as_ref().is_some_and(|it| it.1 == refusal)
         };
-        let order = run.history().requests.iter().find(is_refused).map(|it| it.request.clone());
+        let order = run.history().requests.iter().find(is_refused).map(|asked| asked.request.clone());
         if let Some(order) = order {
             let wanted = if refusal == Answer::Busy { Answer::Done } else { Answer::Failed };
             expect(run, BALANCER, &order, wanted);
@@ -423,12 +423,12 @@ fn lose_one_heartbeat(run: &mut Run, trap: Trap) {
     run.arm(shop(1), Calls::To(Service::Registry), trap);
     run.run_for(REGISTRY_TTL * 3);
     run.check(|history| {
-        let signs = history.effects.iter().filter(|it| {
-            let is_sign = matches!((&it.call, &it.reply), (Call::Register { .. }, _) | (Call::Beat { .. }, Reply::Whether(true)));
-            is_sign && it.by == shop(1)
+        let heartbeats = history.effects.iter().filter(|effect| {
+            let is_heartbeat = matches!((&effect.call, &effect.reply), (Call::Register { .. }, _) | (Call::Beat { .. }, Reply::Whether(true)));
+            is_heartbeat && effect.by == shop(1)
         });
-        let next = signs.clone().skip(1).map(|it| it.at).chain([history.now]);
-        let Some((last, next)) = signs.zip(next).find(|(last, next)| *next - last.at > REGISTRY_TTL) else {
+        let next = heartbeats.clone().skip(1).map(|effect| effect.at).chain([history.now]);
+        let Some((last, next)) = heartbeats.zip(next).find(|(last, next)| *next - last.at > REGISTRY_TTL) else {
             return Ok(());
         };
         let gap = next - last.at;
@@ -447,24 +447,24 @@ fn leave_during_a_call(run: &mut Run) {
 /// Shop 1 leaves, and stays out of the registry.
 #[track_caller]
 fn leave_for_good(run: &mut Run) {
-    let told = run.now();
+    let leave_started = run.now();
     leave(run);
     // Only a registration that has ended with `Unknown` may arrive late.
     let is_excused = |history: &History| {
         history.effects.iter().any(|effect| {
-            let is_late = effect.at > told && matches!(effect.call, Call::Register { .. });
+            let is_late = effect.at > leave_started && matches!(effect.call, Call::Register { .. });
             is_late && history.sent.iter().any(|sent| sent.id == effect.id && sent.failed)
         })
     };
-    let (must, is_gone) = ("must not include shop-1", |seen: &[&str]| !seen.contains(&"shop-1"));
+    let (requirement, is_gone) = ("must not include shop-1", |seen: &[&str]| !seen.contains(&"shop-1"));
     for wait in [ms(0), ms(500), LATE] {
         run.run_for(wait);
-        expect_instances(run, "after shop-1 left", must, |seen, history| {
+        expect_instances(run, "after shop-1 left", requirement, |seen, history| {
             is_gone(seen) || is_excused(history)
         });
     }
     run.run_for(REGISTRY_TTL);
-    expect_instances(run, "REGISTRY_TTL after the last late call", must, |seen, _| is_gone(seen));
+    expect_instances(run, "REGISTRY_TTL after the last late call", requirement, |seen, _| is_gone(seen));
 }
 
 /// Shop 1 leaves while its heartbeat is on its way. The registry may then answer that it does not know the process.
@@ -503,8 +503,8 @@ pub fn four_orders_at_once_are_admitted() {
                 run.ask(shop(1), buy(&format!("cy-{seat}"), TOSCA, seat));
             }
             run.run_for(ms(1_100));
-            let time = start..run.now();
-            expect_served(run, &time, 100, "without any other load");
+            let period = start..run.now();
+            expect_served(run, &period, 100, "without any other load");
         });
     });
 }

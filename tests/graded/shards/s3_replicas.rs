@@ -14,8 +14,8 @@ use shards::raft;
 use shards::replica::{Replica, Timer, Wire};
 use sim::{Checker, Script, Step, Test, Violation, grade, ms};
 
-type Small = Replica<Tally>;
-type Run = Script<Small>;
+type TallyServer = Replica<Tally>;
+type Run = Script<TallyServer>;
 
 const A1: Addr = Addr(1);
 const A2: Addr = Addr(2);
@@ -28,8 +28,8 @@ const B3: Addr = Addr(6);
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct SnapshotWhenDue(Option<u64>);
 
-impl Checker<Small> for SnapshotWhenDue {
-    fn after(&mut self, step: &Step<'_, Small>) -> Result<(), Violation> {
+impl Checker<TallyServer> for SnapshotWhenDue {
+    fn after(&mut self, step: &Step<'_, TallyServer>) -> Result<(), Violation> {
         let (Some(every), Some(view)) = (self.0, step.stepped()) else { return Ok(()) };
         if view.log < every {
             return Ok(());
@@ -46,11 +46,11 @@ impl Checker<Small> for SnapshotWhenDue {
 /// Groups A and B with the machine [`Tally`]. A1 leads A, and B has no leader yet. No election begins by itself.
 #[track_caller]
 fn script(t: &mut Test, snapshot_every: Option<u64>, steps: impl FnOnce(&mut Run)) {
-    let mut scenario = groups::<Small>().titled("Two groups").configured(|_, config| {
+    let mut scenario = groups::<TallyServer>().titled("Two groups").configured(|_, config| {
         config.snapshot_every = snapshot_every;
         config.raft.election_timeout = ms(60_000)..ms(120_000);
     });
-    scenario.places.retain(|place| group_of::<Small>(place.addr) != C);
+    scenario.places.retain(|place| group_of::<TallyServer>(place.addr) != C);
     // Heartbeats would be most of the replay.
     scenario.show.dull = |msg| matches!(msg, Wire::Raft(_));
     t.script(&scenario, (SameState::default(), Bounded, SnapshotWhenDue(snapshot_every)), |run| {
@@ -83,15 +83,15 @@ fn expect_answer(run: &mut Run, call: OpId, wanted: Ret, what: &str) {
 
 /// Adds 1 for each of these sums, and expects the sum as the answer.
 #[track_caller]
-fn count(run: &mut Run, server: Addr, sums: impl IntoIterator<Item = i64>) {
+fn count_up(run: &mut Run, server: Addr, sums: impl IntoIterator<Item = i64>) {
     for sum in sums {
         let call = ask(run, server, add(id(0, sum as u64), &[(0, 1)]));
         expect_answer(run, call, balances(&[(0, sum)]), "the leader's response to a deposit");
     }
 }
 
-/// As [`count`] at A1, but the followers' acknowledgements are lost until all entries are there. So they are committed together.
-fn count_in_one_step(run: &mut Run, sums: impl IntoIterator<Item = u64>) {
+/// As [`count_up`] at A1, but the followers' acknowledgements are lost until all entries are there. So they are committed together.
+fn count_up_in_one_commit(run: &mut Run, sums: impl IntoIterator<Item = u64>) {
     run.cut_link(A2, A1);
     run.cut_link(A3, A1);
     for sum in sums {
@@ -103,7 +103,7 @@ fn count_in_one_step(run: &mut Run, sums: impl IntoIterator<Item = u64>) {
 
 fn sent_to_b(run: &Run, from: Addr) -> usize {
     let sent = |to| run.count_sent(from, to, |msg| matches!(msg, Wire::Group(_)));
-    servers::<Small>(B).into_iter().map(sent).sum()
+    servers::<TallyServer>(B).into_iter().map(sent).sum()
 }
 
 /// The leader has an unconfirmed Ping for group B. `step` lets 20 ms pass, so three steps take
@@ -131,7 +131,7 @@ fn snapshot_index(run: &Run, server: Addr) -> u64 {
 #[track_caller]
 fn expect_sent(run: &mut Run, what: &str, from: Addr, to: Addr) {
     let sent = run.count_sent(from, to, |msg| matches!(msg, Wire::Group(_)));
-    let group = group_of::<Small>(to);
+    let group = group_of::<TallyServer>(to);
     run.expect(
         sent > 0,
         format!("{from} never sent the {what} to {to}, which leads group {group:?}"),
@@ -142,13 +142,13 @@ fn expect_sent(run: &mut Run, what: &str, from: Addr, to: Addr) {
 pub fn the_leader_answers_and_a_follower_does_not() {
     grade("StrictlySerializable", |t| {
         script(t, None, |run| {
-            count(run, A1, 1..=2);
+            count_up(run, A1, 1..=2);
             let call = ask(run, A2, read(id(1, 1), [0]));
             expect_answer(run, call, Ret::TryAgain, "a follower's response");
             let call = ask(run, A1, read(id(1, 1), [0]));
             expect_answer(run, call, balances(&[(0, 2)]), "the leader's response to a read");
             elect(run, A2);
-            count(run, A2, 3..=4);
+            count_up(run, A2, 3..=4);
             let call = ask(run, A1, read(id(1, 2), [0]));
             expect_answer(run, call, Ret::TryAgain, "the former leader's response");
             let call = ask(run, B1, read(id(1, 2), [0]));
@@ -161,26 +161,26 @@ pub fn the_leader_answers_and_a_follower_does_not() {
 pub fn a_cut_off_leader_answers_no_read_and_no_write() {
     grade("StrictlySerializable", |t| {
         script(t, None, |run| {
-            count(run, A1, 1..=1);
+            count_up(run, A1, 1..=1);
             run.isolate(A1);
             elect(run, A2);
-            count(run, A2, 2..=2);
+            count_up(run, A2, 2..=2);
             let calls = [read(id(1, 1), [0]), add(id(2, 1), &[(0, 7)])].map(|op| {
                 let call = ask(run, A1, op.clone());
-                let ret = run.answer(call).filter(|it| **it != Ret::TryAgain).cloned();
+                let ret = run.answer(call).filter(|ret| **ret != Ret::TryAgain).cloned();
                 let text = format!("A1 replied to {op:?} with {ret:?}, but A2 is the leader now, and its balance is 2");
                 run.expect(ret.is_none(), text);
                 call
             });
             run.heal();
-            count(run, A2, 3..=6);
+            count_up(run, A2, 3..=6);
             for call in calls {
                 expect_answer(run, call, Ret::TryAgain, "A1's response after it stepped down");
             }
         });
         // A1 hears of a later term, but nobody wins the election.
         script(t, None, |run| {
-            count(run, A1, 1..=1);
+            count_up(run, A1, 1..=1);
             run.isolate(A3);
             run.cut_link(A1, A2);
             let call = ask(run, A1, read(id(1, 1), [0]));
@@ -195,7 +195,7 @@ pub fn a_cut_off_leader_answers_no_read_and_no_write() {
 pub fn nothing_leaves_a_group_before_its_commit() {
     grade("CommitFirst", |t| {
         script(t, None, |run| {
-            count(run, A1, 1..=1);
+            count_up(run, A1, 1..=1);
             run.hold(A1, A2);
             run.hold(A1, A3);
             run.op(A1, shift(1, 0, A, B));
@@ -211,7 +211,7 @@ pub fn nothing_leaves_a_group_before_its_commit() {
             run.expect_of("Progress", sent_to_b(run, A1) > 0, text);
         });
         script(t, None, |run| {
-            count(run, A1, 1..=1);
+            count_up(run, A1, 1..=1);
             elect(run, B1);
             run.hold(B1, B2);
             run.hold(B1, B3);
@@ -227,7 +227,7 @@ pub fn a_message_reaches_any_leader_through_its_log() {
     grade("Progress", |t| {
         for (leader, lost) in [(B1, B2), (B2, B3), (B3, B1)] {
             script(t, None, |run| {
-                count(run, A1, 1..=1);
+                count_up(run, A1, 1..=1);
                 run.crash(lost);
                 elect(run, leader);
                 // The second message goes to the sender's own group.
@@ -255,7 +255,7 @@ pub fn a_message_reaches_any_leader_through_its_log() {
 pub fn each_leader_repeats_what_is_unconfirmed() {
     grade("Progress", |t| {
         script(t, None, |run| {
-            count(run, A1, 1..=1);
+            count_up(run, A1, 1..=1);
             // B has no leader, so it cannot confirm.
             ask(run, A1, shift(1, 0, A, B));
             for (leader, former) in [(A2, A1), (A1, A2)] {
@@ -295,9 +295,9 @@ pub fn each_leader_repeats_what_is_unconfirmed() {
 pub fn the_log_stays_short_on_every_server() {
     grade("Bounded", |t| {
         script(t, Some(16), |run| {
-            count(run, A1, 1..=12);
-            count_in_one_step(run, 13..=20);
-            count(run, A1, 21..=60);
+            count_up(run, A1, 1..=12);
+            count_up_in_one_commit(run, 13..=20);
+            count_up(run, A1, 21..=60);
             // Raft syncs a few times for each snapshot, and once for each entry.
             let syncs = run.count_syncs(A1);
             let text = format!(
@@ -308,7 +308,7 @@ pub fn the_log_stays_short_on_every_server() {
         });
         // An idle group's log grows too, because each new leader adds an entry without a command.
         script(t, Some(16), |run| {
-            count(run, A1, 1..=1);
+            count_up(run, A1, 1..=1);
             for leader in [A2, A1].repeat(30) {
                 elect(run, leader);
             }
@@ -321,26 +321,26 @@ pub fn a_server_continues_from_a_snapshot() {
     grade("SameState", |t| {
         // A3 has a snapshot of its own, falls behind, and gets the leader's.
         script(t, Some(4), |run| {
-            count(run, A1, 1..=5);
+            count_up(run, A1, 1..=5);
             run.isolate(A3);
-            count(run, A1, 6..=13);
+            count_up(run, A1, 6..=13);
             run.heal();
             run.run_for(ms(200));
             elect(run, A3);
-            count(run, A3, 14..=15);
+            count_up(run, A3, 14..=15);
         });
         // The snapshot comes later than it was due, and the servers then find it on their disks.
         script(t, Some(4), |run| {
-            count(run, A1, 1..=2);
-            count_in_one_step(run, 3..=5);
+            count_up(run, A1, 1..=2);
+            count_up_in_one_commit(run, 3..=5);
             crash(run, A);
             restart(run, A);
             elect(run, A2);
-            count(run, A2, 6..=7);
+            count_up(run, A2, 6..=7);
         });
         // An installed snapshot counts as the latest one.
         script(t, Some(4), |run| {
-            count(run, A1, 1..=3);
+            count_up(run, A1, 1..=3);
             run.run_for(ms(100));
             let installed = snapshot_index(run, A2);
             crash(run, A);

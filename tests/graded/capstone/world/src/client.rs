@@ -29,21 +29,21 @@ pub(crate) enum Outgoing {
 
 pub(crate) struct Client {
     /// The services that this world has.
-    present: Vec<Service>,
+    available: Vec<Service>,
     outbox: Mutex<Vec<Outgoing>>,
     /// The wall clock, in milliseconds since 1970.
     pub(crate) wall: AtomicU64,
     /// The state of the random generator.
-    draws: AtomicU64,
+    rng_state: AtomicU64,
 }
 
 impl Client {
-    pub(crate) fn new(present: Vec<Service>, seed: u64) -> Arc<Client> {
+    pub(crate) fn new(available: Vec<Service>, seed: u64) -> Arc<Client> {
         Arc::new(Client {
-            present,
+            available,
             outbox: Mutex::default(),
             wall: AtomicU64::new(0),
-            draws: AtomicU64::new(seed),
+            rng_state: AtomicU64::new(seed),
         })
     }
 
@@ -81,10 +81,10 @@ impl Client {
 
     fn assert_valid(&self, call: &Call) {
         assert!(
-            self.present.contains(&call.service()),
+            self.available.contains(&call.service()),
             "the shop calls the {}, but this test only runs {:?}. Only use a service in the requests and jobs of the stage that needs it",
             call.service().name(),
-            self.present
+            self.available
         );
         match call {
             Call::Fetch { .. } => return,
@@ -135,7 +135,7 @@ impl Host for Client {
     }
 
     fn random(&self) -> u64 {
-        sim::key::mix(self.draws.fetch_add(0x9e37_79b9_7f4a_7c15, Relaxed))
+        sim::key::mix(self.rng_state.fetch_add(0x9e37_79b9_7f4a_7c15, Relaxed))
     }
 }
 

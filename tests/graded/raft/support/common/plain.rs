@@ -19,12 +19,12 @@ pub trait Plain {
 
 /// Whether two values are the same.
 pub fn same<T: Plain + ?Sized>(a: &T, b: &T) -> bool {
-    let numbers = |value: &T| {
-        let mut all = Vec::new();
-        value.put(&mut all);
-        all
+    let encode = |value: &T| {
+        let mut numbers = Vec::new();
+        value.put(&mut numbers);
+        numbers
     };
-    numbers(a) == numbers(b)
+    encode(a) == encode(b)
 }
 
 /// As `check_eq` of a test and `expect_eq` of a script, for the lab's values.
@@ -37,18 +37,18 @@ pub trait Compare {
 impl Compare for Test {
     #[track_caller]
     fn same<T: Plain + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
-        self.check(same(&seen, &wanted), differs(message, &seen, &wanted));
+        self.check(same(&seen, &wanted), describe_mismatch(message, &seen, &wanted));
     }
 }
 
 impl<N: Node> Compare for Script<N> {
     #[track_caller]
     fn same<T: Plain + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
-        self.expect(same(&seen, &wanted), differs(message, &seen, &wanted));
+        self.expect(same(&seen, &wanted), describe_mismatch(message, &seen, &wanted));
     }
 }
 
-fn differs(message: impl Display, seen: &impl Debug, wanted: &impl Debug) -> String {
+fn describe_mismatch(message: impl Display, seen: &impl Debug, wanted: &impl Debug) -> String {
     format!("{message}: seen {}, wanted {}", shown(seen), shown(wanted))
 }
 
@@ -184,7 +184,7 @@ enums! {
         6: Compacted {} []
         7: Changed { index, membership } [index membership]
         8: Transferred {} []
-        9: Refused (why) [why]
+        9: Refused (reason) [reason]
     }
     KvRet {
         0: Done (before) [before]
@@ -193,7 +193,7 @@ enums! {
         3: NotLeader { hint } [hint]
         4: Changed {} []
         5: Transferred {} []
-        6: Refused (why) [why]
+        6: Refused (reason) [reason]
     }
     Known {
         0: New {} []
