@@ -44,15 +44,16 @@ fn expect_instances(
     let reply = run.call(Call::Passing { service: SERVICE.to_string() });
     let Reply::Instances(instances) = reply else { unreachable!("the registry lists instances") };
     let seen: Vec<&str> = instances.iter().map(|instance| instance.id.as_str()).collect();
+
     run.check(|history| {
+        if is_expected(&seen, history) {
+            return Ok(());
+        }
+
         let text = format!("{when}, the passing processes are {seen:?}, but {requirement}");
         let calls = history.sent.iter().filter(|sent| sent.call.service() == Service::Registry);
         let latest = calls.rev().take(6).map(|sent| sent.id.into());
-        if is_expected(&seen, history) {
-            Ok(())
-        } else {
-            Err(Violation::new(REGISTERED, text).about(latest))
-        }
+        Err(Violation::new(REGISTERED, text).about(latest))
     });
 }
 
@@ -73,17 +74,19 @@ impl Load {
     fn run(&mut self, run: &mut Run, seconds: u32, fans: u32) -> Range<SimTime> {
         let start = run.now();
         for tick in 0..seconds * 50 {
-            let (order, phase) = (self.ticks / 5, self.ticks % 5);
+            let order = self.ticks / 5;
             let show = [HAMLET, TOSCA][order as usize % 2];
-            match phase {
+            match self.ticks % 5 {
                 0 => drop(run.ask(self.target, buy(&format!("ann-{order}"), show, order / 2))),
                 1 | 3 => drop(run.ask(self.target, list(show))),
                 _ => {}
             }
+
             for _ in 0..fans / 50 {
                 run.ask(self.target, buy(&format!("bob-{}", self.fans), HAMLET, 499 - self.fans));
                 self.fans += 1;
             }
+
             if self.ticks.is_multiple_of(25) {
                 expect_passing(run, &BOTH, "under load");
             }
@@ -97,7 +100,8 @@ impl Load {
 /// The answer, if it has come within a second and is neither `Busy` nor `Unknown`.
 fn served(asked: &Asked) -> Option<&Answer> {
     let (at, answer) = asked.answer.as_ref()?;
-    let is_served = *at <= asked.at + ms(1_000) && !matches!(answer, Answer::Busy | Answer::Unknown);
+    let is_served =
+        *at <= asked.at + ms(1_000) && !matches!(answer, Answer::Busy | Answer::Unknown);
     is_served.then_some(answer)
 }
 
@@ -109,15 +113,22 @@ fn during<'h>(history: &'h History, period: &Range<SimTime>) -> Vec<&'h Asked> {
 #[track_caller]
 fn expect_served(run: &mut Run, period: &Range<SimTime>, percent: usize, when: &str) {
     run.check(|history| {
-        let all = during(history, period).into_iter();
-        let (orders, lists): (Vec<_>, Vec<_>) = all.partition(|asked| asked.request.order().is_some());
-        for (kind, mut asked) in [("orders", orders), ("lists", lists)] {
-            let all = asked.len();
-            asked.retain(|asked| served(asked).is_none_or(|answer| *answer == Answer::Failed));
-            let good = all - asked.len();
-            if good * 100 < all * percent {
-                let text = format!("{when}, the shop served {good} of {all} {kind} within a second, but must serve {percent}%");
-                return Err(Violation::new(RECOVERS, text).about([asked[0].id]));
+        let (orders, lists): (Vec<_>, Vec<_>) =
+            during(history, period).into_iter().partition(|asked| asked.request.order().is_some());
+
+        for (kind, requests) in [("orders", orders), ("lists", lists)] {
+            let total = requests.len();
+            let unserved: Vec<_> = requests
+                .into_iter()
+                .filter(|asked| served(asked).is_none_or(|answer| *answer == Answer::Failed))
+                .collect();
+            let served_count = total - unserved.len();
+            if served_count * 100 < total * percent {
+                let text = format!(
+                    "{when}, the shop served {served_count} of {total} {kind} within a second, \
+                     but must serve {percent}%"
+                );
+                return Err(Violation::new(RECOVERS, text).about([unserved[0].id]));
             }
         }
         Ok(())
@@ -134,11 +145,13 @@ pub fn the_usual_load_is_served() {
                 run.ask(shop(1), buy(&format!("cy-{seat}"), TOSCA, seat));
             }
             run.run_for(ms(1_000));
+
             let end = Load::at(BALANCER).run(run, 3, 0).end;
             run.run_for(ms(1_000));
             expect_served(run, &(start..end), 100, "under the usual load");
             large_theater().settle(run);
         });
+
         large_theater().script(t, |run| {
             run.run_for(START);
             let period = Load::at(shop(1)).run(run, 3, 0);
@@ -155,9 +168,16 @@ fn expect_sales(run: &mut Run, second: usize, period: &Range<SimTime>) {
         let mut orders = during(history, period);
         orders.retain(|asked| asked.request.order().is_some());
         let done = orders.iter().filter(|asked| served(asked) == Some(&Answer::Done)).count();
-        let text = format!("of the orders from second {second} of the burst, {done} were Done within a second, but at least 5 must be");
+        if done >= 5 {
+            return Ok(());
+        }
+
+        let text = format!(
+            "of the orders from second {second} of the burst, {done} were Done within a second, \
+             but at least 5 must be"
+        );
         let example = orders.iter().find(|asked| served(asked).is_none()).map(|asked| asked.id);
-        if done >= 5 { Ok(()) } else { Err(Violation::new(RECOVERS, text).about(example)) }
+        Err(Violation::new(RECOVERS, text).about(example))
     });
 }
 
@@ -191,14 +211,17 @@ pub fn the_shop_sells_during_a_burst_and_recovers() {
             load.run(run, 2, 0);
             let after = load.run(run, 2, 0);
             run.run_for(ms(1_000));
+
             expect_served(run, &after, 90, "starting two seconds after the burst");
             for (second, period) in (1..).zip(&burst) {
                 expect_sales(run, second, period);
             }
+
             large_theater().settle(run);
             expect_busy_did_nothing(run);
             repeat_refused_orders(run);
         });
+
         // The ledger stalls an order that has begun. No sweeper runs, so a hold stays visible.
         Theater::new(Features { shed: true, ..Features::NONE }).script(t, |run| {
             run.run_for(START);
@@ -209,6 +232,7 @@ pub fn the_shop_sells_during_a_burst_and_recovers() {
             run.run_for(ms(1_000));
             expect_busy_did_nothing(run);
         });
+
         let shedding = Theater::new(Features { shed: true, ..Features::NONE }).with_seats(2);
         shedding.at_limits(shop(1)).at_every_call(t, &OUTAGES, |run, trap| {
             let orders = [buy("ann-1", HAMLET, 0), pay("bob-1", 25)];
@@ -216,6 +240,7 @@ pub fn the_shop_sells_during_a_burst_and_recovers() {
             let ids = orders.each_ref().map(|order| try_once(run, shop(1), order));
             run.disarm(shop(1));
             until_arrived(run);
+
             expect_busy_did_nothing(run);
             let is_busy = run.answer(ids[1]) == Some(Answer::Busy);
             let is_charged =
@@ -224,9 +249,11 @@ pub fn the_shop_sells_during_a_burst_and_recovers() {
                 !(is_busy && is_charged),
                 "order bob-1 was told Busy, but was charged anyway",
             );
+
             try_once(run, shop(2), &orders[0]);
             seats(run, HAMLET);
         });
+
         large_theater().script(t, serve_after_lost_requests);
     });
 }
@@ -237,9 +264,10 @@ fn repeat_refused_orders(run: &mut Run) {
     for refusal in [Answer::Failed, Answer::Busy] {
         let is_refused = |asked: &&Asked| {
             asked.request.order().is_some()
-                && asked.answer.as_ref().is_some_and(|it| it.1 == refusal)
+                && asked.answer.as_ref().is_some_and(|(_, answer)| *answer == refusal)
         };
-        let order = run.history().requests.iter().find(is_refused).map(|asked| asked.request.clone());
+        let order =
+            run.history().requests.iter().find(is_refused).map(|asked| asked.request.clone());
         if let Some(order) = order {
             let wanted = if refusal == Answer::Busy { Answer::Done } else { Answer::Failed };
             expect(run, BALANCER, &order, wanted);
@@ -257,6 +285,7 @@ fn serve_after_lost_requests(run: &mut Run) {
             run.ask(shop(1), exact_seats(TOSCA));
             run.ask(shop(1), list(TOSCA));
         }
+
         if round % 2 == 0 {
             run.disarm(shop(1));
             run.pause(shop(1));
@@ -265,8 +294,10 @@ fn serve_after_lost_requests(run: &mut Run) {
         }
         run.run_for(ms(1_000));
     }
+
     run.disarm(shop(1));
     run.run_for(SETTLE);
+
     let mut load = Load::at(shop(1));
     load.run(run, 2, 0);
     let after = load.run(run, 1, 0);
@@ -282,6 +313,7 @@ fn leave(run: &mut Run) {
     while run.script.answer(id).is_none() && run.now() < deadline {
         run.run_for(ms(10));
     }
+
     let returned = run.script.answer(id).is_some();
     run.expect(returned, "shop-1 was told to leave, but `deregister` didn't return");
 }
@@ -292,19 +324,23 @@ pub fn processes_come_and_go() {
         theater().script(t, |run| {
             run.run_for(START);
             expect_passing(run, &BOTH, "a second after the start");
+
             run.crash(shop(2));
             run.run_for(REGISTRY_TTL + ms(200));
             expect_passing(run, &["shop-1"], "REGISTRY_TTL after shop-2 crashed");
             expect(run, BALANCER, &buy("ann-1", HAMLET, 0), Answer::Done);
+
             run.restart(shop(2));
             run.run_for(START);
             expect_passing(run, &BOTH, "a second after shop-2 restarted");
+
             leave(run);
             for _ in 0..8 {
                 expect_passing(run, &["shop-2"], "after shop-1 left");
                 run.run_for(ms(500));
             }
             expect(run, BALANCER, &buy("bob-1", HAMLET, 1), Answer::Done);
+
             // A process that has left still answers the requests that reach it.
             expect(run, shop(1), &buy("cy-1", HAMLET, 2), Answer::Done);
         });
@@ -325,6 +361,7 @@ pub fn a_forgotten_process_registers_again() {
             }
             expect(run, BALANCER, &buy("ann-1", HAMLET, 0), Answer::Done);
         });
+
         // The registry is down when a process starts, for a short or a long time, and returns at any moment of a round.
         for outage in (0..8).map(|step| ms(10) + ms(400) * step).chain([LONG_OUTAGE]) {
             registry_theater().script(t, |run| {
@@ -339,6 +376,7 @@ pub fn a_forgotten_process_registers_again() {
                 expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
             });
         }
+
         registry_theater().at_every_call(t, &OUTAGES, |run, trap| {
             forget_shop_1(run, trap);
             until_trap(run, REGISTRY_TTL);
@@ -370,18 +408,22 @@ pub fn registration_survives_a_fault_at_every_call() {
             run.run_for(REGISTRY_TTL + ms(200));
             run.restart(shop(1));
             run.arm(shop(1), Calls::To(Service::Registry), trap);
+
             run.run_for(REGISTRY_TTL);
             for _ in 0..16 {
                 expect_passing(run, &BOTH, "after only one failed call");
                 run.run_for(ms(250));
             }
             expect(run, BALANCER, &buy("ann-1", HAMLET, 0), Answer::Done);
+
             leave(run);
             run.disarm(shop(1));
             expect_passing(run, &["shop-2"], "after shop-1 left");
         });
+
         theater.script(t, leave_during_a_heartbeat);
         registry_theater().at_every_call(t, &faults, lose_one_heartbeat);
+
         let faults = [
             Fault::Delay(ms(400)),
             Fault::DelayAnswer(ms(400)),
@@ -392,6 +434,7 @@ pub fn registration_survives_a_fault_at_every_call() {
             forget_shop_1(run, trap);
             leave_during_a_call(run);
         });
+
         // The process has never been registered.
         registry_theater().at_every_call(t, &faults, |run, trap| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
@@ -403,6 +446,7 @@ pub fn registration_survives_a_fault_at_every_call() {
             run.arm(shop(1), Calls::WritesTo(Service::Registry), trap);
             leave_during_a_call(run);
         });
+
         // A heartbeat becomes due while a call of `deregister` is slow.
         for start in [START, START + ms(500)] {
             let slow = [Fault::Delay(ms(900)), Fault::DelayAnswer(ms(900)), Fault::LoseRequest];
@@ -422,17 +466,27 @@ fn lose_one_heartbeat(run: &mut Run, trap: Trap) {
     expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
     run.arm(shop(1), Calls::To(Service::Registry), trap);
     run.run_for(REGISTRY_TTL * 3);
+
     run.check(|history| {
         let heartbeats = history.effects.iter().filter(|effect| {
-            let is_heartbeat = matches!((&effect.call, &effect.reply), (Call::Register { .. }, _) | (Call::Beat { .. }, Reply::Whether(true)));
+            let is_heartbeat = matches!(
+                (&effect.call, &effect.reply),
+                (Call::Register { .. }, _) | (Call::Beat { .. }, Reply::Whether(true))
+            );
             is_heartbeat && effect.by == shop(1)
         });
-        let next = heartbeats.clone().skip(1).map(|effect| effect.at).chain([history.now]);
-        let Some((last, next)) = heartbeats.zip(next).find(|(last, next)| *next - last.at > REGISTRY_TTL) else {
+        let next_times = heartbeats.clone().skip(1).map(|effect| effect.at).chain([history.now]);
+        let Some((last, next)) =
+            heartbeats.zip(next_times).find(|(last, next)| *next - last.at > REGISTRY_TTL)
+        else {
             return Ok(());
         };
+
         let gap = next - last.at;
-        let text = format!("shop-1 stopped passing, because the registry got no heartbeat from it for {gap:?}. A lost call takes a second to fail");
+        let text = format!(
+            "shop-1 stopped passing, because the registry got no heartbeat from it for {gap:?}. \
+             A lost call takes a second to fail"
+        );
         Err(Violation::new(REGISTERED, text).about([last.id.into()]).since(next))
     });
 }
@@ -449,6 +503,7 @@ fn leave_during_a_call(run: &mut Run) {
 fn leave_for_good(run: &mut Run) {
     let leave_started = run.now();
     leave(run);
+
     // Only a registration that has ended with `Unknown` may arrive late.
     let is_excused = |history: &History| {
         history.effects.iter().any(|effect| {
@@ -456,15 +511,19 @@ fn leave_for_good(run: &mut Run) {
             is_late && history.sent.iter().any(|sent| sent.id == effect.id && sent.failed)
         })
     };
-    let (requirement, is_gone) = ("must not include shop-1", |seen: &[&str]| !seen.contains(&"shop-1"));
+    let requirement = "must not include shop-1";
+    let is_gone = |seen: &[&str]| !seen.contains(&"shop-1");
     for wait in [ms(0), ms(500), LATE] {
         run.run_for(wait);
         expect_instances(run, "after shop-1 left", requirement, |seen, history| {
             is_gone(seen) || is_excused(history)
         });
     }
+
     run.run_for(REGISTRY_TTL);
-    expect_instances(run, "REGISTRY_TTL after the last late call", requirement, |seen, _| is_gone(seen));
+    expect_instances(run, "REGISTRY_TTL after the last late call", requirement, |seen, _| {
+        is_gone(seen)
+    });
 }
 
 /// Shop 1 leaves while its heartbeat is on its way. The registry may then answer that it does not know the process.
@@ -472,9 +531,11 @@ fn leave_during_a_heartbeat(run: &mut Run) {
     run.run_for(START);
     run.arm(shop(1), Calls::WritesTo(Service::Registry), Trap::at(0, Fault::Delay(ms(400))));
     until_trap(run, REGISTRY_TTL);
+
     leave(run);
     let left = run.now();
     run.run_for(REGISTRY_TTL);
+
     run.check(|history| {
         let mut later = history.sent.iter().filter(|sent| sent.by == shop(1) && sent.at > left);
         let Some(again) = later.find(|sent| matches!(sent.call, Call::Register { .. })) else {
@@ -503,6 +564,7 @@ pub fn four_orders_at_once_are_admitted() {
                 run.ask(shop(1), buy(&format!("cy-{seat}"), TOSCA, seat));
             }
             run.run_for(ms(1_100));
+
             let period = start..run.now();
             expect_served(run, &period, 100, "without any other load");
         });

@@ -34,10 +34,12 @@ impl Checker<TallyServer> for SnapshotWhenDue {
         if view.log < every {
             return Ok(());
         }
-        let (node, now, entries) = (step.node, step.now, view.log);
+
+        let node = step.node;
         let text = format!(
-            "{node} at {now} has applied {entries} entries since its latest snapshot, but \
-             `compact` has to take a new one once there are at least {every}"
+            "{node} at {} has applied {} entries since its latest snapshot, but `compact` has to \
+             take a new one once there are at least {every}",
+            step.now, view.log
         );
         Err(Violation::new("Bounded", text).at([node]))
     }
@@ -53,6 +55,7 @@ fn script(t: &mut Test, snapshot_every: Option<u64>, steps: impl FnOnce(&mut Run
     scenario.places.retain(|place| group_of::<TallyServer>(place.addr) != C);
     // Heartbeats would be most of the replay.
     scenario.show.dull = |msg| matches!(msg, Wire::Raft(_));
+
     t.script(&scenario, (SameState::default(), Bounded, SnapshotWhenDue(snapshot_every)), |run| {
         elect(run, A1);
         steps(run)
@@ -112,7 +115,9 @@ fn sent_to_b(run: &Run, from: Addr) -> usize {
 fn expect_repeats(run: &mut Run, leader: Addr, when: &str, mut step: impl FnMut(&mut Run)) {
     for _ in 0..3 {
         let before = sent_to_b(run, leader);
-        (0..3).for_each(|_| step(run));
+        for _ in 0..3 {
+            step(run);
+        }
         let text = format!(
             "{leader} didn't resend the Ping for 60 ms {when}, but a leader has to repeat its \
              messages every {REPEAT:?}"
@@ -147,10 +152,12 @@ pub fn the_leader_answers_and_a_follower_does_not() {
             expect_answer(run, call, Ret::TryAgain, "a follower's response");
             let call = ask(run, A1, read(id(1, 1), [0]));
             expect_answer(run, call, balances(&[(0, 2)]), "the leader's response to a read");
+
             elect(run, A2);
             count_up(run, A2, 3..=4);
             let call = ask(run, A1, read(id(1, 2), [0]));
             expect_answer(run, call, Ret::TryAgain, "the former leader's response");
+
             let call = ask(run, B1, read(id(1, 2), [0]));
             expect_answer(run, call, Ret::TryAgain, "the response in a group without a leader");
         });
@@ -165,19 +172,27 @@ pub fn a_cut_off_leader_answers_no_read_and_no_write() {
             run.isolate(A1);
             elect(run, A2);
             count_up(run, A2, 2..=2);
+
             let calls = [read(id(1, 1), [0]), add(id(2, 1), &[(0, 7)])].map(|op| {
                 let call = ask(run, A1, op.clone());
                 let ret = run.answer(call).filter(|ret| **ret != Ret::TryAgain).cloned();
-                let text = format!("A1 replied to {op:?} with {ret:?}, but A2 is the leader now, and its balance is 2");
-                run.expect(ret.is_none(), text);
+                run.expect(
+                    ret.is_none(),
+                    format!(
+                        "A1 replied to {op:?} with {ret:?}, but A2 is the leader now, and its \
+                         balance is 2"
+                    ),
+                );
                 call
             });
+
             run.heal();
             count_up(run, A2, 3..=6);
             for call in calls {
                 expect_answer(run, call, Ret::TryAgain, "A1's response after it stepped down");
             }
         });
+
         // A1 hears of a later term, but nobody wins the election.
         script(t, None, |run| {
             count_up(run, A1, 1..=1);
@@ -185,8 +200,12 @@ pub fn a_cut_off_leader_answers_no_read_and_no_write() {
             run.cut_link(A1, A2);
             let call = ask(run, A1, read(id(1, 1), [0]));
             elect(run, A2);
-            let what = "A1's response after it stepped down, with no new leader yet,";
-            expect_answer(run, call, Ret::TryAgain, what);
+            expect_answer(
+                run,
+                call,
+                Ret::TryAgain,
+                "A1's response after it stepped down, with no new leader yet,",
+            );
         });
     });
 }
@@ -200,24 +219,33 @@ pub fn nothing_leaves_a_group_before_its_commit() {
             run.hold(A1, A3);
             run.op(A1, shift(1, 0, A, B));
             run.run_for(ms(120));
-            let text = "A1 sent a Ping to group B, but only A1 has the entry that causes it";
-            run.expect(sent_to_b(run, A1) == 0, text);
+            run.expect(
+                sent_to_b(run, A1) == 0,
+                "A1 sent a Ping to group B, but only A1 has the entry that causes it",
+            );
+
             run.hold_all();
             run.release(A1, A2);
             run.release(A2, A1);
             run.release(A1, A1);
             run.run_for(ms(20));
-            let text = "the entry is committed, but A1 hasn't sent a Ping to group B";
-            run.expect_of("Progress", sent_to_b(run, A1) > 0, text);
+            run.expect_of(
+                "Progress",
+                sent_to_b(run, A1) > 0,
+                "the entry is committed, but A1 hasn't sent a Ping to group B",
+            );
         });
+
         script(t, None, |run| {
             count_up(run, A1, 1..=1);
             elect(run, B1);
             run.hold(B1, B2);
             run.hold(B1, B3);
             ask(run, A1, shift(1, 0, A, B));
-            let text = "B1 sent a Pong, but only B1 has the entry with the Ping";
-            run.expect(run.count_sent(B1, A1, |_| true) == 0, text);
+            run.expect(
+                run.count_sent(B1, A1, |_| true) == 0,
+                "B1 sent a Pong, but only B1 has the entry with the Ping",
+            );
         });
     });
 }
@@ -230,6 +258,7 @@ pub fn a_message_reaches_any_leader_through_its_log() {
                 count_up(run, A1, 1..=1);
                 run.crash(lost);
                 elect(run, leader);
+
                 // The second message goes to the sender's own group.
                 for (number, to, receiver) in [(1, B, leader), (2, A, A1)] {
                     let call = ask(run, A1, shift(number, 0, A, to));
@@ -240,6 +269,7 @@ pub fn a_message_reaches_any_leader_through_its_log() {
                     let what = format!("the response after a Ping to group {to:?} and its Pong");
                     expect_answer(run, call, Ret::Moved, &what);
                 }
+
                 let sent = sent_to_b(run, A2) + sent_to_b(run, A3);
                 run.expect_of(
                     "Budget",
@@ -258,15 +288,20 @@ pub fn each_leader_repeats_what_is_unconfirmed() {
             count_up(run, A1, 1..=1);
             // B has no leader, so it cannot confirm.
             ask(run, A1, shift(1, 0, A, B));
+
             for (leader, former) in [(A2, A1), (A1, A2)] {
                 run.run_for(ms(200));
                 elect(run, leader);
                 let before = sent_to_b(run, former);
                 expect_repeats(run, leader, "after it was elected", |run| run.run_for(ms(20)));
-                let text = format!("{former} is no longer the leader, but it still sends the Ping");
-                run.expect_of("Budget", sent_to_b(run, former) == before, text);
+                run.expect_of(
+                    "Budget",
+                    sent_to_b(run, former) == before,
+                    format!("{former} is no longer the leader, but it still sends the Ping"),
+                );
             }
         });
+
         script(t, None, |run| {
             elect(run, B1);
             run.drop_next(B1, A1, 1);
@@ -279,6 +314,7 @@ pub fn each_leader_repeats_what_is_unconfirmed() {
                 "the response after a lost Pong and a second Ping",
             );
         });
+
         script(t, None, |run| {
             ask(run, A1, shift(1, 0, A, B));
             let mut number = 1;
@@ -298,6 +334,7 @@ pub fn the_log_stays_short_on_every_server() {
             count_up(run, A1, 1..=12);
             count_up_in_one_commit(run, 13..=20);
             count_up(run, A1, 21..=60);
+
             // Raft syncs a few times for each snapshot, and once for each entry.
             let syncs = run.count_syncs(A1);
             let text = format!(
@@ -306,6 +343,7 @@ pub fn the_log_stays_short_on_every_server() {
             );
             run.expect_of("Budget", syncs < 100, text);
         });
+
         // An idle group's log grows too, because each new leader adds an entry without a command.
         script(t, Some(16), |run| {
             count_up(run, A1, 1..=1);
@@ -324,31 +362,39 @@ pub fn a_server_continues_from_a_snapshot() {
             count_up(run, A1, 1..=5);
             run.isolate(A3);
             count_up(run, A1, 6..=13);
+
             run.heal();
             run.run_for(ms(200));
             elect(run, A3);
             count_up(run, A3, 14..=15);
         });
+
         // The snapshot comes later than it was due, and the servers then find it on their disks.
         script(t, Some(4), |run| {
             count_up(run, A1, 1..=2);
             count_up_in_one_commit(run, 3..=5);
+
             crash(run, A);
             restart(run, A);
             elect(run, A2);
             count_up(run, A2, 6..=7);
         });
+
         // An installed snapshot counts as the latest one.
         script(t, Some(4), |run| {
             count_up(run, A1, 1..=3);
             run.run_for(ms(100));
             let installed = snapshot_index(run, A2);
+
             crash(run, A);
             restart(run, A);
             elect(run, A2);
-            let text = "A2 took a snapshot only one entry after the one that it installed. Does \
-                        `Install` update `applied` and `compacted`?";
-            run.expect_of("Budget", snapshot_index(run, A2) == installed, text);
+            run.expect_of(
+                "Budget",
+                snapshot_index(run, A2) == installed,
+                "A2 took a snapshot only one entry after the one that it installed. Does \
+                 `Install` update `applied` and `compacted`?",
+            );
         });
     });
 }
@@ -363,10 +409,12 @@ pub fn a_raft_group_that_is_down_stops_only_what_needs_it() {
     grade("Independence", |t| {
         play(t, |run: &mut Script<OnRaft>| {
             expect(run, "a deposit", add(id(0, 1), &[(2, 5)]), balances(&[(2, 105)]));
+
             crash(run, C);
             let transfer = add(id(0, 2), &[(0, -30), (1, 30)]);
             let what = "a transfer, while C is down";
             expect_independent(run, what, transfer, balances(&[(0, 70), (1, 130)]));
+
             restart(run, C);
             expect(run, "a read", read(id(0, 3), [1, 2]), balances(&[(1, 130), (2, 105)]));
         });

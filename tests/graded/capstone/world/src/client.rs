@@ -73,6 +73,7 @@ impl Client {
         at: Option<&'static Location<'static>>,
     ) -> Result<Reply> {
         self.assert_valid(&call);
+
         let (sender, result) = oneshot::channel();
         let request = REQUEST.try_with(|request| *request).ok();
         self.push(Outgoing::Call(call, request, at, sender));
@@ -82,10 +83,12 @@ impl Client {
     fn assert_valid(&self, call: &Call) {
         assert!(
             self.available.contains(&call.service()),
-            "the shop calls the {}, but this test only runs {:?}. Only use a service in the requests and jobs of the stage that needs it",
+            "the shop calls the {}, but this test only runs {:?}. Only use a service in the \
+             requests and jobs of the stage that needs it",
             call.service().name(),
             self.available
         );
+
         match call {
             Call::Fetch { .. } => return,
             Call::Post { transfer, .. } => transfer.assert_valid(),
@@ -103,13 +106,21 @@ impl Client {
 /// The signatures are those that `async_trait` writes. Its own bodies run only when they are awaited, and then no longer know the
 /// line that has called.
 macro_rules! calls {
-    ($(fn $name:ident<$($life:lifetime),*>($($arg:ident: $type:ty),*) -> $out:ty { $call:expr, $reply:pat => $result:expr })*) => {$(
-        fn $name<'c, $($life,)* 'f>(&'c self, $($arg: $type),*) -> Pin<Box<dyn Future<Output = Result<$out>> + Send + 'f>>
+    ($(
+        fn $name:ident<$($life:lifetime),*>($($arg:ident: $type:ty),*) -> $out:ty {
+            $call:expr, $reply:pat => $result:expr
+        }
+    )*) => {$(
+        fn $name<'c, $($life,)* 'f>(
+            &'c self,
+            $($arg: $type),*
+        ) -> Pin<Box<dyn Future<Output = Result<$out>> + Send + 'f>>
         where
             'c: 'f,
             $($life: 'f,)*
         {
-            let (call, at) = ($call, Location::caller());
+            let call = $call;
+            let at = Location::caller();
             Box::pin(async move {
                 match self.call(call, Some(at)).await? {
                     $reply => Ok($result),
@@ -142,13 +153,16 @@ impl Host for Client {
 impl Store for Client {
     calls! {
         fn get<'x>(key: &'x str) -> Option<String> {
-            Call::Get { key: key.into() }, Reply::Value(value) => value
+            Call::Get { key: key.into() },
+            Reply::Value(value) => value
         }
         fn put<'x, 'y>(key: &'x str, value: &'y str) -> () {
-            Call::Put { key: key.into(), value: value.into() }, Reply::Done => ()
+            Call::Put { key: key.into(), value: value.into() },
+            Reply::Done => ()
         }
         fn swap<'x, 'y, 'z>(key: &'x str, from: Option<&'y str>, to: &'z str) -> bool {
-            Call::Swap { key: key.into(), from: from.map(String::from), to: to.into() }, Reply::Whether(swapped) => swapped
+            Call::Swap { key: key.into(), from: from.map(String::from), to: to.into() },
+            Reply::Whether(swapped) => swapped
         }
     }
 }
@@ -156,19 +170,24 @@ impl Store for Client {
 impl Ledger for Client {
     calls! {
         fn post<'x, 'y>(key: &'x str, transfer: &'y Transfer) -> Posted {
-            Call::Post { key: key.into(), transfer: transfer.clone() }, Reply::Posted(posted) => posted
+            Call::Post { key: key.into(), transfer: transfer.clone() },
+            Reply::Posted(posted) => posted
         }
         fn void<'x>(key: &'x str) -> Receipt {
-            Call::Void { key: key.into() }, Reply::Receipt(Some(receipt)) => receipt
+            Call::Void { key: key.into() },
+            Reply::Receipt(Some(receipt)) => receipt
         }
         fn receipt<'x>(key: &'x str) -> Option<Receipt> {
-            Call::Receipt { key: key.into() }, Reply::Receipt(receipt) => receipt
+            Call::Receipt { key: key.into() },
+            Reply::Receipt(receipt) => receipt
         }
         fn open<'x>(account: &'x Account, balance: u32) -> bool {
-            Call::Open { account: account.clone(), balance }, Reply::Whether(opened) => opened
+            Call::Open { account: account.clone(), balance },
+            Reply::Whether(opened) => opened
         }
         fn balance<'x>(account: &'x Account) -> Option<u64> {
-            Call::Balance { account: account.clone() }, Reply::Balance(balance) => balance
+            Call::Balance { account: account.clone() },
+            Reply::Balance(balance) => balance
         }
     }
 }
@@ -176,13 +195,16 @@ impl Ledger for Client {
 impl Locks for Client {
     calls! {
         fn acquire<'x, 'y>(name: &'x str, owner: &'y str, ttl: Duration) -> Option<Token> {
-            Call::Acquire { name: name.into(), owner: owner.into(), ttl }, Reply::Token(token) => token
+            Call::Acquire { name: name.into(), owner: owner.into(), ttl },
+            Reply::Token(token) => token
         }
         fn renew<'x>(name: &'x str, token: Token, ttl: Duration) -> bool {
-            Call::Renew { name: name.into(), token, ttl }, Reply::Whether(renewed) => renewed
+            Call::Renew { name: name.into(), token, ttl },
+            Reply::Whether(renewed) => renewed
         }
         fn release<'x>(name: &'x str, token: Token) -> () {
-            Call::Release { name: name.into(), token }, Reply::Done => ()
+            Call::Release { name: name.into(), token },
+            Reply::Done => ()
         }
     }
 }
@@ -190,10 +212,12 @@ impl Locks for Client {
 impl Log for Client {
     calls! {
         fn publish<'x, 'y>(key: &'x str, value: &'y str) -> () {
-            Call::Publish { key: key.into(), value: value.into() }, Reply::Published(_) => ()
+            Call::Publish { key: key.into(), value: value.into() },
+            Reply::Published(_) => ()
         }
         fn fetch<>(from: Offset) -> Vec<Record> {
-            Call::Fetch { from }, Reply::Records(records) => records
+            Call::Fetch { from },
+            Reply::Records(records) => records
         }
     }
 }
@@ -201,13 +225,16 @@ impl Log for Client {
 impl Cache for Client {
     calls! {
         fn get<'x>(key: &'x str) -> Option<Cached> {
-            Call::CacheGet { key: key.into() }, Reply::Cached(item) => item
+            Call::CacheGet { key: key.into() },
+            Reply::Cached(item) => item
         }
         fn put<'x, 'y>(key: &'x str, value: &'y str, ttl: Duration, mode: Mode) -> bool {
-            Call::CachePut { key: key.into(), value: value.into(), ttl, mode }, Reply::Whether(stored) => stored
+            Call::CachePut { key: key.into(), value: value.into(), ttl, mode },
+            Reply::Whether(stored) => stored
         }
         fn delete<'x>(key: &'x str) -> () {
-            Call::CacheDelete { key: key.into() }, Reply::Done => ()
+            Call::CacheDelete { key: key.into() },
+            Reply::Done => ()
         }
     }
 }
@@ -215,16 +242,20 @@ impl Cache for Client {
 impl Registry for Client {
     calls! {
         fn register<'x>(instance: &'x Instance, ttl: Duration) -> () {
-            Call::Register { instance: instance.clone(), ttl }, Reply::Done => ()
+            Call::Register { instance: instance.clone(), ttl },
+            Reply::Done => ()
         }
         fn beat<'x>(id: &'x str) -> bool {
-            Call::Beat { id: id.into() }, Reply::Whether(known) => known
+            Call::Beat { id: id.into() },
+            Reply::Whether(known) => known
         }
         fn deregister<'x>(id: &'x str) -> () {
-            Call::Deregister { id: id.into() }, Reply::Done => ()
+            Call::Deregister { id: id.into() },
+            Reply::Done => ()
         }
         fn passing<'x>(service: &'x str) -> Vec<Instance> {
-            Call::Passing { service: service.into() }, Reply::Instances(instances) => instances
+            Call::Passing { service: service.into() },
+            Reply::Instances(instances) => instances
         }
     }
 }

@@ -118,8 +118,8 @@ structs! {
     }
     SnapshotTaken { term round last_included_index result }
     View {
-        role current_term voted_for leader_id commit_index last_applied snapshot_index snapshot_term log match_index
-        membership membership_index lease_until dropped_bytes
+        role current_term voted_for leader_id commit_index last_applied snapshot_index snapshot_term
+        log match_index membership membership_index lease_until dropped_bytes
     }
     KvView { raft applied store sessions }
 }
@@ -207,57 +207,73 @@ impl Plain for LocalTime {
         to.push(self.as_micros());
     }
 }
+
 impl Plain for Command {
     fn put(&self, to: &mut Vec<u64>) {
         self.bytes().put(to);
     }
 }
+
 impl Plain for str {
     fn put(&self, to: &mut Vec<u64>) {
         self.as_bytes().put(to);
     }
 }
+
 impl Plain for String {
     fn put(&self, to: &mut Vec<u64>) {
         self.as_bytes().put(to);
     }
 }
+
 impl<T: Plain + ?Sized> Plain for &T {
     fn put(&self, to: &mut Vec<u64>) {
         (**self).put(to);
     }
 }
+
 impl<T: Plain> Plain for Option<T> {
     fn put(&self, to: &mut Vec<u64>) {
         self.as_slice().put(to);
     }
 }
+
 impl<T: Plain> Plain for [T] {
     fn put(&self, to: &mut Vec<u64>) {
         self.len().put(to);
-        self.iter().for_each(|one| one.put(to));
+        for item in self {
+            item.put(to);
+        }
     }
 }
+
 impl<T: Plain, const N: usize> Plain for [T; N] {
     fn put(&self, to: &mut Vec<u64>) {
         self.as_slice().put(to);
     }
 }
+
 impl<T: Plain> Plain for Vec<T> {
     fn put(&self, to: &mut Vec<u64>) {
         self.as_slice().put(to);
     }
 }
+
 impl<T: Plain> Plain for BTreeSet<T> {
     fn put(&self, to: &mut Vec<u64>) {
         self.len().put(to);
-        self.iter().for_each(|one| one.put(to));
+        for item in self {
+            item.put(to);
+        }
     }
 }
+
 impl<K: Plain, V: Plain> Plain for BTreeMap<K, V> {
     fn put(&self, to: &mut Vec<u64>) {
         self.len().put(to);
-        self.iter().for_each(|one| one.put(to));
+        for entry in self {
+            entry.put(to);
+        }
     }
 }
 
