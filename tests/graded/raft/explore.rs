@@ -12,7 +12,7 @@ use sim::interactive::{self, Scene};
 use sim::{Checker, Event, Step, Violation, grade, ms};
 use support::*;
 
-/// A request for each operation to each server.
+/// Pairs each server with each operation.
 fn each(servers: &[Addr], ops: &[Op]) -> Vec<(Addr, Op)> {
     let of = |server: &Addr| {
         let server = *server;
@@ -21,8 +21,8 @@ fn each(servers: &[Addr], ops: &[Op]) -> Vec<(Addr, Op)> {
     servers.iter().flat_map(of).collect()
 }
 
-/// Before stage 3 there is no disk: a server that crashes forgets its vote and its log, and no code
-/// of these stages can prevent that. So the run is judged up to the first crash.
+/// Checks safety only up to the first crash. Before stage 3 there's no disk, so a server that
+/// crashes forgets its vote and its log, no matter what the learner's code does.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct UntilACrash {
     safety: Safety,

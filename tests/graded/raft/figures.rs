@@ -85,7 +85,8 @@ fn blocks_after_commit() -> bool {
     })
 }
 
-/// Their timers fire only when the script says so. So PreVote, CheckQuorum and leases are off.
+/// Returns servers whose timers only fire when the script says so, which is why PreVote,
+/// CheckQuorum and leases are off.
 fn servers() -> Scenario<Raft> {
     let mut scenario = Scenario::new("raft");
     for server in VOTERS {

@@ -58,7 +58,8 @@ fn scene(name: &str, scenario: Scenario<Raft>, checker: impl Checker<Raft>) -> S
         .firing(|timer| matches!(timer, Timer::Election))
 }
 
-/// Needs only the tasks of stage 1. No server restarts, because without a disk it would forget its vote.
+/// Needs only the tasks of stage 1. No server restarts, because without a disk it would forget its
+/// vote.
 fn elections() -> AnyScene {
     let of_servers = ["crash", "pause", "resume", "fire"];
     let of_network = ["isolate", "rejoin", "cut", "heal", "drop", "hold", "release", "copy"];

@@ -20,7 +20,8 @@ pub fn scenes() -> Vec<AnyScene> {
     vec![by_hand.erased(), logs("three-logs", running).erased(), store(), snapshots()]
 }
 
-/// The servers append only what moves ask for: `a`, `b`, and so on.
+/// Returns a scene whose servers only append the commands that the player sends: `a`, `b`, and so
+/// on.
 fn logs(name: &str, scenario: Scenario<Raft>) -> Scene<Raft> {
     let checker = <(ElectionSafety, LeaderCompleteness, StateMachineSafety)>::default();
     Scene::new(name, PACE, scenario.with_delay(DELAY), checker)

@@ -13,14 +13,15 @@ use sim::explore::{Budget, Scope};
 use sim::{Faults, Scenario, Strike, grade, ms};
 use std::time::Duration;
 
-/// A server of `servers` whose log has these terms.
+/// Boots S1 as a member of `servers`, with a log whose entries have these terms.
 fn one(servers: &[Addr], log: &[u64]) -> One {
     let cfg =
         Config { initial_log: entries(1, log), ..Config::of_stage(1, servers.iter().copied()) };
     One::boot(S1, cfg)
 }
 
-/// The answer to a request for a vote: the receiver, the term, and whether the vote is granted.
+/// Returns the recipient and term of a vote, and whether it was granted, if that's the only message
+/// in `sent`.
 fn answer(sent: &[(Addr, Msg)]) -> Option<(Addr, Term, bool)> {
     match sent {
         [(to, Msg::Vote(Vote { term, vote_granted }))] => Some((*to, *term, *vote_granted)),

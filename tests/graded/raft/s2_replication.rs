@@ -17,7 +17,7 @@ use sim::explore::{Budget, Scope};
 use sim::{Faults, Strike, grade, ms};
 use std::time::Duration;
 
-/// A server of `servers` whose log has these terms.
+/// Boots `me` as a member of `servers`, with a log whose entries have these terms.
 fn one(me: Addr, servers: &[Addr], log: &[u64]) -> One {
     let cfg =
         Config { initial_log: entries(1, log), ..Config::of_stage(2, servers.iter().copied()) };

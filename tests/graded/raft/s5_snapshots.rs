@@ -35,13 +35,13 @@ fn small(stage: u32, servers: &[Addr], every: u64) -> KvConfig {
     KvConfig { raft: Config { chunk_bytes: 16, ..kv.raft }, compact_every: Some(every) }
 }
 
-/// The same, but the whole image is in one message.
+/// Like [`compacting`], but the whole image fits in one message.
 fn in_one_piece(every: u64) -> Scenario<Kv> {
     let cfg = KvConfig { compact_every: Some(every), ..kv_by_hand(kv(5, &THREE)) };
     stores_of(&THREE, |_| cfg.clone())
 }
 
-/// These servers take no snapshots of their own: they have only those of the leaders.
+/// Keeps `servers` from taking snapshots, so they only have the ones that a leader sends them.
 fn none_by(servers: &[Addr], scene: Scenario<Kv>) -> Scenario<Kv> {
     scene.configured(|server, cfg| {
         if servers.contains(&server) {
@@ -70,7 +70,7 @@ impl Checker<Kv> for Cuts {
     }
 }
 
-/// Appends n, n+1, … to `x`, as writes of client 1.
+/// Has client 1 append each number in `seqs` to `x`.
 #[track_caller]
 fn fill(w: &mut Shop, server: Addr, seqs: std::ops::RangeInclusive<u64>) {
     for seq in seqs {
@@ -78,12 +78,12 @@ fn fill(w: &mut Shop, server: Addr, seqs: std::ops::RangeInclusive<u64>) {
     }
 }
 
-/// "1 2 … n ".
+/// Returns "1 2 … n ".
 fn texts(n: u64) -> String {
     (1..=n).map(|n| format!("{n} ")).collect()
 }
 
-/// All servers show this value, after the same entry.
+/// Checks that all `servers` have applied the same number of entries, and that `x` is "1 2 … n ".
 #[track_caller]
 fn all_have(w: &mut Shop, servers: &[Addr], n: u64) {
     let most = servers.iter().map(|s| shop(w, *s).applied.0).max();

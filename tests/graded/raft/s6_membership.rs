@@ -1,4 +1,5 @@
-//! Stage 6: the members change, a leader that works is not disturbed, and reads need no round.
+//! Stage 6: membership changes, keeping a working leader in place, and reads that don't need a
+//! round of heartbeats.
 
 mod change_rules;
 mod changes;
@@ -25,7 +26,7 @@ fn all() -> (Safety, Told, UsableConfigs) {
     Default::default()
 }
 
-/// Why a change may never end although its entry is committed.
+/// A hint for when a change never finishes, even though its entry is committed.
 const NEVER_DONE: &str = "(`heard_follower` finishes a change if task 2.6 passes the commit index \
      from before the reply)";
 
@@ -98,7 +99,7 @@ fn pre_vote(term: u64, last: (u64, u64)) -> Msg {
     Msg::PreVote(m)
 }
 
-/// The first answer to a change.
+/// Requests a change, and returns the immediate response, if there is one.
 fn asks(one: &mut Alone<Raft>, change: Change) -> Option<Ret> {
     let (number, _) = one.ask(Op::Change(change));
     one.answer(number)
@@ -116,13 +117,13 @@ fn learner() -> Alone<Raft> {
     one
 }
 
-/// A server that has received no message of a leader for 1 s.
+/// Lets 1 s pass without any message from a leader.
 fn leaderless(mut one: Alone<Raft>) -> Alone<Raft> {
     one.wait(ms(1_000));
     one
 }
 
-/// The answer to a pre-vote: whether it is a consent, and the term.
+/// Finds the reply to a pre-vote, and returns whether it was granted, and its term.
 fn said(sent: Vec<(Addr, Msg)>) -> Option<(bool, u64)> {
     sent.into_iter().find_map(|(_, msg)| match msg {
         Msg::PreVoted(m) => Some((m.vote_granted, m.term.0)),
@@ -130,7 +131,7 @@ fn said(sent: Vec<(Addr, Msg)>) -> Option<(bool, u64)> {
     })
 }
 
-/// S2 starts an election `s2` after the last message of a leader, and S3 `s3` after it.
+/// Fixes the election timeouts that S2 and S3 draw at `s2` and `s3`.
 #[track_caller]
 fn draws<N: Server>(w: &mut Script<N>, s2: Duration, s3: Duration) {
     w.next_within(S2, &[s2; 400]);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 const LABEL: &str = "G-I12 SnapshotLabel";
 const ONCE: &str = "G-I9 ExactlyOnce";
 
-/// **G-I12 SnapshotLabel**, as `invariants.md` words it. Replays the committed entries, and
+/// **G-I12 SnapshotLabel**, as defined in `invariants.md`. Replays the committed entries, and
 /// compares the result with each server's state. If the *writes* in the state differ from those in
 /// the log, it reports **G-I9**.
 ///
@@ -19,9 +19,9 @@ pub struct Content {
     seen: Map<(u64, u64), (Held, u64)>,
     /// The state after each committed entry, and the term of this entry.
     states: Vec<(u64, Arc<State>)>,
-    /// What each running server has shown last: the ends of its log, its commit index and its
+    /// Each running server's last known state: both ends of its log, its commit index and its
     /// applied index.
-    #[allow(clippy::type_complexity)] // told in the line above
+    #[allow(clippy::type_complexity)] // explained above
     shown: Map<Addr, ([(u64, u64); 2], u64, u64)>,
 }
 

@@ -5,16 +5,17 @@ use sim::{Checker, Map, Step, Violation};
 
 const NAME: &str = "G-I7 DurableVote";
 
-/// **G-I7 DurableVote**, as `invariants.md` words it.
+/// **G-I7 DurableVote**, as defined in `invariants.md`.
 ///
-/// A vote is a message: the answer to a candidate, or a candidate's request, which contains its
-/// vote for itself. An acknowledged entry may be deleted only after a message of a later leader.
+/// We detect votes in messages: a reply to a candidate, or a candidate's request, which implies a
+/// vote for itself. A server may only delete an acknowledged entry after a message from a later
+/// leader.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct DurableVote {
     /// The last vote of each server.
     votes: Map<Addr, (u64, Addr)>,
-    /// What each server has acknowledged, or counts as its own copy on a leader: the term of the
-    /// leader, the index, and the term of this entry.
+    /// The entry that each server has acknowledged (or, as a leader, counted as its own copy): the
+    /// leader's term, the entry's index, and the entry's term.
     kept: Map<Addr, (u64, u64, u64)>,
 }
 
@@ -68,8 +69,8 @@ impl DurableVote {
         Ok(())
     }
 
-    /// The term of the acknowledged entry is read from a log that contains it: the server's own, or
-    /// the leader's if the server shows nothing at the moment.
+    /// Records an acknowledgment. Looks up the entry's term in the server's own log, or in the
+    /// leader's if the server has no view right now.
     fn acknowledged<N>(&mut self, step: &Step<'_, N>, term: Term, index: Index)
     where
         N: Node<Msg = Msg, View: AsRef<View>>,

@@ -3,8 +3,8 @@ use dist_raft::{Msg, View};
 use node::{Addr, Node};
 use sim::{Checker, Map, Step, Violation};
 
-/// **G-I1 ElectionSafety**, as `invariants.md` words it. A leader is a server that shows this role,
-/// or that sends a message which only leaders send.
+/// **G-I1 ElectionSafety**, as defined in `invariants.md`. A leader is a server that shows this
+/// role, or that sends a message which only leaders send.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ElectionSafety {
     leaders: Map<u64, Addr>,

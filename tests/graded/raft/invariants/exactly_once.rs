@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 
 const NAME: &str = "G-I9 ExactlyOnce";
 
-/// **G-I9 ExactlyOnce**, as `invariants.md` words it. Checks that no text is twice in a value, that
-/// every copy of a write gets the same answer, and that the number of a client's last write
-/// decreases only in a restart.
+/// **G-I9 ExactlyOnce**, as defined in `invariants.md`. Checks that no text appears twice in a
+/// value, that every copy of a write gets the same response, and that a client's last sequence
+/// number only decreases in a restart.
 ///
 /// The texts that clients append are all different, and end with a space.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ExactlyOnce {
     asked: Map<OpId, (u64, u64)>,
     told: Map<(u64, u64), Option<String>>,
-    /// What each running server has shown last: the last write of each client.
+    /// Each client's last sequence number, as last seen on each running server.
     last: Map<Addr, BTreeMap<u64, u64>>,
 }
 
@@ -50,8 +50,9 @@ impl Checker<Kv> for ExactlyOnce {
 }
 
 impl ExactlyOnce {
-    /// If the number decreases, an old write counts as new again. [`super::Content`] finds a client
-    /// that was forgotten completely, because it knows what an image must contain.
+    /// Checks that no client's sequence number decreased, which would make an old write look new.
+    /// [`super::Content`] catches a client that was forgotten completely, because it knows what an
+    /// image must contain.
     fn remembers(&mut self, addr: Addr, now: &BTreeMap<u64, u64>) -> Result<(), Violation> {
         if self.last.get(&addr) == Some(now) {
             return Ok(());

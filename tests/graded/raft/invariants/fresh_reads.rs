@@ -3,8 +3,8 @@ use dist_raft::{Op, Raft, Ret};
 use node::{Addr, OpId};
 use sim::{Checker, Event, Map, Step, Violation};
 
-/// **G-I8** for a [`Raft`] alone: the index in the answer to a read is not before the last entry
-/// that any server knew to be committed when the read arrived. It needs no history, so it is small
+/// **G-I8** for a [`Raft`] without a store: the index that a read returns is at least the highest
+/// commit index on any server when the read arrived. This doesn't need a history, so it's small
 /// enough for the explorer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct FreshReads {

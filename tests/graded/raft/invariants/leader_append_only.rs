@@ -7,8 +7,8 @@ use sim::{Checker, Event, Map, Step, Violation};
 /// entry.
 type Log = (u64, u64, Vec<(u64, Held)>);
 
-/// **G-I2 LeaderAppendOnly**, as `invariants.md` words it. Compares each leader's log with what it
-/// has shown before.
+/// **G-I2 LeaderAppendOnly**, as defined in `invariants.md`. Compares each leader's log with what
+/// it has shown before.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct LeaderAppendOnly {
     logs: Map<Addr, Log>,
@@ -32,8 +32,8 @@ impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for LeaderAppendOnly {
             (*t, *begins) = (term, start);
             log.clear();
         }
-        // Entries in the snapshot are no longer visible, and neither are those that were added and
-        // went into it at once.
+        // We can't see entries in the snapshot, including any that were appended and compacted in
+        // the same step.
         let gone = usize::try_from(start - *begins).unwrap_or(usize::MAX);
         log.drain(..gone.min(log.len()));
         *begins = start;

@@ -3,7 +3,7 @@ use dist_raft::{Index, Msg, View};
 use node::{Addr, Node};
 use sim::{Checker, Map, Step, Violation};
 
-/// **G-I4 LeaderCompleteness**, as `invariants.md` words it.
+/// **G-I4 LeaderCompleteness**, as defined in `invariants.md`.
 ///
 /// The term in which an entry was committed is at most the smallest term of a server that knows it
 /// to be committed.
@@ -40,7 +40,7 @@ impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for LeaderCompleteness {
 }
 
 impl LeaderCompleteness {
-    /// Stores what a server knows to be committed. Returns the first index with news.
+    /// Records what a server knows to be committed. Returns the first index whose record changed.
     fn learn(&mut self, view: &View) -> Option<u64> {
         let (mut news, current) = (None, view.current_term.0);
         for (index, entry) in view.entries() {

@@ -3,7 +3,7 @@ use sim::history::History;
 use sim::linear::{self, Model};
 use sim::{Call, Checker, Map, Set, Step, Violation};
 
-/// **G-I8 Linearizable**, as `invariants.md` words it.
+/// **G-I8 Linearizable**, as defined in `invariants.md`.
 ///
 /// A write that a client sends several times is one operation. It lasts from the first request to
 /// the first answer that says that it is done. If the search for an order gives up, the run does
@@ -21,7 +21,7 @@ impl Checker<Kv> for Linearizable {
     }
 }
 
-/// The behaviour of a single copy of one key.
+/// The specification: how a single copy of one key behaves.
 struct OneKey;
 
 impl Model for OneKey {
@@ -75,7 +75,7 @@ enum What<'c> {
 /// The history of reads and writes. It contains every request, answered or not.
 fn history(calls: &[Call<KvOp, KvRet>]) -> History<KvOp, Option<String>> {
     let mut events: Vec<(u64, u64, u64, What<'_>)> = Vec::new();
-    // By client and number of the write.
+    // Maps a write's client and sequence number to its ID in the history.
     let mut writes: Map<(u64, u64), u64> = Map::new();
     for (n, call) in calls.iter().enumerate() {
         let mut id = n as u64;

@@ -3,7 +3,7 @@ use dist_raft::{Entry, Index, Msg, View};
 use node::{Addr, Node};
 use sim::{Checker, Step, Violation};
 
-/// **G-I3 LogMatching**, as `invariants.md` words it.
+/// **G-I3 LogMatching**, as defined in `invariants.md`.
 ///
 /// This checks that an index and a term always identify the same entry, with the same term before
 /// it. If this is true for every index, all earlier entries are equal too.
@@ -17,11 +17,11 @@ pub struct LogMatching {
 struct Seen {
     term: u64,
     held: Held,
-    /// How messages show the entry.
+    /// The entry as it appears in failure messages.
     text: String,
     /// The term of the entry before it.
     behind: u64,
-    /// The first server that has shown it.
+    /// The first server whose log had the entry.
     by: Addr,
 }
 

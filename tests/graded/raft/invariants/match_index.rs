@@ -3,11 +3,11 @@ use dist_raft::{Msg, View};
 use node::{Addr, Node};
 use sim::{Checker, Map, Step, Violation};
 
-/// **G-I6 MatchIndex**, as `invariants.md` words it. The part of Monotonic that compares a match
-/// index with the acknowledgements that were sent. A match index may decrease.
+/// **G-I6 MatchIndex**, as defined in `invariants.md`. The part of Monotonic that compares a match
+/// index with the acknowledgments that were sent. A match index may decrease.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct MatchIndex {
-    /// For each follower and leader: the last term with an acknowledgement, and its index.
+    /// For each follower and leader: the last term with an acknowledgment, and its index.
     acknowledged: Map<(Addr, Addr), (u64, u64)>,
 }
 

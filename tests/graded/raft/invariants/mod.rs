@@ -1,5 +1,6 @@
-//! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that
-//! a correct Raft with another structure passes, alone or inside a state machine.
+//! The lab's invariants, with a small checker for each. They only see `View`s, messages and
+//! responses, so any correct Raft passes no matter how it's structured, by itself or inside a state
+//! machine.
 
 #![allow(dead_code, unused_imports, unreachable_patterns)]
 
@@ -88,8 +89,8 @@ impl Held {
     }
 }
 
-/// The view of the node that has just taken a step. `None` for events that do not change its state
-/// (a message that leaves, an answer), and if the node shows nothing at the moment.
+/// Returns the view of the node that just took a step. Returns `None` if the event doesn't change
+/// its state (sending a message or a response), or if the node has no view right now.
 pub fn changed<'a, N>(step: &Step<'a, N>) -> Option<&'a View>
 where
     N: Node<View: AsRef<View>>,
@@ -134,8 +135,8 @@ pub fn leaders_term(msg: &Msg) -> Option<Term> {
     }
 }
 
-/// The term and the index of an answer which says that the sender's log equals the leader's up to
-/// there.
+/// If `msg` acknowledges that the sender's log matches the leader's, returns the message's term and
+/// the index up to which it matches.
 pub fn acknowledged(msg: &Msg) -> Option<(Term, Index)> {
     match msg {
         Msg::Appended(Appended { term, result: AppendResult::Match(index), .. }) => {

@@ -3,7 +3,7 @@ use dist_raft::{Msg, View};
 use node::{Addr, Node};
 use sim::{Checker, Event, Map, Step, Violation};
 
-/// **G-I6 Monotonic**, as `invariants.md` words it.
+/// **G-I6 Monotonic**, as defined in `invariants.md`.
 ///
 /// After a restart, the term must not be earlier than that of any message that the server has sent.
 /// A later term may have been lost, because no other server knew of it.
@@ -11,7 +11,7 @@ use sim::{Checker, Event, Map, Step, Violation};
 pub struct Monotonic {
     /// The latest term in the messages of each server.
     spoken: Map<Addr, u64>,
-    /// What each running server has shown last: term, commit index, applied index.
+    /// Each running server's last known term, commit index and applied index.
     shown: Map<Addr, (u64, u64, u64)>,
 }
 
@@ -57,7 +57,8 @@ impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for Monotonic {
     }
 }
 
-/// A new watch gets all reports from the beginning.
+/// Returns true if this step may start a new watch, which gets all entries again from the
+/// beginning.
 fn watches_anew<N: Node>(step: &Step<'_, N>) -> bool {
     matches!(step.event, Event::Op { .. } | Event::Cancel(_))
 }

@@ -5,10 +5,10 @@ use sim::{Checker, Step, Violation};
 
 const NAME: &str = "G-I13 Progress";
 
-/// **G-I13 Progress**, as `invariants.md` words it. Checked at the end of a run.
+/// **G-I13 Progress**, as defined in `invariants.md`. Checked at the end of a run.
 ///
-/// Earlier entries need such an entry after them (§5.4.2), and before stage 4 a leader does not
-/// append one by itself.
+/// The leader only has to commit its log if the last entry is from its own term. Older entries need
+/// such an entry after them (§5.4.2), and before stage 4 a leader doesn't append one by itself.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Progress;
 

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 const NAME: &str = "G-I10 StableLeader";
 
-/// **G-I10 StableLeader**, as `invariants.md` words it.
+/// **G-I10 StableLeader**, as defined in `invariants.md`.
 ///
-/// For runs whose faults end. `by` is the moment from which on there must be a leader, until the
-/// end of the run.
+/// Only for runs whose faults end. There must be a leader from the time `by` until the end of the
+/// run.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct StableLeader {
     by: SimTime,
@@ -17,7 +17,7 @@ pub struct StableLeader {
 }
 
 impl StableLeader {
-    /// There is a leader at `by`, and it leads until the end.
+    /// Requires a leader at the time `by`, which has to stay the leader until the end.
     pub fn by(by: Duration) -> Self {
         StableLeader { by: SimTime::default() + by, leader: None }
     }

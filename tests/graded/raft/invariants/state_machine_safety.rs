@@ -6,8 +6,8 @@ use std::hash::{Hash, Hasher};
 
 const NAME: &str = "G-I5 StateMachineSafety";
 
-/// **G-I5 StateMachineSafety**, as `invariants.md` words it. Compares each committed entry with the
-/// first that any server committed at its index.
+/// **G-I5 StateMachineSafety**, as defined in `invariants.md`. Compares each committed entry with
+/// the first that any server committed at its index.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct StateMachineSafety {
     /// For each index, from 1 on. `None` for entries that were only visible in snapshots.
@@ -17,8 +17,9 @@ pub struct StateMachineSafety {
 /// The term of an entry, its content, and its first commit.
 type Line = (u64, Held, FirstCommit);
 
-/// What a failure says about an entry's first commit. The debugger finds that step by its server
-/// and time. All values are equal, or the explorer would visit a state again for each of them.
+/// Describes an entry's first commit for a failure message. The debugger finds that step by its
+/// server and time. All values compare as equal, because otherwise the explorer would revisit a
+/// state for each of them.
 #[derive(Clone, Debug)]
 struct FirstCommit(String);
 
@@ -75,9 +76,9 @@ impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for StateMachineSafety {
     }
 }
 
-/// **G-I5** for the reports to state machines: without a restart, each index is reported once, in
-/// order from the snapshot on, and every server reports the same. For a [`Raft`] alone, whose
-/// clients get the reports.
+/// **G-I5** for what Raft reports to its state machine. Between restarts, a server reports each
+/// index once, in order, starting at its snapshot, and all servers report the same entries. This is
+/// for a [`Raft`] without a store, whose clients get the reports.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Told {
     /// For each index: the term, and the bytes of the command.

@@ -4,14 +4,14 @@ use node::{Addr, Node};
 use sim::{Checker, Event, Map, Step, Violation};
 use std::collections::BTreeSet;
 
-/// **G-I11 UsableConfigs**, as `invariants.md` words it. Compares the newest leader with each
-/// earlier one, by the latest membership in the log of the earlier one.
+/// **G-I11 UsableConfigs**, as defined in `invariants.md`. Compares the newest leader with each
+/// earlier one, using the latest membership in the earlier leader's log.
 ///
-/// The term of a server is the latest one that it has shown, or sent in a message.
+/// A server's term is the latest one that we've seen in its view or its messages.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct UsableConfigs {
     terms: Map<Addr, u64>,
-    /// What each leader has shown last: its term and the voters.
+    /// Each leader's last known term and voters.
     leaders: Map<Addr, (u64, BTreeSet<Addr>)>,
 }
 

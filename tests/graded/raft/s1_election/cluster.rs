@@ -84,7 +84,7 @@ fn a_late_vote_elects_nobody() {
             w.fire(S1, &ELECTION);
             w.run_for(ms(1));
             w.deliver(S1, S2, is_request_vote);
-            // S2's vote of term 1 is under way for long.
+            // S2's vote from term 1 is delayed for a long time.
             w.run_for(ms(9));
             w.fire(S3, &ELECTION);
             w.run_for(ms(170));
@@ -120,7 +120,7 @@ fn votes_of_two_elections_do_not_add_up() {
             w.fire(S1, &ELECTION);
             w.deliver(S1, S2, is_request_vote);
             w.deliver(S2, S1, is_granted);
-            // One of the two votes that S1 needs. In term 2 it gets another one.
+            // That's one of the two votes that S1 needs. It gets another one in term 2.
             w.fire(S1, &ELECTION);
             w.deliver(S1, S3, |m| m.term().0 == 2);
             w.deliver(S3, S1, is_granted);
@@ -239,7 +239,7 @@ fn a_stale_leader_keeps_nobody_from_standing() {
         t.script(&scene, ElectionSafety::default(), |w| {
             w.run_for(ms(200));
             w.same(leaders(w, &THREE), vec![(S1, Term(1))], "the leaders after the first election");
-            // S1 receives nothing any more, but continues to send.
+            // S1 can still send, but no longer receives anything.
             w.cut_link(S2, S1);
             w.cut_link(S3, S1);
             w.fire(S2, &ELECTION);
@@ -247,8 +247,8 @@ fn a_stale_leader_keeps_nobody_from_standing() {
             let leading = leaders(w, &[S2]);
             w.same(leading, vec![(S2, Term(2))], "the leader after S2 has started an election");
             w.crash(S2);
-            // S3 receives only heartbeats of term 1. If they restarted its timer, there would never
-            // be a leader.
+            // S3 receives only heartbeats from term 1. If they restarted its timer, there would
+            // never be a leader.
             w.heal_link(S3, S1);
             w.run_for(ms(800));
             let leading = leaders(w, &[S1, S3]);

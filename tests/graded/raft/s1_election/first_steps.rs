@@ -1,4 +1,4 @@
-//! Tests without points, which pass before the stage is complete.
+//! Tests that aren't worth any points. They pass before the stage is complete.
 
 use super::*;
 

@@ -237,7 +237,7 @@ fn a_candidate_counts_servers_not_votes() {
     });
 }
 
-/// A majority of the voters in the latest entry is needed, committed or not.
+/// A candidate needs a majority of the voters in its latest membership entry, committed or not.
 fn the_latest_voters_elect(t: &mut sim::Test) {
     for (before, now) in CHANGES {
         let voters = Membership::of(now.iter().copied());

@@ -1,4 +1,4 @@
-//! Every order of events, and random runs.
+//! Tests that explore every order of events, and random runs.
 
 use super::*;
 
@@ -34,8 +34,8 @@ fn every_order_after_a_lost_election() {
     });
 }
 
-/// After this time without faults there is a leader. After ten more timeouts, it is still the
-/// leader.
+/// After this long without faults, there must be a leader, and it must still lead ten timeouts
+/// later.
 const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(3_000);
 

@@ -45,7 +45,7 @@ fn a_second_leader_goes_on_with_the_log() {
             let watches = THREE.map(|s| w.op(s, Op::Watch));
             elect(w, S1);
             for n in 0..40 {
-                // Batches: many are committed by one answer.
+                // Propose in batches, so that one reply commits many entries.
                 propose(w, S1, &format!("{n}"));
                 if n % 13 == 12 {
                     beat(w, S1);
@@ -130,8 +130,8 @@ fn an_old_entry_is_committed_with_a_new_one() {
     });
 }
 
-/// S1 has the entries a, b and c of term 1, and all servers have a. S2 leads term 2 with a, d and
-/// e, which S2 and S3 have committed. S1 is cut off since a.
+/// Sets up diverging logs. S1 has entries a, b and c from term 1, but was cut off after it
+/// replicated a. S2 leads term 2 with a, d and e, which S2 and S3 have committed.
 fn a_divergent_log(w: &mut Play) {
     elect(w, S1);
     propose(w, S1, "a");
@@ -180,7 +180,7 @@ fn a_refused_request_commits_nothing() {
         t.script(&manual(2, &THREE), StateMachineSafety::default(), |w| {
             a_divergent_log(w);
             w.heal_link(S2, S3);
-            // A leader whose first request does not match at S1.
+            // Elect a leader whose first request doesn't match S1's log.
             elect(w, S3);
             propose(w, S3, "f");
             beat(w, S3);
@@ -209,7 +209,7 @@ fn a_late_request_shortens_no_log() {
         t.script(&manual(2, &THREE), invariants, |w| {
             elect(w, S1);
             w.isolate(S3);
-            // The request with x comes to S2 twice, the second time late.
+            // S2 gets the request with x twice, and the duplicate is late.
             w.duplicate_next(S1, S2, ms(150));
             propose(w, S1, "x");
             w.fire(S1, &HEARTBEAT);
@@ -218,7 +218,7 @@ fn a_late_request_shortens_no_log() {
             propose(w, S1, "y");
             w.fire(S1, &HEARTBEAT);
             w.run_for(MOMENT);
-            // S1 commits both, and S2 does not learn it.
+            // S1 commits both, but S2 doesn't find out.
             w.cut_link(S1, S2);
             w.release(S2, S1);
             w.run_for(MOMENT);
@@ -299,7 +299,7 @@ fn an_answer_of_an_older_term_counts_for_nothing() {
     grade("G-I6 Monotonic", |t| {
         t.script(&manual(2, &FIVE), (MatchIndex::default(), LeaderCompleteness::default()), |w| {
             elect(w, S1);
-            // S2's answer to x1 and x2 is under way for long.
+            // S2's reply to x1 and x2 is delayed for a long time.
             for other in [S3, S4, S5] {
                 w.cut_link(S1, other);
             }

@@ -2,8 +2,8 @@
 
 use super::*;
 
-/// Whether two logs can exist in the same cluster: before an index at which their terms are equal,
-/// they must be equal.
+/// Returns true if two logs can exist in the same cluster. If they have the same term at some
+/// index, they must be identical up to there.
 fn match_each_other(a: &[u64], b: &[u64]) -> bool {
     let same = |i: &usize| a[*i] == b[*i];
     let last = (0..a.len().min(b.len())).rev().find(same);
@@ -26,7 +26,8 @@ fn answer(sent: &[(Addr, Msg)]) -> Option<(Term, AppendResult)> {
     }
 }
 
-/// What Figure 2 says about a request: the follower's log afterwards, and up to where it matches.
+/// Applies Figure 2's rules to a request. Returns the follower's new log, and the index up to which
+/// it matches the leader's (`None` if it rejects the request).
 fn figure_2(log: &[u64], leader: &[u64], prev: usize, n: usize) -> (Vec<u64>, Option<usize>) {
     let term_at = |log: &[u64], i: usize| {
         if i == 0 { Some(0) } else { log.get(i - 1).copied() }
@@ -63,7 +64,8 @@ fn a_follower_keeps_what_matches() {
     });
 }
 
-/// The round in the answer tells the leader when it has reached the follower. Stage 4 relies on it.
+/// The round number in a reply tells the leader when it reached the follower. Stage 4 relies on
+/// this.
 fn an_answer_names_its_round(t: &mut sim::Test) {
     let requests = [
         (2, 1, "that matches the log"),
@@ -120,7 +122,8 @@ fn follower_case(
     let (result, commits) = match proven {
         Some(proven) => (AppendResult::Match(Index(proven as u64)), commit.min(proven as u64)),
         None => match answer(&sent) {
-            // The content of a conflict is judged by whether the leader finds the place.
+            // Accept any conflict here. What matters is whether the leader can use it to find where
+            // the logs match.
             Some((_, told @ AppendResult::Conflict(_))) => (told, 0),
             _ => (AppendResult::OldTerm, 0),
         },
@@ -171,7 +174,7 @@ fn requests_come_in_any_order() {
     });
 }
 
-/// S1 leads term 3. At index 1, S2 has another entry, by which S1 or S2 is not a voter.
+/// S1 leads term 3. S2 has a different entry at index 1, which says that S1 or S2 isn't a voter.
 fn a_leader_is_followed_whatever_the_log_says_of_it(t: &mut sim::Test) {
     for (case, membership) in without(S2, S1) {
         let mut follower = One::boot(S2, with_entry(2, &THREE, membership));
@@ -193,7 +196,8 @@ fn a_membership_goes_with_its_entry(t: &mut sim::Test) {
     let four = Entry { term: Term(2), payload: Payload::Config(of(&FIVE[..4])) };
     for before in 0..=2 {
         for behind in 0..=1 {
-            // The log is of term 1, then comes the membership, then more of term 2.
+            // The log has entries from term 1, then the membership, and then more entries from
+            // term 2.
             let mut log = entries(1, &[1, 1][..before]);
             let at = before as u64 + 1;
             let mut follower = one(S2, &THREE, &[]);
@@ -281,7 +285,7 @@ fn a_leader_commits_what_a_majority_has() {
     });
 }
 
-/// The voters in the latest entry count, committed or not.
+/// A commit needs a majority of the voters in the latest membership entry, committed or not.
 fn the_latest_voters_commit(t: &mut sim::Test) {
     for (before, now) in CHANGES {
         let voters = Membership::of(now.iter().copied());
@@ -387,7 +391,7 @@ fn a_leader_counts_answers_of_its_own_term() {
             Index(3),
             "the commit index of a leader that has stepped down",
         );
-        // An answer of a server that has left may be under way for long.
+        // A reply can arrive long after its sender has left the cluster.
         let mut leader = leader_of(&THREE, &[1, 1]);
         let before = leader.view();
         let sent = leader.hear(S4, matched(before.current_term.0, 2));
@@ -416,8 +420,8 @@ fn an_answer_counts_after_the_next_heartbeat(t: &mut sim::Test) {
     t.same(leader.view().commit_index, Index(3), text);
 }
 
-/// Lets a leader and a follower exchange messages until there are no more. Heartbeats start them
-/// again. Returns the number of messages.
+/// Fires `rounds` heartbeats, and after each one lets the leader and the follower exchange messages
+/// until they go quiet. Returns the number of messages to the follower.
 fn talk(leader: &mut One, follower: &mut One, rounds: usize) -> usize {
     let mut said = 0;
     for _ in 0..rounds {

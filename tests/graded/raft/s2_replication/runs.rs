@@ -1,4 +1,4 @@
-//! Every order of events, and random runs.
+//! Tests that explore every order of events, and random runs.
 
 use super::*;
 
@@ -6,7 +6,7 @@ use super::*;
 fn every_order_of_requests_and_answers() {
     grade("G-I5 StateMachineSafety", |t| {
         works_without_faults(t, 2);
-        // S1 leads, and x is under way. Messages may arrive twice, and S2 may start an election.
+        // S1 leads, and x is in flight. Messages may arrive twice, and S2 may start an election.
         let scope = Scope::new()
             .client([(S1, Op::Propose("y".into()))])
             .budget(Budget { fires: 1, duplicates: 1, ..Budget::default() })
@@ -41,7 +41,8 @@ fn every_order_around_figure_8() {
     });
 }
 
-/// After this time without faults there is a leader, and soon all servers have its log.
+/// After this long without faults, there must be a leader, and all servers must have its log soon
+/// after.
 const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(500);
 

@@ -10,7 +10,7 @@ fn store_returns_the_first_new_index() {
     grade("G-I7 DurableVote", |t| {
         let mut follower = One::boot(S2, Config::of_stage(3, THREE));
         follower.hear(S1, append(1, (0, 0), entries(1, &[1, 1]), 0));
-        // The index that `store` returns shows in what the caller writes to disk.
+        // We can tell which index `store` returned from what its caller writes to disk.
         let disk_after = |request: Msg| {
             let mut follower = follower.clone();
             follower.hear(S1, request);

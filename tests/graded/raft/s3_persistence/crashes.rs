@@ -97,7 +97,8 @@ fn a_vote_survives_a_crash_at_any_effect() {
                     (DurableVote::default(), ElectionSafety::default(), Monotonic::default());
                 t.script(&manual(3, &THREE), invariants, |w| {
                     if older {
-                        // An election before, so that there is a vote of an older term to mix up.
+                        // Hold an election first, so that there's a vote from an older term to
+                        // confuse with the new one.
                         elect(w, S3);
                         w.run_for(MOMENT);
                     }
@@ -119,11 +120,11 @@ fn a_vote_survives_a_crash_at_any_effect() {
     });
 }
 
-/// `server` starts elections until it is in `term`. It may win or not.
+/// Has `server` start elections until it reaches `term`. It doesn't have to win.
 #[track_caller]
 fn lead_or_lose(w: &mut Play, server: Addr, term: Term) {
     if see(w, server).leads() {
-        // It leads an earlier term and does not know the later one, so it restarts.
+        // It still leads an earlier term and hasn't heard of the later one, so restart it.
         w.crash(server);
         w.restart(server);
     }
@@ -174,7 +175,7 @@ fn what_is_acknowledged_survives_a_crash_at_any_effect() {
                     }
                     w.run_for(MOMENT);
                     reboot(w, S2);
-                    // What S1 has committed, S2 and S3 have to know without it.
+                    // S2 and S3 have to keep what S1 committed, even without S1.
                     w.crash(S1);
                     w.heal();
                     lead_on(w, S2);
@@ -212,7 +213,8 @@ fn an_answer_waits_for_the_disk() {
             beat(w, S1);
             w.same(see(w, S1).commit_index, Index(1), "S1's commit index after S2's disk is ready");
         });
-        // The leader's own copy is one more that waits, whatever another server says meanwhile.
+        // The leader's own copy doesn't count until it's on disk either, no matter what another
+        // server acknowledges in the meantime.
         for (servers, cluster) in [(&THREE[..], "three"), (&[S1], "one")] {
             let mut leader = One::boot(S1, Config::of_stage(3, servers.iter().copied()));
             leader.fire(ELECTION);
@@ -295,7 +297,7 @@ fn what_was_overwritten_does_not_come_back() {
                 elect(w, S1);
                 propose(w, S1, "a");
                 beat(w, S1);
-                // S1 and S2 have entries that S3, the next leader, has not.
+                // S1 and S2 get entries that the next leader, S3, doesn't have.
                 w.partition(&[&[S1, S2], &[S3, S4, S5]]);
                 for text in ["b", "c", "d"] {
                     propose(w, S1, text);
@@ -332,7 +334,7 @@ fn an_old_entry_on_a_majority_is_not_committed_after_crashes() {
     grade("G-I5 StateMachineSafety", |t| {
         let invariants = (StateMachineSafety::default(), LogMatching::default());
         t.script(&manual(3, &THREE), invariants, |w| {
-            // Figure 8 with three servers, by crashes and one cut.
+            // Recreate Figure 8 with three servers, using crashes and one partition.
             lead(w, S2, 1);
             lead(w, S1, 2);
             w.isolate(S1);

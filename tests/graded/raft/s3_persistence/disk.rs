@@ -12,7 +12,7 @@ fn a_torn_record_is_dropped_for_good() {
                     w.isolate(S3);
                     propose(w, S1, "first");
                     beat(w, S1);
-                    // The disk has part of what S2 has not acknowledged yet.
+                    // Only part of what S2 hasn't acknowledged yet makes it to disk.
                     w.slow_sync(S2);
                     for text in ["second entry", "third entry"] {
                         propose(w, S1, text);
@@ -62,7 +62,8 @@ fn a_damaged_record_stops_the_server() {
             if let Some(bytes) = files.0.get_mut(&name) {
                 std::sync::Arc::make_mut(bytes)[at] ^= 1;
             }
-            // It may have been acknowledged: going on without it would break that promise.
+            // The record may have been acknowledged, so continuing without it would break that
+            // promise.
             let said = t.must_panic(|| One::boot_from(S1, cfg.clone(), files));
             let case = format!("the record of {text:?} is damaged, and the server stops");
             t.check(
@@ -130,7 +131,8 @@ fn an_old_word_of_the_disk_counts_for_nothing() {
         t.script(&manual(3, &THREE), MatchIndex::default(), |w| {
             elect(w, S1);
             w.isolate(S1);
-            // S1's disk confirms x and y, but this message to itself is delayed.
+            // S1's disk has synced x and y, but the message that S1 sends itself about that is
+            // delayed.
             w.hold(S1, S1);
             propose(w, S1, "x");
             propose(w, S1, "y");

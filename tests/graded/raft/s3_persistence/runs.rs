@@ -1,4 +1,4 @@
-//! Every crash in a small scope, and random runs.
+//! Tests that explore every crash in a small scope, and random runs.
 
 use super::*;
 
@@ -39,7 +39,8 @@ fn every_crash_around_an_entry() {
     });
 }
 
-/// After this time without faults there is a leader, and soon all servers have its log.
+/// After this long without faults, there must be a leader, and all servers must have its log soon
+/// after.
 const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(500);
 

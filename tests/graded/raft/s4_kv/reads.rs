@@ -48,7 +48,7 @@ fn a_read_waits_for_answers_to_a_later_round() {
         let text = "the reply to a read after S2 has answered its round, while a later write isn't \
              committed";
         t.same(one.answer(read), value(None), text);
-        // One round answers all that asked before it began.
+        // One round confirms all the reads that arrived before it started.
         let mut one = leads_alone(4);
         let asked = ["first", "second", "third"].map(|which| (which, one.ask(get("x")).0));
         let round = rounds(&one.fire(HEARTBEAT), S2).into_iter().max().unwrap_or_default();
@@ -118,7 +118,8 @@ fn a_read_counts_voters_once() {
     });
 }
 
-/// The other half may have elected a later leader together with one of these voters.
+/// Half of the voters isn't enough to confirm a read. The other half may have elected a new leader
+/// together with one of them.
 fn half_the_voters_confirm_no_read(t: &mut sim::Test) {
     for servers in [&FIVE[..2], &FIVE[..4]] {
         let mut one: Alone<Kv> = Alone::boot(S1, diskless(kv(4, servers)));
@@ -148,7 +149,8 @@ fn half_the_voters_confirm_no_read(t: &mut sim::Test) {
 #[test]
 fn a_conflict_answers_a_round_too() {
     grade("G-I8 Linearizable", |t| {
-        // S2's log is shorter than S1's. It refuses the request, and was reached all the same.
+        // S2's log is shorter than S1's, so it rejects the request. That still shows that S1
+        // reached it.
         let mut cfg = diskless(kv(4, &THREE));
         cfg.raft.initial_log = vec![command(1, 2, 1, "old")];
         let mut one: Alone<Kv> = Alone::boot(S1, cfg);
@@ -184,8 +186,8 @@ fn a_conflict_answers_a_round_too() {
             None,
             "the reply to a read, after a follower's reply from an earlier term",
         );
-        // S1 has led before, and has restarted since. Its rounds began at 1 again, and S2 refuses
-        // one from before the restart.
+        // S1 led before, and has restarted since, so its rounds started over at 1. S2 now rejects a
+        // request from before the restart.
         (m.round, m.term) = (round + 9, Term(1));
         one.hear(S2, Msg::Appended(m.clone()));
         let text =
@@ -200,8 +202,8 @@ fn a_conflict_answers_a_round_too() {
     });
 }
 
-/// S1 leads and has committed `a` with S2; S3 lacks it. S1 is cut off, and S2 leads term 2. No
-/// entry of S2 arrives at S3.
+/// S1 commits `a` with S2, but not S3. Then S1 is cut off, and S2 leads term 2. None of S2's
+/// entries reach S3.
 fn a_new_leader_that_has_committed_nothing(w: &mut Shop) {
     elect(w, S1);
     beat(w, S1);
@@ -279,7 +281,7 @@ fn a_leader_that_was_replaced_answers_no_read() {
             elect(w, S1);
             append_at(w, S1, 1, 1, "a ");
             beat(w, S1);
-            // The answers to a round from before are under way.
+            // The replies to an earlier round are still in flight.
             w.hold(S2, S1);
             w.hold(S3, S1);
             w.fire(S1, &HEARTBEAT);
@@ -302,7 +304,7 @@ fn a_leader_that_was_replaced_answers_no_read() {
                 );
                 w.expect(told.is_none(), text);
             };
-            // Checking twice ends a failed run at the step that answered.
+            // We check twice, so that a failing run ends at the step that sent the response.
             expect_silence(w);
             w.release(S2, S1);
             w.release(S3, S1);
@@ -344,7 +346,7 @@ fn a_read_does_not_join_a_round_that_has_begun() {
             w.isolate(S1);
             elect(w, S2);
             append_at(w, S2, 2, 1, "b ");
-            // The first read's round has begun, and was answered, before b.
+            // The first read's round started, and was answered, before b was written.
             let second = w.op(S1, get("x"));
             w.release(S2, S1);
             w.release(S3, S1);
@@ -408,14 +410,15 @@ fn answers_of_an_earlier_reign_confirm_nothing() {
             elect(w, S1);
             append_at(w, S1, 1, 1, "a ");
             beat(w, S1);
-            // S1 sends many rounds in term 1; their answers are under way for long.
+            // S1 sends many rounds in term 1, and the replies are delayed for a long time.
             w.hold(S2, S1);
             w.hold(S3, S1);
             for _ in 0..8 {
                 w.fire(S1, &HEARTBEAT);
             }
             w.run_for(MOMENT);
-            // S2 leads term 2, S1 follows it, and then leads term 3: its answers come first.
+            // S1 follows S2 in term 2, and then leads term 3. The replies from term 3 overtake the
+            // old ones.
             w.cut_link(S2, S1);
             w.cut_link(S3, S1);
             elect(w, S2);
@@ -446,7 +449,8 @@ fn answers_of_an_earlier_reign_confirm_nothing() {
             }
             let view = see(w, S1);
             w.expect(view.leads(), format!("S1 didn't become the leader again: {view:?}"));
-            // It is cut off; S3 leads and writes; then the answers of term 1 come.
+            // S1 is cut off, and S3 takes over and writes. Only then do the replies from term 1
+            // arrive.
             w.isolate(S1);
             elect(w, S3);
             append_at(w, S3, 2, 1, "b ");
@@ -517,8 +521,8 @@ fn a_slow_disk_delays_answers_and_no_more() {
 #[test]
 fn every_order_of_a_read_after_an_election() {
     grade("G-I8 Linearizable", |t| {
-        // One at a time: a read at the old leader and one at the new have no message in common, and the orders of both
-        // together take ten times as long.
+        // Explore the two reads separately. A read at the old leader and one at the new leader
+        // don't share any messages, and exploring both together takes ten times as long.
         for reader in [S2, S1] {
             every_order_of_a_read_at(t, reader);
         }
@@ -558,7 +562,7 @@ fn every_order_of_a_read_at(t: &mut sim::Test, reader: Addr) {
     });
 }
 
-/// A single read of a [`dist_raft::Raft`] alone. The answer is an index.
+/// Sends one read to a [`dist_raft::Raft`] without a store, which responds with an index.
 #[test]
 fn a_read_is_told_an_index() {
     grade("G-I8 Linearizable", |t| {

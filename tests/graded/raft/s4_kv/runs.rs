@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// After this time without faults there is a leader, and soon all servers have its log.
+/// After this long without faults, there must be a leader, and all servers must have its log soon
+/// after.
 const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(300);
 

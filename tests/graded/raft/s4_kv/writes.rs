@@ -88,7 +88,7 @@ fn a_write_is_applied_once() {
         t.same(state.apply(other), answer(Some("a b ")), "the reply to another client's write");
         let x = state.store.get("x").map(String::as_str);
         t.same(x, Some("a b c "), "the value after three writes, some of them repeated");
-        // The answer to a write is the value from before it, whatever the value is now.
+        // A write's response is the value from before the write, no matter what the value is now.
         let third = write(1, 3, Update::Delete { key: "x".into() });
         t.same(state.apply(third.clone()), answer(Some("a b c ")), "the reply to a deletion");
         state.apply(write(2, 2, put("x", "d ")));
@@ -124,7 +124,8 @@ fn a_write_is_applied_once() {
             Some("f4 "),
             "the value after two swaps, when the second one expected the right value",
         );
-        // One that found another value was done, too: it does not take effect later.
+        // A swap that found a different value also counts as done, so it must not take effect
+        // later.
         let early = write(3, 1, swap(1, "g ", "h"));
         t.same(
             state.apply(early.clone()),
@@ -165,7 +166,7 @@ fn an_answer_goes_to_the_write_of_its_term() {
         );
         let (mine, _) = one.ask(KvOp::Write(write(1, 1, add("x", "mine "))));
         t.same(one.answer(mine), None, "the reply to a write that only one of three servers has");
-        // S2 leads term 2 by now, and has put other entries into that place and committed them.
+        // By now S2 leads term 2, and has committed other entries in place of this write.
         let entries = vec![command(2, 2, 1, "theirs "), command(2, 2, 2, "more ")];
         one.hear(S2, append(2, (1, 1), entries, 3));
         let told = one.answer(mine);
@@ -224,7 +225,7 @@ fn a_batch_is_answered_one_by_one() {
         let a = ask(&mut one, 1, "a ");
         let b = ask(&mut one, 2, "b ");
         let c = ask(&mut one, 3, "c ");
-        // All are committed by one answer, then the last by another.
+        // One reply commits all but the last write, and another reply commits that one.
         one.hear(S2, matched(1, 3));
         t.same(
             one.answer(a),
@@ -383,7 +384,7 @@ fn a_write_that_is_asked_twice_at_once_is_done_once() {
             );
             let old = !matches!(w.answer(late), Some(KvRet::Done(before)) if before.is_some());
             w.expect(old, "a late duplicate of the first write was applied again");
-            // Nor does that late copy make the client's last write a new one.
+            // The late duplicate must not make the client's last write look new, either.
             let again = ask(w, S1, 1, 2, "c ");
             beat(w, S1);
             let told = w.answer(again).cloned();

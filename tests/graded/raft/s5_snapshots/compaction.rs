@@ -70,7 +70,7 @@ fn a_client_is_remembered_in_a_snapshot() {
             }
             w.isolate(S1);
             lead(w, S3, 2);
-            // The client has never got its answer.
+            // The client never got its response, so it retries.
             let again = ask(w, S3, 7, 2, "only ");
             settle(w, S3, again);
             w.same(
@@ -154,7 +154,7 @@ fn a_compaction_is_cut_off_at_any_effect() {
                 reboot(w, S2);
                 beat(w, S1);
                 fill(w, S1, 2..=4);
-                // What S2 has acknowledged it must have.
+                // S2 must still have everything that it acknowledged.
                 w.crash(S1);
                 w.crash(S2);
                 w.restart(S2);
@@ -179,7 +179,7 @@ fn a_log_and_its_snapshot_are_never_both_gone() {
                 elect(w, S1);
                 fill(w, S1, 1..=1);
                 beat(w, S1);
-                // S1 and S2 cut their logs, and both crash within.
+                // S1 and S2 both crash while they compact their logs.
                 w.isolate(S3);
                 ask(w, S1, 1, 2, "2 ");
                 w.crash_at_effect(S1, k);
@@ -241,7 +241,7 @@ fn a_server_lives_on_what_it_was_sent(t: &mut sim::Test) {
     });
 }
 
-/// S4 has got a snapshot from a leader. Then S4 leads, and S5 needs entries that are in this
+/// S4 gets a snapshot from a leader. Then S4 becomes the leader, and S5 needs entries from that
 /// snapshot.
 fn a_snapshot_is_sent_on(t: &mut sim::Test) {
     t.script(&none_by(&[S4, S5], compacting_of(&FIVE, 4)), all(), |w| {
@@ -289,7 +289,7 @@ fn a_leader_whose_log_is_empty_leads() {
     });
 }
 
-/// Of two writes that were not synced, a disk may have carried out only the first.
+/// If two writes weren't synced, it's possible that only the first one survives a crash.
 #[test]
 fn half_of_a_compaction_drops_no_entry() {
     grade("G-I4 LeaderCompleteness", |t| {

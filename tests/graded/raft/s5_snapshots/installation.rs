@@ -35,7 +35,8 @@ fn a_log_that_a_snapshot_replaced_is_gone_for_good() {
     grade("G-I7 DurableVote", |t| {
         for k in 0..EFFECTS {
             t.script(&compacting(6), all(), |w| {
-                // S3 leads first; most of its log is its own, and longer than what is committed.
+                // S3 leads first. It ends up with a log that's longer than the committed one,
+                // mostly of entries that nobody else has.
                 elect(w, S3);
                 fill(w, S3, 1..=1);
                 beat(w, S3);
@@ -58,7 +59,7 @@ fn a_log_that_a_snapshot_replaced_is_gone_for_good() {
                     wake(w, S3);
                 }
                 all_have(w, &THREE, 6);
-                // S2 is away: what S1 and S3 have is committed.
+                // S2 is cut off, so S1 needs S3 to commit anything.
                 w.isolate(S2);
                 fill(w, S1, 7..=8);
                 reboot(w, S3);
@@ -79,7 +80,8 @@ fn a_full_window_hides_no_compaction() {
             elect(w, S1);
             fill(w, S1, 1..=2);
             beat(w, S1);
-            // S1 sends to S3 until the window is full; none of it arrives. Then it cuts its log.
+            // S1 sends entries to S3 until the window is full, but none of them arrive. Then S1
+            // compacts its log.
             w.isolate(S3);
             let ids: Vec<_> = (1..=12).map(|n| ask(w, S1, 20 + n, 1, &format!("w{n} "))).collect();
             for id in ids {
@@ -98,7 +100,7 @@ fn a_full_window_hides_no_compaction() {
             for _ in 0..4 {
                 beat(w, S1);
             }
-            // Two that reach each other are a quorum, whichever two.
+            // Any two servers that can reach each other are a quorum.
             w.isolate(S2);
             append_at(w, S1, 1, 3, "3 ");
             beat(w, S1);
@@ -120,7 +122,7 @@ fn a_snapshot_that_comes_late_turns_nothing_back() {
             w.fire(S1, &HEARTBEAT);
             w.run_for(MOMENT);
             let mut late = Vec::new();
-            // S3 gets the chunks, and a duplicate of each is still under way.
+            // S3 gets the chunks, and a duplicate of each is still in flight.
             for _ in 0..20 {
                 let waiting = w.waiting();
                 let to_s3 = |(from, to, _): &(Addr, Addr, &Msg)| (*from, *to) == (S1, S3);
@@ -156,7 +158,7 @@ fn a_copy_of_a_snapshot_turns_nothing_back() {
             w.isolate(S3);
             fill(w, S1, 2..=4);
             w.heal();
-            // Whatever S1 sends to S3 now comes twice, and the second time it is late.
+            // From now on, S3 gets a late duplicate of everything that S1 sends.
             w.hold(S3, S1);
             for _ in 0..20 {
                 w.duplicate_next(S1, S3, ms(3_000));
@@ -193,8 +195,8 @@ fn what_stands_behind_a_snapshot_that_matches_is_kept() {
             elect(w, S1);
             fill(w, S1, 1..=2);
             beat(w, S1);
-            // Four entries are under way, and a heartbeat overtakes them on the way to S3: it says
-            // that it lacks them.
+            // A heartbeat overtakes four entries on the way to S3, so S3 replies that it doesn't
+            // have them.
             for other in [S2, S3] {
                 hold_between(w, S1, other);
             }
@@ -204,17 +206,17 @@ fn what_stands_behind_a_snapshot_that_matches_is_kept() {
             w.fire(S1, &HEARTBEAT);
             w.run_for(MOMENT);
             give(w, S1, S3, |m| is_append(m) && !is_full(m));
-            // Then it has all of them, and does not know that any is committed.
+            // Then S3 gets all four, but doesn't know that any of them is committed.
             while give(w, S1, S3, is_full) {}
             // S2 has all but the last. They are committed, and S1 makes a snapshot of them.
             for _ in 0..3 {
                 give(w, S1, S2, is_full);
             }
             while give(w, S2, S1, any) {}
-            // Only now S1 learns that S3 lacked them, and sends a snapshot.
+            // Only now does S1 learn that S3 was missing them, so it sends a snapshot.
             give(w, S3, S1, |m| is_appended(m) && !is_match(m));
             give(w, S1, S3, is_snapshot);
-            // S3's copy of the last entry counts: it has acknowledged it.
+            // S3's copy of the last entry counts, because S3 acknowledged it.
             w.cut_link(S1, S2);
             w.release(S3, S1);
             w.run_for(MOMENT);
@@ -234,7 +236,8 @@ fn what_stands_behind_a_snapshot_that_matches_is_kept() {
     });
 }
 
-/// Delivers one such message from `from` to `to`, if there is one.
+/// Delivers one waiting message from `from` to `to` that matches `which`. Returns false if there
+/// isn't one.
 #[track_caller]
 fn give(w: &mut Shop, from: Addr, to: Addr, which: impl Fn(&Msg) -> bool) -> bool {
     let mut waiting = w.waiting().into_iter();
@@ -260,7 +263,7 @@ fn a_copy_of_a_snapshot_after_a_restart_drops_no_entry() {
                 w.fire(S1, &HEARTBEAT);
                 w.run_for(MOMENT);
             }
-            // S2 is away: what S1 and S3 have is committed.
+            // S2 is cut off, so S1 needs S3 to commit anything.
             w.isolate(S2);
             fill(w, S1, 7..=8);
             w.crash(S3);
@@ -292,7 +295,7 @@ fn pieces_are_lost_and_leaders_change() {
                 w.drop_next(S3, S1, lost);
                 w.fire(S1, &HEARTBEAT);
                 w.run_for(ms(4));
-                // Half of it has arrived. S1 makes a newer one, and continues to send.
+                // Half of the snapshot has arrived. S1 takes a newer one, and keeps sending.
                 fill(w, S1, 7..=10);
                 w.drop_next(S1, S3, lost);
                 w.isolate(S1);
@@ -313,8 +316,8 @@ fn pieces_are_lost_and_leaders_change() {
 #[test]
 fn logs_of_different_lengths_meet_at_the_boundary() {
     grade("G-I3 LogMatching", |t| {
-        // Each server makes its snapshots at other times, so requests begin before, at and after
-        // their ends.
+        // The servers take snapshots at different times, so a request can start before, at or after
+        // the end of a snapshot.
         for (a, b) in [(2, 5), (3, 4), (5, 2), (4, 100), (100, 3)] {
             let cfg = |every| kv_by_hand(small(5, &THREE, every));
             let scene = stores_of(&THREE, |s| cfg(if s == S1 { a } else { b }));

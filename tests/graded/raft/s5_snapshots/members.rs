@@ -33,14 +33,14 @@ fn a_membership_in_the_log_is_in_the_snapshot() {
         let mut again = One::boot_from(S2, cfg, one.files.clone());
         again.ask(Op::Watch);
         t.same(voters(&again), 5, "the number of voters after a restart");
-        // A leader of a later term drops entry 4: the snapshot's is in force.
+        // A later leader overwrites entry 4, so the snapshot's membership applies again.
         for mut one in [one, again] {
             one.hear(S3, append(4, (3, 1), entries(4, &[4]), 3));
             let text =
                 "the number of voters, after another leader has deleted the latest membership";
             t.same(voters(&one), 4, text);
         }
-        // The label of a leader's snapshot counts, whatever this log held.
+        // The membership in a leader's snapshot applies, no matter what was in the follower's log.
         let mut one = server(S2);
         let mut log = entries(1, &[1]);
         log.push(config(&[S1, S2, S3, S4], 1));
@@ -55,7 +55,8 @@ fn a_membership_in_the_log_is_in_the_snapshot() {
         t.same(voters(&one), 5, "the number of voters after a snapshot that lists five");
         a_membership_goes_with_the_log(t);
         a_snapshot_is_sent_with_its_own_membership(t);
-        // Its own entry may be the last one in a snapshot; and without a snapshot the one before it counts.
+        // When a membership entry is overwritten, the previous one applies, whether it's still in
+        // the log or is the snapshot's last entry.
         for cut in [0, 2] {
             let mut one = One::boot(S2, Config::of_stage(5, THREE));
             one.ask(Op::Watch);
@@ -76,7 +77,7 @@ fn a_membership_in_the_log_is_in_the_snapshot() {
                 ),
             );
         }
-        // The learners and the removed servers are part of it.
+        // A snapshot's membership includes the learners and the removed servers.
         let whole =
             Membership { learners: [S4].into(), removed: [S3].into(), ..Membership::of([S1, S2]) };
         let mut one = One::boot(S2, Config::of_stage(5, THREE));
@@ -95,8 +96,8 @@ fn a_membership_in_the_log_is_in_the_snapshot() {
     });
 }
 
-/// By S2's log, there are four voters from entry 2 on, and five from entry 4 on. All of this is
-/// committed, and the snapshot ends at entry 3.
+/// According to S2's log, there are four voters from entry 2 on, and five from entry 4 on. All of
+/// this is committed, and the snapshot ends at entry 3.
 fn a_snapshot_is_sent_with_its_own_membership(t: &mut sim::Test) {
     let mut leader = server(S2);
     let mut log = entries(1, &[1]);
@@ -107,7 +108,7 @@ fn a_snapshot_is_sent_with_its_own_membership(t: &mut sim::Test) {
     compact(&mut leader, 3);
     let text = "the last index and the number of voters in the label of the snapshot that S5 gets";
     t.same(sent_by(leader), Some((3, 4)), text);
-    // S2 began with three voters. A leader has sent it a snapshot up to 7, and by that there are five.
+    // S2 started with three voters. A leader sends it a snapshot up to entry 7, which lists five.
     let mut leader = server(S2);
     let Msg::InstallSnapshot(mut m) = piece((7, 2), 0, "seven", true) else {
         unreachable!("the helper builds this kind of message");
@@ -144,8 +145,8 @@ fn sent_by(mut leader: One) -> Option<(u64, usize)> {
     None
 }
 
-/// By entry 4 of S2's log, there are four members. A snapshot up to entry 3 replaces this log, and
-/// names five.
+/// Entry 4 of S2's log lists four members. That log is replaced by a snapshot up to entry 3, which
+/// lists five.
 fn a_membership_goes_with_the_log(t: &mut sim::Test) {
     let mut one = server(S2);
     let mut log = entries(1, &[1, 1, 1]);

@@ -9,7 +9,7 @@ fn follower(terms: &[u64], commit: u64) -> One {
     one
 }
 
-/// S2 with a log of the terms 1, 2 and 2, which is completely in its snapshot.
+/// Returns S2 after it has compacted its whole log, whose terms were 1, 2 and 2.
 fn all_in_a_snapshot(t: &mut sim::Test) -> One {
     let mut one = follower(&[1, 2, 2], 3);
     compact(&mut one, 3);
@@ -114,7 +114,7 @@ fn the_boundary_has_a_term() {
             "the (snapshot index, snapshot term, log terms) after a request that starts with \
              entry 1",
         );
-        // What is acknowledged is on the disk, wherever the request began.
+        // Acknowledged entries must be on disk, no matter where the request started.
         let cfg = Config::of_stage(5, THREE);
         for (behind, terms) in [((3, 2), &[3][..]), ((1, 1), &[2, 2, 3])] {
             let mut one = One::boot(S2, cfg.clone());
@@ -187,7 +187,7 @@ fn the_boundary_counts_in_elections() {
             true,
             "whether a server whose log is in its snapshot votes for a candidate with an equal log",
         );
-        // The same as a candidate.
+        // The same applies when the server is the candidate.
         let sent = whole.fire(ELECTION);
         let asks = sent.iter().find_map(|(_, msg)| match msg {
             Msg::RequestVote(m) => Some((m.last_log_index, m.last_log_term)),
@@ -210,7 +210,7 @@ fn taken(sent: Vec<(Addr, Msg)>) -> Option<SnapshotTaken> {
     })
 }
 
-/// The answer to a chunk.
+/// Delivers a chunk from S1, and returns the result in the reply.
 fn says(one: &mut One, msg: Msg) -> Option<SnapshotResult> {
     taken(one.hear(S1, msg)).map(|m| m.result)
 }
@@ -315,7 +315,8 @@ fn pieces_of_two_snapshots_do_not_mix() {
             (0, 0, vec![1]),
             "the (snapshot index, snapshot term, log terms) after chunks of two snapshots",
         );
-        // The same snapshot, of the leader of the next term: it may have other bytes.
+        // The next term's leader sends a snapshot up to the same entry, but its bytes may be
+        // different.
         let mut one = follower(&[1], 0);
         says(&mut one, piece((7, 2), 0, "abcd", false));
         let Msg::InstallSnapshot(mut next) = piece((7, 2), 4, "ef", true) else {
@@ -419,7 +420,7 @@ fn what_the_snapshot_matches_stays() {
             true,
             "whether the entries in the snapshot count as committed",
         );
-        // A log that differs there goes, and all of it.
+        // If the log has a different term at the snapshot's last index, the whole log is discarded.
         let mut one = follower(&[1, 1, 1, 1, 1], 1);
         says(&mut one, piece((3, 2), 0, "three", true));
         t.same(
@@ -435,7 +436,8 @@ fn what_the_snapshot_matches_stays() {
             (3, 2, vec![]),
             "the (snapshot index, snapshot term, log terms) when the log ended before entry 3",
         );
-        // It may lack entries when the first chunk arrives, and have all of them at the last.
+        // A follower may be missing entries when the first chunk arrives, but have them all by the
+        // last one.
         let mut one = follower(&[1], 1);
         says(&mut one, piece((3, 2), 0, "th", false));
         one.hear(S1, append(3, (1, 1), entries(2, &[2, 2, 3]), 1));

@@ -1,4 +1,4 @@
-//! Every crash in a small scope, and random runs.
+//! Tests that explore every crash in a small scope, and random runs.
 
 use super::*;
 
@@ -28,7 +28,8 @@ fn every_crash_around_a_snapshot() {
     });
 }
 
-/// After this time without faults there is a leader, and soon all servers have its log.
+/// After this long without faults, there must be a leader, and all servers must have its log soon
+/// after.
 const HEALED: Duration = ms(2_700);
 const LASTS: Duration = ms(500);
 
@@ -48,7 +49,8 @@ fn many_snapshots_and_all_faults() {
             .aim("cut off the leader", shop_leads, Strike::Isolate, 0.08)
             .aim("cut a follower's handler", |v| !shop_leads(v), Strike::CrashInHandler, 0.05);
         let horizon = ms(1_400);
-        // At different times: a snapshot of its own would hide what is wrong with one that was sent.
+        // The servers compact at different times, because a server's own snapshot would hide a
+        // problem with one that it received.
         let every = |server: Addr| if server == S3 { 40 } else { 3 + u64::from(server.0) };
         let scene = stores_of(&THREE, |server| small(5, &THREE, every(server)))
             .with_faults(faults)

@@ -1,4 +1,4 @@
-//! When a change of the members may begin, on one server.
+//! The rules for when a membership change may start, tested on one server.
 
 use super::*;
 
@@ -93,10 +93,10 @@ fn a_change_begins_when_it_may() {
     });
 }
 
-/// What is committed around a change, and when the change is answered.
+/// Checks which entries are committed around a change, and when the change gets its response.
 fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     let add = Change::AddVoter(S4);
-    // The new majority may have less than the old one had.
+    // The new majority may have fewer entries than the old one.
     let mut one = leader(&THREE);
     one.hear(S2, matched(1, 1));
     one.ask(Op::Propose("a".into()));
@@ -105,7 +105,7 @@ fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     one.hear(S3, matched(1, 1));
     let text = "the commit index, when only S1 and S3 are left, and S3 has only the first entry";
     t.same(one.view().commit_index, Index(2), text);
-    // What was there before the change is committed first, and the change is not done yet.
+    // The entries before the change are committed first, which doesn't finish the change.
     let mut one = leader(&THREE);
     one.hear(S2, matched(1, 1));
     one.ask(Op::Propose("a".into()));
@@ -143,7 +143,7 @@ fn a_change_waits_for_the_entries_before_it(t: &mut sim::Test) {
     t.same(one.view().last_index(), Index(1), "the last index of S2 after this change");
 }
 
-/// All other voters, learners and removed servers stay what they are.
+/// A change leaves all other voters, learners and removed servers as they are.
 fn a_change_is_about_one_server(t: &mut sim::Test) {
     /// The voters, the learners, and the servers that have left.
     type Servers<'a> = [&'a [Addr]; 3];
@@ -219,7 +219,7 @@ fn who_has_left_never_comes_back() {
             true,
             "whether promoting a removed server is rejected",
         );
-        // A learner leaves as a voter does.
+        // A learner is removed the same way as a voter.
         let mut one = leader(&THREE);
         one.hear(S2, matched(1, 1));
         asks(&mut one, Change::AddLearner(S4));
@@ -237,7 +237,7 @@ fn who_has_left_never_comes_back() {
             no(Refusal::WasRemoved),
             "the reply to AddLearner for a learner that was removed",
         );
-        // Also after another server has left.
+        // This still holds after another server has left.
         let mut one = leader(&FIVE);
         for (index, leaves) in [(1, S4), (2, S5)] {
             for follower in [S2, S3] {
@@ -289,7 +289,7 @@ fn a_learner_is_promoted_when_it_has_caught_up() {
         );
         t.same(one.view().membership.voters.contains(&S4), true, "whether S4 is a voter");
         t.same(one.view().membership.learners.is_empty(), true, "whether no learner is left");
-        // Nine tenths of what is committed, and what is not committed does not matter.
+        // A learner needs nine tenths of the committed entries. Uncommitted entries don't matter.
         let mut one = leader(&THREE);
         one.hear(S2, matched(1, 1));
         asks(&mut one, Change::AddLearner(S4));
@@ -317,7 +317,7 @@ fn a_learner_is_promoted_when_it_has_caught_up() {
             None,
             "the first reply to Promote for a learner with 18 of 20 committed entries",
         );
-        // A learner that is made a voter without more ado.
+        // `AddVoter` makes a learner a voter even if it hasn't caught up.
         let mut one = leader(&THREE);
         one.hear(S2, matched(1, 1));
         asks(&mut one, Change::AddLearner(S4));
@@ -437,7 +437,7 @@ fn a_leader_sees_to_its_own_removal() {
     });
 }
 
-/// The operator that has asked S1 to remove itself has gone away.
+/// The operator asks S1 to remove itself, and then cancels the request.
 fn a_removal_is_done_whoever_waits_for_it(t: &mut sim::Test) {
     let mut one = leader(&THREE);
     one.hear(S2, matched(1, 1));

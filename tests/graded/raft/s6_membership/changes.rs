@@ -1,4 +1,4 @@
-//! Changes of the members in a cluster.
+//! Membership changes in a cluster.
 
 use super::*;
 
@@ -92,7 +92,7 @@ fn a_change_waits_for_an_entry_of_the_own_term() {
         t.script(&members(&FOUR, &[]), all(), |w| {
             a_change_that_nobody_has_heard_of(w);
             let id = w.op(S3, Op::Change(Change::Remove(S1)));
-            // Now the messages of S3 arrive only at S4.
+            // Now the messages from S3 arrive only at S4.
             cut_between(w, S3, S1);
             cut_between(w, S3, S2);
             for (from, to) in [(S1, S3), (S3, S1), (S3, S2)] {
@@ -255,7 +255,7 @@ fn a_leader_that_leaves_does_not_count_itself() {
             w.cut_link(S1, S4);
             w.op(S1, Op::Propose("b".into()));
             w.run_for(MOMENT);
-            // One answer tells of both.
+            // Keep only S2's last reply, which acknowledges both entries.
             let answers = |w: &Play| {
                 let waiting = w.waiting();
                 let of_s2 =

@@ -15,7 +15,7 @@ fn a_lease_says_nothing_of_the_commit_index() {
         one.hear(S2, pre_voted(2, true));
         let sent = one.hear(S2, vote(2, true));
         t.same(one.view().leads(), true, "whether S1 leads term 2");
-        // S2 lacks an entry before the no-op: it answers the round, and matches nothing yet.
+        // S2 is missing an entry before the no-op, so it replies to the round, but with a conflict.
         let conflict = Conflict { prev_log_index: Index(2), term: None, first_index: Index(2) };
         one.hear(S2, result_to(&sent, 2, AppendResult::Conflict(conflict)));
         let (read, sent) = one.ask(Op::Read);
@@ -33,7 +33,8 @@ fn a_lease_says_nothing_of_the_commit_index() {
             Some(Ret::ReadAt { index }),
             "the reply to that read once an entry from S1's term is committed",
         );
-        // During the lease, a read waits for nothing else: S1 sends no message.
+        // While the lease lasts, a read doesn't wait for anything, and S1 doesn't send any
+        // messages.
         let (read, sent) = one.ask(Op::Read);
         t.same(
             one.answer(read),
@@ -181,7 +182,7 @@ fn a_lease_begins_when_its_round_is_sent() {
             t.script(&three_stores(), Linearizable, |w| {
                 draws(w, ms(150), ms(299));
                 s1_leads(w, ms(3_000));
-                // Answers take long from here on.
+                // From here on, replies are slow.
                 w.delay(S2, S1, ms(100));
                 w.delay(S3, S1, ms(100));
                 w.run_for(ms(300 + 10 * offset));
@@ -206,7 +207,8 @@ fn a_lease_bears_clocks_that_drift() {
         };
         for offset in 0..4 {
             t.script(&stores_of(&THREE, |_| cfg()), Linearizable, |w| {
-                // S1's clock is slow, the others' are fast, by as much as is agreed.
+                // S1's clock runs slow and the others run fast, by the maximum drift that's
+                // allowed.
                 w.set_rate(S1, -10_000);
                 w.set_rate(S2, 10_000);
                 w.set_rate(S3, 10_000);
@@ -297,7 +299,7 @@ fn a_lease_does_not_come_back_after_a_handover() {
             s1_leads(w, ms(3_000));
             w.run_for(ms(210));
             let term = see(w, S1).current_term;
-            // The answers to a round are under way when S1 sends TimeoutNow.
+            // The answers to a round are in flight when S1 sends TimeoutNow.
             w.hold(S3, S1);
             w.cut_link(S2, S1);
             let before = w.count_sent(S1, S3, is_append);
@@ -388,7 +390,7 @@ fn voters_keep_to_a_leader_with_a_lease() {
                 draws(w, ms(150 + offset), ms(299));
                 s1_leads(w, ms(3_000));
                 w.run_for(ms(200));
-                // S2 no longer receives messages of S1, but S3 does.
+                // S2 no longer receives messages from S1, but S3 does.
                 cut_between(w, S1, S2);
                 let mut written = None;
                 for _ in 0..250 {

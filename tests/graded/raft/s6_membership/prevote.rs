@@ -33,7 +33,7 @@ fn a_server_asks_before_it_stands() {
         let mut one = leaderless(one);
         let sent = one.fire(ELECTION);
         let wanted: Vec<_> = [S1, S3, S4, S5].map(|to| (to, Term(3), Index(2), Term(2))).into();
-        // In any order.
+        // The order of the requests doesn't matter.
         t.same(
             asked(&sent),
             wanted,
@@ -89,12 +89,12 @@ fn a_server_asks_before_it_stands() {
             Role::Candidate,
             "S2's role in its election, when only it has voted",
         );
-        // It does not win, with one vote, and asks about the next term.
+        // One vote isn't enough to win, so S2 starts a pre-vote for the next term.
         one.hear(S1, vote(3, true));
         let mut one = leaderless(one);
         one.fire(ELECTION);
         t.same(one.view().role, Role::PreCandidate, "S2's role after an election without a winner");
-        // S3's vote in term 3 comes only now.
+        // S3's vote from term 3 only arrives now.
         let late = one.hear(S3, vote(3, true));
         t.same(
             stands(&[late, one.hear(S4, pre_voted(4, true))].concat()),
@@ -114,7 +114,8 @@ fn a_server_asks_before_it_stands() {
     });
 }
 
-/// The voters in the latest entry are asked, and count for the majority, committed or not.
+/// A pre-vote goes to the voters in the latest membership entry, committed or not, and needs a
+/// majority of them.
 fn the_latest_voters_consent(t: &mut sim::Test) {
     for (before, now) in CHANGES {
         let voters = Membership::of(now.iter().copied());
@@ -210,7 +211,7 @@ fn a_consent_changes_nothing() {
                 format!("the reply to a pre-vote with {what}, in term 3 (granted, term)"),
             );
         }
-        // S2 has no vote left in term 3.
+        // S2 has already voted in term 3.
         let mut one = fresh();
         one.hear(S1, request_vote(3, 2, 2));
         let answer = said(one.hear(S3, pre_vote(3, (2, 2))));
@@ -307,8 +308,8 @@ fn who_hears_a_leader_keeps_to_it() {
     });
 }
 
-/// If a leader has asked for the election, a voter ignores that it has just received a heartbeat,
-/// and nothing else. Such a request may be late, and the leader may have continued in the meantime.
+/// If a leader asked for the election, a voter ignores its recent heartbeat, but all the other
+/// rules still apply. The request may be late, and the leader may have moved on in the meantime.
 fn a_leaders_wish_is_no_vote(t: &mut sim::Test) {
     let cfg = Config { durable: false, ..Config::of_stage(6, THREE) };
     let mut one: Alone<Raft> = Alone::boot(S2, cfg);

@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// After this time without faults there is a leader, and soon all servers have its log.
+/// After this long without faults, there must be a leader, and all servers must have its log soon
+/// after.
 const HEALED: Duration = ms(3_000);
 const LASTS: Duration = ms(700);
 const SPARES: [Addr; 2] = [Addr(6), Addr(7)];
@@ -18,7 +19,8 @@ fn changing() -> Scenario<Kv> {
     for spare in SPARES {
         scene = scene.node(spare, format!("S{}", spare.0), "server", cfg(&[]));
     }
-    // At different times: a snapshot of its own would hide what is wrong with one that was sent.
+    // The servers compact at different times, because a server's own snapshot would hide a problem
+    // with one that it received.
     let scene =
         scene.configured(|server, cfg| cfg.compact_every = Some(8 + 6 * u64::from(server.0 % 4)));
     let scene = with_shoppers(scene, 3, ms(40));

@@ -15,7 +15,8 @@ fn only_voters_make_a_quorum() {
         let text =
             "the first reply to a read at S1, when only two learners have answered its last round";
         t.same(one.answer(read), None, text);
-        // S1 leaves; until that is committed it leads, and S2, S3 and S4 are the voters.
+        // S1 removes itself. It keeps leading until that's committed, but only S2, S3 and S4 are
+        // voters.
         let leaving = || {
             let mut one = leader(&FOUR);
             for follower in [S2, S3] {
@@ -86,7 +87,7 @@ fn a_leader_looks_for_the_latest_voters(t: &mut sim::Test) {
     }
 }
 
-/// S1 leads four servers. With one other server it has half of them, which is no majority.
+/// S1 leads four servers. Together with one other server that's half, which isn't a majority.
 fn half_the_voters_are_no_quorum(t: &mut sim::Test) {
     for (heard, quorum) in [(&[S2][..], false), (&[S2, S3], true)] {
         let mut one = leader(&FOUR);
@@ -124,7 +125,7 @@ fn wait_for(w: &mut Play, server: Addr) -> Term {
     see(w, server).current_term
 }
 
-/// One of `among` becomes the leader within three seconds, and commits a command.
+/// Checks that one of `among` becomes the leader within three seconds, and commits a command.
 #[track_caller]
 fn works(w: &mut Play, among: &[Addr], why: &str) {
     let mut done = false;
@@ -177,7 +178,7 @@ fn a_server_that_comes_back_disturbs_nobody() {
                 let term = wait_for(w, S1);
                 w.run_for(ms(200));
                 match away {
-                    // S3 is cut off, or receives nothing, or receives only messages of S2.
+                    // S3 is cut off, or receives nothing, or receives only messages from S2.
                     0 => w.isolate(S3),
                     1 => {
                         w.cut_link(S1, S3);
@@ -236,7 +237,7 @@ fn a_later_term_is_heard_of() {
         t.script(&alive(&THREE), all(), |w| {
             wait_for(w, S1);
             w.run_for(ms(200));
-            // S3 gets consents, but no votes, so it starts one election after another.
+            // S3 gets pre-votes but no real votes, so it starts one election after another.
             w.isolate(S1);
             hold_between(w, S2, S3);
             let in_vain = |msg: &Msg| !is_request_vote(msg) && !matches!(msg, Msg::PreVote(_));
@@ -292,7 +293,7 @@ fn a_leader_that_reaches_no_quorum_gives_way() {
                 works(w, &[S1, S2, S3], "S4 reaches only S2");
             },
         );
-        // Only voters count, among whom it looks for a quorum and in the quorum that it looks for.
+        // Learners don't count toward the leader's quorum, and don't make the quorum larger.
         let heard_by = |heard: &[Addr]| {
             let mut one = leader_with_learners();
             one.wait(ms(150));
@@ -321,7 +322,8 @@ fn a_leader_that_hears_nobody_gives_way_in_time() {
         t.script(&cluster(6, &THREE), all(), |w| {
             draws(w, ms(299), ms(299));
             wait_for(w, S1);
-            // The least timeout counts for a leader, whatever is drawn for an election.
+            // A leader uses the minimum election timeout, no matter which timeout it draws for
+            // elections.
             w.next_within(S1, &[ms(299); 40]);
             w.run_for(ms(220));
             w.isolate(S1);
@@ -430,7 +432,7 @@ fn a_connected_quorum_has_a_leader() {
                 wait_for(w, S1);
                 w.run_for(ms(200));
                 cuts(w);
-                // A leader from before counts as well, if it still gets things done.
+                // The previous leader counts too, as long as it can still commit.
                 let all_or_some = if why.ends_with("each other") { &FIVE[..] } else { among };
                 works(w, all_or_some, why);
                 w.heal();
@@ -442,7 +444,8 @@ fn a_connected_quorum_has_a_leader() {
     });
 }
 
-/// By S1's log, S3 was removed. No other server has this entry, and S3 has led a later term since.
+/// According to S1's log, S3 was removed. No other server has this entry, and S3 has led a later
+/// term since.
 fn a_change_that_was_given_up_keeps_nobody_from_voting(t: &mut sim::Test) {
     t.script(&members(&THREE, &[]), all(), |w| {
         elect(w, S1);
@@ -463,8 +466,8 @@ fn a_change_that_was_given_up_keeps_nobody_from_voting(t: &mut sim::Test) {
     });
 }
 
-/// S1 adds S4, which is down. S1 reaches only S2, and two of four servers commit nothing. S2 also
-/// reaches S3.
+/// S1 adds S4, which is down. S1 can only reach S2, and two servers out of four can't commit
+/// anything. S2 can also reach S3.
 fn a_server_that_is_not_there_yet_holds_nobody_up(t: &mut sim::Test) {
     let scene = alive(&FOUR).configured(|_, cfg| cfg.initial = Membership::of(THREE));
     t.script(&scene, all(), |w| {
@@ -481,8 +484,8 @@ fn a_server_that_is_not_there_yet_holds_nobody_up(t: &mut sim::Test) {
     });
 }
 
-/// A run that the book shows: here no correct Raft has a leader. Only S5 reaches the others, and
-/// its log is old.
+/// A run from the book in which no correct Raft can elect a leader. Only S5 can reach the others,
+/// and its log is out of date.
 #[test]
 fn a_hub_with_an_old_log_has_no_leader() {
     grade("G-I1 ElectionSafety", |t| {

@@ -1,5 +1,4 @@
-//! What the graded tests of the Raft lab share: the servers, their clients, and the labels of the
-//! traces.
+//! Shared code for the Raft lab's graded tests: clusters, their clients, and labels for traces.
 //!
 //! Most scripts use a *manual* cluster. Its timers are so long that none fires by itself, so only
 //! the timers that the script fires do. Messages take 1 ms.
@@ -46,7 +45,7 @@ pub const FIVE: [Addr; 5] = [S1, S2, S3, S4, S5];
 pub const ELECTION: Timer = Timer::Election;
 pub const HEARTBEAT: Timer = Timer::Heartbeat;
 
-/// A [`Raft`] alone, or one inside a store.
+/// A [`Raft`], either by itself or inside a store.
 pub trait Server: Node<Msg = Msg, Timer = Timer, View: AsRef<View>> {}
 impl<N: Node<Msg = Msg, Timer = Timer, View: AsRef<View>>> Server for N {}
 
@@ -59,8 +58,8 @@ pub fn cluster(stage: u32, servers: &[Addr]) -> Scenario<Raft> {
     with_logs(Config::of_stage(stage, servers.iter().copied()), servers, |_| Vec::new())
 }
 
-/// The same, but each server has its own timeout, in milliseconds. A script always draws the
-/// smallest value of a range, so these are the timeouts.
+/// Like [`cluster`], but gives each server its own election timeout, in milliseconds. The timeouts
+/// are exact in a script, which always draws the smallest value in a range.
 pub fn staggered(stage: u32, timeouts: &[(Addr, u64)]) -> Scenario<Raft> {
     let servers: Vec<Addr> = timeouts.iter().map(|(addr, _)| *addr).collect();
     let mut scene = cluster(stage, &servers);
@@ -72,7 +71,7 @@ pub fn staggered(stage: u32, timeouts: &[(Addr, u64)]) -> Scenario<Raft> {
     scene
 }
 
-/// The same, but a timer fires only when the script says so.
+/// Like [`cluster`], but a timer only fires when the script says so.
 pub fn manual(stage: u32, servers: &[Addr]) -> Scenario<Raft> {
     let cfg = by_hand(Config::of_stage(stage, servers.iter().copied()));
     with_logs(cfg, servers, |_| Vec::new())
@@ -107,9 +106,9 @@ pub fn members(voters: &[Addr], spares: &[Addr]) -> Scenario<Raft> {
     scene
 }
 
-/// Memberships by which `me` or `other` is not a voter. If such an entry is in the log of `me`,
-/// this is no reason to refuse a vote to `other`, or to ignore it as a leader: the entry may never
-/// be committed, or a later one may have changed it.
+/// Returns memberships in which `me` or `other` isn't a voter, each with a description. Having one
+/// in its log is no reason for `me` to deny `other` a vote, or to ignore it as a leader: the entry
+/// may never be committed, or a later one may have replaced it.
 pub fn without(me: Addr, other: Addr) -> Vec<(String, Membership)> {
     let cases = [me, other].map(|who| {
         let rest = Membership::of(THREE.into_iter().filter(|server| *server != who));
@@ -120,7 +119,7 @@ pub fn without(me: Addr, other: Addr) -> Vec<(String, Membership)> {
     cases.into_iter().flatten().collect()
 }
 
-/// The voters of the cluster's first start, and those by an entry that is not committed yet.
+/// Pairs of a cluster's initial voters, and the voters in an entry that isn't committed yet.
 pub const CHANGES: [(&[Addr], &[Addr]); 2] =
     [(&THREE, &[S1, S2, S3, S4]), (&[S1, S2, S3, S4], &THREE)];
 
@@ -135,7 +134,7 @@ fn by_hand(cfg: Config) -> Config {
     Config { election_timeout: ms(100_000)..ms(200_000), heartbeat: ms(30_000), ..cfg }
 }
 
-/// A scenario with servers of this configuration. `log` gives the first log of each.
+/// Returns a scenario whose servers use `cfg`. `log` supplies each server's initial log.
 pub fn with_logs(
     cfg: Config,
     servers: &[Addr],
@@ -155,7 +154,8 @@ pub fn with_logs(
     scene
 }
 
-/// A leader has accepted a command, or more.
+/// Returns true if the response shows that the cluster did something useful, such as accept a
+/// command.
 fn is_success(ret: &Ret) -> bool {
     use Ret::{Accepted, Changed, Committed, Install, ReadAt, Transferred};
     matches!(
@@ -169,8 +169,8 @@ fn is_success(ret: &Ret) -> bool {
     )
 }
 
-/// The configured stage, for the title. It tells which scene `cargo lab explore` shows for a
-/// recorded run.
+/// Describes the configured stage for the scenario's title. That determines which scene
+/// `cargo lab explore` shows for a recorded run.
 fn part(cfg: &Config) -> &'static str {
     match cfg {
         Config { replication: false, .. } => "that elect",
@@ -181,8 +181,8 @@ fn part(cfg: &Config) -> &'static str {
     }
 }
 
-/// Entries of these terms, from index `first` on. The command follows from index and term, so two
-/// such logs obey Log Matching.
+/// Returns entries with these terms, starting at index `first`. Each command is derived from its
+/// index and term, so two such logs obey Log Matching.
 pub fn entries(first: u64, terms: &[u64]) -> Vec<Entry> {
     let all = terms.iter().zip(first..);
     all.map(|(term, index)| Entry {
@@ -192,7 +192,8 @@ pub fn entries(first: u64, terms: &[u64]) -> Vec<Entry> {
     .collect()
 }
 
-/// All logs with at most `longest` entries of the terms 1 to `last`, as terms.
+/// Returns every log with at most `longest` entries from terms 1 to `last`, each as a list of
+/// terms.
 pub fn logs(longest: usize, last: u64) -> Vec<Vec<u64>> {
     let mut logs = vec![Vec::new()];
     for len in 0..longest {
@@ -240,7 +241,7 @@ pub fn vote(term: u64, vote_granted: bool) -> Msg {
     Msg::Vote(Vote { term, vote_granted })
 }
 
-/// AppendEntries with these entries, after (index, term).
+/// Builds an AppendEntries. `behind` is the index and term of the entry before `entries`.
 pub fn append(term: u64, behind: (u64, u64), entries: Vec<Entry>, commit: u64) -> Msg {
     Msg::AppendEntries(AppendEntries {
         term: Term(term),
@@ -275,7 +276,7 @@ pub fn result_to(sent: &[(Addr, Msg)], term: u64, result: AppendResult) -> Msg {
     Msg::Appended(Appended { term: Term(term), round, result })
 }
 
-/// Types of messages, for `deliver`, `lose` and `count_sent`.
+/// Matches any message. This and the filters below are for `deliver`, `lose` and `count_sent`.
 pub fn any(_: &Msg) -> bool {
     true
 }
@@ -317,7 +318,7 @@ pub fn has_timer<N: Server>(w: &Script<N>, server: Addr, timer: Timer) -> bool {
     w.timers(server).into_iter().any(|one| same(one, &timer))
 }
 
-/// The view of a server. An empty one if the server is down or in the middle of a step.
+/// Returns a server's view, or an empty one if the server is down or in the middle of a step.
 pub fn see<N: Server>(w: &Script<N>, server: Addr) -> View {
     w.view(server).map(|view| view.as_ref().clone()).unwrap_or_default()
 }
@@ -339,7 +340,7 @@ pub fn reboot<N: Server>(w: &mut Script<N>, server: Addr) {
     w.restart(server);
 }
 
-/// `server` starts an election and must win.
+/// Has `server` start an election, and checks that it wins. Returns its term.
 #[track_caller]
 pub fn elect<N: Server>(w: &mut Script<N>, server: Addr) -> Term {
     w.fire(server, &ELECTION);
@@ -376,8 +377,8 @@ pub fn lead<N: Server>(w: &mut Script<N>, server: Addr, term: u64) {
     );
 }
 
-/// Without faults, S1 is elected, and from stage 2 on it commits a command. Servers that do nothing
-/// violate no invariant, so a test that they would pass begins with this.
+/// Checks that without faults, S1 is elected and (from stage 2 on) commits a command. Servers that
+/// do nothing don't violate any invariant, so a test that they would pass starts with this.
 #[track_caller]
 pub fn works_without_faults(t: &mut sim::Test, stage: u32) {
     t.script(&manual(stage, &THREE), (), |w| {
@@ -390,7 +391,7 @@ pub fn works_without_faults(t: &mut sim::Test, stage: u32) {
     });
 }
 
-/// These servers have the leader's log, and all of it is committed.
+/// Checks that these servers have the leader's log, and that the leader has committed all of it.
 #[track_caller]
 pub fn all_agree(w: &mut Play, leader: Addr, servers: &[Addr]) {
     let view = see(w, leader);
@@ -401,14 +402,14 @@ pub fn all_agree(w: &mut Play, leader: Addr, servers: &[Addr]) {
     }
 }
 
-/// `server` starts an election. It may win or not.
+/// Has `server` start an election. It doesn't have to win.
 #[track_caller]
 pub fn stand<N: Server>(w: &mut Script<N>, server: Addr) {
     w.fire(server, &ELECTION);
     w.run_for(MOMENT);
 }
 
-/// `leader` sends heartbeats and all its entries, until all messages are answered.
+/// Has `leader` send up to six rounds of heartbeats, so that its entries are sent and acknowledged.
 #[track_caller]
 pub fn beat<N: Server>(w: &mut Script<N>, leader: Addr) {
     for _ in 0..6 {
@@ -476,7 +477,7 @@ pub fn with_clients(mut scene: Scenario<Raft>, proposers: u32, pause: Duration) 
     scene
 }
 
-/// The targets of aimed faults.
+/// This and [`stands`] select the servers that a targeted fault hits.
 pub fn leads(view: &View) -> bool {
     view.leads()
 }

@@ -1,5 +1,5 @@
-//! A single server, of the store or of Raft alone: the test sends the messages, gets the answers,
-//! and moves the clock. The server has no disk.
+//! Runs a single server without a disk, either a store or a plain Raft. The test delivers its
+//! messages, collects its replies, and advances its clock.
 
 use super::{ELECTION, Server, same};
 use dist_raft::{Msg, Timer};
@@ -7,7 +7,8 @@ use node::driver::{self, Effect, Files, Input, Moment, Output, TimerChange};
 use node::{Addr, LocalTime, OpId, WallTime};
 use std::time::Duration;
 
-/// A server whose network and clock are the test. Each random choice gives the smallest value.
+/// A server whose network and clock the test controls. Random draws always return the smallest
+/// value.
 pub struct Alone<N: Server> {
     me: Addr,
     now: LocalTime,
@@ -104,7 +105,7 @@ impl<N: Server> Alone<N> {
         self.input(Input::Op(id, op));
         (id.number(), std::mem::take(&mut self.sent))
     }
-    /// The client of the request `number` goes away.
+    /// Cancels the request `number`, as if its client had gone away.
     pub fn cancel(&mut self, number: u64) {
         self.input(Input::Cancel(OpId::external(number)));
     }

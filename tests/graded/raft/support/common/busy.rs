@@ -5,7 +5,7 @@ use node::Addr;
 use sim::{Call, Checker, Event, Map, Step, Test, Violation};
 use std::cell::Cell;
 
-/// What has happened in the complete runs of a swarm.
+/// Totals of what happened in a test's completed random runs.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Deeds {
     /// The number of runs.
@@ -24,9 +24,9 @@ pub struct Deeds {
     pub installs: u64,
     /// Times that a log was shortened.
     pub compactions: u64,
-    /// Completed changes of the members.
+    /// Completed membership changes.
     pub changes: u64,
-    /// Completed transfers of the leadership.
+    /// Completed leadership transfers.
     pub transfers: u64,
 }
 
@@ -37,8 +37,8 @@ thread_local! {
     }) };
 }
 
-/// A run in which nothing happens proves nothing. This counts what happens in the runs of a swarm
-/// of stores, and never fails a single run.
+/// Counts what happens in random runs of stores, because a run in which nothing happens proves
+/// nothing. It never fails an individual run.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Busy {
     snapshots: Map<Addr, u64>,
@@ -48,19 +48,19 @@ pub struct Busy {
 }
 
 impl Busy {
-    /// Begins to count.
+    /// Resets the totals, and returns a new checker.
     pub fn new() -> Self {
         SEEN.set(Deeds::default());
         Busy::default()
     }
-    /// Fails the test unless all runs since then ended with a leader, and enough has happened in
-    /// them. `least` is for 100 runs. It is about half of what correct solutions reach, so that
-    /// chance fails none of them.
+    /// Fails the test unless every run since [`Busy::new`] ended with a leader, and enough happened
+    /// in them. `least` is the minimum per 100 runs. It's about half of what correct solutions
+    /// reach, so that they don't fail by chance.
     #[track_caller]
     pub fn check(t: &mut Test, least: Deeds) {
         let seen = SEEN.get();
         t.same(seen.led, seen.runs, "the number of runs that end with a leader");
-        // A replay is of one run, and shrinking leaves out what clients ask.
+        // A replay only has one run, and shrinking removes client requests.
         if seen.runs < 50 {
             return;
         }

@@ -6,28 +6,28 @@ use sim::{Checker, Step, Test, Violation};
 use std::cell::Cell;
 
 thread_local! {
-    /// Complete runs, those with a leader at the end, and committed entries.
+    /// The numbers of completed runs, of runs that ended with a leader, and of committed entries.
     static SEEN: Cell<(u64, u64, u64)> = const { Cell::new((0, 0, 0)) };
 }
 
-/// A run in which nothing happens proves nothing. This counts the runs of a swarm that end with a
-/// leader, and the committed entries. It never fails a single run.
+/// Counts the random runs that end with a leader, and their committed entries, because a run in
+/// which nothing happens proves nothing. It never fails an individual run.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Lively;
 
 impl Lively {
-    /// Begins to count.
+    /// Resets the totals, and returns a new checker.
     pub fn new() -> Self {
         SEEN.set((0, 0, 0));
         Lively
     }
-    /// Fails the test unless all runs since then ended with a leader, and committed this many
-    /// entries on average.
+    /// Fails the test unless every run since [`Lively::new`] ended with a leader, and they
+    /// committed at least `commits` entries on average.
     #[track_caller]
     pub fn check(t: &mut Test, commits: u64) {
         let (runs, led, committed) = SEEN.get();
         t.same(led, runs, "the number of runs that end with a leader");
-        // A replay is of one run, and shrinking leaves out what clients ask.
+        // A replay only has one run, and shrinking removes client requests.
         if runs >= 50 {
             t.check(
                 committed >= commits * runs,

@@ -1,5 +1,5 @@
-//! A single Raft: the test sends the messages and gets the answers. For tables of cases from Figure
-//! 2.
+//! Runs a single Raft server, for table-driven tests of the rules in Figure 2. The test delivers
+//! its messages and collects its replies.
 
 use super::alone::moment;
 use super::{ELECTION, HEARTBEAT, THREE, same};
@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 /// The clock does not advance.
 const NOW: LocalTime = LocalTime::from_micros(1_000_000);
 
-/// A server whose network is the test. Each random choice gives the smallest value.
+/// A server whose network the test controls. Random draws always return the smallest value.
 #[derive(Clone)]
 pub struct One {
     me: Addr,
@@ -26,8 +26,8 @@ pub struct One {
     pending: Vec<Timer>,
     asked: u64,
     answers: Vec<Ret>,
-    /// Whether messages of the server to itself wait after a sync until [`One::disk_is_ready`]. All
-    /// others leave at once.
+    /// If set, a message that the server sends itself after a sync waits for
+    /// [`One::disk_is_ready`]. All other messages go out immediately.
     pub slow_disk: bool,
     behind_sync: VecDeque<Msg>,
     /// The number of syncs so far.
@@ -64,12 +64,13 @@ impl One {
         one
     }
 
-    /// Continues with the configuration of a later stage, so that a test can begin behind a task that is still open.
+    /// Switches to a later stage's configuration, so that a test can skip a task that isn't done
+    /// yet.
     pub fn enter_stage(&mut self, stage: u32) {
         self.cfg = Config::of_stage(stage, self.cfg.initial.voters.iter().copied());
     }
 
-    /// The oldest sync for which a message waits is done.
+    /// Completes the oldest sync that a message is waiting for, and delivers that message.
     pub fn disk_is_ready(&mut self) {
         if let Some(msg) = self.behind_sync.pop_front() {
             self.input(Input::Message(self.me, msg));
@@ -137,7 +138,8 @@ impl One {
         let answers = std::mem::take(&mut self.answers);
         (answers, std::mem::take(&mut self.sent))
     }
-    /// The answers to its clients since the last request, or since the last call.
+    /// Takes the responses that clients got since the last request, or since the last call to this
+    /// method.
     pub fn told(&mut self) -> Vec<Ret> {
         std::mem::take(&mut self.answers)
     }

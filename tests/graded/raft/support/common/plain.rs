@@ -1,5 +1,8 @@
-//! The lab's values as numbers. Tests compare these, so that no `PartialEq`, `Ord`, `Hash` or `Debug` that a learner writes
-//! for a type of the lab decides a verdict.
+//! Compares the lab's values by encoding them as lists of numbers.
+//!
+//! The lab's types are in the learner's crate. Tests use [`same`] instead of `==`, so that their
+//! results don't depend on how the learner implements `PartialEq`, `Ord`, `Hash` or `Debug`. For
+//! example, `Some(Term(3))` is encoded as `[1, 3]`, and `None` as `[0]`.
 
 use dist_raft::{
     AppendEntries, AppendResult, Appended, Command, Conflict, Entry, Index, InstallSnapshot, Known,
@@ -11,13 +14,13 @@ use sim::{Script, Test};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{Debug, Display};
 
-/// A value that can be written as numbers. Two values of a type are the same if their numbers are.
+/// A value that can be encoded as numbers.
 pub trait Plain {
-    /// Adds its numbers.
+    /// Appends the value's encoding to `to`.
     fn put(&self, to: &mut Vec<u64>);
 }
 
-/// Whether two values are the same.
+/// Returns true if the two values have the same encoding.
 pub fn same<T: Plain + ?Sized>(a: &T, b: &T) -> bool {
     let encode = |value: &T| {
         let mut numbers = Vec::new();
@@ -27,9 +30,9 @@ pub fn same<T: Plain + ?Sized>(a: &T, b: &T) -> bool {
     encode(a) == encode(b)
 }
 
-/// As `check_eq` of a test and `expect_eq` of a script, for the lab's values.
+/// Replaces `Test::check_eq` and `Script::expect_eq` for the lab's values.
 pub trait Compare {
-    /// Counts as a check; ends the test as failed if the two values are not the same.
+    /// Fails the test if the two values differ. Counts as a check.
     #[track_caller]
     fn same<T: Plain + Debug>(&mut self, seen: T, wanted: T, message: impl Display);
 }
@@ -52,7 +55,7 @@ fn describe_mismatch(message: impl Display, seen: &impl Debug, wanted: &impl Deb
     format!("{message}: seen {}, wanted {}", shown(seen), shown(wanted))
 }
 
-/// The content of an `Option`, or any other value as it is.
+/// Formats a value like `Debug`, but shows `Some(x)` as "x" and `None` as "nothing".
 pub fn shown(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     let inner = text.strip_prefix("Some(").and_then(|rest| rest.strip_suffix(')'));
@@ -74,7 +77,7 @@ macro_rules! numbers {
 }
 numbers!(bool u8 u32 u64 usize);
 
-/// `Name { field, … }`: all fields count.
+/// Implements [`Plain`] for structs, given as `Name { field field … }`.
 macro_rules! structs {
     ($($name:ident { $($field:tt)* })*) => {
         $(impl Plain for $name {
@@ -85,7 +88,8 @@ macro_rules! structs {
     };
 }
 
-/// `Name { number: Variant pattern [what counts], … }`. A variant that a learner has added equals no other.
+/// Implements [`Plain`] for enums, given as `Name { tag: Variant pattern [fields to encode] … }`.
+/// Variants that a learner adds all get the tag `u64::MAX`, so they never equal one of ours.
 macro_rules! enums {
     ($($name:ident { $($number:literal: $variant:ident $fields:tt [$($value:ident)*])* })*) => {
         $(impl Plain for $name {

@@ -1,4 +1,4 @@
-//! The labels of the Raft lab in traces.
+//! Labels the Raft lab's messages, timers and operations in traces.
 
 use dist_raft::{
     AppendResult, Appended, Entry, Msg, Op, Raft, Ret, SnapshotResult, Term, Timer, View,
@@ -6,7 +6,7 @@ use dist_raft::{
 use sim::trace::{Class, in_words};
 use sim::{BandLabel, Label, Show};
 
-/// The labels of a [`Raft`] alone.
+/// Returns the labels for a [`Raft`] without a store.
 pub fn show() -> Show<Raft> {
     Show { msg, op, ret, timer, bands, dull }
 }
@@ -74,7 +74,7 @@ pub fn msg(msg: &Msg) -> Label {
         },
         Msg::TimeoutNow { term } => label(format!("TimeoutNow · term {term}"), Class::Request),
         Msg::Persisted { index, .. } => label(format!("durable up to {index}"), Class::Gossip),
-        // A learner's own.
+        // A message that the learner added.
         other => label(format!("{other:?}"), Class::Request),
     }
 }
@@ -161,7 +161,7 @@ pub fn timer(timer: &Timer) -> String {
         Timer::Heartbeat => "heartbeat".into(),
         Timer::Quorum => "check for a majority".into(),
         Timer::Transfer => "transfer timeout".into(),
-        // A learner's own.
+        // A timer that the learner added.
         other => format!("{other:?}"),
     }
 }

@@ -1,4 +1,4 @@
-//! What the stages 4 to 6 share: servers of the store, and its clients.
+//! Shared code for stages 4 to 6: the store's servers and clients.
 
 use super::{
     Compare, FIVE, HEARTBEAT, MOMENT, Server, beat, cluster, has_timer, same, show, shown,
@@ -34,20 +34,20 @@ pub fn stores_by_hand(stage: u32, servers: &[Addr]) -> Scenario<Kv> {
     stores_of(servers, |_| kv_by_hand(cfg.clone()))
 }
 
-/// The same configuration without a disk.
+/// Turns off the disk in a configuration.
 pub fn diskless(kv: KvConfig) -> KvConfig {
     let raft = Config { durable: false, ..kv.raft };
     KvConfig { raft, ..kv }
 }
 
-/// The same configuration with timers that fire only when the script says so.
+/// Makes a configuration's timers so long that they only fire when the script says so.
 pub fn kv_by_hand(cfg: KvConfig) -> KvConfig {
     let raft =
         Config { election_timeout: ms(100_000)..ms(200_000), heartbeat: ms(30_000), ..cfg.raft };
     KvConfig { raft, ..cfg }
 }
 
-/// Stores with one configuration for each.
+/// Returns a cluster of stores. `cfg` supplies each server's configuration.
 pub fn stores_of(servers: &[Addr], cfg: impl Fn(Addr) -> KvConfig) -> Scenario<Kv> {
     let title = format!("{} servers of the store", servers.len());
     let mut scene = Scenario::<Kv>::new("raft")
@@ -141,7 +141,7 @@ pub fn ask(w: &mut Shop, server: Addr, client: u64, seq: u64, text: &str) -> OpI
     w.op(server, KvOp::Write(write(client, seq, add("x", text))))
 }
 
-/// The same, and the write must be applied.
+/// Like [`ask`], but waits for the write and checks that it was applied.
 #[track_caller]
 pub fn append_at(w: &mut Shop, server: Addr, client: u64, seq: u64, text: &str) {
     let id = ask(w, server, client, seq, text);
@@ -170,7 +170,7 @@ pub fn settle(w: &mut Shop, server: Addr, id: OpId) {
     }
 }
 
-/// The answer of `server` to a read of `x`.
+/// Reads `x` at `server`, and returns the response.
 #[track_caller]
 pub fn look(w: &mut Shop, server: Addr) -> Option<KvRet> {
     let id = w.op(server, get("x"));
@@ -178,14 +178,14 @@ pub fn look(w: &mut Shop, server: Addr) -> Option<KvRet> {
     w.answer(id).cloned()
 }
 
-/// A read of `x` at `server` must return this value.
+/// Checks that reading `x` at `server` returns `wanted`.
 #[track_caller]
 pub fn reads(w: &mut Shop, server: Addr, wanted: Option<&str>, why: &str) {
     let seen = look(w, server);
     w.same(seen, value(wanted), why);
 }
 
-/// The view of a store; an empty one if it shows nothing.
+/// Returns a store's view, or an empty one if the server is down or in the middle of a step.
 pub fn shop(w: &Shop, server: Addr) -> KvView {
     w.view(server).unwrap_or_default()
 }
@@ -235,7 +235,7 @@ pub fn heal_between<N: Server>(w: &mut Script<N>, a: Addr, b: Addr) {
     w.heal_link(b, a);
 }
 
-/// More clients than a table would keep that forgets some.
+/// More clients than a table with a size limit would remember.
 pub const CROWD: u64 = 70_000;
 
 /// The state after one write of each client of the crowd.
@@ -303,7 +303,7 @@ fn write_of(client: u64, seq: u64, update: Update) -> Write {
     write(client, seq, update)
 }
 
-/// The targets of aimed faults.
+/// Selects the leader for a targeted fault.
 pub fn shop_leads(view: &KvView) -> bool {
     view.raft.leads()
 }
