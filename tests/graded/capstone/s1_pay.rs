@@ -42,7 +42,8 @@ pub fn a_repeated_order_is_charged_once() {
     });
 }
 
-/// More orders than a table in a process would keep, with the longest ids, and with ids that differ only in their case.
+/// Retries a few orders after more orders than an in-memory table would keep. Uses IDs of the
+/// maximum length, and IDs that only differ in case.
 fn repeat_after_many_orders(run: &mut Run) {
     let first = [pay("bob-a", 70_000), pay("bob-A", 25), pay("pat-1", 25)];
     let answers = first.each_ref().map(|order| expect_final(run, shop(1), order));
@@ -62,7 +63,7 @@ pub fn a_failed_order_stays_failed() {
             let order = pay("pat-1", 25);
             expect(run, shop(1), &order, Answer::Failed);
             deposit(run, "pat");
-            // The promises refuse any final answer but `Failed`.
+            // The invariants reject any final response other than `Failed`.
             expect_final(run, shop(2), &order);
             expect_final(run, shop(1), &order);
             run.check(|history| theater().verdict(history, false));
@@ -71,8 +72,8 @@ pub fn a_failed_order_stays_failed() {
     });
 }
 
-/// The buyer orders at shop 1, adds money, and repeats the order at shop 2. An `impatient` buyer does that at the
-/// moment of the fault. If `must_know` is set, shop 1 must find out the outcome.
+/// The buyer orders at shop 1, adds money, and repeats the order at shop 2. An `impatient` buyer
+/// does that at the moment of the fault. If `must_know` is set, shop 1 must find out the outcome.
 fn pay_and_repeat(run: &mut Run, trap: Trap, buyer: &str, impatient: bool, must_know: bool) {
     let order = pay(&format!("{buyer}-1"), 25);
     run.arm(shop(1), Calls::All, trap);
@@ -95,8 +96,8 @@ fn pay_and_repeat(run: &mut Run, trap: Trap, buyer: &str, impatient: bool, must_
     expect(run, shop(1), &pay("bob-1", 25), Answer::Done);
 }
 
-/// The fault strikes a new order, or the repetition of one that is `decided`. The buyer adds money before a late call
-/// arrives, and repeats the order at both processes.
+/// The fault hits a new order, or a retry if the order is already `decided`. The buyer adds money
+/// before a late call arrives, and retries the order at both processes.
 fn pay_at_the_limits(run: &mut Run, trap: Trap, buyer: &str, decided: bool) {
     let order = pay(&format!("{buyer}-1"), 25);
     if decided {
@@ -163,8 +164,8 @@ pub fn an_outage_of_the_ledger_is_no_failed_order() {
                 expect_final(run, shop(2), order);
             }
         });
-        // Pat's order is refused, and the outage begins before that refusal is final. A shop may also refuse it after a
-        // look at the balance.
+        // Pat's order is rejected, and the outage starts before the rejection is final. A shop may
+        // also reject the order after only checking the balance.
         theater().at_any_calls(t, &[Fault::LoseRequest], |run, trap| {
             let order = pay("pat-1", 25);
             ask_during_outage(run, &order, Service::Ledger, trap);
@@ -181,7 +182,7 @@ pub fn payments_survive_random_faults() {
     grade("H-I1", |t| theater().swarm(t, &[Wish::Pay], ms(3_000), 48));
 }
 
-/// It has no points, and passes before `cancel` is written.
+/// This test isn't worth any points. It passes before `cancel` is written.
 #[test]
 pub fn a_new_order_is_charged() {
     grade("H-I1", |t| {

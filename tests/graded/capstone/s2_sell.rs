@@ -12,12 +12,13 @@ fn theater() -> Theater {
     Theater::new(Features::NONE)
 }
 
-/// It has few seats, so that a shop with a key for each seat has few calls to strike.
+/// Returns a theater with few seats, so that there aren't too many calls to inject faults into,
+/// even if the shop has a key per seat.
 fn small_theater() -> Theater {
     theater().with_seats(2).at_limits(shop(1))
 }
 
-/// Demands that exactly these seats of the show are sold, and that all others are free.
+/// Checks that exactly these seats of the show are sold, and that all others are free.
 #[track_caller]
 fn expect_sold(run: &mut Run, show: &str, sales: &[(usize, &str)]) {
     let mut wanted = vec![Seat::Free; 12];
@@ -49,7 +50,7 @@ pub fn seats_are_sold_and_shown() {
 #[test]
 pub fn one_of_two_buyers_gets_the_seat() {
     grade("H-I3", |t| {
-        // The second order is a rival's, or another order of the same buyer.
+        // The second order comes from a rival, or from the same buyer.
         for (rival, door) in [("bob", 2), ("bob", 1), ("ann", 2)] {
             theater().script(t, |run| {
                 for seat in 0..12 {
@@ -84,7 +85,8 @@ pub fn orders_for_different_seats_all_succeed() {
             }
             expect_sold(run, HAMLET, &orders.into_iter().enumerate().collect::<Vec<_>>());
         });
-        // The longest name, the most seats, and two names that a seat's number must not run into.
+        // Covers the longest name, the most seats, and two names that become ambiguous when a seat
+        // number is appended.
         let shows = [(&*longest_id("arena", ""), 500), ("hall", 130), ("hall1", 2)];
         let shows = shows.map(|(name, seats)| Show::new(name, seats, 30)).to_vec();
         Theater { shows, ..theater() }.script(t, sell_many_seats);
@@ -121,8 +123,9 @@ fn sell_many_seats(run: &mut Run) {
     seats(run, "hall");
 }
 
-/// The buyer orders seat 0 at shop 1, where the fault strikes. After `wait`, at shop 2, Bob orders the same seat and Cy
-/// another one; an `impatient` buyer repeats the order before them. After the fault, all of them repeat their orders.
+/// The buyer orders seat 0 at shop 1, where the fault hits. After `wait`, at shop 2, Bob orders the
+/// same seat and Cy another one; an `impatient` buyer repeats the order before them. After the
+/// fault, all of them repeat their orders.
 fn compete(run: &mut Run, trap: Trap, buyer: &str, impatient: bool, wait: Duration) {
     let order = buy(&format!("{buyer}-1"), HAMLET, 0);
     let orders = [order, buy("bob-1", HAMLET, 0), buy("cy-1", HAMLET, 1)];
@@ -139,13 +142,14 @@ fn compete(run: &mut Run, trap: Trap, buyer: &str, impatient: bool, wait: Durati
     repeat_and_sell(run, &orders, shop(2), true);
 }
 
-/// The buyers repeat their orders, of which the first two are for seat 0. Then Dan orders that seat.
+/// The buyers repeat their orders, of which the first two are for seat 0. Then Dan orders that
+/// seat.
 #[track_caller]
 fn repeat_and_sell(run: &mut Run, orders: &[Request; 3], door: Addr, must_be_free: bool) {
-    // The repetitions could repair a sale that a late write has erased.
+    // Check the seats first, because the retries could restore a sale that a late write erased.
     seats(run, HAMLET);
     let answers = orders.each_ref().map(|order| expect_final(run, door, order));
-    // An order that has failed must not keep the seat from a new one.
+    // A failed order must not keep a new order from getting the seat.
     let wanted = if answers[..2].contains(&Answer::Done) { Answer::Failed } else { Answer::Done };
     let last = run.ask(shop(1), buy("dan-1", HAMLET, 0));
     demand_final(run, last);
@@ -157,7 +161,8 @@ fn repeat_and_sell(run: &mut Run, orders: &[Request; 3], door: Addr, must_be_fre
     }
 }
 
-/// The fault outlasts the request at shop 1. Only then Bob orders the same seat and Cy another one, and the buyer adds money.
+/// The fault outlasts the request at shop 1. Only then does Bob order the same seat and Cy another
+/// one, and the buyer adds money.
 fn compete_after_the_answer(run: &mut Run, trap: Trap, buyer: &str) {
     let order = buy(&format!("{buyer}-1"), HAMLET, 0);
     let orders = [order, buy("bob-1", HAMLET, 0), buy("cy-1", HAMLET, 1)];
@@ -174,7 +179,8 @@ fn compete_after_the_answer(run: &mut Run, trap: Trap, buyer: &str) {
     repeat_and_sell(run, &orders, shop(1), !matches!(trap.fault(), Some(Fault::Late(_))));
 }
 
-/// The fault strikes a request for the seats. Meanwhile a seat is sold, and the same process gets the request again.
+/// The fault hits a request for the seats. Meanwhile a seat is sold, and the same process gets the
+/// request again.
 fn look_at_the_seats(run: &mut Run, trap: Trap) {
     expect(run, shop(2), &buy("ann-1", HAMLET, 0), Answer::Done);
     run.arm(shop(1), Calls::All, trap);
@@ -211,7 +217,8 @@ pub fn a_sale_survives_a_fault_at_every_call() {
         // A pause that outlasts the request, and any lease that a shop could use.
         let play = |run: &mut Run, trap| compete(run, trap, "ann", false, ms(4_500));
         theater().at_every_call(t, &[Fault::PauseBefore(ms(5_300))], play);
-        // An outage of the store outlasts all retries. If the buyer is told `Done`, the seats must show the sale.
+        // An outage of the store outlasts all retries. If the buyer is told `Done`, the seats must
+        // show the sale.
         theater().at_every_call(t, &[Fault::LoseRequest], |run, trap| {
             let order = buy("ann-1", HAMLET, 0);
             ask_during_outage(run, &order, Service::Store, trap);
@@ -228,7 +235,8 @@ pub fn a_sale_survives_a_fault_at_every_call() {
     });
 }
 
-/// Pat's order pauses at shop 1, and fails at shop 2. Shop 1 resumes while Bob holds the seat, and Dan orders it there.
+/// Pat's order pauses at shop 1, and fails at shop 2. Shop 1 resumes while Bob holds the seat, and
+/// Dan orders it there.
 fn resume_during_a_rivals_hold(run: &mut Run, trap: Trap) {
     let [pat, bob, dan] = ["pat-1", "bob-1", "dan-1"].map(|order| buy(order, HAMLET, 0));
     run.arm(shop(1), Calls::All, trap);
@@ -250,8 +258,8 @@ fn resume_during_a_rivals_hold(run: &mut Run, trap: Trap) {
     seats(run, HAMLET);
 }
 
-/// The fault strikes Ann's order while Pat holds the seat. Then Pat's order fails, and Ann repeats hers at shop 2, which
-/// `crashes` after its payment or does not.
+/// The fault hits Ann's order while Pat holds the seat. Then Pat's order fails, and Ann retries
+/// hers at shop 2. If `crashes` is set, shop 2 crashes after the payment.
 fn order_a_seat_that_becomes_free(run: &mut Run, trap: Trap, crashes: bool) {
     let [pat, ann] = ["pat-1", "ann-1"].map(|order| buy(order, HAMLET, 0));
     let payment = Calls::WritesTo(Service::Ledger);
@@ -283,7 +291,8 @@ fn order_a_seat_that_becomes_free(run: &mut Run, trap: Trap, crashes: bool) {
     seats(run, HAMLET);
 }
 
-/// An answer of the store to an earlier request of shop 1 is slow. Meanwhile Pat's order fails, and then Ann orders the free seat.
+/// The store is slow to reply during an earlier request at shop 1. Meanwhile Pat's order fails, and
+/// then Ann orders the free seat.
 fn order_during_a_slow_read(run: &mut Run, trap: Trap) {
     let finished = buy("cy-1", HAMLET, 1);
     expect(run, shop(1), &finished, Answer::Done);
@@ -322,7 +331,7 @@ pub fn sales_survive_random_faults() {
     grade("H-I3", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 48));
 }
 
-/// It has no points, and passes before `buy` is written.
+/// This test isn't worth any points. It passes before `buy` is written.
 #[test]
 pub fn all_seats_are_free_at_first() {
     grade("H-I3", |t| theater().script(t, |run| expect_sold(run, HAMLET, &[])));

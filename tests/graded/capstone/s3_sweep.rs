@@ -15,8 +15,9 @@ fn theater() -> Theater {
     Theater::new(Features { sweep: true, ..Features::NONE })
 }
 
-/// It has few seats, so that a shop with a key for each seat has few calls to strike. The holds of shop 1 look younger to
-/// shop 2 than they are.
+/// Returns a theater with few seats, so that there aren't too many calls to inject faults into,
+/// even if the shop has a key per seat. Shop 1's clock is ahead, so its holds look newer to shop 2
+/// than they are.
 fn small_theater() -> Theater {
     theater().with_seats(2).at_limits(shop(1))
 }
@@ -49,7 +50,7 @@ pub fn the_report_counts_the_sales() {
             theater().settle(run);
             expect(run, shop(2), &buy("bob-1", HAMLET, 1), Answer::Done);
             expect(run, shop(1), &buy("cy-1", TOSCA, 1), Answer::Done);
-            // A sold seat is no abandoned hold, however old it is.
+            // A sold seat isn't an abandoned hold, no matter how old it is.
             run.run_for(HOLD * 2);
             theater().settle(run);
         });
@@ -85,11 +86,12 @@ pub fn an_abandoned_hold_ends() {
 
 fn abandon_in_other_ways(t: &mut Test) {
     let small = small_theater();
-    // The process lives on, but its request has given up. Or a write arrives when the order has long been decided.
+    // Covers a request that gives up while its process keeps running, and a write that arrives long
+    // after the order was decided.
     let faults = and_outages(&[Fault::CrashAfter(FOREVER), Fault::Late(HOLD)]);
     for buyer in ["ann", "pat"] {
         small.at_every_call(t, &faults, |run, trap| {
-            // The late write finds a record that has been written before.
+            // Make sure that the record already exists when the late write arrives.
             expect(run, shop(2), &buy("cy-1", TOSCA, 1), Answer::Done);
             let order = buy(&format!("{buyer}-1"), TOSCA, 0);
             run.arm(shop(1), Calls::Writes, trap);
@@ -104,7 +106,7 @@ fn abandon_in_other_ways(t: &mut Test) {
             seats(run, TOSCA);
         });
     }
-    // `SETTLE` must suffice at each moment of a slow job's round.
+    // `SETTLE` has to be enough, no matter where a slow job is in its round.
     for step in 1..8 {
         small.script(t, |run| {
             run.run_for(ms(650) * step);
@@ -118,7 +120,8 @@ fn abandon_in_other_ways(t: &mut Test) {
     }
 }
 
-/// Ten seats are sold, and all others are held when both processes crash. Only the orders of shop 1 are charged.
+/// Ten seats are sold, and all others are held when both processes crash. Only the orders of shop 1
+/// are charged.
 fn abandon_many_holds(theater: &Theater, run: &mut Run, time: Duration) {
     for seat in 0..10 {
         expect(run, shop(1), &buy(&format!("cy-{seat}"), TOSCA, seat), Answer::Done);
@@ -174,7 +177,8 @@ pub fn a_late_payment_meets_the_sweeper() {
     });
 }
 
-/// The fault delays a step of the sweeper of shop 2 until Pat's hold has ended and Bob pays for the seat. Then Cy orders it.
+/// The fault delays one step of shop 2's sweeper until Pat's hold has ended and Bob is paying for
+/// the seat. Then Cy orders it.
 fn sweep_too_late(run: &mut Run, calls: Calls, trap: Trap) {
     let pat = abandon_a_hold(run);
     run.run_for(HOLD + MAX_CLOCK_SKEW);
@@ -217,8 +221,8 @@ fn order_with_a_slow_payment(run: &mut Run) -> OpId {
     run.ask(shop(1), buy("bob-1", TOSCA, 0))
 }
 
-/// The sweeper of shop 2 pauses when the ledger has decided Pat's order. It resumes while Bob holds the seat, and then Cy
-/// orders that seat.
+/// The sweeper of shop 2 pauses when the ledger has decided Pat's order. It resumes while Bob holds
+/// the seat, and then Cy orders that seat.
 fn resume_the_sweeper_during_a_payment(run: &mut Run) {
     let pat = abandon_a_hold(run);
     run.arm(shop(2), Calls::WritesTo(Service::Ledger), Trap::at(0, Fault::PauseAfter(FOREVER)));
@@ -263,7 +267,7 @@ pub fn a_young_hold_is_not_swept() {
                 run.disarm(shop(1));
             }
         });
-        // A process that starts finds the holds of the others too.
+        // A process that starts up also finds the other processes' holds.
         theater().script(t, |run| {
             run.crash(shop(2));
             let bob = order_with_a_slow_payment(run);
@@ -291,7 +295,8 @@ pub fn a_young_hold_is_not_swept() {
     });
 }
 
-/// Shop 1 crashes before Ann's payment. Shop 2 pauses, so that its sweeper is due when the hold is almost `HOLD` old.
+/// Shop 1 crashes before Ann's payment. Shop 2 pauses, so that its sweeper is due when the hold is
+/// almost `HOLD` old.
 fn sweep_just_before_hold(run: &mut Run, start: Duration) {
     run.run_for(start);
     let (order, asked) = (buy("ann-1", HAMLET, 0), run.now());
@@ -351,7 +356,7 @@ pub fn the_sweeper_survives_a_fault_at_every_write() {
                 });
             }
         }
-        // A job neither gives up after many errors, nor waits longer and longer.
+        // A job must not give up after many errors, or back off without a limit.
         for service in [Service::Ledger, Service::Store, Service::Locks] {
             small_theater().script(t, |run| {
                 order_and_leave(
@@ -399,7 +404,7 @@ pub fn an_old_holder_cannot_overwrite_the_report() {
     });
 }
 
-/// The process that has written the latest report.
+/// Returns the process that wrote the latest report.
 #[track_caller]
 fn last_writer(run: &mut Run) -> Addr {
     let writer = judge::reports(&run.history()).next_back().map(|(write, _)| write.by);
@@ -423,13 +428,13 @@ pub fn another_process_takes_over_the_report() {
             expect(run, first, &buy("cy-1", HAMLET, 2), Answer::Done);
             theater().settle(run);
         });
-        // No other process takes over, so the writer itself must get over each fault.
+        // No other process takes over, so the writer has to recover from each fault by itself.
         let faults = and_outages(&[Fault::NotDone, Fault::Late(LATE)]);
         for calls in [Calls::Key(REPORT_KEY.to_string()), Calls::To(Service::Locks)] {
             let play = |run: &mut Run, trap| report_alone(run, calls.clone(), trap);
             small_theater().at_any_calls(t, &faults, play);
         }
-        // The lock service forgets its lease, so often that the tokens get another digit.
+        // The lock service forgets its lease so many times that the tokens grow by a digit.
         small_theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
             for _ in 0..12 {
@@ -443,7 +448,8 @@ pub fn another_process_takes_over_the_report() {
     });
 }
 
-/// The fault strikes while shop 1 reports a sale. A second sale follows, unless it would repair a write that has failed.
+/// The fault hits while shop 1 reports a sale. A second sale follows, unless it would cover up a
+/// failed write.
 fn report_alone(run: &mut Run, calls: Calls, trap: Trap) {
     let of_the_lock = calls == Calls::To(Service::Locks);
     run.crash(shop(2));
@@ -474,7 +480,7 @@ pub fn a_hundred_holds_end_in_time() {
     });
 }
 
-/// It has no points, and passes before `write_reports` is written.
+/// This test isn't worth any points. It passes before `write_reports` is written.
 #[test]
 pub fn the_hold_of_a_crashed_process_ends() {
     grade("H-I5", |t| {

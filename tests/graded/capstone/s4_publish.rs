@@ -11,7 +11,8 @@ fn theater() -> Theater {
     Theater::new(Features { sweep: true, publish: true, ..Features::NONE })
 }
 
-/// It has few seats, so that a shop with a key for each seat has few calls to strike, and no sweeper.
+/// Returns a theater with no sweeper. It has few seats, so that there aren't too many calls to
+/// inject faults into, even if the shop has a key per seat.
 fn small_theater() -> Theater {
     Theater::new(Features { publish: true, ..Features::NONE }).with_seats(3).at_limits(shop(1))
 }
@@ -53,7 +54,8 @@ pub fn a_repeated_record_earns_one_point() {
     });
 }
 
-/// The ledger refuses a point for a second, because the account is new. Other records stand before and behind it.
+/// The ledger rejects a point for a second, because the account isn't open yet. The log has other
+/// records before and after that one.
 fn award_a_newcomer(run: &mut Run) {
     for order in ["dan-1", &format!("{NEWCOMER}-1"), "dan-2"] {
         publish_at_box_office(run, order);
@@ -64,7 +66,8 @@ fn award_a_newcomer(run: &mut Run) {
     small_theater().settle(run);
 }
 
-/// A buyer can choose any id. So if a point's key in the ledger is a valid id, an order with that id must still be charged.
+/// A buyer can choose any ID. So if a point's key in the ledger is a valid ID, an order with that
+/// ID must still be charged.
 fn order_with_the_key_of_a_point(run: &mut Run) {
     let order = longest_id("dan", "1");
     for order in ["dan-1", &order] {
@@ -102,7 +105,8 @@ pub fn the_sale_of_a_crashed_process_is_published() {
             }
             theater().settle(run);
         });
-        // `SETTLE` must suffice for all jobs together, at each moment of their rounds. Pat's hold is no sale.
+        // `SETTLE` has to be enough for all jobs together, no matter where they are in their
+        // rounds. Pat's hold isn't a sale.
         let theater = theater().with_seats(2).at_limits(shop(1));
         for step in 0..6 {
             theater.script(t, |run| {
@@ -125,7 +129,8 @@ pub fn the_sale_of_a_crashed_process_is_published() {
     });
 }
 
-/// Shop 1 is alone, and has a batch of work: two sales that the log has not taken, and a record of the box office.
+/// Leaves shop 1 alone with a batch of work: two sales that aren't in the log yet, and a record
+/// from the box office.
 #[track_caller]
 fn pile_up_work(run: &mut Run) {
     run.crash(shop(2));
@@ -137,8 +142,8 @@ fn pile_up_work(run: &mut Run) {
     run.restart(shop(1));
 }
 
-/// The fault delays a write of shop 1, and shop 2 does the same work meanwhile. Just before the write arrives, shop 2 sells
-/// another seat and crashes.
+/// The fault delays a write of shop 1, and shop 2 does the same work meanwhile. Just before the
+/// write arrives, shop 2 sells another seat and crashes.
 fn overtake_a_job(run: &mut Run, trap: Trap) {
     pile_up_work(run);
     run.arm(shop(1), Calls::Writes, trap);
@@ -164,7 +169,8 @@ pub fn publishing_survives_a_fault_at_every_write() {
         use Fault::*;
         let faults =
             [NotDone, LoseAnswer, Delay(ms(400)), CrashBefore(ms(100)), CrashAfter(ms(100))];
-        // One process, so that no other one repairs its mistakes, and no sweeper, whose writes are not the subject.
+        // Use one process, so that no other can cover up its mistakes. Leave out the sweeper,
+        // because this test isn't about its writes.
         let theater = Theater::new(Features { publish: true, ..Features::NONE });
         theater.at_every_call(t, &faults, |run, trap| {
             run.crash(shop(2));
@@ -186,7 +192,8 @@ pub fn publishing_survives_a_fault_at_every_write() {
     });
 }
 
-/// The log is slow, so sales arrive during each round of the publisher, however the shop divides the seats among its records.
+/// The log is slow, so sales arrive during each round of the publisher, however the shop divides
+/// the seats among its records.
 fn sell_while_publishing(theater: &Theater, run: &mut Run) {
     const SALES: u32 = 60;
     run.crash(shop(2));
@@ -219,7 +226,7 @@ pub fn sales_and_points_outlast_an_outage() {
             until_arrived(run);
             small_theater().settle(run);
         });
-        // A job neither gives up after many errors, nor waits longer and longer.
+        // A job must not give up after many errors, or back off without a limit.
         for calls in
             [Calls::To(Service::Store), Calls::To(Service::Ledger), Calls::WritesTo(Service::Log)]
         {
@@ -233,7 +240,8 @@ pub fn sales_and_points_outlast_an_outage() {
     });
 }
 
-/// The fault strikes one of the `calls` with which shop 1 works off a batch. An outage lasts for `time`.
+/// The fault hits one of the `calls` that shop 1 makes while it processes a batch. If it starts an
+/// outage, that lasts for `time`.
 #[track_caller]
 fn fail_within_a_batch(run: &mut Run, calls: Calls, trap: Trap, time: Duration) {
     pile_up_work(run);
@@ -246,7 +254,8 @@ fn fail_within_a_batch(run: &mut Run, calls: Calls, trap: Trap, time: Duration) 
     run.disarm(shop(1));
 }
 
-/// Many sales wait for the log, and many records for their points. The last record repeats the first.
+/// Many sales wait for the log, and many records for their points. The last record repeats the
+/// first.
 fn publish_a_backlog(theater: &Theater, run: &mut Run) {
     run.stop(Service::Log);
     for seat in 0..MANY {
@@ -278,7 +287,8 @@ pub fn finished_work_is_not_repeated() {
                 }
             });
         });
-        // The store fails while the shop notes its progress, and again when the restarted process looks for that note.
+        // The store fails while the shop saves its progress, and again when the restarted process
+        // reads it back.
         small_theater().at_any_calls(t, &[REFUSALS], |run, trap| {
             fail_within_a_batch(run, Calls::WritesTo(Service::Store), trap, ms(1_500));
             run.run_for(SETTLE);
@@ -312,7 +322,8 @@ fn note_progress_too_late(run: &mut Run, trap: Trap) {
     });
 }
 
-/// The shop has settled. From the start of `restart` until `time` after it, no process publishes or calls the ledger.
+/// Checks that no process publishes or calls the ledger during `restart`, or for `time` afterward.
+/// The shop must already have settled.
 #[track_caller]
 fn expect_no_work(run: &mut Run, time: Duration, restart: impl FnOnce(&mut Run)) {
     let settled = run.now();
@@ -362,13 +373,14 @@ pub fn a_repeated_order_is_not_published_again() {
     });
 }
 
-/// It has no points, and passes before `award_points` is written.
+/// This test isn't worth any points. It passes before `award_points` is written.
 #[test]
 pub fn a_sale_reaches_the_log() {
     grade("H-I7", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
-            // `Theater::settle` also looks once more after `SETTLE`.
+            // Allow the same extra time as `Theater::settle`, which checks once more after
+            // `SETTLE`.
             let is_published = run.run_until(SETTLE + ms(600), |history| !history.log().is_empty());
             run.expect(is_published, "Ann bought a seat, but the log is still empty");
         });

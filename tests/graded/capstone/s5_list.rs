@@ -12,19 +12,20 @@ fn theater() -> Theater {
     Theater { processes: 3, ..Theater::new(Features::NONE) }
 }
 
-/// It has few seats, so that a shop with a key for each seat has few calls to strike.
+/// Returns a theater with few seats, so that there aren't too many calls to inject faults into,
+/// even if the shop has a key per seat.
 fn small_theater(ahead: Addr) -> Theater {
     theater().with_seats(2).at_limits(ahead)
 }
 
-/// The calls of shops 1 and 2 to the store.
+/// Returns the calls that shops 1 and 2 have made to the store.
 fn reads(history: &History, since: SimTime) -> Vec<&Sent> {
     let calls = history.sent.iter().filter(|sent| sent.at >= since && sent.by != shop(3));
     calls.filter(|sent| sent.call.service() == Service::Store).collect()
 }
 
-/// Runs `ask`, which returns its requests for lists. They must all be answered, with no more calls to the store than
-/// `budget` requests for the exact seats need.
+/// Runs `ask`, which sends list requests and returns their IDs. Checks that they're all answered,
+/// with no more calls to the store than `budget` requests for the exact seats would need.
 #[track_caller]
 fn within_budget(run: &mut Run, budget: usize, ask: impl FnOnce(&mut Run) -> Vec<OpId>) {
     let start = run.now();
@@ -136,13 +137,14 @@ fn herd(run: &mut Run) -> Vec<OpId> {
 pub fn an_empty_cache_causes_no_thundering_herd() {
     grade("H-I10", |t| {
         theater().script(t, |run| {
-            // The cache is empty at first, and later its list has expired. At last, the list is too old but may still be there.
+            // First the cache is empty, then its list has expired, and finally the list is too old
+            // but may still be cached.
             for pause in [ms(0), LIST_AGE * 2, LIST_AGE + ms(100)] {
                 run.run_for(pause);
                 within_budget(run, 4, herd);
             }
         });
-        // More requests than a table of waiters would take, for both shows at once.
+        // Send more requests than a fixed-size table of waiters would hold, for both shows at once.
         for ahead in [shop(1), shop(2)] {
             small_theater(ahead).script(t, |run| {
                 for pause in [ms(0), LIST_AGE + ms(100)] {
@@ -167,8 +169,8 @@ pub fn an_empty_cache_causes_no_thundering_herd() {
     });
 }
 
-/// Shop 1 fills the cache, and the fault strikes. Then a seat is sold, and lists are requested at the time when the
-/// delayed fill arrives. If `busy` is set, they are also requested before.
+/// Shop 1 fills the cache, and the fault hits. Then a seat is sold, and lists are requested at the
+/// time when the delayed fill arrives. If `busy` is set, they are also requested before.
 fn fill_and_sell(run: &mut Run, trap: Trap, busy: bool, must_answer: bool) {
     run.arm(shop(1), Calls::All, trap);
     let first = run.ask(shop(1), list(HAMLET));
@@ -201,7 +203,8 @@ pub fn a_fill_survives_a_fault_at_every_call() {
                 fill_and_sell(run, trap, busy, true);
             });
         }
-        // The fill is early or late, and comes from the clock that is ahead or from the one that is behind.
+        // The fill is early or late, and comes from the clock that is ahead or from the one that is
+        // behind.
         let faults = [
             Fault::DelayAnswer(ms(900)),
             Fault::Late(ms(1_900)),
@@ -217,8 +220,8 @@ pub fn a_fill_survives_a_fault_at_every_call() {
     });
 }
 
-/// Shop 1 gets a request for the list, and a seat is sold as soon as the fault strikes. Returns at the first moment at
-/// which a list must show that sale.
+/// Shop 1 gets a request for the list, and a seat is sold as soon as the fault hits. Returns at the
+/// first moment at which a list must show that sale.
 #[track_caller]
 fn fill_before_a_sale(run: &mut Run, calls: Calls, trap: Trap) {
     run.arm(shop(1), calls, trap);
@@ -231,7 +234,8 @@ fn fill_before_a_sale(run: &mut Run, calls: Calls, trap: Trap) {
     run.run_for(LIST_AGE + ms(1));
 }
 
-/// Several requests arrive at that moment. The first of them reads the store slowly, so the others have to wait.
+/// Several requests arrive at that moment. The first of them reads the store slowly, so the others
+/// have to wait.
 fn list_at_the_edge(run: &mut Run, trap: Trap) {
     fill_before_a_sale(run, Calls::All, trap);
     run.arm(shop(2), Calls::To(Service::Store), Fault::Delay(ms(400)).into());
@@ -240,8 +244,8 @@ fn list_at_the_edge(run: &mut Run, trap: Trap) {
     }
 }
 
-/// A late fill has left a list that lacks a sale, and has just become too old. The fault strikes the request that finds
-/// it at shop 1, while further requests arrive at both processes.
+/// A late fill has left a list that lacks a sale, and has just become too old. The fault hits the
+/// request that finds it at shop 1, while further requests arrive at both processes.
 fn refresh_a_stale_list(run: &mut Run, trap: Trap) {
     expect(run, shop(3), &buy("bob-1", HAMLET, 1), Answer::Done);
     run.run_for(LIST_AGE);
@@ -269,7 +273,7 @@ fn refresh_a_stale_list(run: &mut Run, trap: Trap) {
     }
     run.disarm(shop(1));
     run.restart(shop(1));
-    // The fault has left nothing behind that keeps a later request from its list.
+    // The fault must not leave anything behind that blocks a later request.
     let again = run.ask(shop(1), list(HAMLET));
     demand_seats(run, again);
 }
@@ -290,7 +294,8 @@ pub fn the_list_works_without_the_cache() {
             run.start(Service::Cache);
             ask_for_list(run);
         });
-        // Each call of the cache takes a second to fail, and many requests wait. Afterwards the cache is used again.
+        // Each call to the cache takes a second to fail while many requests are waiting. Afterward,
+        // the shop has to use the cache again.
         small_theater(shop(1)).script(t, |run| {
             run.stop(Service::Cache);
             for id in herd(run) {

@@ -1,4 +1,5 @@
-//! Stage 6: the shop serves again two seconds after a burst, and its processes come and go in the registry.
+//! Stage 6: the shop recovers within two seconds of a burst, and the registry keeps track of its
+//! processes as they come and go.
 
 use crate::support::crowd::Wish;
 use crate::support::*;
@@ -11,14 +12,15 @@ use std::ops::Range;
 use world::{Asked, BALANCER, Call, Calls, Fault, History, Reply, Run, Service, Trap, shop};
 
 const BOTH: [&str; 2] = ["shop-1", "shop-2"];
-/// The time from the start of a script until its processes must be passing.
+/// How long the processes have, after they start, to be listed as passing in the registry.
 const START: std::time::Duration = ms(1_000);
 
 fn theater() -> Theater {
     Theater::new(Features::ALL)
 }
 
-/// Only the registration runs, and a lost call takes a second to fail.
+/// Returns a theater in which only the registration job runs, and a lost call takes a second to
+/// fail.
 fn registry_theater() -> Theater {
     Theater::new(Features { register: true, ..Features::NONE }).at_limits(shop(1))
 }
@@ -28,12 +30,14 @@ fn large_theater() -> Theater {
     Theater { shows, loaded: true, ..theater() }
 }
 
-/// Demands that exactly these processes are passing. `when` completes the message.
+/// Checks that exactly these processes are passing. The failure message starts with `when`.
 #[track_caller]
 fn expect_passing(run: &mut Run, wanted: &[&str], when: &str) {
     expect_instances(run, when, &format!("must be {wanted:?}"), |seen, _| seen == wanted);
 }
 
+/// Checks that `is_expected` accepts the IDs of the passing processes. The failure message starts
+/// with `when` and ends with `requirement`.
 #[track_caller]
 fn expect_instances(
     run: &mut Run,
@@ -57,10 +61,12 @@ fn expect_instances(
     });
 }
 
-/// The buyers of a flash sale. They send each request once, to `target`.
+/// The buyers in a flash sale. They send each request to `target`, and never retry.
 struct Load {
     target: Addr,
+    /// The number of 20 ms ticks so far.
     ticks: u32,
+    /// The number of fans who have ordered so far.
     fans: u32,
 }
 
@@ -69,7 +75,8 @@ impl Load {
         Load { target, ticks: 0, fans: 0 }
     }
 
-    /// For each second: 10 orders, 20 lists, and `fans` further orders for Hamlet. Returns the time that this has taken.
+    /// Sends 10 orders, 20 list requests and `fans` extra orders for Hamlet per second. Returns the
+    /// period during which it sent them.
     #[track_caller]
     fn run(&mut self, run: &mut Run, seconds: u32, fans: u32) -> Range<SimTime> {
         let start = run.now();
@@ -97,7 +104,7 @@ impl Load {
     }
 }
 
-/// The answer, if it has come within a second and is neither `Busy` nor `Unknown`.
+/// Returns the response, if it came within a second and is neither `Busy` nor `Unknown`.
 fn served(asked: &Asked) -> Option<&Answer> {
     let (at, answer) = asked.answer.as_ref()?;
     let is_served =
@@ -109,7 +116,9 @@ fn during<'h>(history: &'h History, period: &Range<SimTime>) -> Vec<&'h Asked> {
     history.requests.iter().filter(|asked| period.contains(&asked.at)).collect()
 }
 
-/// Demands that `percent` of the orders and of the lists of this time were served. No seat was taken and no buyer was poor.
+/// Checks that the shop served at least `percent` of the orders sent during `period`, and the same
+/// share of the lists. `Failed` doesn't count, because every seat was free and every buyer could
+/// pay.
 #[track_caller]
 fn expect_served(run: &mut Run, period: &Range<SimTime>, percent: usize, when: &str) {
     run.check(|history| {
@@ -161,7 +170,7 @@ pub fn the_usual_load_is_served() {
     });
 }
 
-/// Demands that 5 of the orders of this second of the burst were completed.
+/// Checks that at least 5 orders from this second of the burst were `Done` within a second.
 #[track_caller]
 fn expect_sales(run: &mut Run, second: usize, period: &Range<SimTime>) {
     run.check(|history| {
@@ -181,7 +190,7 @@ fn expect_sales(run: &mut Run, second: usize, period: &Range<SimTime>) {
     });
 }
 
-/// Demands that no order has a seat whose only answer was `Busy`.
+/// Checks that no order took its seat even though its only response was `Busy`.
 #[track_caller]
 fn expect_busy_did_nothing(run: &mut Run) {
     let seats = seats(run, HAMLET);
@@ -222,7 +231,8 @@ pub fn the_shop_sells_during_a_burst_and_recovers() {
             repeat_refused_orders(run);
         });
 
-        // The ledger stalls an order that has begun. No sweeper runs, so a hold stays visible.
+        // The ledger stalls an order that has already started. There's no sweeper, so a hold stays
+        // visible.
         Theater::new(Features { shed: true, ..Features::NONE }).script(t, |run| {
             run.run_for(START);
             run.stop(Service::Ledger);
@@ -258,7 +268,7 @@ pub fn the_shop_sells_during_a_burst_and_recovers() {
     });
 }
 
-/// After the burst, some buyers repeat their orders. `Failed` is final, and `Busy` is not.
+/// Retries one order that got `Failed`, which is final, and one that got `Busy`, which isn't.
 #[track_caller]
 fn repeat_refused_orders(run: &mut Run) {
     for refusal in [Answer::Failed, Answer::Busy] {
@@ -275,7 +285,8 @@ fn repeat_refused_orders(run: &mut Run) {
     }
 }
 
-/// Many requests end with an error, and many are dropped at their deadline. None of them may keep its turn.
+/// Many requests end with an error, and many are dropped at their deadline. None of them may keep
+/// later requests from getting a turn.
 fn serve_after_lost_requests(run: &mut Run) {
     run.run_for(START);
     for round in 0..6 {
@@ -305,7 +316,7 @@ fn serve_after_lost_requests(run: &mut Run) {
     expect_served(run, &after, 90, "long after some requests had failed or timed out");
 }
 
-/// The process leaves, and is not passing afterwards.
+/// Tells shop 1 to leave, and checks that `deregister` returns.
 #[track_caller]
 fn leave(run: &mut Run) {
     let id = run.leave(shop(1));
@@ -362,7 +373,8 @@ pub fn a_forgotten_process_registers_again() {
             expect(run, BALANCER, &buy("ann-1", HAMLET, 0), Answer::Done);
         });
 
-        // The registry is down when a process starts, for a short or a long time, and returns at any moment of a round.
+        // The registry is down when a process starts. The outage varies in length, so that it ends
+        // at different points in the job's round.
         for outage in (0..8).map(|step| ms(10) + ms(400) * step).chain([LONG_OUTAGE]) {
             registry_theater().script(t, |run| {
                 run.run_for(START);
@@ -388,7 +400,8 @@ pub fn a_forgotten_process_registers_again() {
     });
 }
 
-/// The registry forgets the processes, and the trap waits for the next calls of shop 1.
+/// Restarts the registry, which makes it forget all processes, and sets `trap` for shop 1's next
+/// writes to it.
 #[track_caller]
 fn forget_shop_1(run: &mut Run, trap: Trap) {
     run.run_for(START);
@@ -460,7 +473,8 @@ pub fn registration_survives_a_fault_at_every_call() {
     });
 }
 
-/// No two signs of life of shop 1 are more than `REGISTRY_TTL` apart, although one of its calls fails.
+/// Checks that shop 1's heartbeats are at most `REGISTRY_TTL` apart, even though one of its calls
+/// fails. A registration counts as a heartbeat.
 fn lose_one_heartbeat(run: &mut Run, trap: Trap) {
     run.run_for(START);
     expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
@@ -491,20 +505,20 @@ fn lose_one_heartbeat(run: &mut Run, trap: Trap) {
     });
 }
 
-/// Shop 1 leaves while the call that the trap strikes is under way.
+/// Shop 1 leaves while the call that the trap hit is still in flight.
 fn leave_during_a_call(run: &mut Run) {
     until_trap(run, REGISTRY_TTL);
     run.disarm(shop(1));
     leave_for_good(run);
 }
 
-/// Shop 1 leaves, and stays out of the registry.
+/// Tells shop 1 to leave, and checks that it stays out of the registry.
 #[track_caller]
 fn leave_for_good(run: &mut Run) {
     let leave_started = run.now();
     leave(run);
 
-    // Only a registration that has ended with `Unknown` may arrive late.
+    // A registration may only arrive late if it failed with `Unknown`.
     let is_excused = |history: &History| {
         history.effects.iter().any(|effect| {
             let is_late = effect.at > leave_started && matches!(effect.call, Call::Register { .. });
@@ -526,7 +540,8 @@ fn leave_for_good(run: &mut Run) {
     });
 }
 
-/// Shop 1 leaves while its heartbeat is on its way. The registry may then answer that it does not know the process.
+/// Shop 1 leaves while its heartbeat is in flight. The registry may then reply that it doesn't know
+/// the process.
 fn leave_during_a_heartbeat(run: &mut Run) {
     run.run_for(START);
     run.arm(shop(1), Calls::WritesTo(Service::Registry), Trap::at(0, Fault::Delay(ms(400))));
@@ -552,7 +567,7 @@ pub fn the_whole_shop_survives_random_faults() {
     grade("H-I11", |t| theater().swarm(t, wishes, ms(4_000), 24));
 }
 
-/// It has no points, and passes before `stay_registered` is written.
+/// This test isn't worth any points. It passes before `stay_registered` is written.
 #[test]
 pub fn four_orders_at_once_are_admitted() {
     grade("H-I11", |t| {

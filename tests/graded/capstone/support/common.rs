@@ -1,4 +1,5 @@
-//! What the capstone's tests share: the theater with its shows and buyers, and the steps of the scripts.
+//! Shared code for the capstone's tests: the theater with its shows and buyers, and common steps
+//! for scripts.
 
 // Each stage uses only a part of this.
 #![allow(dead_code)]
@@ -23,7 +24,7 @@ pub const REGISTERED: &str = "H-I12 Registered";
 
 pub const HAMLET: &str = "hamlet";
 pub const TOSCA: &str = "tosca";
-/// A process that is down for this time does not return within a script.
+/// Longer than any script, so a process that's down for this long never comes back.
 pub const FOREVER: Duration = Duration::from_secs(60);
 
 /// The buyers of the scripts. Only Pat cannot afford anything.
@@ -31,7 +32,7 @@ const BUYERS: [&str; 5] = ["ann", "bob", "cy", "dan", "pat"];
 /// A buyer whose account for points does not exist until a script opens it.
 pub const NEWCOMER: &str = "eve";
 
-/// The money with which a buyer's wallet is opened.
+/// Returns the opening balance of a buyer's wallet.
 pub fn funds(buyer: &str) -> u32 {
     if buyer.starts_with("pat") { 10 } else { 100_000 }
 }
@@ -60,23 +61,25 @@ impl Theater {
         Theater { features, shows, processes: 2, loaded: false, ahead: None }
     }
 
-    /// The same with `seats` seats in each show.
+    /// Gives each show `seats` seats.
     pub fn with_seats(mut self, seats: u32) -> Self {
         self.shows.iter_mut().for_each(|show| show.seats = seats);
         self
     }
 
-    /// The same at the limits that the traits allow, with the clock of `ahead` ahead. See [`World::at_limits`].
+    /// Pushes the world to the limits that the traits allow. `ahead` is the process whose clock is
+    /// ahead. See [`World::at_limits`].
     pub fn at_limits(self, ahead: Addr) -> Self {
         Theater { ahead: Some(ahead), ..self }
     }
 
-    /// The simulated world, with accounts for these buyers.
+    /// Builds the simulated world, with accounts for these buyers.
     fn world<'b>(&self, buyers: impl IntoIterator<Item = &'b str>) -> World {
         self.world_of(dist_shop::start, buyers)
     }
 
-    /// The same with the shop that `start` creates.
+    /// Builds the simulated world around the shop that `start` creates, with accounts for these
+    /// buyers.
     pub fn world_of<'b>(&self, start: Start, buyers: impl IntoIterator<Item = &'b str>) -> World {
         use Service::*;
         let mut services = vec![Store, Ledger, Locks, Log, Cache];
@@ -117,7 +120,8 @@ impl Theater {
         self.scripted_world().script(t, self.judge(), play);
     }
 
-    /// Plays a script without a fault, and then once for each of `faults` at each call that the script's trap covers.
+    /// Plays a script without a fault, and then once for each of `faults` at each call that the
+    /// script's trap covers.
     #[track_caller]
     pub fn at_every_call(
         &self,
@@ -128,7 +132,8 @@ impl Theater {
         self.scripted_world().for_every_call(t, self.judge(), faults, play);
     }
 
-    /// The same for calls that a right shop need not make. Returns the number of calls that were struck.
+    /// Like [`Theater::at_every_call`], but for calls that a correct shop doesn't have to make.
+    /// Returns the number of calls that got a fault.
     #[track_caller]
     pub fn at_any_calls(
         &self,
@@ -139,14 +144,14 @@ impl Theater {
         self.scripted_world().for_any_calls(t, self.judge(), faults, play)
     }
 
-    /// Gives the background work up to `SETTLE`, and then demands that it is complete. All faults must have ended. The wait
-    /// ends early if the work is complete at two looks in a row.
+    /// Waits up to `SETTLE` for the background work, and then checks that it's complete. All faults
+    /// must have ended. Stops waiting early if two checks in a row find the work complete.
     #[track_caller]
     pub fn settle(&self, run: &mut Run) {
         self.settle_within(run, SETTLE);
     }
 
-    /// The same with another time than `SETTLE`.
+    /// Like [`Theater::settle`], but waits up to `time`.
     #[track_caller]
     pub fn settle_within(&self, run: &mut Run, time: Duration) {
         let (deadline, mut good_looks) = (run.now() + time, 0);
@@ -178,14 +183,14 @@ pub fn all_faults(time: Duration) -> Vec<Fault> {
     [call_faults(time), process_faults(time)].concat()
 }
 
-/// The call of an outage that arrives late does so after this time.
+/// The delay of a call that arrives late during an outage.
 pub const LATE: Duration = ms(1_200);
 
-/// From one call on, a service refuses all calls of the shop.
+/// Starting with the trapped call, its service rejects all of the shop's calls.
 pub const REFUSALS: Trap = Trap::lasting(Fault::NotDone, Outage::OfService(Fault::NotDone));
 
-/// The ways in which a call fails for longer than any retries: with each error, with and without an effect, and alone or
-/// with its whole service.
+/// The ways in which a call can keep failing for longer than any retries last. They cover each
+/// error, with and without an effect, for one call or for its whole service.
 pub const OUTAGES: [Trap; 6] = [
     REFUSALS,
     Trap::lasting(Fault::LoseAnswer, Outage::OfService(Fault::NotDone)),
@@ -200,18 +205,18 @@ pub fn and_outages(faults: &[Fault]) -> Vec<Trap> {
     faults.iter().map(|fault| Trap::from(*fault)).chain(OUTAGES).collect()
 }
 
-/// An outage after which a wait that doubles without a limit is longer than `SETTLE`.
+/// An outage so long that an uncapped exponential backoff ends up longer than `SETTLE`.
 pub const LONG_OUTAGE: Duration = Duration::from_secs(17);
 
 /// The process pauses for so long that the request is dropped at its deadline.
 pub const PAST_THE_DEADLINE: Fault = Fault::PauseAfter(ms(3_200));
 
-/// An id of the greatest length. Two such ids differ only in `end`.
+/// Returns an ID of the maximum length, with padding between `start` and `end`.
 pub fn longest_id(start: &str, end: &str) -> String {
     format!("{start}-{end:_>0$}", MAX_ID_BYTES - start.len() - 1)
 }
 
-/// The name in an order's id: the order `ann-1` is Ann's.
+/// Returns the buyer's name from an order's ID. For example, `ann-1` is Ann's order.
 fn buyer_of(order: &str) -> String {
     order.split('-').next().unwrap_or(order).to_string()
 }
@@ -240,7 +245,8 @@ pub fn sold(order: &str) -> Seat {
     Seat::Sold(order.to_string())
 }
 
-/// Waits for the answer to a request, and demands that `good` accepts it. `wanted` describes such an answer.
+/// Waits for the answer to a request, and checks that `good` accepts it. `wanted` describes such an
+/// answer.
 #[track_caller]
 pub fn demand(run: &mut Run, id: OpId, wanted: &str, good: impl Fn(&Answer) -> bool) -> Answer {
     let answer = run.wait_for(id, ANSWER_WITHIN + ms(100));
@@ -257,19 +263,19 @@ pub fn demand(run: &mut Run, id: OpId, wanted: &str, good: impl Fn(&Answer) -> b
     answer.expect("the check has ended the script")
 }
 
-/// Demands that the answer is `Done` or `Failed`.
+/// Checks that the answer is `Done` or `Failed`.
 #[track_caller]
 pub fn demand_final(run: &mut Run, id: OpId) -> Answer {
     demand(run, id, "Done or Failed", |answer| matches!(answer, Answer::Done | Answer::Failed))
 }
 
-/// Demands this answer.
+/// Waits for the response to a request, and checks that it's `wanted`.
 #[track_caller]
 pub fn demand_eq(run: &mut Run, id: OpId, wanted: Answer) {
     demand(run, id, &format!("{wanted:?}"), |answer| *answer == wanted);
 }
 
-/// Demands a list of seats.
+/// Waits for the response to a request, which must be a list of seats.
 #[track_caller]
 pub fn demand_seats(run: &mut Run, id: OpId) -> Vec<Seat> {
     match demand(run, id, "the seats", |answer| matches!(answer, Answer::Seats(_))) {
@@ -278,21 +284,21 @@ pub fn demand_seats(run: &mut Run, id: OpId) -> Vec<Seat> {
     }
 }
 
-/// Sends a request, and demands this answer.
+/// Sends a request, and checks that the response is `wanted`.
 #[track_caller]
 pub fn expect(run: &mut Run, to: Addr, request: &Request, wanted: Answer) {
     let id = run.ask(to, request.clone());
     demand_eq(run, id, wanted);
 }
 
-/// Sends an order, and demands that the answer is `Done` or `Failed`.
+/// Sends an order, and checks that the answer is `Done` or `Failed`.
 #[track_caller]
 pub fn expect_final(run: &mut Run, to: Addr, request: &Request) -> Answer {
     let id = run.ask(to, request.clone());
     demand_final(run, id)
 }
 
-/// The seats of a show, from a process that is up.
+/// Asks a running process for a show's seats.
 #[track_caller]
 pub fn seats(run: &mut Run, show: &str) -> Vec<Seat> {
     let to = if run.is_up(shop(2)) { shop(2) } else { shop(1) };
@@ -300,7 +306,7 @@ pub fn seats(run: &mut Run, show: &str) -> Vec<Seat> {
     demand_seats(run, id)
 }
 
-/// Sends a request, and waits for any answer, at most until the request's deadline has passed.
+/// Sends a request, and waits until it gets any response or its deadline has passed.
 #[track_caller]
 pub fn try_once(run: &mut Run, to: Addr, request: &Request) -> OpId {
     let id = run.ask(to, request.clone());
@@ -308,7 +314,7 @@ pub fn try_once(run: &mut Run, to: Addr, request: &Request) -> OpId {
     id
 }
 
-/// Waits until a call that the trap has sent late has arrived.
+/// Waits until all calls with a `Fault::Late` have arrived.
 #[track_caller]
 pub fn until_arrived(run: &mut Run) {
     let arrival = |sent: &world::Sent| match sent.fault {
@@ -319,10 +325,11 @@ pub fn until_arrived(run: &mut Run) {
     wait_until(run, last.unwrap_or(run.now()) + ms(50));
 }
 
-/// More holds, sales or records than a batch or a table of a fixed size would take.
+/// More holds, sales or records than a fixed-size batch or table would hold.
 pub const MANY: u32 = 110;
 
-/// The time that the background work gets if many holds, sales or records wait for it. No contract names a throughput.
+/// Returns how long the background jobs get for a backlog of holds, sales or records. It grows with
+/// the backlog, because no contract specifies a throughput.
 pub fn time_for_backlog(items: u32) -> Duration {
     SETTLE + ms(50) * items
 }
@@ -345,7 +352,8 @@ pub fn until_trap(run: &mut Run, limit: Duration) {
     }
 }
 
-/// Waits for a slow background job: until the trap that was set last has counted a call, but at most for `limit`.
+/// Waits up to `limit` for the latest trap to count a call. Use it to wait for a slow background
+/// job.
 pub fn until_counted(run: &mut Run, limit: Duration) {
     let deadline = run.now() + limit;
     while !run.has_counted() && run.now() < deadline {
@@ -353,8 +361,8 @@ pub fn until_counted(run: &mut Run, limit: Duration) {
     }
 }
 
-/// Sends a request to shop 1. The service goes down at the write that the trap strikes, and stays down until the request
-/// has ended.
+/// Sends a request to shop 1. The service goes down at the write that the trap hits, and stays down
+/// until the request has ended.
 #[track_caller]
 pub fn ask_during_outage(run: &mut Run, request: &Request, service: Service, trap: Trap) {
     run.arm(shop(1), Calls::WritesTo(service), trap);

@@ -8,7 +8,8 @@ use sim::{Ask, Retries, Scenario, Test, Turn, Violation, ms};
 use std::time::Duration;
 use world::{BALANCER, History, Machine, Op, Ret, Trouble, World, shop};
 
-/// Each of these clients sends up to `TURNS` requests. Each order has a buyer of its own, so a balance shows one order.
+/// Each of these clients sends up to `TURNS` requests. Each order has a buyer of its own, so a
+/// balance shows one order.
 const CLIENTS: [&str; 4] = ["ann", "bob", "cy", "pat"];
 const TURNS: u64 = 16;
 /// The services need a moment to recover after the last fault.
@@ -23,8 +24,9 @@ pub enum Wish {
 }
 
 impl Theater {
-    /// Makes `runs` random runs, with faults for the time `faulty`. Without the sweeper, the buyers repeat each request until
-    /// they know the outcome. With it, they go away.
+    /// Performs `runs` random runs, in which faults happen for the duration `faulty`. Without the
+    /// sweeper, buyers retry each request until they know the outcome. With it, they give up and
+    /// leave.
     #[track_caller]
     pub fn swarm(&self, t: &mut Test, wishes: &'static [Wish], faulty: Duration, runs: u64) {
         use Trouble::*;
@@ -79,13 +81,14 @@ impl Theater {
         Retries { timeout: ms(1_000), pause: ms(50), ..retries.among(&self.doors()) }
     }
 
-    /// One request in five repeats the latest request of any buyer, which may still run.
+    /// Picks a buyer's next request. One in five repeats the latest request from any buyer, which
+    /// may still be running.
     fn next_request(&self, turn: &Turn<'_, Machine>, name: &str, wishes: &[Wish]) -> Op {
         if let Some(latest) = turn.calls().last().filter(|_| turn.draw.again(2).below(5) == 0) {
             return latest.op.clone();
         }
         let (order, show) = (format!("{name}{}-1", turn.nth), turn.one_of(3, &self.shows));
-        // The seats in demand move on, so that buyers compete and still find free seats.
+        // The popular seats shift over time, so that buyers compete but still find free seats.
         let seat = (turn.nth / 2 + turn.draw.again(4).below(3)) as u32 % show.seats;
         Op::Ask(match turn.one_of(5, wishes) {
             Wish::Pay => pay(&order, 25),
@@ -112,8 +115,8 @@ fn is_final(answer: &Answer) -> bool {
     matches!(answer, Answer::Done | Answer::Failed | Answer::Seats(_))
 }
 
-/// Each request has a final answer in one of its tries. Buyers who go away are excused: then only the requests `from` that
-/// time on count.
+/// Checks that each request got a final response in one of its attempts. If buyers may give up,
+/// pass `from` to only check the requests from that time on.
 fn all_are_answered(history: &History, from: Option<Duration>) -> Result<(), Violation> {
     let requests = &history.requests;
     for (index, asked) in requests.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! Turns the history of a simulated run into what the promises look at. Of the store, it reads only the sales report.
+//! Converts a simulated run's history into the observations that the promises are checked against.
+//! The only thing it reads from the store is the sales report.
 
 use super::{REGISTERED, Theater, funds};
 use node::Addr;
@@ -12,13 +13,14 @@ use std::time::Duration;
 use world::{Call, Effect, History, Reply, TESTER};
 
 impl Theater {
-    /// Checks what must hold at every moment.
+    /// Returns a checker for the promises that must hold at all times.
     pub fn judge(&self) -> impl Fn(&History) -> Result<(), Violation> + Clone + 'static {
         let theater = self.clone();
         move |history| theater.verdict(history, false)
     }
 
-    /// The first broken promise. With `settled`, the background work must be complete.
+    /// Reports the first broken promise. If `settled` is set, the background work must be complete
+    /// too.
     pub fn verdict(&self, history: &History, settled: bool) -> Result<(), Violation> {
         for finding in promises::check(&self.observed(history, settled)) {
             let Some(breach) = finding.breaches.first() else {
@@ -30,7 +32,8 @@ impl Theater {
                 breach.exchanges.iter().flat_map(|index| &history.requests[*index].answer);
             return Err(match (finding.promise, answers.map(|(at, _)| *at).max()) {
                 (FENCED_REPORT, _) => about_reports(history, violation),
-                // These promises compare answers, so the last of them has broken the promise.
+                // These promises compare responses, so it's the last response that broke the
+                // promise.
                 (ONE_BUYER | FRESH_LIST, Some(at)) => violation.since(at),
                 _ => violation,
             });
@@ -39,7 +42,7 @@ impl Theater {
         ttls_are_as_stated(history)
     }
 
-    /// What the promises look at.
+    /// Collects the observations that the promises are checked against.
     pub fn observed(&self, history: &History, settled: bool) -> Observed {
         let exchanges = history.requests.iter().map(|asked| Exchange {
             request: asked.request.clone(),
@@ -81,7 +84,7 @@ pub fn since_start(time: SimTime) -> Duration {
     Duration::from_micros(time.0)
 }
 
-/// A request in a few words.
+/// Describes a request for a failure message.
 pub fn describe(request: &Request) -> String {
     match request {
         Request::Pay(order) => format!("order {} (amount {})", order.id, order.amount),
@@ -131,7 +134,8 @@ pub fn reports(history: &History) -> impl DoubleEndedIterator<Item = (&Effect, &
     })
 }
 
-/// Names the first report that has replaced one with a greater token, and that one. Otherwise it names the last report.
+/// Points `violation` at the first report that replaced one with a greater token, and at the report
+/// it replaced. If there's no such pair, points it at the last report.
 fn about_reports(history: &History, violation: Violation) -> Violation {
     let token = |text: &str| serde_json::from_str::<Report>(text).ok().map(|report| report.token);
     let writes: Vec<_> = reports(history).collect();
@@ -143,7 +147,8 @@ fn about_reports(history: &History, violation: Violation) -> Violation {
     }
 }
 
-/// Each report has a token that the lock service has granted to its writer. The reports must be valid JSON.
+/// Checks that each report has a token that the lock service granted to its writer. The reports
+/// must be valid JSON.
 fn tokens_were_granted(history: &History) -> Result<(), Violation> {
     let mut owners: Map<Token, Addr> = Map::new();
     for effect in &history.effects {
@@ -171,7 +176,7 @@ fn tokens_were_granted(history: &History) -> Result<(), Violation> {
     Ok(())
 }
 
-/// The report's lock and a registration have the `ttl` that their contracts state.
+/// Checks that the report's lock and each registration use the `ttl` from their contracts.
 fn ttls_are_as_stated(history: &History) -> Result<(), Violation> {
     for sent in &history.sent {
         let (invariant, what, ttl, stated) = match &sent.call {

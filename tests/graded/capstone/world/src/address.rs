@@ -3,7 +3,8 @@
 use node::Addr;
 use serde::{Deserialize, Serialize};
 
-/// The load balancer. It sends a request to the passing shop that owns the request's show on a hash ring.
+/// The load balancer. It sends a request to the passing shop that owns the request's show on a hash
+/// ring.
 pub const BALANCER: Addr = Addr(0);
 
 /// The process from which a script calls the services.
@@ -47,12 +48,13 @@ impl Service {
         Service::Registry,
     ];
 
-    /// The node that takes the service's calls. A trace shows only this one.
+    /// Returns the service's *front*, the node that receives its calls. A trace doesn't show the
+    /// service's other nodes.
     pub const fn front(self) -> Addr {
         Addr(10 * self as u32)
     }
 
-    /// The node with this number behind the front, from 1.
+    /// Returns one of the nodes behind the front. They're numbered from 1.
     pub(crate) const fn inner(self, number: u32) -> Addr {
         Addr(self.front().0 + number)
     }
@@ -68,7 +70,7 @@ impl Service {
         Service::ALL.into_iter().find(has)
     }
 
-    /// The name of its lane.
+    /// Returns the name of the service's lane in a trace.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Service::Store => "store",

@@ -1,4 +1,4 @@
-//! The methods of the six traits, and their results, as values.
+//! Represents calls to the six service traits, and their results, as values that fit in a message.
 
 use crate::address::Service;
 use node::{Addr, OpId};
@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use services::{Account, Cached, Instance, Mode, Offset, Posted, Receipt, Record, Token, Transfer};
 use std::time::Duration;
 
-/// A call of a service. The trait's method of the same name documents it.
+/// A call to a service. See the trait method of the same name for what it does.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[allow(missing_docs)]
 #[rustfmt::skip]
@@ -36,27 +36,27 @@ pub enum Call {
 /// The result of a [`Call`] that has succeeded.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
-    /// Of a method that returns `()`, except `publish`.
+    /// Returned by a method that returns `()`, except `publish`.
     Done,
-    /// Of a method that returns `bool`.
+    /// Returned by a method that returns `bool`.
     Whether(bool),
-    /// Of [`Call::Get`].
+    /// Returned by [`Call::Get`].
     Value(Option<String>),
-    /// Of [`Call::Post`].
+    /// Returned by [`Call::Post`].
     Posted(Posted),
-    /// Of [`Call::Void`] and [`Call::Receipt`].
+    /// Returned by [`Call::Void`] and [`Call::Receipt`].
     Receipt(Option<Receipt>),
-    /// Of [`Call::Balance`].
+    /// Returned by [`Call::Balance`].
     Balance(Option<u64>),
-    /// Of [`Call::Acquire`].
+    /// Returned by [`Call::Acquire`].
     Token(Option<Token>),
-    /// Of [`Call::Publish`].
+    /// Returned by [`Call::Publish`].
     Published(Offset),
-    /// Of [`Call::Fetch`].
+    /// Returned by [`Call::Fetch`].
     Records(Vec<Record>),
-    /// Of [`Call::CacheGet`].
+    /// Returned by [`Call::CacheGet`].
     Cached(Option<Cached>),
-    /// Of [`Call::Passing`].
+    /// Returned by [`Call::Passing`].
     Instances(Vec<Instance>),
 }
 
@@ -90,7 +90,7 @@ impl Call {
         )
     }
 
-    /// The key, name or id that the call is about. It is empty for [`Call::Fetch`].
+    /// The key, name or ID that the call is about. It is empty for [`Call::Fetch`].
     pub fn key(&self) -> &str {
         use Call::*;
         match self {
@@ -122,12 +122,13 @@ impl Call {
 pub struct CallId(pub(crate) u64);
 
 impl CallId {
-    /// The id before the first one of a process. `life` counts the starts of the process.
+    /// Returns the ID just before a process's first call. `life` is how many times the process has
+    /// started.
     pub(crate) fn first(process: Addr, life: u16) -> CallId {
         CallId(u64::from(process.0) << 48 | u64::from(life) << 32)
     }
 
-    /// Moves on to the next id, and returns it.
+    /// Moves on to the next ID, and returns it.
     pub(crate) fn advance(&mut self) -> CallId {
         self.0 += 1;
         *self
@@ -139,7 +140,7 @@ impl CallId {
     }
 }
 
-/// So that `Violation::about` can name a call, which the trace then shows.
+/// Lets `Violation::about` refer to a call, which the trace then shows.
 impl From<CallId> for OpId {
     fn from(id: CallId) -> OpId {
         OpId::inner(id.0)

@@ -1,4 +1,7 @@
-//! [`Client`]: the six traits and `Host` in the simulator. A call waits in an outbox until the process sends it.
+//! [`Client`] implements the six service traits and `Host` for a simulated shop.
+//!
+//! It doesn't send anything itself. Each call goes into an outbox, and the calling task waits while
+//! the process (`process.rs`) sends the call and delivers its result.
 
 use crate::address::Service;
 use crate::call::{Call, Reply};
@@ -16,24 +19,26 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 tokio::task_local! {
-    /// The number of the request that this task answers.
+    /// The number of the request that this task is handling.
     pub(crate) static REQUEST: u64;
 }
 
-/// What a task has handed to its process.
+/// Something that a task has left in the outbox for its process to send.
 pub(crate) enum Outgoing {
+    /// A call to a service, the number of the request it's for, the line that made it, and the
+    /// channel for its result.
     Call(Call, Option<u64>, Option<&'static Location<'static>>, oneshot::Sender<Result<Reply>>),
+    /// The result of an operation that the test started.
     Ret(OpId, Ret),
     Send(Addr, Msg),
 }
 
 pub(crate) struct Client {
-    /// The services that this world has.
+    /// The services that run in this test.
     available: Vec<Service>,
     outbox: Mutex<Vec<Outgoing>>,
     /// The wall clock, in milliseconds since 1970.
     pub(crate) wall: AtomicU64,
-    /// The state of the random generator.
     rng_state: AtomicU64,
 }
 
@@ -63,10 +68,12 @@ impl Client {
         self.outbox.lock().expect("no holder panics").push(outgoing);
     }
 
+    /// Empties the outbox and returns its contents, oldest first.
     pub(crate) fn take(&self) -> Vec<Outgoing> {
         std::mem::take(&mut self.outbox.lock().expect("no holder panics"))
     }
 
+    /// Queues `call` and waits for its result. `at` is the line of the shop's code that made it.
     pub(crate) async fn call(
         &self,
         call: Call,
@@ -101,10 +108,10 @@ impl Client {
     }
 }
 
-/// The methods of a trait: each makes its call, and takes the result out of the reply.
+/// Implements a service trait's methods. Each body has the form `call, reply pattern => result`.
 ///
-/// The signatures are those that `async_trait` writes. Its own bodies run only when they are awaited, and then no longer know the
-/// line that has called.
+/// We spell out the signatures that `async_trait` would generate. Its bodies don't run until
+/// they're awaited, which is too late to find out the caller's line.
 macro_rules! calls {
     ($(
         fn $name:ident<$($life:lifetime),*>($($arg:ident: $type:ty),*) -> $out:ty {

@@ -1,8 +1,9 @@
 //! The trace of a run: one lane for each shop and each service, and only the orders that matter.
 //!
-//! A run has thousands of events. `story.rs` groups them into requests, calls and faults, and drops what happens inside a
-//! service. `choice.rs` chooses among the groups, and `words.rs` writes their labels, with the help of `difference.rs`. A replay
-//! keeps all groups, marks the chosen ones, and follows the services in `contents.rs`.
+//! A run has thousands of events. `story.rs` groups them into requests, calls and faults, and drops
+//! what happens inside a service. `choice.rs` chooses among the groups, and `words.rs` writes their
+//! labels, with the help of `difference.rs`. A replay keeps all groups, marks the chosen ones, and
+//! follows the services in `contents.rs`.
 
 mod choice;
 mod contents;
@@ -24,7 +25,8 @@ pub(crate) use words::call_text;
 /// The promises whose failures get a chart.
 const ABOUT_LOAD: [&str; 2] = ["Recovers", "FewCalls"];
 
-/// Only requests and answers have their labels at once. [`draw`] labels the few messages that it shows.
+/// Labels only requests and responses up front. [`draw`] later labels the few messages that it
+/// shows.
 pub(crate) fn show() -> Show<Machine> {
     Show {
         msg: |_| Label { text: String::new(), class: Class::Request },
@@ -46,7 +48,7 @@ pub(crate) fn draw(recording: &Recording<'_, Machine>, trace: &mut Trace) {
         |name: &&str| recording.violation.is_some_and(|it| it.invariant.ends_with(name));
     let is_about_load = recording.detailed && ABOUT_LOAD.iter().any(is_broken);
     if recording.detailed {
-        // Under overload, the other calls are too many to say anything.
+        // Under overload, there are too many other calls for them to be useful.
         if !is_broken(&"Recovers") {
             chosen.widen(&story);
         }

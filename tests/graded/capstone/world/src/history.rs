@@ -1,4 +1,4 @@
-//! [`History`]: what has happened in a run, as far as a judge may know it.
+//! [`History`] records the parts of a run that a judge is allowed to see.
 
 use crate::call::{Call, CallId, Reply};
 use crate::trap::Fault;
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// A buyer's request.
 #[derive(Clone, Debug)]
 pub struct Asked {
-    /// The request's id, for `Violation::about`.
+    /// The request's ID, for `Violation::about`.
     pub id: OpId,
     /// The shop that was asked, or the balancer.
     pub to: Addr,
@@ -26,7 +26,7 @@ pub struct Asked {
 /// A call that a process has sent to a service.
 #[derive(Clone, Debug)]
 pub struct Sent {
-    /// The call's id, for `Violation::about`.
+    /// The call's ID, for `Violation::about`.
     pub id: CallId,
     /// The shop, the balancer or the tester.
     pub by: Addr,
@@ -34,9 +34,9 @@ pub struct Sent {
     pub at: SimTime,
     /// The call.
     pub call: Call,
-    /// The request whose own task has made the call. It is `None` in a task that the shop has spawned.
+    /// The request whose task made the call, or `None` if the shop spawned the task itself.
     pub request: Option<OpId>,
-    /// What a script has done to the call.
+    /// The fault that a script injected into the call.
     pub fault: Option<Fault>,
     /// Whether the call has ended with an error.
     pub failed: bool,
@@ -45,7 +45,7 @@ pub struct Sent {
 /// A call that a service has carried out, whether or not the caller has received the reply.
 #[derive(Clone, Debug)]
 pub struct Effect {
-    /// The call's id, for `Violation::about`.
+    /// The call's ID, for `Violation::about`.
     pub id: CallId,
     /// The shop, the balancer or the tester.
     pub by: Addr,
@@ -60,7 +60,7 @@ pub struct Effect {
 /// The requests and the calls of a run so far.
 #[derive(Clone, Debug, Default)]
 pub struct History {
-    /// True time.
+    /// The simulator's time, without any clock skew.
     pub now: SimTime,
     /// Whether the run has ended.
     pub is_over: bool,
@@ -68,7 +68,8 @@ pub struct History {
     pub requests: Vec<Asked>,
     /// In the order in which they were sent.
     pub sent: Vec<Sent>,
-    /// In the order in which they took effect. Reads are among them, and so are writes whose condition did not hold.
+    /// In the order in which they took effect. Reads are among them, and so are writes whose
+    /// condition did not hold.
     pub effects: Vec<Effect>,
     pub(crate) balances: BTreeMap<Account, u64>,
     values: BTreeMap<String, String>,

@@ -1,12 +1,15 @@
-//! The simulated world of the capstone: processes of the shop, and the six services on the cores of the six labs.
+//! The capstone's simulated world: the shop's processes, and six services built from the nodes of
+//! six labs.
 //!
-//! **Idea.** A process of the shop is a node of the simulator that owns a tokio runtime whose clock stands still. Each
-//! handler moves that clock, delivers its input, and runs the tasks until all of them wait. So seeds, shrinking and replay
-//! work as in every lab. Exhaustive search does not, because a runtime cannot be copied.
+//! Each shop process is a simulated node that owns a tokio runtime with a paused clock. A handler
+//! advances that clock, delivers its input, and runs the tasks until they're all waiting. That's
+//! why seeds, shrinking and replay work as they do in every lab. Exhaustive search doesn't, because
+//! a runtime can't be cloned.
 //!
-//! **The path of one call.** A task calls `store.get(..)` (`client.rs`). Its process sends the [`Call`] as a message
-//! (`process.rs`). The service's front receives it (`service.rs`), and hands it to the lab's core (`service/`). Where the call
-//! takes effect, the node announces that, and the [`History`] records it (`watch.rs`). Then the answer travels back.
+//! **The path of one call.** A task calls `store.get(..)` (`client.rs`). Its process sends the
+//! [`Call`] as a message (`process.rs`). The service's front receives it (`service.rs`), and hands
+//! it to the lab's core (`service/`). Where the call takes effect, the node announces that, and the
+//! [`History`] records it (`watch.rs`). Then the answer travels back.
 //!
 //! | file | what is there |
 //! |---|---|

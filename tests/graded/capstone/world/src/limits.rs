@@ -1,4 +1,4 @@
-//! [`Limits`]: how far a world uses the freedom that the traits leave to it.
+//! [`Limits`] sets how close a world comes to the worst behavior that the service traits allow.
 
 use node::Addr;
 use services::{CALL_TIMEOUT, MAX_CLOCK_SKEW};

@@ -72,7 +72,7 @@ impl Node for Machine {
     }
 }
 
-/// Counts the starts of this machine on its disk, and returns the number of this one.
+/// Increments the boot counter on this machine's disk, and returns the new value.
 pub(crate) fn next_life(cx: &mut Cx<'_>) -> u16 {
     let life = node::load(&cx.disk(), "life").unwrap_or(0) + 1;
     node::save(&mut cx.disk(), "life", &life);
@@ -80,7 +80,8 @@ pub(crate) fn next_life(cx: &mut Cx<'_>) -> u16 {
     life
 }
 
-// `Node` demands these traits for exhaustive search, which copies and compares states. Random runs and scripts do neither.
+// `Node` requires these traits for exhaustive search, which clones and compares states. Random runs
+// and scripts do neither.
 const NO_SEARCH: &str = "the capstone cannot be explored, because a tokio runtime cannot be copied";
 
 impl Clone for Machine {

@@ -15,7 +15,7 @@ pub struct Envelope {
     pub call: Call,
     /// The number of the buyer's request whose task has made the call.
     pub request: Option<u64>,
-    /// What a script does to this call.
+    /// The fault that a script injects into this call.
     pub fault: Option<Fault>,
     /// The line of the shop's code that has made the call.
     #[serde(skip)]
@@ -30,7 +30,8 @@ pub enum Msg {
     Return(CallId, Result<Reply>),
     /// From a replica to the front: the replica has not accepted the call. It may know the leader.
     NotLeader(CallId, Option<Addr>),
-    /// From a node to itself, for the history and the trace: the call has taken effect. Replicas repeat it.
+    /// From a node to itself, for the history and the trace: the call has taken effect. Replicas
+    /// repeat it.
     Effect(CallId, Reply),
     /// From a process to itself, for the trace: the call fails with `Unknown`.
     GaveUp(CallId),
@@ -56,7 +57,7 @@ pub enum Timer {
     Delayed(CallId),
     /// The front of the store or of the log sends this call to the next replica.
     Redirect(CallId),
-    /// A service under load has worked on the first call of its queue.
+    /// A service under load has finished the first call in its queue.
     Served,
     /// The labs' own timers.
     Raft(dist_raft::Timer),
@@ -84,7 +85,7 @@ pub enum Op {
 pub enum Ret {
     /// The shop's answer.
     Answer(Answer),
-    /// The balancer knows no passing shop.
+    /// The balancer doesn't know of any passing shop.
     NoShop,
     /// `Shop::leave` has returned.
     Left,

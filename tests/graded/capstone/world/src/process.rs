@@ -18,7 +18,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use tokio::sync::oneshot;
 
-/// Tokio does not tell when its next timer is due, so a process looks this often. A timer is late by up to this time.
+/// How often a process polls its runtime, because tokio doesn't expose when its next timer is due.
+/// A timer can be late by this much.
 const TICK: Duration = ms(10);
 
 /// A call that has no result yet.
@@ -95,7 +96,7 @@ impl Process {
         }
     }
 
-    /// Starts a task, whose result leaves the process.
+    /// Spawns a task, and puts its result in the outbox.
     fn spawn(&self, task: impl Future<Output = Outgoing> + Send + 'static) {
         let client = self.client.clone();
         self.runtime.handle().spawn(async move { client.push(task.await) });
@@ -123,7 +124,8 @@ impl Process {
                 pending.held = Some(result);
                 cx.set_timer(Timer::Delayed(id), time);
             }
-            // The task has dropped a call that a script has delayed, so for the shop its outcome is unknown.
+            // The task has dropped a call that a script has delayed, so for the shop its outcome is
+            // unknown.
             Some(Fault::Delay(_)) if pending.task.is_closed() => self.give_up(cx, id),
             _ => self.finish(cx, id, result),
         }
@@ -194,7 +196,8 @@ impl Part for Process {
 }
 
 impl Drop for Process {
-    /// A destructor of the shop may use tokio. Its calls reach no service, as in a real crash.
+    /// Drops the shop inside the runtime, because its destructors may use tokio. As in a real
+    /// crash, their calls don't reach any service.
     fn drop(&mut self) {
         let _inside = self.runtime.handle().enter();
         self.shop = None;

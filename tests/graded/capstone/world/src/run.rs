@@ -24,12 +24,14 @@ pub(crate) const READY: Duration = ms(300);
 /// How long a replica stays down in [`Run::fail_over`].
 const REPLICA_DOWN: Duration = ms(1500);
 
-/// How often [`Run::call`] tries. In the ledger, a call can lose a lock to the shop.
+/// The maximum number of attempts in [`Run::call`]. A call to the ledger can fail because the shop
+/// holds a lock.
 const TRIES: usize = 5;
 
 /// A world that does what the test says. Nothing is random, and a message takes 1 ms.
 pub struct Run<'s> {
-    /// For what the methods here do not offer. Let time pass only through them, or a trap's crash or pause comes late.
+    /// The underlying script, for anything that `Run` doesn't offer. Don't use it to advance time,
+    /// or a trap's crash or pause will come late.
     pub script: &'s mut Script<Machine>,
     seen: Rc<RefCell<Seen>>,
     /// When a node that is down restarts, or a paused one resumes.
@@ -44,7 +46,7 @@ struct Armed {
     trap: Trap,
     /// The part of `History::sent` during which it was set.
     during: Range<usize>,
-    /// The number of calls that earlier traps had struck.
+    /// The number of calls that earlier traps had hit.
     struck_before: usize,
 }
 
@@ -61,12 +63,12 @@ impl<'s> Run<'s> {
         Run { script, seen, wake, armed }
     }
 
-    /// True time.
+    /// Returns the simulator's time, without any clock skew.
     pub fn now(&self) -> SimTime {
         self.script.now()
     }
 
-    /// What has happened so far. Drop it before time passes.
+    /// Returns the history so far. Drop the borrow before you advance time.
     pub fn history(&self) -> Ref<'_, History> {
         self.seen.borrow_mut().history.now = self.now();
         Ref::map(self.seen.borrow(), |seen| &seen.history)
@@ -125,20 +127,20 @@ impl<'s> Run<'s> {
         unreachable!("the script has failed")
     }
 
-    /// The test fails with `message` unless `holds` is true.
+    /// Fails the test with `message` unless `holds` is true.
     #[track_caller]
     pub fn expect(&mut self, holds: bool, message: impl Display) {
         let faults = if holds { String::new() } else { self.seen.borrow().faults_text() };
         self.script.expect(holds, format_args!("{message}{faults}"));
     }
 
-    /// Shows the history to one more judge, now.
+    /// Runs a one-off check on the history so far.
     #[track_caller]
     pub fn check(&mut self, judge: impl FnOnce(&History) -> Result<(), Violation>) {
         let verdict = judge(&self.history());
         self.script.expect(true, "");
         if let Err(violation) = verdict {
-            // The checker reports it at the next event, which this operation is.
+            // The checker reports the violation at the next event, so trigger one.
             self.seen.borrow_mut().found = Some(violation);
             self.op(TESTER, Op::Arm(Calls::All, Trap::NONE));
         }
@@ -149,7 +151,7 @@ impl<'s> Run<'s> {
         self.script.view(addr).is_some()
     }
 
-    /// The node crashes, unless it is down. It stays down until [`Run::restart`].
+    /// Crashes the node, if it's up. It stays down until [`Run::restart`].
     #[track_caller]
     pub fn crash(&mut self, addr: Addr) {
         self.wake.remove(&addr);
@@ -158,7 +160,7 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// The node starts again, unless it is up.
+    /// Restarts the node, if it's down.
     #[track_caller]
     pub fn restart(&mut self, addr: Addr) {
         if !self.is_up(addr) {
@@ -167,7 +169,7 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// The node stands still until [`Run::resume`], unless it is down.
+    /// Pauses the node until [`Run::resume`], if it's up.
     #[track_caller]
     pub fn pause(&mut self, addr: Addr) {
         if self.is_up(addr) {
@@ -175,7 +177,7 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// A paused node goes on.
+    /// Resumes a paused node.
     #[track_caller]
     pub fn resume(&mut self, addr: Addr) {
         if self.is_up(addr) {
@@ -190,19 +192,21 @@ impl<'s> Run<'s> {
         self.op(shop, Op::Leave)
     }
 
-    /// The service answers no call until [`Run::start`]. The locks, the cache and the registry forget what they had.
+    /// Stops the service until [`Run::start`]. The locks, the cache and the registry lose their
+    /// state.
     #[track_caller]
     pub fn stop(&mut self, service: Service) {
         self.crash(service.front());
     }
 
-    /// The service answers again.
+    /// Restarts a stopped service.
     #[track_caller]
     pub fn start(&mut self, service: Service) {
         self.restart(service.front());
     }
 
-    /// The leader of the store or of the log crashes, and restarts 1.5 s later. Another replica leads after about 0.4 s.
+    /// Crashes the store's or the log's leader, and restarts it 1.5 s later. Another replica takes
+    /// over after about 0.4 s.
     #[track_caller]
     pub fn fail_over(&mut self, service: Service) {
         let leads = |addr: &Addr| self.script.view(*addr).is_some_and(|view| view.leads);
@@ -212,7 +216,8 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// Sets a trap among the next `calls` of `shop`. A crash of the shop removes it, and in a shop that is down it counts nothing.
+    /// Sets a trap for the next `calls` that `shop` makes. A crash removes the trap, and setting
+    /// one in a shop that's down has no effect.
     #[track_caller]
     pub fn arm(&mut self, shop: Addr, calls: Calls, trap: Trap) {
         self.disarm(shop);
@@ -238,7 +243,7 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// Whether a call has been struck since the last trap was set.
+    /// Returns true if a fault has been injected since the last trap was set.
     pub fn sprung(&self) -> bool {
         self.armed.last().is_some_and(|armed| self.seen.borrow().struck.len() > armed.struck_before)
     }
@@ -249,8 +254,8 @@ impl<'s> Run<'s> {
         self.sprung() || self.armed.last().is_some_and(counts)
     }
 
-    /// The positions of the calls that [`Trap::NONE`] has counted. A shop that polls makes the same call with the same result
-    /// again and again, so only the first two of those are included.
+    /// The positions of the calls that [`Trap::NONE`] has counted. A shop that polls makes the same
+    /// call with the same result again and again, so only the first two of those are included.
     pub(crate) fn positions(&self) -> BTreeSet<usize> {
         let history = self.history();
         let replies: BTreeMap<CallId, &Reply> =

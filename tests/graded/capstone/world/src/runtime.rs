@@ -38,7 +38,8 @@ impl Runtime {
     /// Moves the clock to `now`, and runs the tasks until all of them wait.
     ///
     /// # Panics
-    /// If a task panics. Tokio would hide that, and the test would fail much later with another message.
+    /// If a task panics. Tokio would hide that, and the test would fail much later with another
+    /// message.
     pub(crate) fn run(&mut self, now: Duration) {
         let passed = now.saturating_sub(self.clock);
         self.clock += passed;

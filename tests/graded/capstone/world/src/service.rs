@@ -1,6 +1,8 @@
-//! What the six services share. A [`Front`] takes the calls, and its [`Backend`] lets a lab's core carry them out.
+//! Shared code for the six services. A [`Front`] receives the calls, and its [`Backend`] has a
+//! lab's node execute them.
 //!
-//! No fault interrupts a handler of a service. So a call has taken effect exactly if its [`Msg::Effect`] was sent.
+//! Faults never interrupt a service's handlers, so a call has taken effect if and only if its
+//! [`Msg::Effect`] was sent.
 
 mod cache;
 mod core;
@@ -22,7 +24,8 @@ use services::{Account, Error, Result};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-/// The nodes of a service, the front first, each with its name. The front needs `load` for each call.
+/// Returns a service's nodes and their names, starting with the front. `load` is how long the front
+/// spends on each call.
 pub(crate) fn nodes(
     service: Service,
     load: Option<Duration>,
@@ -69,7 +72,8 @@ struct Front<B> {
     delayed: BTreeMap<CallId, Envelope>,
     /// The time that each call takes; `None` if calls take no time.
     load: Option<Duration>,
-    /// The waiting calls. The queue has no limit and keeps calls whose callers have given up, so an overload lasts.
+    /// The waiting calls. The queue has no limit and keeps calls whose callers have given up, so an
+    /// overload lasts.
     queue: VecDeque<Envelope>,
 }
 

@@ -1,4 +1,4 @@
-//! [`Trap`]: a fault that a script aims at one call of a shop, and the [`Outage`] that can begin there.
+//! A [`Trap`] injects a fault into one of a shop's calls, and can start an [`Outage`] there.
 
 use crate::address::Service;
 use crate::call::Call;
@@ -44,7 +44,7 @@ impl Fault {
     }
 }
 
-/// The rest of a sentence about "this call".
+/// Completes a sentence about "this call".
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -94,12 +94,14 @@ impl Calls {
     }
 }
 
-/// The later calls of the shop that fail too, once a trap has struck a call. The outage lasts until the trap is removed.
+/// Which of the shop's later calls also fail once a trap has hit a call. The outage lasts until the
+/// trap is removed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Outage {
     /// Each call of the same service has this fault.
     OfService(Fault),
-    /// Each call of the same method with the same key has this fault. The service answers all other calls.
+    /// Each call of the same method with the same key has this fault. The service answers all other
+    /// calls.
     OfCall(Fault),
 }
 
@@ -112,20 +114,20 @@ pub struct Trap {
 }
 
 impl Trap {
-    /// It strikes no call.
+    /// A trap that never injects a fault.
     pub const NONE: Trap = Trap { passing: 0, fault: None, outage: None };
 
-    /// It lets `passing` calls pass, and strikes the next one.
+    /// Returns a trap that lets `passing` calls through, and injects `fault` into the next one.
     pub const fn at(passing: usize, fault: Fault) -> Trap {
         Trap { passing, fault: Some(fault), outage: None }
     }
 
-    /// It strikes the next call with `fault`, and then `outage` begins.
+    /// Returns a trap that injects `fault` into the next call, and then starts `outage`.
     pub const fn lasting(fault: Fault, outage: Outage) -> Trap {
         Trap { passing: 0, fault: Some(fault), outage: Some(outage) }
     }
 
-    /// The fault that it has in store.
+    /// Returns the fault that the trap injects.
     pub fn fault(self) -> Option<Fault> {
         self.fault
     }
@@ -135,13 +137,13 @@ impl Trap {
         self.outage
     }
 
-    /// The same trap, which first lets `passing` calls pass.
+    /// Makes the trap let `passing` calls through first.
     pub(crate) fn after(self, passing: usize) -> Trap {
         Trap { passing, ..self }
     }
 }
 
-/// The trap that strikes the next call.
+/// The trap that hits the next call.
 impl From<Fault> for Trap {
     fn from(fault: Fault) -> Trap {
         Trap::at(0, fault)

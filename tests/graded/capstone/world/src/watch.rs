@@ -15,12 +15,15 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::time::Duration;
 
-/// How often the judge is called. An early verdict ends the run, and so makes shrinking faster.
+/// How often the judge is called. Finding a violation early ends the run, which speeds up
+/// shrinking.
 const JUDGE_EVERY: Duration = ms(250);
 
-/// Checks the promises. It is called every 250 ms of a run, and at its end with [`History::is_over`].
+/// Checks the promises. It is called every 250 ms of a run, and at its end with
+/// [`History::is_over`].
 ///
-/// The trace shows the requests and the calls that `Violation::about` names, and ends at `Violation::since`.
+/// The trace shows the requests and the calls that `Violation::about` names, and ends at
+/// `Violation::since`.
 pub trait Judge: Fn(&History) -> Result<(), Violation> + 'static {}
 impl<F: Fn(&History) -> Result<(), Violation> + 'static> Judge for F {}
 
@@ -31,7 +34,7 @@ pub(crate) struct Seen {
     /// The index in `history.sent` of each call, and whether the call has taken effect.
     places: BTreeMap<CallId, (usize, bool)>,
     judged: SimTime,
-    /// The indices in `history.sent` of the calls that traps have struck.
+    /// The indices in `history.sent` of the calls that traps have hit.
     pub(crate) struck: Vec<usize>,
     /// The crash or the pause that the script must carry out now.
     pub(crate) due: Vec<(Addr, Fault)>,
@@ -40,7 +43,7 @@ pub(crate) struct Seen {
 }
 
 impl Seen {
-    /// The faults of the script, as an addition to the message of a failure. An outage takes one line.
+    /// Describes the script's faults for the end of a failure message, with one line per outage.
     pub(crate) fn faults_text(&self) -> String {
         let struck = Vec::from_iter(self.struck.iter().map(|place| &self.history.sent[*place]));
         let kind = |sent: &Sent| (sent.by, sent.call.service(), sent.fault);
@@ -110,7 +113,8 @@ impl Seen {
         match step.event {
             Event::Sent { to, msg } => self.on_sent(step.node, to, msg),
             Event::Op { id, op: Op::Ask(request) } => {
-                // A paused shop handles a request later than the buyer has asked.
+                // Use the time when the buyer asked, because a paused shop only handles the request
+                // later.
                 let at = step.calls()[id.number() as usize].asked;
                 let place = requests.partition_point(|asked| asked.id < id);
                 let (to, request, answer) = (step.node, request.clone(), None);

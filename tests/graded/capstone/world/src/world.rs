@@ -26,17 +26,19 @@ const REPLAY_ADVICE: &str = "Tokio or the standard library made a random choice.
     tokio::select!, BTreeMap and BTreeSet instead of HashMap and HashSet, and Notify instead of watch. For clocks and \
     random numbers, use the methods now, jitter and unique_id of Services. Don't keep state in a static";
 
-/// [`World::for_every_call`] strikes at most this number of calls, so that a busy shop cannot make a test endless.
+/// The maximum number of calls that [`World::for_every_call`] injects faults into, so that a busy
+/// shop can't make a test run forever.
 const MOST_POSITIONS: usize = 60;
 
-/// A kind of faults in random runs.
+/// A category of faults in random runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Trouble {
     /// Messages are lost or late, even later than a call's timeout, and the network is partitioned.
     Network,
     /// Shops crash and pause, also between two calls. A pause can outlast a lease or a hold.
     Shops,
-    /// The leaders of the store and of the log crash or are cut off, and the nodes of the other services restart.
+    /// The leaders of the store and of the log crash or are cut off, and the nodes of the other
+    /// services restart.
     Services,
 }
 
@@ -80,20 +82,23 @@ impl World {
         self
     }
 
-    /// Lets `service` work on one call at a time, for `each_call`. The other calls wait in a queue without a limit.
+    /// Lets `service` work on one call at a time, for `each_call`. The other calls wait in a queue
+    /// without a limit.
     pub fn loaded(mut self, service: Service, each_call: Duration) -> World {
         self.load.insert(service, each_call);
         self
     }
 
-    /// Goes to the limits that the traits allow: the wall clock of `ahead` is `MAX_CLOCK_SKEW` ahead of all others, a lost
-    /// call takes almost `CALL_TIMEOUT` to fail, and the offsets in the log are far apart.
+    /// Goes to the limits that the traits allow: the wall clock of `ahead` is `MAX_CLOCK_SKEW`
+    /// ahead of all others, a lost call takes almost `CALL_TIMEOUT` to fail, and the offsets in the
+    /// log are far apart.
     pub fn at_limits(mut self, ahead: Addr) -> World {
         self.limits = Limits::reached(ahead);
         self
     }
 
-    /// Says which answers are a success. A test without any does not pass. By default, each answer of a shop is one.
+    /// Sets which responses count as a success. A test needs at least one to pass. By default, any
+    /// response from a shop counts.
     pub fn success(mut self, is_success: fn(&Ret) -> bool) -> World {
         self.success = is_success;
         self
@@ -130,7 +135,8 @@ impl World {
         scenario.node(TESTER, "test", "test", tester)
     }
 
-    /// The faults of these kinds. The network makes no copies, because the real clients use TCP.
+    /// Returns the faults in these categories. The network doesn't duplicate messages, because the
+    /// real clients use TCP.
     pub fn faults(&self, troubles: &[Trouble]) -> Faults<Machine> {
         let shops: Vec<Addr> = (1..=self.shops.len() as u32).map(shop).collect();
         let mut crashing = Vec::new();
@@ -169,7 +175,8 @@ impl World {
             .only(FaultKind::PauseInHandler, &shops)
     }
 
-    /// Makes `runs` random runs. The seed of a run chooses one of the `scenarios`, which come from [`World::scenario`].
+    /// Makes `runs` random runs. The seed of a run chooses one of the `scenarios`, which come from
+    /// [`World::scenario`].
     #[track_caller]
     pub fn swarm(
         &self,
@@ -207,11 +214,12 @@ impl World {
         played.trace
     }
 
-    /// Plays a script with [`Trap::NONE`], and then once for each of the `faults` at each call that its trap has counted.
-    /// A fault is a [`crate::Fault`], or a [`Trap::lasting`].
-    /// The script sets the trap with [`Run::arm`]. Of more than 60 calls, the first 30 are struck, and 30 of the others.
+    /// Plays a script with [`Trap::NONE`], and then once for each of the `faults` at each call that
+    /// the trap counted. A fault is a [`crate::Fault`] or a [`Trap::lasting`]. The script has to
+    /// set the trap with [`Run::arm`]. If there are more than 60 calls, we try the first 30 and 30
+    /// of the rest.
     ///
-    /// The test fails if the trap has counted no call, because it has then tried no fault.
+    /// The test fails if the trap didn't count any calls, because then no fault was tried.
     #[track_caller]
     pub fn for_every_call(
         &self,
@@ -227,7 +235,8 @@ impl World {
         );
     }
 
-    /// As [`World::for_every_call`], for calls that a right shop need not make. Returns the number of calls that were struck.
+    /// Like [`World::for_every_call`], but for calls that a correct shop doesn't have to make.
+    /// Returns the number of calls that got a fault.
     #[track_caller]
     pub fn for_any_calls(
         &self,
@@ -254,7 +263,8 @@ impl World {
         positions.len()
     }
 
-    // These functions are not generic, so that the simulator is compiled with this crate, and not after each save.
+    // These functions are not generic, so that the simulator is compiled with this crate, and not
+    // after each save.
 
     #[track_caller]
     fn play(&self, t: &mut Test, judge: Rc<dyn Judge>, play: &mut dyn FnMut(&mut Run<'_>)) {

@@ -1,12 +1,14 @@
 //! [`Choice`]: the requests and the calls that a trace shows.
 //!
-//! The shop's records have no given format, so a call concerns an order if the order's task has made it, or if its text
-//! names the order. The groups are ranked, and shown in this order while there is room:
+//! The learner chooses the format of the shop's records, so we treat a call as related to an order
+//! if the order's task made it, or if its text mentions the order. We show these groups, in order,
+//! for as long as there's room:
 //!
-//! 1. the requests and the calls that the violation names, the calls that a script has struck, and all crashes and pauses;
-//! 2. the changes and the hits of the cache that concern their orders, and the writes that concern them and have failed;
-//! 3. the calls that explain these calls, such as the read before a write;
-//! 4. the repetitions of those requests, and the other calls that concern their orders.
+//! 1. the requests and calls that the violation names, the calls that got a scripted fault, and all
+//!    crashes and pauses;
+//! 2. the changes, cache hits and failed writes that are related to their orders;
+//! 3. the calls that explain those calls, such as the read before a write;
+//! 4. the retries of those requests, and the other calls that are related to their orders.
 
 use super::difference::differences;
 use super::story::{Story, Told};
@@ -20,18 +22,18 @@ use services::shop::REPORT_KEY;
 use sim::Violation;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of events that a trace aims at. The first rank is always shown.
+/// The target number of events in a trace. The first group is always shown, even if it's larger.
 const EVENTS: usize = 60;
-/// The same for a replay.
+/// The target number of events in a replay.
 const EVENTS_OF_A_REPLAY: usize = 170;
-/// A trace is about at most this number of requests, and of named calls.
+/// The maximum number of requests that a trace focuses on, and also of named calls.
 const SUBJECTS: usize = 4;
-/// A record that holds a reader's offset is about this short.
+/// The approximate maximum size of a record that holds a reader's offset.
 const OFFSET_BYTES: usize = 40;
 
 #[derive(Default)]
 pub(super) struct Choice<'r> {
-    /// The ids of the orders that matter.
+    /// The IDs of the orders that matter.
     pub(super) orders: Vec<&'r str>,
     pub(super) requests: BTreeSet<u64>,
     /// Indices of [`Story::calls`].
@@ -48,8 +50,8 @@ impl<'r> Choice<'r> {
         }
     }
 
-    /// A replay has room for more: the test's own calls, all calls of the orders, the other calls with the same keys, and what the
-    /// shops have done last.
+    /// Adds what only a replay has room for: the test's own calls, all of the orders' calls, other
+    /// calls with the same keys, and whatever the shops did last.
     pub(super) fn widen(&mut self, story: &Story<'r>) {
         let those = |is_it: &dyn Fn(&Told<'_>) -> bool| {
             let places = (0..story.calls.len()).rev().filter(|place| is_it(&story.calls[*place]));
@@ -69,7 +71,7 @@ impl<'r> Choice<'r> {
         by_the_test.truncate(SUBJECTS);
         let concerned = those(&|told| self.concerns(told));
         let neighbours = those(&|told| keys.contains(&key(told)) && told.envelope.call.writes());
-        // The last call that each line of each process has made shows which of its jobs still run.
+        // The last call from each line of code in each process shows which jobs are still running.
         let (mut last, mut seen) = (
             those(&|told| told.envelope.request.is_none() && told.envelope.at.is_some()),
             BTreeSet::new(),
@@ -78,7 +80,7 @@ impl<'r> Choice<'r> {
             let envelope = story.calls[*place].envelope;
             seen.insert((envelope.id.caller(), envelope.at))
         });
-        // A job that has ended or skipped something has usually met an error or a refusal first.
+        // A job that stopped or skipped something usually ran into an error or a rejection first.
         let mut setbacks = those(&|told| {
             told.envelope.request.is_none()
                 && (told.failed || matches!(told.reply, Some(Reply::Posted(Posted::Refused))))
@@ -178,7 +180,8 @@ pub(super) fn choose<'r>(story: &Story<'r>, violation: Option<&Violation>) -> Ch
     choice
 }
 
-/// The requests that the violation names, by their ids or by their orders. If it names nothing, the latest requests.
+/// Returns the requests that the violation mentions by ID or by order, or the latest requests if it
+/// doesn't mention anything.
 fn subjects(story: &Story<'_>, violation: Option<&Violation>, names_calls: bool) -> Vec<u64> {
     let latest = || story.requests.keys().rev().copied();
     let by_id =
@@ -213,7 +216,7 @@ fn changes(told: &Told<'_>) -> bool {
     }
 }
 
-/// The calls that explain a call.
+/// Returns the indices of the calls that explain the call at index `place`.
 fn basis(story: &Story<'_>, place: usize) -> Vec<usize> {
     let (told, earlier) = (&story.calls[place], &story.calls[..place]);
     let (Envelope { id, call, request, .. }, key) = (told.envelope, told.envelope.call.key());
@@ -224,7 +227,8 @@ fn basis(story: &Story<'_>, place: usize) -> Vec<usize> {
     };
     let is_get = |it: &Told<'_>| matches!(it.envelope.call, Call::Get { .. });
     let found = match (call, told.reply) {
-        // A blind write rests on a read, and the report on a grant. A swap shows by itself what it has read.
+        // A blind write is based on a read, and a report on a lock grant. A swap already shows the
+        // value that was read.
         (Call::Put { .. } | Call::Swap { .. }, _) => vec![
             last_own(&|it| {
                 matches!(call, Call::Put { .. }) && is_get(it) && it.envelope.call.key() == key
@@ -239,7 +243,7 @@ fn basis(story: &Story<'_>, place: usize) -> Vec<usize> {
                     && it.took_effect < told.took_effect
             }),
         ],
-        // An item of the cache comes from a fill, and a fill from a read.
+        // A cached item comes from a fill, and a fill comes from a read.
         (Call::CacheGet { .. }, Some(Reply::Cached(Some(item)))) => {
             vec![
                 earlier
@@ -248,7 +252,7 @@ fn basis(story: &Story<'_>, place: usize) -> Vec<usize> {
             ]
         }
         (Call::CachePut { .. }, _) => vec![last_own(&is_get)],
-        // A payment of the background work follows a fetch, and so does the write of the reader's offset.
+        // A background job's payment follows a fetch, and so does the write of the reader's offset.
         (Call::Post { .. }, _) if request.is_none() => {
             vec![last_own(&|it| matches!(it.reply, Some(Reply::Records(all)) if !all.is_empty()))]
         }
@@ -280,7 +284,7 @@ fn basis(story: &Story<'_>, place: usize) -> Vec<usize> {
     found.into_iter().flatten().collect()
 }
 
-/// Of the calls that are the same and end in the same way, only the first and the last stay.
+/// Keeps only the first and last of each set of identical calls with the same outcome.
 fn without_repetitions(story: &Story<'_>, mut places: Vec<usize>) -> Vec<usize> {
     let mut ends = BTreeMap::new();
     for place in &places {

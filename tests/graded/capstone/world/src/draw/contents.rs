@@ -1,5 +1,5 @@
-//! [`Contents`]: what each service holds, as far as the calls that have taken effect show it. A replay has this in the place of a
-//! node's fields.
+//! [`Contents`] reconstructs what each service holds from the calls that have taken effect. A
+//! replay shows this instead of a node's fields.
 
 use crate::address::Service;
 use crate::call::{Call, Reply};
@@ -12,7 +12,8 @@ use std::time::Duration;
 pub(super) struct Contents(BTreeMap<Service, (BTreeMap<String, String>, Fields)>);
 
 impl Contents {
-    /// Applies a call that has taken effect at the time `t`, and notes in `detail` what it has changed.
+    /// Applies a call that has taken effect at the time `t`, and notes in `detail` what it has
+    /// changed.
     pub(super) fn apply(&mut self, t: u64, (call, reply): (&Call, &Reply), detail: &mut Detail) {
         let until = |ttl: &Duration| clock_text(t + ttl.as_micros() as u64);
         let (entries, _) = self.0.entry(call.service()).or_default();
@@ -56,7 +57,7 @@ impl Contents {
         self.show(call.service(), detail);
     }
 
-    /// The service starts. The locks, the cache and the registry have forgotten everything.
+    /// Records that a service started. The locks, the cache and the registry start out empty.
     pub(super) fn start(&mut self, service: Service, detail: &mut Detail) {
         if matches!(service, Service::Locks | Service::Cache | Service::Registry) {
             self.0.entry(service).or_default().0.clear();
@@ -74,7 +75,7 @@ impl Contents {
     }
 }
 
-/// JSON without the quotes of its names, and any other value as a string.
+/// Formats JSON without the quotes around its keys, and any other value as a string.
 pub(super) fn plain(value: &str) -> String {
     fn text(value: &serde_json::Value) -> String {
         match value {

@@ -1,11 +1,12 @@
-//! What a write changes in a record. Records are usually JSON, and then a change is named by its path: `claims.0.sold`.
+//! What a write changes in a record. Records are usually JSON, and then a change is named by its
+//! path: `claims.0.sold`.
 
 use serde_json::Value;
 use sim::internal::text::{ceil_char_boundary, floor_char_boundary};
 
 /// One place in which two values differ.
 pub(super) struct Difference {
-    /// The path, with a colon, or nothing for the whole value.
+    /// The path followed by a colon, or empty if the whole value differs.
     pub(super) place: String,
     pub(super) old: Option<String>,
     pub(super) new: Option<String>,
@@ -13,7 +14,7 @@ pub(super) struct Difference {
     pub(super) around: String,
 }
 
-/// Where two plain texts differ, this number of equal bytes is shown before and after the difference.
+/// How many unchanged bytes to show on each side of a difference in plain text.
 const CONTEXT: usize = 12;
 
 pub(super) fn differences(old: Option<&str>, new: &str) -> Vec<Difference> {

@@ -16,7 +16,7 @@ use sim::trace::{Class, Event, Kind, Trace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// What an event says. Labels are written only for the events that are shown.
+/// What an event's label should describe. We only format labels for the events that are shown.
 #[derive(Clone, Copy)]
 enum Says<'r> {
     AsRecorded,
@@ -51,7 +51,7 @@ pub(super) struct Told<'r> {
     pub(super) events: Group<'r>,
     /// `None` if it has not taken effect.
     pub(super) reply: Option<&'r Reply>,
-    /// The time of its effect, and the position of that in the run.
+    /// When the call took effect: the time, and the position in the run.
     pub(super) took_effect: Option<(u64, usize)>,
     /// The value that a write to the store has replaced, or expects.
     pub(super) before: Option<&'r str>,
@@ -120,7 +120,8 @@ impl<'r> Story<'r> {
         entry.or_insert((request, Group::default())).1.0.push(placed);
     }
 
-    /// Adds a fault to the story. The crash of a node behind a front becomes a note on the service's lane.
+    /// Adds a fault to the story. The crash of a node behind a front becomes a note on the
+    /// service's lane.
     fn add_fault(&mut self, trace: &Trace, mut placed: Placed<'r>) {
         let event = &mut placed.event;
         let front = Service::of(Addr(event.n)).map(|service| service.front().0);
@@ -192,21 +193,22 @@ impl<'r> Story<'r> {
         });
     }
 
-    /// A message between the balancer and a shop.
+    /// Adds a message between the balancer and a shop.
     fn add_hop(&mut self, number: u64, says: Says<'r>, placed: Placed<'r>) {
         if let Some((_, events)) = self.requests.get_mut(&number) {
             events.0.push(Placed { says, ..placed });
         }
     }
 
-    /// The number of all events.
+    /// Returns the total number of events.
     pub(super) fn size(&self) -> usize {
         let requests = self.requests.values().map(|(_, events)| events.len());
         let calls = self.calls.iter().map(|call| call.events.len());
         self.faults.len() + self.prints.len() + requests.chain(calls).sum::<usize>()
     }
 
-    /// Each line that a shop has printed, with its position, and whether it belongs to a `shown` event or names one of the orders.
+    /// Each line that a shop has printed, with its position, and whether it belongs to a `shown`
+    /// event or names one of the orders.
     fn printed<'e>(
         &self,
         shown: impl Iterator<Item = &'e Event>,
@@ -238,7 +240,8 @@ impl<'r> Story<'r> {
 }
 
 impl Told<'_> {
-    /// Shows a script's fault as what it stands for, and drops the note of an effect that the answer shows.
+    /// Makes a scripted fault look like the real fault that it imitates. Drops the note about an
+    /// effect if the reply already shows it.
     fn tidy(&mut self, until: u64) {
         let (fault, events) = (self.envelope.fault, &mut self.events.0);
         let micros = |time: Duration| time.as_micros() as u64;

@@ -1,5 +1,5 @@
-//! The labels of requests, calls and their results. A long value is cut down to the part that has changed, or that names an
-//! order.
+//! The labels of requests, calls and their results. A long value is cut down to the part that has
+//! changed, or that names an order.
 
 use super::difference::{Difference, differences};
 use crate::call::{Call, Reply};
@@ -8,7 +8,7 @@ use services::Mode;
 use services::shop::{Answer, Request, Seat};
 use sim::internal::text::floor_char_boundary;
 
-/// The most bytes of a value in a label.
+/// The maximum length of a value in a label, in bytes.
 const WIDTH: usize = 56;
 
 pub(super) fn op_text(op: &Op) -> String {
@@ -51,7 +51,7 @@ pub(super) fn answer_text(answer: &Answer) -> String {
     list(taken, "all seats free")
 }
 
-/// A call, without a look at the rest of its run.
+/// Labels a call without any context from the rest of its run.
 pub(crate) fn call_text(call: &Call) -> String {
     let before = match call {
         Call::Swap { from, .. } => from.as_deref(),
@@ -141,7 +141,8 @@ impl<'o> Words<'o> {
         }
     }
 
-    /// The value without JSON's quotes, or its part around the first order that it names.
+    /// Strips JSON's quotes from a value. A long value is cut down to the part around the first
+    /// order that it mentions.
     fn value(&self, value: &str) -> String {
         let value = value.replace('"', "");
         let named = self.orders.iter().find_map(|order| names(&value, order)).unwrap_or(0);
@@ -152,7 +153,7 @@ impl<'o> Words<'o> {
         }
     }
 
-    /// The first two differences; those that concern the orders come first.
+    /// Describes the first two differences, starting with those that are related to the orders.
     fn change(&self, before: Option<&str>, after: &str) -> String {
         let mut all = differences(before, after);
         all.sort_by_key(|difference| !self.concern(difference));
@@ -199,7 +200,8 @@ fn list(items: impl Iterator<Item = String>, empty: &str) -> String {
     }
 }
 
-/// Where `text` names the order: `a1` is in `pay/a1`, but not in `a12`.
+/// Returns the offset at which `text` mentions the order. For example, `pay/a1` mentions `a1`, but
+/// `a12` doesn't.
 pub(super) fn names(text: &str, order: &str) -> Option<usize> {
     let is_alone = |at: &usize| {
         !text[..*at].ends_with(char::is_alphanumeric)

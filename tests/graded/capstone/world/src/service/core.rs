@@ -1,10 +1,10 @@
-//! [`Core`]: a node of a lab inside a machine of this world.
+//! [`Core`] embeds a lab's node in one of this world's machines.
 
 use crate::machine::{Cx, Input, Part};
 use crate::message::{Msg, Timer};
 use node::{Answer, Ctx, Node, OpId};
 
-/// A lab's node, whose messages and timers have a variant in this world's.
+/// A lab's node whose messages and timers can be wrapped in this world's `Msg` and `Timer`.
 pub(super) trait Lab: Node {
     fn msg(msg: Self::Msg) -> Msg;
     fn timer(timer: Self::Timer) -> Timer;
@@ -53,7 +53,8 @@ impl<N: Lab> Core<N> {
         Core { node, config }
     }
 
-    /// Starts the operation `number`. Returns the answers of this step, which may belong to other operations too.
+    /// Starts the operation `number`. Returns the answers of this step, which may belong to other
+    /// operations too.
     pub(super) fn begin(&mut self, cx: &mut Cx<'_>, number: u64, op: N::Op) -> Vec<Answer<N::Ret>> {
         let run = |cx: &mut Ctx<'_, N>| self.node.on_op(cx, OpId::inner(number), op);
         cx.scope_with(&self.config, "", N::msg, N::timer, run).1

@@ -1,9 +1,10 @@
 //! The ledger: the two-phase commit lab's coordinator, and two of its banks.
 //!
-//! A receipt is an account at the shop's bank. Its balance is the amount that was paid, or 0 for a voided key.
+//! A receipt is an account at the shop's bank. Its balance is the amount that was paid, or 0 for a
+//! voided key.
 //!
-//! The lab wants messages in order. Here only an abort can overtake another message of its transaction, which is harmless
-//! as long as the network makes no copies.
+//! The lab assumes that messages arrive in order. Here, only an abort can overtake another message
+//! from its transaction, which is harmless as long as the network doesn't duplicate messages.
 
 use super::core::Core;
 use super::{Backend, answer};
@@ -37,7 +38,7 @@ pub(super) fn banks(accounts: &BTreeMap<Account, u64>) -> Vec<(Addr, String, Boo
 
 pub(super) struct Ledger {
     coordinator: Core<Coordinator>,
-    /// The calls whose transactions are under way.
+    /// The calls whose transactions are in progress.
     calls: BTreeMap<CallId, Call>,
 }
 
@@ -75,7 +76,8 @@ impl Ledger {
     }
 }
 
-/// The transaction of a call. A transfer locks its receipt first and the shop's accounts last, so transfers do not deadlock.
+/// The transaction of a call. A transfer locks its receipt first and the shop's accounts last, so
+/// transfers do not deadlock.
 fn jobs(call: &Call) -> Vec<Job> {
     let job = |account: &Account, action| Job {
         participant: address(account.bank),
@@ -98,7 +100,8 @@ fn jobs(call: &Call) -> Vec<Job> {
     }
 }
 
-/// `outcome` has the balance of the transaction's first account, or the reason of its abort. `None` means "not done".
+/// Converts a transaction's outcome into a reply, or `None` for "not done". `outcome` has the
+/// balance of the transaction's first account, or the reason why it aborted.
 fn reply(call: &Call, outcome: Result<i64, Option<Refused>>) -> Option<Reply> {
     use Refused::{Exists, NoAccount, Overdrawn};
     Some(match (call, outcome) {

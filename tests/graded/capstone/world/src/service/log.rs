@@ -88,7 +88,8 @@ impl Replica {
         }
     }
 
-    /// The records from `from` to before `end`, each with the call that has published it. A batch has one record.
+    /// Returns the records in `from..end`, each with the call that published it. Each batch holds
+    /// one record.
     fn read(&self, cx: &mut Cx<'_>, from: Offset, end: Offset) -> Vec<(CallId, Record)> {
         let text = |bytes: Option<Bytes>| String::from_utf8(bytes?.as_bytes().to_vec()).ok();
         let parse = |batch: &Batch| {

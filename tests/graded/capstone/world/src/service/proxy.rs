@@ -13,7 +13,8 @@ use std::time::Duration;
 
 /// A replica that has not answered a call after this time no longer counts as the leader.
 const SILENCE: Duration = ms(100);
-/// The pause before a call that a replica has refused goes to the next one, and how often that happens.
+/// How long to wait before sending a rejected call to the next replica, and how many times to do
+/// that.
 const PAUSE: Duration = ms(20);
 const REDIRECTS: u32 = 15;
 
@@ -23,7 +24,8 @@ struct Forwarded {
     redirects: u32,
 }
 
-/// Forwards calls to the leader. It retries a call only if a replica has said that it has not accepted the call.
+/// Forwards calls to the leader. It retries a call only if a replica has said that it has not
+/// accepted the call.
 pub(super) struct Proxy {
     replicas: [Addr; 3],
     /// The replica that probably leads.
@@ -44,7 +46,7 @@ impl Proxy {
         self.calls.insert(id, Forwarded { envelope, to, redirects });
     }
 
-    /// Turns to the next replica, unless the proxy has turned away from `failed` already.
+    /// Switches to the next replica, unless the proxy has already moved on from `failed`.
     fn distrust(&mut self, failed: Addr) {
         if self.leader == failed {
             let next = self.replicas.into_iter().find(|replica| *replica > failed);

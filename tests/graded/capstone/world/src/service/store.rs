@@ -1,4 +1,5 @@
-//! The store: a map on the Raft lab's core. Every call is an entry of Raft's log, so the order of effects is that of the log.
+//! The store: a map built on the Raft lab's node. Every call becomes a log entry, so calls take
+//! effect in log order.
 
 use super::announce;
 use super::core::Core;

@@ -1,4 +1,5 @@
-//! The events of a replay: all of them, each with its line of code and with what it has changed in its service.
+//! The events of a replay: all of them, each with its line of code and with what it has changed in
+//! its service.
 
 use super::{Placed, Says, Story, Told};
 use crate::address::{Service, is_shop};
@@ -24,7 +25,8 @@ impl Story<'_> {
         for (group, call, is_chosen) in requests.chain(calls).chain([(&self.faults, None, true)]) {
             for placed in group.0.iter().filter(|it| !matches!(it.says, Says::Effect(_))) {
                 let (mut event, mut place) = (placed.labelled(call, &words), placed.place);
-                // The simulator has recorded the lines and the values of this crate, not those of the shop.
+                // The simulator has recorded the lines and the values of this crate, not those of
+                // the shop.
                 let recorded = event.d.take().unwrap_or_default();
                 event.detail().chosen = is_chosen;
                 match event.k {
@@ -36,7 +38,8 @@ impl Story<'_> {
                 let mut effect = None;
                 if let Some(call) = call {
                     self.describe(call, placed, &mut event);
-                    // A service's work on a call is one step, at the moment at which the call takes effect.
+                    // A service's work on a call is one step, at the moment at which the call takes
+                    // effect.
                     if let (
                         Some(moment),
                         (Says::Call, Kind::Recv) | (Says::Result(Ok(_)), Kind::Send),
