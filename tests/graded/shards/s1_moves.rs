@@ -59,10 +59,12 @@ pub fn a_retry_gets_the_first_answer() {
     });
 }
 
-/// Two clients deposit, many others use the same shard, `meanwhile` happens, and the first two retry.
+/// Two clients deposit, many others use the same shard, `meanwhile` happens, and the first two
+/// retry.
 #[track_caller]
 fn retry_after_crowd(run: &mut Run, count: u32, meanwhile: fn(&mut Run)) {
-    // Their numbers are below and above the crowd's, because a bank could forget either end.
+    // Their client numbers are below and above the crowd's, because a bank could forget either the
+    // lowest or the highest.
     let deposits = [(0, 105), (9_000, 110)]
         .map(|(client, after)| (add(id(client, 1), &[(0, 5)]), balances(&[(0, after)])));
     for (deposit, after) in deposits.clone() {

@@ -18,13 +18,15 @@ use sim::{Script, Test, grade, ms};
 
 type Run = Script<OnIdeal>;
 
-/// The answer to a read of the first `count` accounts, if only these have changed.
+/// Returns the expected response to a read of the first `count` accounts. Those that aren't in
+/// `changed` have their opening balance.
 fn audit(count: Account, changed: &[(Account, i64)]) -> Ret {
     Balances((0..count).map(|it| (it, OPENING)).chain(changed.iter().copied()).collect())
 }
 
-/// Plays the steps, and then sees that money really leaves its shard. A bank of stage 1 would keep all accounts of an operation in
-/// one shard, and so could pass a script that reads them only together.
+/// Runs `steps`, and then checks that money really moves between shards. A bank from stage 1 would
+/// keep all of an operation's accounts in one shard, so it could pass a script that only reads them
+/// together.
 #[track_caller]
 fn script(t: &mut Test, steps: impl FnOnce(&mut Run)) {
     play(t, |run: &mut Run| {
@@ -124,10 +126,12 @@ pub fn a_late_message_locks_nothing() {
     });
 }
 
-/// Many other clients use the shards of two transfers, before the transfers' retries and duplicates arrive.
+/// Many other clients use the shards of two transfers, before the transfers' retries and duplicates
+/// arrive.
 fn repeat_after_crowd(run: &mut Run, count: u32) {
     let late = ms(20) * count;
-    // The clients' numbers are below and above the crowd's, because a bank could forget either end.
+    // The client numbers are below and above the crowd's, because a bank could forget either the
+    // lowest or the highest.
     let transfers = [(0, 70), (9_000, 40)].map(|(client, left)| {
         (add(id(client, 1), &[(0, -30), (1, 30)]), balances(&[(0, left), (1, 200 - left)]))
     });
@@ -184,7 +188,8 @@ pub fn one_account_is_never_behind_the_other() {
     });
 }
 
-/// Any of these operations may wait. But once a client has seen the transfer, no later operation may miss it.
+/// Uses a stalled transfer's accounts one at a time. Any of these operations may wait, but once a
+/// client has seen the transfer, no later operation may miss it.
 fn use_accounts_alone(run: &mut Run, moment: u64, order: [Account; 2]) {
     let (transfer, after) = (add(id(0, 1), &[(0, -30), (1, 30)]), [(0, 70), (1, 130)]);
     ask_everywhere(run, &transfer);
@@ -253,7 +258,8 @@ pub fn a_later_operation_can_overtake_a_decision() {
     });
 }
 
-/// A transfer's messages from one group are lost. If its client gets a response anyway, it uses that group's shard again.
+/// A transfer's messages from one group are lost. If its client gets a response anyway, it uses
+/// that group's shard again.
 fn overtake_at_the_sender(run: &mut Run, moment: u64, from: Group, to: Group) {
     let (first, after) = (add(id(0, 7), &[(0, -30), (1, 30)]), [(0, 70), (1, 130)]);
     ask_everywhere(run, &first);
@@ -298,7 +304,8 @@ pub fn a_waiting_transaction_stops_only_its_accounts() {
     });
 }
 
-/// A transfer waits for a group that's down, and reads wait for that transfer. Operations on other accounts must get past them all.
+/// A transfer waits for a group that's down, and reads wait for that transfer. Operations on other
+/// accounts must get past them all.
 fn pass_a_queue(run: &mut Run, down: Group) {
     crash(run, down);
     let waiting = add(id(0, 1), &[(0, -30), (1, 10), (2, 10), (3, 10)]);
@@ -340,7 +347,8 @@ pub fn transactions_work_under_faults() {
 #[test]
 pub fn a_move_during_a_transaction_loses_nothing() {
     grade("StrictlySerializable", |t| {
-        // Each shard of the transfer moves at each point of it. Its old owner is then switched off.
+        // Move each of the transfer's shards at each point of the transfer, and then switch off its
+        // old owner.
         for (shard, from, to) in [(1, B, C), (2, C, B)] {
             for moment in 0..5 {
                 script(t, |run| {
@@ -365,7 +373,8 @@ pub fn a_move_during_a_transaction_loses_nothing() {
     });
 }
 
-/// A shard moves while its messages to the transfer's other shard are lost, so someone still has to resend them afterward.
+/// A shard moves while its messages to the transfer's other shard are lost, so someone still has to
+/// resend them afterward.
 fn move_with_lost_messages(
     run: &mut Run,
     moment: u64,

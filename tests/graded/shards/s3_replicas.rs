@@ -1,4 +1,5 @@
-//! The learner's servers run a machine on Raft: first a tiny one of ours, and then the learner's bank.
+//! Stage 3: the learner's servers run a state machine on Raft. The first tests use our tiny
+//! [`Tally`] machine, and the last ones use the learner's bank.
 
 use crate::support::budget::judge_costs;
 use crate::support::client::{crash, expect, expect_independent, play, restart};
@@ -24,7 +25,7 @@ const B1: Addr = Addr(4);
 const B2: Addr = Addr(5);
 const B3: Addr = Addr(6);
 
-/// Task 3.6, for this `snapshot_every`: no handler ends while a snapshot is due.
+/// Checks task 3.6: no handler returns while a snapshot is due. Holds the `snapshot_every` setting.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct SnapshotWhenDue(Option<u64>);
 
@@ -45,7 +46,8 @@ impl Checker<TallyServer> for SnapshotWhenDue {
     }
 }
 
-/// Groups A and B with the machine [`Tally`]. A1 leads A, and B has no leader yet. No election begins by itself.
+/// Runs `steps` on groups A and B, which both run [`Tally`]. A1 leads A, and B has no leader yet.
+/// Elections only start when the script calls [`elect`].
 #[track_caller]
 fn script(t: &mut Test, snapshot_every: Option<u64>, steps: impl FnOnce(&mut Run)) {
     let mut scenario = groups::<TallyServer>().titled("Two groups").configured(|_, config| {
@@ -68,7 +70,7 @@ fn elect(run: &mut Run, server: Addr) {
     run.run_for(ms(20));
 }
 
-/// Asks, and lets enough time pass for a few commits, but not for a repetition.
+/// Sends `op` and waits 20 ms, which is enough for a few commits, but less than [`REPEAT`].
 fn ask(run: &mut Run, server: Addr, op: Op) -> OpId {
     let call = run.op(server, op);
     run.run_for(ms(20));
@@ -84,7 +86,7 @@ fn expect_answer(run: &mut Run, call: OpId, wanted: Ret, what: &str) {
     run.expect(run.answer(call) == Some(&wanted), text);
 }
 
-/// Adds 1 for each of these sums, and expects the sum as the answer.
+/// Deposits 1 for each of the `sums`, and expects that sum as the new balance.
 #[track_caller]
 fn count_up(run: &mut Run, server: Addr, sums: impl IntoIterator<Item = i64>) {
     for sum in sums {
@@ -93,7 +95,8 @@ fn count_up(run: &mut Run, server: Addr, sums: impl IntoIterator<Item = i64>) {
     }
 }
 
-/// As [`count_up`] at A1, but the followers' acknowledgements are lost until all entries are there. So they are committed together.
+/// Deposits 1 at A1 for each of the `sums`. The followers' acknowledgments are lost until the end,
+/// so all the entries are committed together.
 fn count_up_in_one_commit(run: &mut Run, sums: impl IntoIterator<Item = u64>) {
     run.cut_link(A2, A1);
     run.cut_link(A3, A1);
@@ -109,8 +112,8 @@ fn sent_to_b(run: &Run, from: Addr) -> usize {
     servers::<TallyServer>(B).into_iter().map(sent).sum()
 }
 
-/// The leader has an unconfirmed Ping for group B. `step` lets 20 ms pass, so three steps take
-/// longer than [`REPEAT`].
+/// Checks that `leader` keeps resending its unconfirmed Ping to group B. `step` has to take 20 ms,
+/// so that three steps take longer than [`REPEAT`].
 #[track_caller]
 fn expect_repeats(run: &mut Run, leader: Addr, when: &str, mut step: impl FnMut(&mut Run)) {
     for _ in 0..3 {
@@ -126,13 +129,14 @@ fn expect_repeats(run: &mut Run, leader: Addr, when: &str, mut step: impl FnMut(
     }
 }
 
-/// The index of the last entry in the server's latest snapshot.
+/// Returns the index of the last entry in the server's latest snapshot.
 fn snapshot_index(run: &Run, server: Addr) -> u64 {
     let view = run.view(server).expect("the server is running");
     view.applied - view.log
 }
 
-/// Explains a missing response, if the reason is that one leader has sent nothing to the other.
+/// Checks that one leader has sent something to the other. If it hasn't, that explains more than a
+/// missing response does.
 #[track_caller]
 fn expect_sent(run: &mut Run, what: &str, from: Addr, to: Addr) {
     let sent = run.count_sent(from, to, |msg| matches!(msg, Wire::Group(_)));
@@ -193,7 +197,7 @@ pub fn a_cut_off_leader_answers_no_read_and_no_write() {
             }
         });
 
-        // A1 hears of a later term, but nobody wins the election.
+        // A1 learns about a later term, but nobody wins the election.
         script(t, None, |run| {
             count_up(run, A1, 1..=1);
             run.isolate(A3);
@@ -318,7 +322,7 @@ pub fn each_leader_repeats_what_is_unconfirmed() {
         script(t, None, |run| {
             ask(run, A1, shift(1, 0, A, B));
             let mut number = 1;
-            // Each of these brings a request, and two messages from the leader's own group.
+            // Each step gives the leader a request, and two messages from its own group.
             expect_repeats(run, A1, "while it was committing other entries", |run| {
                 number += 1;
                 ask(run, A1, shift(number, 0, A, A));
@@ -369,7 +373,7 @@ pub fn a_server_continues_from_a_snapshot() {
             count_up(run, A3, 14..=15);
         });
 
-        // The snapshot comes later than it was due, and the servers then find it on their disks.
+        // The snapshot is taken later than it was due, and the servers then restart from it.
         script(t, Some(4), |run| {
             count_up(run, A1, 1..=2);
             count_up_in_one_commit(run, 3..=5);

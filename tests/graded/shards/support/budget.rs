@@ -1,4 +1,4 @@
-//! What a design may cost.
+//! Limits on a design's messages, latency and state size.
 
 use super::load::Load;
 use super::promises::{Bounded, LARGEST_STATE, promises};
@@ -6,14 +6,14 @@ use super::support::{OnIdeal, Server, servers};
 use shards::given::GROUPS;
 use sim::{Script, Test, ms};
 
-/// `messages` is the budget for each operation.
+/// Checks the message count and the median latency. `messages` is the budget per operation.
 pub fn judge_costs<N: Server>(t: &mut Test, load: Load, messages: f64) {
     let costs = t.judge(&[load.scenario::<N>()], promises(), 30 / u64::from(N::PER_GROUP));
     t.cost("messages per operation", costs.per_operation(costs.total().messages), messages, &[]);
     t.cost("median operation, ms", costs.latency_ms(), 100.0 * f64::from(N::PER_GROUP), &[]);
 }
 
-/// Thousands of operations leave no more behind than a few.
+/// Checks that the state stays bounded over thousands of operations.
 #[allow(dead_code)] // stage 3 has a script for this
 pub fn judge_growth<N: Server>(t: &mut Test, load: Load) {
     let busy = Load { think: 5, ..load }.scenario::<N>().lasting(ms(25_000), ms(3_000));
@@ -21,7 +21,8 @@ pub fn judge_growth<N: Server>(t: &mut Test, load: Load) {
 }
 
 /// Repeats `round` for as long as the groups' state grows. A leak of a few bytes takes more rounds
-/// to reach the limit than a random run has. `what` names the rounds, and `advice` ends the failure.
+/// to reach the limit than a random run has. `what` names the rounds, and `advice` ends the
+/// failure.
 #[allow(dead_code)] // stage 3 has a script for this
 #[track_caller]
 pub fn repeat_while_the_state_grows(

@@ -1,4 +1,5 @@
-//! A client for scripts. It knows no design: it tries one server after another, as the clients of random runs do.
+//! A client for scripts. It works with any design, because it tries one server after another, like
+//! the clients in random runs.
 
 #![allow(dead_code)] // each stage uses a part of this file
 
@@ -14,7 +15,7 @@ const PATIENCE: Duration = ms(2_500);
 #[track_caller]
 pub fn play<N: Server>(t: &mut Test, script: impl FnOnce(&mut Script<N>)) {
     t.script(&groups::<N>(), (OneOwner, SameState::default()), |run| {
-        // Without chance, the servers of a group would split their votes forever.
+        // Without randomness, a group's servers would split their votes forever.
         if N::PER_GROUP > 1 {
             all_servers::<N>().into_iter().for_each(|it| run.seed_draws(it, it.0.into()));
         }
@@ -41,13 +42,13 @@ pub fn attempt<N: Server>(run: &mut Script<N>, op: &Op, limit: Duration) -> Opti
     None
 }
 
-/// The operation must get this answer. `what` names it in the verdict.
+/// Checks that `op` gets the response `wanted`. `what` names the operation in a failure message.
 #[track_caller]
 pub fn expect<N: Server>(run: &mut Script<N>, what: &str, op: Op, wanted: Ret) {
     expect_in_time(run, "Progress", what, op, wanted);
 }
 
-/// The same for an operation that doesn't need the group that's down.
+/// Like [`expect`], but for an operation that doesn't need the group that's down.
 #[track_caller]
 pub fn expect_independent<N: Server>(run: &mut Script<N>, what: &str, op: Op, wanted: Ret) {
     expect_in_time(run, "Independence", what, op, wanted);
@@ -80,7 +81,7 @@ fn expect_in_time<N: Server>(
     }
 }
 
-/// Of an audit, this names only the first few wrong balances.
+/// Describes how two responses differ. For an audit, it only lists the first few wrong balances.
 fn difference(seen: &Ret, wanted: &Ret) -> String {
     match (seen, wanted) {
         (Ret::Balances(seen), Ret::Balances(wanted))
@@ -96,7 +97,8 @@ fn difference(seen: &Ret, wanted: &Ret) -> String {
     }
 }
 
-/// The operation can't take effect yet, so it must not get a response. `why` completes the sentence "but …".
+/// The operation can't take effect yet, so it must not get a response. `why` completes the sentence
+/// "but …".
 #[track_caller]
 pub fn expect_to_wait<N: Server>(run: &mut Script<N>, what: &str, op: &Op, why: &str) {
     let ret = attempt(run, op, ms(700));
@@ -114,7 +116,7 @@ pub fn serve_crowd<N: Server>(run: &mut Script<N>, count: u32, accounts: &[Accou
     }
 }
 
-/// One try at each server that runs, without a wait for the answers.
+/// Sends `op` once to each running server, without waiting for the responses.
 pub fn ask_everywhere<N: Server>(run: &mut Script<N>, op: &Op) {
     for server in all_servers::<N>() {
         if run.view(server).is_some() {
@@ -142,7 +144,8 @@ pub fn overdraw_each<N: Server>(run: &mut Script<N>, accounts: [Account; 3]) {
     expect(run, "a withdrawal of everything", all, balances(&accounts.map(|it| (it, 0))));
 }
 
-/// Uses amounts, accounts and IDs that a narrower integer would cut off, before and after `meanwhile`.
+/// Uses amounts, accounts and IDs that a narrower integer would cut off, before and after
+/// `meanwhile`.
 #[track_caller]
 pub fn use_large_numbers<N: Server>(
     run: &mut Script<N>,

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 /// The accounts of a graded run: three in each shard.
 pub const ACCOUNTS: Account = 12;
-/// The name of the operator in an [`Id`].
+/// The operator's client number in an [`Id`].
 pub const OPERATOR: u32 = 9;
 pub const FAULTS_END: Duration = ms(2_000);
 
@@ -39,7 +39,8 @@ impl<M: Machine> Server for Ideal<M> {
 impl<M: Machine> Server for Replica<M> {
     const PER_GROUP: u32 = 3;
 
-    /// Without the wrappers, because a report that's short of space keeps only the outermost name.
+    /// Leaves out the wrapper enums, because a report that's short of space only keeps the
+    /// outermost name.
     fn show() -> Show<Self> {
         let msg = |wire: &Wire<M::Msg>| {
             let text = match wire {
@@ -68,7 +69,8 @@ pub fn group_of<N: Server>(server: Addr) -> Group {
     GROUPS[((server.0 - 1) / N::PER_GROUP) as usize]
 }
 
-/// The servers, without clients. Faults happen for 2 s. Clients begin operations for 0.5 s more, and the run ends 2.5 s later.
+/// The servers, without clients. Faults happen for 2 s. Clients begin operations for 0.5 s more,
+/// and the run ends 2.5 s later.
 pub fn groups<N: Server>() -> Scenario<N> {
     let mut scenario = Scenario::new("shards")
         .titled("A sharded bank")
@@ -112,7 +114,7 @@ pub fn balances(balances: &[(Account, i64)]) -> Ret {
     Ret::Balances(balances.iter().copied().collect())
 }
 
-/// An operation in a failure's message. An audit's list of zeros would only get in the way.
+/// Describes an operation for a failure message. Leaves out an audit's long list of zeros.
 pub fn describe(op: &Op) -> String {
     match op {
         Op::Add { id, amounts } if amounts.len() > 4 && amounts.values().all(|it| *it == 0) => {

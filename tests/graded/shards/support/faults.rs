@@ -1,8 +1,9 @@
-//! The three ways in which the judge looks for a failure: random faults, a search, and stories. None knows a design.
+//! The judge's three ways of looking for a failure: random faults, a search, and stories. None of
+//! them depends on the learner's design.
 
 #![allow(dead_code)] // each stage uses a part of this file
 
-// With paths, because other programs include this file by its path.
+// These need explicit paths, because other programs include this file by its path.
 #[path = "faults/crowd.rs"]
 pub mod crowd;
 #[path = "faults/outage.rs"]
@@ -47,7 +48,7 @@ pub fn judge_overtaking<N: Server>(t: &mut Test, load: Load, runs: u64) {
     t.judge(&[mix(0.1, 0.4, 120), mix(0.2, 0.3, 250)], promises(), runs);
 }
 
-/// A probe reads a shard that a client has just named.
+/// Searches for a failure, with probes that read a shard that a client has just used.
 pub fn search<N: Server>(t: &mut Test, load: Load, handlers: u64) {
     let search = Search::probing(|turn, _| {
         let shard = shard_of(last_account(turn, 1)?);
@@ -61,16 +62,17 @@ pub fn tell<N: Server>(t: &mut Test, load: Load, plots: &[Plot<N>], handlers: u6
     t.stories(&with_jitter(load.scenario::<N>()), promises(), plots, handlers);
 }
 
-/// With and without short delays, by which messages overtake each other.
+/// Returns the scenario without and with short delays, which reorder messages.
 fn with_jitter<N: Server>(scenario: Scenario<N>) -> [Scenario<N>; 2] {
     let jitter = Faults { late: 0.25, late_by: ms(1)..ms(25), duplicate: 0.05, ..Faults::none() };
     [scenario.clone(), scenario.with_faults(jitter)]
 }
 
-/// Moves and transactions follow each other at once, while retries and old messages are still on their way.
+/// Moves and transactions come back to back, while retries and old messages are still in flight.
 pub fn hurried<N: Server>(story: &mut Story<N>) {
     story.keep_messages();
-    // Few episodes leave no later work that could repair a loss.
+    // Runs with few episodes matter too, because they have no later work that could cover up a
+    // loss.
     for _ in 0..=story.draw().below(12) {
         story.begin_episode();
         if story.now() > FAULTS_END - ms(200) {
@@ -146,7 +148,7 @@ fn wait_a_moment<N: Server>(story: &mut Story<N>) {
     story.wait_for_handlers(ms(20), handlers);
 }
 
-/// One random fault at this server. It lasts until [`sit_out`].
+/// Injects one random fault at this server. It lasts until [`sit_out`].
 fn disturb<N: Server>(story: &mut Story<N>, server: Addr) {
     let others = Vec::from_iter(story.nodes().into_iter().filter(|it| *it != server));
     let one = [story.one_of(&others)];
@@ -168,14 +170,15 @@ fn disturb<N: Server>(story: &mut Story<N>, server: Addr) {
     }
 }
 
-/// The messages that a server has received at some earlier time arrive again.
+/// Redelivers some messages that the server received earlier.
 fn repeat_old_messages<N: Server>(story: &mut Story<N>, server: Addr) {
     let (since, count) = (story.within(ms(0)..story.now()), story.one_of(&[2, 6, 20]));
     let since = story.one_of(&[ms(0), since, since, since]);
     story.repeat(server, since, count);
 }
 
-/// The faults last for a while. Held messages may stay held, and so arrive during later work.
+/// Waits for a while, and then ends the faults. Held messages may stay held, so that they arrive
+/// during later work.
 fn sit_out<N: Server>(story: &mut Story<N>) {
     let longest = story.one_of(&[10, 10, 60, 60, 150, 400, 400]);
     let end = story.now() + story.within(ms(longest / 2)..ms(longest));

@@ -7,12 +7,13 @@ use super::support::{id, read, servers, shift};
 use shards::given::{Account, GROUPS, Id, Op, Ret, SHARDS, ShardId, first_owner, shard_of};
 use sim::{Ask, Retries, Scenario, SimTime, Turn, ms};
 
-/// The clients that always wait for their answers. They come first in a scenario.
+/// The number of patient clients, which always wait for their responses. They come first in a
+/// scenario.
 pub const CLIENTS: u32 = 4;
-/// The place of the operator among a scenario's clients.
+/// The operator's index among a scenario's clients.
 pub const OPERATORS_PLACE: u32 = CLIENTS;
 
-/// What is asked.
+/// The workload of a random run.
 #[derive(Clone, Copy)]
 pub struct Load {
     /// Whether an operation can name accounts of several shards.
@@ -22,7 +23,7 @@ pub struct Load {
     pub retires: bool,
     /// Whether all operations are transfers among four accounts, so that most of them meet a lock.
     pub contended: bool,
-    /// A client thinks for at most this many milliseconds.
+    /// The longest that a client waits between operations, in milliseconds.
     pub think: u64,
 }
 
@@ -45,7 +46,8 @@ impl Load {
         self.with_ids(own_id)
     }
 
-    /// The same, but each operation comes from a new client, so that a run has hundreds of them.
+    /// Like [`Load::scenario`], but each operation comes from a new client, so a run has hundreds
+    /// of them.
     pub fn with_strangers<N: Server>(self) -> Scenario<N> {
         self.with_ids(|turn| id(100 + CLIENTS * turn.nth as u32 + turn.client, 1))
     }
@@ -66,7 +68,8 @@ impl Load {
         })
     }
 
-    /// Also up to three clients that give up after a moment, and never return.
+    /// Like [`Load::scenario`], plus up to three clients that give up after a moment and never come
+    /// back.
     pub fn with_visitors<N: Server>(self) -> Scenario<N> {
         let visitor = move |turn: &Turn<'_, N>| {
             let op = self.operation(turn, id(100 + turn.nth as u32, 1));
@@ -77,7 +80,8 @@ impl Load {
         self.scenario().client("visitor", visitor).retrying(hasty)
     }
 
-    /// Also a last read of each shard, which finds what the faults have left wrong or locked.
+    /// Like [`Load::with_visitors`], plus a final read of each shard, which finds anything that the
+    /// faults left wrong or locked.
     pub fn with_last_reads<N: Server>(self) -> Scenario<N> {
         let mut scenario = self.with_visitors();
         for shard in 0..SHARDS {
@@ -96,7 +100,8 @@ impl Load {
             let amount = 1 + i64::from(below(3, 60));
             return add(id, &[(one, -amount), ((one + step) % SHARDS, amount)]);
         }
-        // Half of the operations go where the last one went, to meet its locks and its messages.
+        // Half of the operations go to the same shard as the last one, so that they run into its
+        // locks and messages.
         let one = match last_account(turn, 1).filter(|_| below(2, 2) == 0) {
             Some(account) => (account + SHARDS * below(3, 2)) % ACCOUNTS,
             None => below(3, ACCOUNTS),
@@ -114,7 +119,8 @@ impl Load {
         }
     }
 
-    /// It builds on the operator's calls, because shrinking leaves out some of its turns.
+    /// Picks the next move. It's based on the operator's past calls, because shrinking removes some
+    /// of its turns.
     fn next_move<N: Server>(self, turn: &Turn<'_, N>) -> Op {
         let moves = || {
             turn.past().filter_map(|call| match call.op {
@@ -123,7 +129,7 @@ impl Load {
             })
         };
         let owner = |shard| moves().find(|it| it.1 == shard).map_or(first_owner(shard), |it| it.3);
-        // The shard that has just moved, a shard that is at work, or any.
+        // Pick the shard that just moved, a shard that's in use, or any shard.
         let likely = match turn.draw.again(1).below(5) {
             0 | 1 => moves().next().map(|it| it.1),
             2 | 3 => last_account(turn, 2).map(shard_of),
@@ -148,7 +154,8 @@ pub fn retries<N: Server>() -> Retries<N> {
     Retries::new(|ret| *ret == Ret::TryAgain).among(&all_servers::<N>())
 }
 
-/// Half of the first tries go to the server that has answered last, as those of a client with a cache would.
+/// Picks a server and a delay for `op`. Half of the first attempts go to the server in a group that
+/// responded last, as they would if the client cached the leader.
 fn ask<N: Server>(turn: &Turn<'_, N>, think: u64, op: Op) -> Ask<N> {
     let any = *turn.one_of(10, &all_servers::<N>());
     let mut answered = turn.calls().iter().rev().filter(|call| is_success(call.answer()));
@@ -169,7 +176,7 @@ pub fn read_shard(id: Id, shard: ShardId) -> Op {
     read(id, (0..ACCOUNTS).filter(|account| shard_of(*account) == shard))
 }
 
-/// One of the accounts that any client has named last. `which` is the number of the draw.
+/// Picks one of the accounts in the latest `Add` from any client. `which` selects the random draw.
 pub fn last_account<N: Server>(turn: &Turn<'_, N>, which: u64) -> Option<Account> {
     let accounts = turn.calls().iter().rev().find_map(|call| match &call.op {
         Op::Add { amounts, .. } => Some(Vec::from_iter(amounts.keys().copied())),

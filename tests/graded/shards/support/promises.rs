@@ -2,7 +2,7 @@
 
 #![allow(dead_code)] // each stage uses a part of this file
 
-// With a path, because other programs include this file by its path.
+// This needs an explicit path, because other programs include this file by its path.
 #[path = "promises/serializable.rs"]
 mod serializable;
 
@@ -25,13 +25,13 @@ pub fn promises() -> (OneOwner, SameState, StrictlySerializable, Unstuck) {
     promises_for(ACCOUNTS)
 }
 
-/// The same for a run with this number of accounts.
+/// Like [`promises`], but for a run with this many accounts.
 pub fn promises_for(accounts: Account) -> (OneOwner, SameState, StrictlySerializable, Unstuck) {
     (OneOwner, SameState::default(), StrictlySerializable(accounts), Unstuck::default())
 }
 
-/// What one machine with this number of accounts would answer. All accounts are one object, so linearizability is strict
-/// serializability.
+/// The specification: how a single machine with this many accounts would respond. All accounts form
+/// one object, so linearizability amounts to strict serializability.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Ledger(pub Account);
 
@@ -83,7 +83,8 @@ impl Service for Ledger {
     }
 }
 
-/// It judges only ideal groups, because a Raft server that lags still shows a shard that its group has given away.
+/// Checks that no two groups serve the same shard. It only checks ideal groups, because a lagging
+/// Raft server still shows a shard that its group has given away.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OneOwner;
 
@@ -104,7 +105,8 @@ impl<N: Server> Checker<N> for OneOwner {
     }
 }
 
-/// For each group and index, the first state that a server has had there.
+/// Checks that a group's servers agree on the state at each index. Remembers the first state that
+/// it saw for each group and index.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct SameState([Vec<Option<(u64, Addr, SimTime)>>; 3]);
 
@@ -134,7 +136,8 @@ impl<N: Server> Checker<N> for SameState {
     }
 }
 
-/// For runs with [`ACCOUNTS`] accounts and four clients.
+/// Checks the sizes of the state and the log. The limits assume [`ACCOUNTS`] accounts and four
+/// clients.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Bounded;
 
@@ -156,10 +159,11 @@ impl<N: Server> Checker<N> for Bounded {
     }
 }
 
-/// The step since which something has been so.
+/// The time and server of the step at which a condition started.
 type Since = (SimTime, Addr);
 
-/// Progress, with a verdict that names the step since which an account is locked, or a shard has no owner.
+/// Checks Progress. A failure also names the step at which an account was locked, or a shard lost
+/// its owner.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct Unstuck {
     /// The highest index that a server of each group has applied.
@@ -199,7 +203,8 @@ impl Unstuck {
         }
     }
 
-    /// What has been stuck for the longest time. The later ones usually wait for it.
+    /// Describes the shard or account that has been stuck the longest. The others are usually
+    /// waiting for it.
     fn cause(&self, end: SimTime) -> Option<String> {
         let shards = self.ownerless.iter().map(|(shard, (time, node))| {
             (

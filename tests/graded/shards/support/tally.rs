@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 use shards::given::{Account, Group, Id, Input, Machine, Op, Out, Ret, ShardId};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One number. `Add` adds to it, and knows no retries. `Move` sends `Ping` to the group `to`, until that group has sent `Pong`.
+/// A single counter. `Add` adds to it, without detecting retries. `Move` keeps sending `Ping` to
+/// the group `to` until it replies with `Pong`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Tally {
     sum: i64,

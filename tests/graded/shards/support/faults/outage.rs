@@ -1,7 +1,9 @@
-//! Random runs in which a group stays down, operations pile up behind it, and *bystanders* must still get their responses.
+//! Random runs in which a group stays down, operations pile up behind it, and *bystanders* must
+//! still get their responses.
 //!
-//! A bystander's operation only names accounts that the usual load never uses, in shards that are at rest in a running group. So
-//! none of Independence's exceptions applies to it, whatever the design is.
+//! A bystander's operation only names accounts that the usual load never uses, in shards that are
+//! at rest in a running group. So none of Independence's exceptions applies to it, whatever the
+//! design is.
 
 use super::super::load::{CLIENTS, Load, OPERATORS_PLACE, own_id, retries};
 use super::super::promises::{Ledger, promises_for};
@@ -14,7 +16,7 @@ use sim::{Checker, Event, Step, Test, Violation, ms};
 use std::time::Duration;
 
 const PATIENCE: Duration = ms(2_500);
-/// A client that only ever is a bystander, because all the others may be waiting.
+/// An extra client that's always a bystander, because all the others may be waiting.
 const SPARE: u32 = OPERATORS_PLACE + 1;
 
 pub fn judge_outages(t: &mut Test, load: Load, handlers: u64) {
@@ -57,7 +59,8 @@ fn outage(story: &mut Story<OnIdeal>, has_transfers: bool) {
     read_all_shards(story);
 }
 
-/// Starts some of the usual operations, and waits long enough for each of them to reach a running group.
+/// Starts some of the usual operations, and waits long enough for each of them to reach a running
+/// group.
 fn work(story: &mut Story<OnIdeal>) {
     story.begin_episode();
     if story.draw().chance(0.4) {

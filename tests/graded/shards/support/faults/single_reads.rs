@@ -1,4 +1,5 @@
-//! Random runs in which a transfer gets stuck halfway, and clients then use its accounts one at a time.
+//! Random runs in which a transfer gets stuck halfway, and clients then use its accounts one at a
+//! time.
 
 use super::super::load::{CLIENTS, Load, own_id};
 use super::super::support::{ACCOUNTS, FAULTS_END, OnIdeal, add};

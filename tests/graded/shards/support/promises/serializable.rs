@@ -13,7 +13,7 @@ type Operation<'c> = sim::judge::Operation<'c, Op, Ret>;
 /// How many of an account's last writes a failure shows.
 const WRITES: usize = 2;
 
-/// For a run with this number of accounts.
+/// The checker for a run with this many accounts.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct StrictlySerializable(pub Account);
 
@@ -84,8 +84,8 @@ impl<'c> Case<'c> {
         Some(explained)
     }
 
-    /// Accounts whose balances in the wrong response are impossible together, but not if we leave out any one of them. `None` if
-    /// the balances aren't what's wrong with the response.
+    /// Returns a minimal set of accounts whose balances in the wrong response are impossible
+    /// together, or `None` if the balances aren't the problem.
     fn fewest_impossible(&self) -> Option<Vec<Account>> {
         let mut suspects = Vec::from_iter(self.balances.keys().copied());
         if !self.is_impossible(&suspects) {
@@ -140,7 +140,7 @@ impl<'c> Case<'c> {
         writes.split_off(writes.len().saturating_sub(WRITES))
     }
 
-    /// Such as `c1#2 (+30, leaving 130)`.
+    /// Describes a write, as in `c1#2 (+30, leaving 130)`.
     fn tell_write(&self, write: &Operation<'c>, account: Account) -> String {
         let balance = self.answer(write).and_then(|answer| match &answer.value {
             Ret::Balances(balances) => balances.get(&account),
