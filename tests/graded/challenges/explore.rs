@@ -1,4 +1,5 @@
-//! What `cargo lab explore challenges` offers: one small scene for each challenge, and the paths that were saved in them.
+//! What `cargo lab explore challenges` offers: one small scene for each challenge, and the paths
+//! that were saved in them.
 
 #![allow(dead_code)] // a scene needs only the nodes and the promises of its challenge
 
@@ -45,12 +46,12 @@ fn scenes() -> Vec<Box<dyn AnyScene>> {
     ]
 }
 
-/// Time counts in every scene, because a design may rely on its timeouts.
+/// Every scene keeps track of time, because a design may rely on its timeouts.
 fn timed<N: Node>(scene: Scene<N>) -> Box<dyn AnyScene> {
     Box::new(scene.timed(ms(100)))
 }
 
-/// Each of `ops`, asked of each of `nodes`.
+/// Pairs each of `nodes` with each of `ops`.
 fn each<O: Clone>(nodes: &[Addr], ops: &[O]) -> Vec<(Addr, O)> {
     nodes.iter().flat_map(|node| ops.iter().map(|op| (*node, op.clone()))).collect()
 }
@@ -176,8 +177,9 @@ fn closing_time() -> Box<dyn AnyScene> {
     timed(scene)
 }
 
-/// A service whose operations have ids. In a scene, an operation can be asked again after its answer. Then it has no effect, and gets
-/// its first answer again. A repeated read may also get the present value.
+/// A service whose operations have IDs. In a scene, an operation can be sent again after it was
+/// answered. It then has no effect, and gets its original response. A repeated read may return the
+/// current value instead.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct WithIds<S>(S);
 

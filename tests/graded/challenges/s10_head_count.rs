@@ -32,7 +32,7 @@ fn hall(sensors: Sensors, mixes: Vec<Faults<Door>>) -> Vec<Scenario<Door>> {
 pub fn head_count_works_without_faults() {
     grade("CountedOnce", |t| {
         t.judge(&[with_sensors(Sensors { repeats: 0.0, ..SENSORS })], WITHOUT_FAULTS, 60);
-        // While no person leaves, a count that is too low has no excuse.
+        // As long as nobody leaves, nothing can explain a count that's too low.
         let arrivals = Sensors { reads: 0.1, repeats: 0.0, changes: &[1], ..RUSH };
         t.judge(&[with_sensors(arrivals)], WITHOUT_FAULTS, 2);
     });
@@ -63,10 +63,11 @@ pub fn head_count_works_with_crashes_and_power_cuts() {
     });
 }
 
-/// The bytes of the largest message in all runs with the checker [`WeighMessages`].
+/// The size in bytes of the largest message that [`WeighMessages`] has seen in any run.
 static LARGEST: AtomicU64 = AtomicU64::new(0);
 
-/// Has each door's counts after its last step. The messages of one step count with their average size.
+/// Measures message sizes from how much a door's counters grew during a step. If a step sends
+/// several messages, we use their average size.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 struct WeighMessages(Map<Addr, Counts>);
 
@@ -91,7 +92,8 @@ pub fn head_count_stays_within_the_budget() {
     });
 }
 
-/// A few people pass among the faults. No later passage follows, whose news could make up for what was lost.
+/// A few people pass while faults happen. Nobody passes afterward, because a later update could
+/// make up for a lost one.
 fn few_people(story: &mut Story<Door>, failing: Failing) {
     let busiest = story.one_of(&DOORS);
     episodes(story, 6, ms(1_800), &|story| {
@@ -106,14 +108,15 @@ fn few_people(story: &mut Story<Door>, failing: Failing) {
         interrupt(story, &DOORS, failing);
         sit_out(story);
     });
-    // The last fault finds the doors at rest.
+    // The last fault hits while the doors are idle.
     story.wait_until(ms(1_990));
     interrupt(story, &DOORS, failing);
     story.wait_until(ms(2_400));
     story.wake_clients();
 }
 
-/// Two passages cancel out, so the newer news seems to change nothing. The older news arrives late, after a restart.
+/// Two passages cancel out, so the newer update seems to change nothing. The older update arrives
+/// late, after a restart.
 fn old_news(story: &mut Story<Door>) {
     let door = story.one_of(&DOORS);
     let others = Vec::from_iter(DOORS.into_iter().filter(|it| *it != door));

@@ -1,4 +1,5 @@
-//! Closing Time: an audit sees one moment, whichever teller stops in the middle of a transfer.
+//! Closing Time: an audit sees the balances at a single moment, even if a teller stops in the
+//! middle of a transfer.
 
 use crate::support::closing_time::{Bank, ORACLE, STORES, TELLERS, audit, bank, transfer};
 use crate::support::closing_time::{promises, search, with_client, with_clients};
@@ -14,7 +15,7 @@ use sim::{Checker, Faults, Scenario, Test, grade, ms};
 /// With so few accounts, any two transfers share a row.
 const FEW: Account = 3;
 const MANY: Account = 8;
-/// The clients that retry. The hasty client has the next index.
+/// The number of clients that retry. The hasty client, which doesn't, has the next index.
 const CLIENTS: u32 = 4;
 
 fn judge(accounts: Account) -> impl Checker<Bank> {
@@ -29,7 +30,8 @@ fn judge_large(t: &mut Test, mixes: Vec<Faults<Bank>>) {
     t.judge(&large(&[with_clients(MANY, 7, 40)], mixes), (promises(MANY), PATIENT), 6);
 }
 
-/// A request is often slower than a lock's time, and its copy arrives first.
+/// Returns faults under which a request often takes longer than a lock lasts, and its duplicate
+/// arrives first.
 fn sluggish() -> Faults<Bank> {
     Faults { drop: 0.1, duplicate: 0.1, late: 0.3, late_by: ms(1)..ms(200), ..Faults::none() }
 }
@@ -39,7 +41,8 @@ fn tell(t: &mut Test, plot: Plot<Bank>, handlers: u64) {
     t.stories(&small_bank(vec![Faults::none(), copies]), judge(FEW), &[plot], handlers);
 }
 
-/// Adds a client that audits at teller 3. The other clients begin elsewhere, so GentleAudit applies to that teller.
+/// Adds a client that audits at teller 3. The other clients begin elsewhere, so GentleAudit applies
+/// to that teller.
 fn with_auditor(scenario: Scenario<Bank>) -> Scenario<Bank> {
     with_client(scenario, &TELLERS[2..], 100, audit)
 }
@@ -91,7 +94,7 @@ pub fn closing_time_stays_within_the_budget() {
     });
 }
 
-/// An idle client audits with the chance `audits`, and otherwise pays.
+/// Has an idle client audit with probability `audits`, and pay otherwise.
 fn ask(story: &mut Story<Bank>, teller: Addr, audits: f64) {
     let client = idle_client(story, 0..CLIENTS);
     match story.draw().chance(audits) {
@@ -107,7 +110,7 @@ fn wait_for_message(story: &mut Story<Bank>, node: Addr, limit: u64, fits: fn(&M
     story.wait_for(ms(limit), &|story| story.last_sent(node).is_some_and(is_new));
 }
 
-/// Lets a teller send fewer than `limit` further requests.
+/// Lets a teller send a random number of requests, fewer than `limit`.
 fn let_work(story: &mut Story<Bank>, teller: Addr, limit: u64) {
     for _ in 0..story.draw().below(limit) {
         wait_for_message(story, teller, 12, |_| true);
@@ -134,7 +137,8 @@ fn stall(story: &mut Story<Bank>, teller: Addr, failing: Failing) {
     }
 }
 
-/// A teller stalls in the middle of a transfer. It goes on just when another teller cleans up after it, or retries its transfer.
+/// A teller stalls in the middle of a transfer. It goes on just when another teller cleans up after
+/// it, or retries its transfer.
 fn slow_teller(story: &mut Story<Bank>, failing: Failing) {
     episodes(story, 3, ms(1_300), &|story| {
         let first = story.draw().below(3) as usize;
@@ -176,7 +180,8 @@ fn slow_teller(story: &mut Story<Bank>, failing: Failing) {
     close(story);
 }
 
-/// Only one teller runs at a time, for a few requests. So each acts on rows that the others have changed since it read them.
+/// Only one teller runs at a time, for a few requests. So each acts on rows that the others have
+/// changed since it read them.
 fn tellers_take_turns(story: &mut Story<Bank>) {
     TELLERS.into_iter().for_each(|teller| story.pause(teller));
     episodes(story, 40, ms(1_800), &|story| {
@@ -193,7 +198,8 @@ fn tellers_take_turns(story: &mut Story<Bank>) {
     close(story);
 }
 
-/// A last audit shows what the story has left in the rows. Sometimes a transfer meets the leftover locks alone, before that audit.
+/// Ends the story with an audit, which shows what it left in the rows. Sometimes a transfer runs
+/// into the leftover locks by itself first.
 fn close(story: &mut Story<Bank>) {
     story.recover();
     for audits in [0.6, 1.0] {

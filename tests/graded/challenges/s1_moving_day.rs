@@ -77,11 +77,12 @@ pub fn moving_day_stays_within_the_budget() {
     });
 }
 
-/// Of a story, which has as many counters.
+/// The number of clients in a story, which is also the number of counters.
 const CLIENTS: u32 = 8;
 const OPERATOR: u32 = CLIENTS;
 
-/// Resizes follow each other at once, so that shards move on or return while retries and old messages are still on their way.
+/// Resizes come back to back, so shards move on or move back while retries and old messages are
+/// still in flight.
 fn resizes(story: &mut Story<Server>, failing: Failing) {
     episodes(story, 10, ms(1_800), &|story| {
         let server = story.one_of(&SERVERS);

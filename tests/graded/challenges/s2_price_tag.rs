@@ -23,7 +23,8 @@ fn find(t: &mut Test, search: Search<Shop>, mixes: Vec<Faults<Shop>>, handlers: 
     t.search(&scenarios, (Promises::default(), PROGRESS), search, handlers);
 }
 
-/// The fastest network leaves the least time between the start of a lease and the start of the wait for it.
+/// Runs a story on the usual network and on the fastest one, which leaves the least time between
+/// the start of a lease and the start of the wait for it.
 fn tell(t: &mut Test, plot: Plot<Shop>) {
     let usual = with_items(SHOPPERS, 2, 2, 1_000);
     let usual = usual.with_faults(Faults { drift: 1.0, ..Faults::none() });
@@ -31,7 +32,7 @@ fn tell(t: &mut Test, plot: Plot<Shop>) {
     t.stories(&[usual, fastest], (Promises::default(), PROGRESS), &[plot], 600_000);
 }
 
-/// Two fronts cannot reach each other, so a change must wait for a lease. `faults` come on top.
+/// Adds a broken link between two fronts to `faults`, so a change must wait for a lease.
 fn apart(faults: Faults<Shop>) -> Faults<Shop> {
     Faults { link_gone: 1.0, ..faults }.only(FaultKind::LinkGone, &FRONTS)
 }
@@ -50,8 +51,8 @@ pub fn price_tag_works_with_a_lossy_network() {
         mixes.push(apart(Faults { late: 0.9, late_by: ms(100)..ms(900), ..Faults::none() }));
         mixes.push(apart(Faults { pause: 0.03, pause_in_handler: 0.01, ..Faults::network() }));
         judge(t, mixes, 700);
-        // A front is paused just after it has asked the database, so the answer is old when the front reads it. Shoppers are rare
-        // here, because then many reads miss the cache.
+        // A front is paused just after it has asked the database, so the answer is old when the
+        // front reads it. Shoppers are rare here, because then many reads miss the cache.
         let stalls =
             Faults { pause_in_handler: 0.3, pause_for: ms(400)..ms(1_200), ..Faults::none() };
         let stalls = apart(stalls).only(FaultKind::PauseInHandler, &FRONTS[..1]);
@@ -70,7 +71,7 @@ pub fn price_tag_works_with_crashes_and_power_cuts() {
     grade("NoOldPrice", |t| {
         find(t, search().with_crashes(), beside_crashes(), 800_000);
         let mut mixes = crashing();
-        // Messages for a front's previous life reach its next one.
+        // Messages that were sent to a front before it crashed arrive after it restarts.
         let late = Faults { duplicate: 0.3, late: 0.5, late_by: ms(1)..ms(400), ..Faults::none() };
         mixes.push(Faults { crash: 0.3, down_for: ms(1)..ms(10), ..late });
         mixes.push(
@@ -96,12 +97,14 @@ pub fn price_tag_stays_within_the_budget() {
     });
 }
 
-/// Of a story: three at each front. The managers of the items 0 and 1 come after them.
+/// The number of shoppers in a story, three at each front. The next two clients are the managers of
+/// items 0 and 1.
 const SHOPPERS: u32 = 9;
-/// The chapter allows 900 ms.
+/// The longest that a story holds a message back. The chapter allows 900 ms.
 const MOST_LATE: Duration = ms(890);
 
-/// Reads race with changes. In the end, a front or a link may be gone, and the other fronts must still work.
+/// Reads race with changes. In the end, a front or a link may be gone, and the other fronts must
+/// still work.
 fn races(story: &mut Story<Shop>, failing: Failing) {
     story.allow_late_timers();
     // Some designs wait out all leases after a start.
@@ -129,7 +132,8 @@ fn races(story: &mut Story<Shop>, failing: Failing) {
     story.wake_clients();
 }
 
-/// One front fetches the old price at the last moment, while another front, or the same, changes it.
+/// One front fetches the old price at the last moment, while another front, or the same, changes
+/// it.
 struct Race {
     item: Item,
     reader: Addr,
@@ -187,7 +191,8 @@ impl Race {
         }
     }
 
-    /// While the manager waits, other things happen that could shorten the wait or stretch the lease.
+    /// While the manager waits, other things happen that could shorten the wait or stretch the
+    /// lease.
     fn wait_for_done(&self, story: &mut Story<Shop>, release_by: Duration) {
         let is_done = |story: &Story<Shop>| story.is_idle(SHOPPERS + self.item);
         for _ in 0..story.draw().below(4) {
@@ -212,7 +217,8 @@ impl Race {
         }
     }
 
-    /// Shoppers ask at the moment of `Done`, and again when the old messages have arrived.
+    /// Shoppers read as soon as the change is `Done`, and again after the old messages have
+    /// arrived.
     fn look_for_old_price(&self, story: &mut Story<Shop>) {
         self.maybe_restart(story, self.reader);
         FRONTS.into_iter().for_each(|front| self.read(story, front));

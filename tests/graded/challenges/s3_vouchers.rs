@@ -10,7 +10,7 @@ use node::Addr;
 use sim::judge::{Costs, Plot, Progress, Search, Story};
 use sim::{Faults, Scenario, Test, grade, ms, star};
 
-/// They run out in most runs.
+/// So few vouchers that most runs use them all up.
 const FEW: u32 = 18;
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(2_000) };
 
@@ -28,7 +28,7 @@ fn find(t: &mut Test, search: Search<Office>, mixes: Vec<Faults<Office>>, handle
     t.search(&scenarios, (Promises(6), PROGRESS), search, handlers);
 }
 
-/// Large handovers, and many customers who wait at once.
+/// Judges runs with large handovers, and with many customers waiting at the same time.
 fn judge_large(t: &mut Test, mixes: Vec<Faults<Office>>, runs: u64) {
     let busy = [(3, 20), (40, 400)].map(|(queues, think)| with_queues(offices(240), queues, think));
     t.judge(&large(&busy, mixes), (Promises(240), PATIENT), runs);
@@ -39,7 +39,8 @@ fn tell(t: &mut Test, vouchers: u32, mixes: Vec<Faults<Office>>, plot: Plot<Offi
     t.stories(&scenarios, (Promises(vouchers), PROGRESS), &[plot], 120_000);
 }
 
-/// Messages overtake each other, so that the offices learn of each other's work in different orders.
+/// Messages overtake each other, so that the offices learn of each other's work in different
+/// orders.
 fn compete(t: &mut Test, plot: Plot<Office>) {
     let slow = Faults { drop: 0.2, late: 0.3, late_by: ms(1)..ms(30), ..Faults::none() };
     let scenario = with_queues(offices(FEW), QUEUES, 200).with_faults(slow);
@@ -74,7 +75,7 @@ pub fn vouchers_work_with_crashes_and_power_cuts() {
     grade("NoVoucherTwice", |t| {
         find(t, search().with_crashes(), beside_crashes(), 500_000);
         judge(t, crashing(), 1_600);
-        // At most a quarter of the vouchers is asked for.
+        // Customers ask for at most a quarter of the vouchers.
         let one_is_gone =
             with_customers(offices(96), 8).with_faults(Faults { node_gone: 1.0, ..Faults::none() });
         t.judge(&[one_is_gone], (Promises(96), PROGRESS), 100);
@@ -90,7 +91,7 @@ pub fn vouchers_work_with_crashes_and_power_cuts() {
 #[test]
 pub fn vouchers_stay_within_the_budget() {
     grade("Budget", |t| {
-        // Office 1 needs vouchers of the others, and they do not run out.
+        // Office 1 needs vouchers from the other offices, but there are enough for everyone.
         let costs = t.judge(&[with_customers(offices(60), 16)], (Promises(60), PROGRESS), 40);
         let total = costs.total();
         t.cost("messages per operation", costs.per_operation(total.messages), 60.0, &[]);
@@ -108,10 +109,10 @@ pub fn vouchers_work_in_any_order_of_messages() {
 
 /// Numbers of vouchers that three offices cannot share equally.
 const UNEVEN: [u32; 3] = [4, 8, 19];
-/// Of a story.
+/// The number of customer queues in a story.
 const QUEUES: u32 = 6;
 
-/// New customers come to one office, as far as queues are free.
+/// Sends up to `count` new customers to one office, depending on how many queues are idle.
 fn send_customers(story: &mut Story<Office>, office: Addr, count: u64) {
     for _ in 0..count {
         let queue = idle_client(story, 0..QUEUES);
@@ -120,7 +121,8 @@ fn send_customers(story: &mut Story<Office>, office: Addr, count: u64) {
     }
 }
 
-/// The rush moves from office to office, so that vouchers travel back and forth. In the end, customers take all that are left.
+/// The rush moves from office to office, so that vouchers travel back and forth. In the end,
+/// customers take all that are left.
 fn moving_rush(story: &mut Story<Office>, failing: Failing) {
     episodes(story, 8, ms(1_800), &|story| {
         let office = story.one_of(&OFFICES);
@@ -152,7 +154,8 @@ fn rivals(story: &mut Story<Office>, failing: Failing) {
     });
 }
 
-/// An office stops forever in the middle of other faults. Up to 24 customers come, which is a quarter of the vouchers.
+/// An office stops forever in the middle of other faults. Up to 24 customers come, which is a
+/// quarter of the vouchers.
 fn office_burns_down(story: &mut Story<Office>) {
     let (busiest, gone) = (story.one_of(&OFFICES), story.one_of(&OFFICES));
     episodes(story, 6, ms(1_800), &|story| {

@@ -1,4 +1,4 @@
-//! Group Chat: no reply before its question, also offline.
+//! Group Chat: a reply never shows up before its question, even when phones are offline.
 
 use crate::support::group_chat::{
     Convergence, LAST_POST, Offline, PHONES, Promises, QuestionFirst, Users, phones,
@@ -14,7 +14,7 @@ use sim::judge::{Costs, Plot, Progress, Story};
 use sim::{After, Faults, Scenario, Strike, Test, grade, ms, star};
 
 const USERS: Users = Users { think_ms: 300, posts: 0.4, tries: u32::MAX };
-/// About 280 posts, as in the runs of the budget, and reads between them.
+/// About 280 posts, as in the budget test, with reads in between.
 const BUSY: Users = Users { think_ms: 30, posts: 0.6, ..USERS };
 const WRITERS: Users = Users { posts: 0.7, ..USERS };
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(1_000) };
@@ -102,7 +102,8 @@ pub fn group_chat_works_in_any_order_of_messages() {
         for scope in question_and_reply() {
             t.search_orders(&phones(), QuestionFirst::default(), &scope);
         }
-        // The steps with points promise that a user retries before the next operation.
+        // The steps that are worth points promise that a user retries before starting the next
+        // operation.
         let impatient = with_users(phones(), Users { tries: 1, ..USERS });
         t.stories(&[impatient], (Promises::default(), AFTER_FAULTS), &[overtaken_retry], 20_000);
     });
@@ -124,13 +125,14 @@ fn shuffled_phones(story: &mut Story<Phone>) -> [Addr; 3] {
     phones
 }
 
-/// Only the last reads follow. A later post could repair what the story has broken.
+/// Skips ahead to the final reads, because another post could cover up what the story broke.
 fn fall_silent(story: &mut Story<Phone>) {
     story.wait_until(LAST_POST);
     story.wake_clients();
 }
 
-/// A paused phone finds a post, then many posts of the others, and then the retry of the first.
+/// A paused phone wakes up to a post, then many posts from the other phones, and then a retry of
+/// the first post.
 fn late_retry(story: &mut Story<Phone>) {
     let [ann, ben, cem] = shuffled_phones(story);
     story.pause(ann);

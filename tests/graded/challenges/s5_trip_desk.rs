@@ -1,4 +1,4 @@
-//! Trip Desk: all or nothing, at suppliers that offer no prepare.
+//! Trip Desk: book all of a trip or none of it, with suppliers that have no prepare phase.
 
 use crate::support::trip_desk::{
     Agency, DESK, Promises, agency, fees, popular_agency, search, with_customers,
@@ -25,7 +25,7 @@ fn find(t: &mut Test, search: Search<Agency>, mixes: Vec<Faults<Agency>>, handle
     t.search(&under(&scenario, mixes), (WITH_FAULTS, PROGRESS), search, handlers);
 }
 
-/// Up to 300 trips, of three customers at a time.
+/// Judges runs with up to 300 trips, and three customers at a time.
 fn judge_large(t: &mut Test, mixes: Vec<Faults<Agency>>, runs: u64) {
     let busy = with_hasty_customers(with_queues(agency(), 2, 10));
     t.judge(&large(&[busy], mixes), (WITH_FAULTS, PATIENT), runs);
@@ -63,7 +63,7 @@ pub fn trip_desk_works_with_crashes_and_power_cuts() {
     });
 }
 
-/// The fees and the trips of all runs with the checker [`CountFees`].
+/// The total numbers of fees and trips that [`CountFees`] has seen in all runs.
 static FEES: Mutex<(usize, usize)> = Mutex::new((0, 0));
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -123,7 +123,8 @@ pub fn trip_desk_serves_a_crowd() {
 /// The third queue of a story, after the two whose customers retry.
 const HASTY: u32 = 2;
 
-/// Fault after fault strikes the same few trips. No new customer follows, who could remind the desk of its unfinished work.
+/// One fault after another hits the same few trips. No new customers come afterward, because they
+/// could remind the desk of its unfinished work.
 fn few_trips(story: &mut Story<Agency>, failing: Failing) {
     let nodes = story.nodes();
     episodes(story, 4, ms(1_500), &|story| {

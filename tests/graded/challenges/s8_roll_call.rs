@@ -9,7 +9,8 @@ use sim::{Faults, Test, grade, ms};
 use std::ops::Range;
 use std::time::Duration;
 
-/// Sizes of the cluster, with the runs for each mix of faults. The smallest comes first, because its failures are the easiest to read.
+/// Cluster sizes, each with its number of runs per mix of faults. The smallest comes first, because
+/// its failures are the easiest to read.
 const SIZES: [(u32, u64); 3] = [(SMALL, 20), (12, 4), (50, 1)];
 
 fn judge(t: &mut Test, (size, runs): (u32, u64), mixes: &[Faults<Server>], promises: Promises) {
@@ -80,7 +81,8 @@ pub fn roll_call_works_with_crashes_and_power_cuts() {
         }
         let plots = [restarts_and_stops, returns_again_and_again, several_crash, witnesses_forget];
         tell(t, &plots, lossy(), Promises::default());
-        // Only a large cluster keeps the news of two lives going until the deadline, and not in every run.
+        // Only in a large cluster is the news about two incarnations still spreading at the
+        // deadline, and even there not in every run.
         let fifty = [polled(50).with_faults(lossy())];
         t.stories(&fifty, Promises::default(), &[restarts_and_stops], 400_000);
     });
@@ -90,7 +92,8 @@ pub fn roll_call_works_with_crashes_and_power_cuts() {
 pub fn roll_call_stays_within_the_budget() {
     grade("Budget", |t| {
         let seconds = (FAULTS_FOR + QUIET_FOR).as_secs_f64();
-        // One run of each size: a sum of runs would hide a busy server that is another one each time.
+        // Use one run per size. A sum over several runs would hide a busy server if it's a
+        // different one each time.
         let [(of_ten, _), (messages, bytes)] = [10, 50].map(|size| {
             let costs = t.judge(&[asked(size, Faults::none())], Promises::default(), 1);
             let messages = costs.nodes.iter().map(|it| it.messages).fold(1, u64::max);
@@ -105,7 +108,8 @@ pub fn roll_call_stays_within_the_budget() {
     });
 }
 
-/// A story asks all servers at each multiple of this time. Its servers stop and start at such times too, so each deadline has its questions.
+/// How often a story queries all servers. Servers also stop and start at multiples of this
+/// interval, so there's a poll at each deadline.
 const POLL_MS: u64 = 500;
 const END: Duration = FAULTS_FOR.saturating_add(QUIET_FOR);
 
@@ -126,7 +130,8 @@ fn poll_within(story: &mut Story<Server>, seconds: Range<u64>) -> Duration {
     ms(1_000 * seconds.start + POLL_MS * story.draw().below(polls))
 }
 
-/// All servers in a circle, often from the first one. A design may give a special task to that server, or to neighbours in the list.
+/// Returns all servers, rotated by a random amount that's often 0. A design may give a special role
+/// to the first server, or to neighbors in the list.
 fn circle(story: &mut Story<Server>) -> Vec<Addr> {
     let mut servers = story.nodes();
     let any = story.draw().below(servers.len() as u64) as usize;
@@ -149,7 +154,7 @@ fn restart_at(story: &mut Story<Server>, servers: &[Addr], time: Duration) {
     story.start(servers);
 }
 
-/// The server may stop before any other has a message from it.
+/// One server stops, possibly before any other has heard from it.
 fn one_stops(story: &mut Story<Server>) {
     let (server, latest) = (circle(story)[0], story.one_of(&[1, 14]));
     stop_within(story, server, 0..latest);
@@ -164,7 +169,8 @@ fn neighbours_lose_their_link(story: &mut Story<Server>) {
     poll_until(story, END);
 }
 
-/// Each side has at least two live servers, and the time to consider the other side dead.
+/// Partitions the cluster. Each side has at least two live servers, and enough time to declare the
+/// other side dead.
 fn split_in_two(story: &mut Story<Server>) {
     let servers = circle(story);
     let (some, others) = servers.split_at(story.one_of(&[2, servers.len() / 2]));
@@ -199,7 +205,8 @@ fn two_outages(story: &mut Story<Server>) {
     poll_until(story, END);
 }
 
-/// News of both lives of the server is still going round when it stops. In a larger cluster, the second life needs longer to become known.
+/// A server restarts, and then stops while news about both incarnations is still spreading. The
+/// larger the cluster, the longer the second incarnation needs to become known.
 fn restarts_and_stops(story: &mut Story<Server>) {
     let (server, stop) = (circle(story)[0], poll_within(story, 9..14));
     let second_life = story.within(ms(20)..ms(70)) * story.nodes().len() as u32;
@@ -209,7 +216,8 @@ fn restarts_and_stops(story: &mut Story<Server>) {
     poll_until(story, END);
 }
 
-/// Each life of the server must beat the news of all earlier ones, whatever its wall clock says.
+/// A server restarts several times. Each incarnation must override the news about all earlier ones,
+/// no matter what its wall clock says.
 fn returns_again_and_again(story: &mut Story<Server>) {
     let servers = circle(story);
     stop_within(story, servers[1], 0..1);
@@ -225,15 +233,16 @@ fn returns_again_and_again(story: &mut Story<Server>) {
     poll_until(story, END);
 }
 
-/// Neighbours crash at once. All but one return after the deadline, and must then learn of that one.
+/// Neighbors crash at the same time. All but one come back after the deadline, and then have to
+/// find out that the other one is dead.
 fn several_crash(story: &mut Story<Server>) {
     let servers = circle(story);
-    // At least three servers keep running. If only two did, a right design that picks random peers would now and then miss its only
-    // live peer for a whole timeout.
+    // At least three servers keep running. With only two, a correct design that picks random peers
+    // would sometimes miss its only live peer for a whole timeout.
     let down = &servers[..(servers.len() - 3).min(3)];
     let gone = story.one_of(down);
     stop_within(story, gone, 1..5);
-    // Each crash is an order of its own, so that shrinking can leave it out.
+    // Crash the servers one by one, so that shrinking can remove each crash separately.
     down.iter().for_each(|server| story.crash(&[*server]));
     poll_until(story, END);
 }

@@ -14,7 +14,7 @@ fn judge() -> (Linearizable<Counters>, Recovery) {
     promises(FAULTS_FOR, ms(2_000))
 }
 
-/// Many counters; many clients.
+/// Returns one scenario with many counters, and one with many clients.
 fn busy() -> [Scenario<Store>; 2] {
     [with_clients(4, 200, 20), with_clients(30, 12, 400)]
 }
@@ -24,7 +24,7 @@ fn echoing() -> Faults<Store> {
     Faults { drop: 0.1, duplicate: 0.3, late: 0.3, late_by: ms(1)..ms(500), ..Faults::none() }
 }
 
-/// One server is down at a time, and the view service never.
+/// Limits `faults` so that only one server is down at a time, and the view service never crashes.
 fn one_by_one(faults: Faults<Store>) -> Faults<Store> {
     let faults = Faults { max_down: 1, down_for: ms(1)..ms(400), ..faults };
     faults.only(Crash, &SERVERS).only(CrashInHandler, &SERVERS)
@@ -92,7 +92,8 @@ pub fn understudy_stays_within_the_budget() {
     });
 }
 
-/// Of a story. Some are still idle while others wait at a server that is cut off.
+/// The number of clients in a story. It's enough that some are still idle while others wait for a
+/// server that's cut off.
 const CLIENTS: u32 = 9;
 
 /// The members of the current view, the primary first, and then the other servers.
@@ -111,7 +112,7 @@ fn wait_for_view(story: &mut Story<Store>) {
     story.wait_for(ms(250), &|story| story.last_sent(SERVICE) != old.as_ref());
 }
 
-/// An idle client adds with the chance `writes`, and otherwise reads.
+/// Has an idle client add with probability `writes`, and read otherwise.
 fn ask(story: &mut Story<Store>, server: Addr, writes: f64) {
     let keys = story.one_of(&[1, 1, 2]);
     let client = idle_client(story, 0..CLIENTS);
@@ -125,7 +126,8 @@ fn add_at_primary(story: &mut Story<Store>) {
     }
 }
 
-/// View follows view. What one of them leaves behind in a backup shows when that backup becomes the primary.
+/// Forces one view change after another. Whatever a view leaves behind in a backup shows up once
+/// that backup becomes the primary.
 fn failovers(story: &mut Story<Store>, failing: Failing) {
     story.keep_messages();
     story.wait(ms(0)..ms(300));
@@ -140,7 +142,8 @@ fn failovers(story: &mut Story<Store>, failing: Failing) {
     story.wake_clients();
 }
 
-/// Some operations or acknowledgements do not arrive, and later ones may. A server may also miss the next views.
+/// Some operations or acknowledgments do not arrive, and later ones may. A server may also miss the
+/// next views.
 fn let_copies_differ(story: &mut Story<Store>) {
     let [primary, first, second] = ranked(story);
     let both = [first, second];
@@ -176,7 +179,8 @@ fn drop_from_view(story: &mut Story<Store>, server: Addr, failing: Failing) {
     wait_for_view(story);
 }
 
-/// Clients ask while the view begins, and old messages arrive in it. The next failover may come before the state transfer has ended.
+/// Clients ask while the view begins, and old messages arrive in it. The next failover may come
+/// before the state transfer has ended.
 fn use_new_view(story: &mut Story<Store>, dropped: Addr) {
     for _ in 0..story.draw().below(8) {
         let any = story.one_of(&SERVERS);
@@ -200,7 +204,8 @@ fn use_new_view(story: &mut Story<Store>, dropped: Addr) {
     }
 }
 
-/// A primary is replaced, and does not learn of it. Its backup restarts, and receives the old view, which names its former self.
+/// A primary is replaced without finding out. Its backup restarts and receives the old view, which
+/// lists the backup's previous incarnation.
 fn old_view_returns(story: &mut Story<Store>) {
     story.keep_messages();
     story.wait(ms(300)..ms(400));
@@ -209,7 +214,7 @@ fn old_view_returns(story: &mut Story<Store>) {
     story.pause(third);
     wait_for_view(story);
     let old_view = story.now();
-    // Without an acknowledgement, the primary keeps offering its state.
+    // Without an acknowledgment, the primary keeps offering its state.
     if story.draw().chance(0.7) {
         story.cut(&[backup], &[primary]);
     }

@@ -29,7 +29,7 @@ node::cast! {
     /// The role of a node.
     pub enum Role;
 
-    /// The learner's.
+    /// The learner's node.
     Teller(Box<Teller>) { node: Teller, config: Config, view: |_| None }
     /// Provided.
     Store(Store<Teller>) { config: Config, view: Some }
@@ -53,7 +53,7 @@ pub fn bank(accounts: Account) -> Scenario<Bank> {
         .success(|ret| *ret != Ret::TryAgain)
 }
 
-/// The first digits name the client, and the last three count its turns.
+/// Returns an ID whose leading digits identify the client, and whose last three count its turns.
 fn id(turn: &Turn<'_, Bank>) -> Id {
     1_000 * (turn.client + 1) + turn.nth as Id
 }
@@ -62,7 +62,7 @@ pub fn audit(turn: &Turn<'_, Bank>) -> Op {
     Op::Audit(id(turn))
 }
 
-/// A transfer between two of the `count` accounts that begin with `first`.
+/// Returns a transfer between two accounts in `first..first + count`.
 pub fn transfer(turn: &Turn<'_, Bank>, first: Account, count: Account) -> Op {
     let below = |which, end: Account| turn.draw.again(which).below(end.into()) as Account;
     let from = below(1, count);
@@ -86,7 +86,8 @@ pub fn with_client(
     scenario.client(name, next).retrying(Retries::new(Accounts::is_try_again).among(&TELLERS))
 }
 
-/// Clients that pay and audit at any teller, and then a hasty one. It leaves after one try, and comes only while faults happen.
+/// Returns a bank with clients that pay and audit at any teller, plus a hasty client. That one
+/// never retries, and only sends transfers while faults happen.
 pub fn with_clients(accounts: Account, clients: u32, think: u64) -> Scenario<Bank> {
     let op = move |turn: &Turn<'_, Bank>| match turn.draw.again(5).chance(0.4) {
         true => audit(turn),
@@ -97,7 +98,7 @@ pub fn with_clients(accounts: Account, clients: u32, think: u64) -> Scenario<Ban
     let calm = SimTime(0) + scenario.horizon;
     let hasty = move |turn: &Turn<'_, Bank>| {
         let (node, after) = (*turn.one_of(4, &TELLERS), ms(turn.draw.below(800)));
-        // Each transfer without an answer doubles the orders that Linearizable must try.
+        // Each unanswered transfer doubles the number of orderings that Linearizable has to try.
         let may_ask = turn.nth < 4 && turn.now + after < calm;
         may_ask.then(|| Ask { node, op: transfer(turn, 0, accounts), after })
     };
@@ -112,7 +113,7 @@ pub fn search() -> Search<Bank> {
         .without_encoding()
 }
 
-/// What one machine with this number of accounts would answer.
+/// The specification: how a single machine with this many accounts would respond.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Accounts(pub Account);
 
@@ -158,7 +159,8 @@ pub fn promises(accounts: Account) -> impl Checker<Bank> {
     (Balanced::new(accounts), Conduct::default(), Linearizable(Accounts(accounts)))
 }
 
-/// An audit finds all the money. Linearizable implies that, but explains less.
+/// Checks that an audit finds all the money. Linearizable implies this, but its failures are harder
+/// to understand.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Balanced {
     money: i64,
@@ -206,7 +208,8 @@ impl Balanced {
         Balanced { money, journal: Journal::default() }
     }
 
-    /// A sentence about a transfer that these balances include in only one row. `None` also if the stores' versions leave that open.
+    /// Describes `transfer` if these balances include it in only one of its rows. Returns `None` if
+    /// they don't, or if we can't tell from the stores' versions.
     fn describe_half(
         &self,
         step: &Step<'_, Bank>,
@@ -248,7 +251,7 @@ impl Balanced {
     }
 }
 
-/// Only a run that a person will read about keeps a journal.
+/// Records a step in the journal, but only in a traced run, since nobody reads about the others.
 fn note(journal: &mut Journal, step: &Step<'_, Bank>) {
     match step.event {
         _ if !step.is_traced() => {}

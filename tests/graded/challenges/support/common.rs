@@ -1,4 +1,5 @@
-//! What all challenges share: the shape of a run, and the mixes of faults and parts of stories that need no knowledge of a design.
+//! Shared code for all challenges: the timing of a run, mixes of faults, and building blocks for
+//! stories. None of it depends on the learner's design.
 
 #![allow(dead_code)] // each challenge uses a part of this file
 
@@ -9,7 +10,8 @@ use std::time::Duration;
 
 const FAULTS_END: Duration = ms(2_000);
 
-/// A scenario without nodes and clients. Faults happen for 2 s. Clients begin operations for 0.5 s more, and the run ends 2.5 s later.
+/// A scenario without nodes and clients. Faults happen for 2 s. Clients begin operations for 0.5 s
+/// more, and the run ends 2.5 s later.
 pub fn empty_scenario<N: Node>(title: &str) -> Scenario<N> {
     Scenario::new("challenges")
         .titled(title)
@@ -57,13 +59,13 @@ fn jitter<N: Node>() -> Faults<N> {
     Faults { late: 0.25, late_by: ms(1)..ms(25), duplicate: 0.05, drift: 1.0, ..Faults::none() }
 }
 
-/// What happens beside the phases of a search without crashes.
+/// Returns the background faults for a search without crashes.
 pub fn beside_scenes<N: Node>() -> Vec<Faults<N>> {
     let stalls = Faults { pause_in_handler: 0.02, pause_for: ms(1)..ms(700), ..jitter() };
     vec![Faults { drift: 1.0, ..Faults::none() }, jitter(), Faults::none(), jitter(), stalls]
 }
 
-/// What happens beside the phases of a search with crashes.
+/// Returns the background faults for a search with crashes.
 pub fn beside_crashes<N: Node>() -> Vec<Faults<N>> {
     let late_syncs = |faults| Faults { postponed_syncs: 1.0, down_for: ms(1)..ms(3), ..faults };
     vec![
@@ -75,7 +77,8 @@ pub fn beside_crashes<N: Node>() -> Vec<Faults<N>> {
     ]
 }
 
-/// Faults of the network for large runs. A long partition leaves a long backlog, and a retry comes after much else has happened.
+/// Returns network faults for large runs. A long partition builds up a large backlog, and a lot can
+/// happen before a retry arrives.
 pub fn long_partitions<N: Node>() -> Vec<Faults<N>> {
     let long = |faults| Faults { partition_for: ms(600)..ms(2_000), ..faults };
     let late = Faults { drop: 0.02, duplicate: 0.05, late_by: ms(1)..ms(600), ..Faults::none() };
@@ -86,7 +89,7 @@ pub fn long_partitions<N: Node>() -> Vec<Faults<N>> {
     ]
 }
 
-/// Crashes for large runs: a node is down for long, or restarts with large files.
+/// Returns crashes for large runs: a node stays down for a long time, or restarts with large files.
 pub fn long_outages<N: Node>() -> Vec<Faults<N>> {
     let short = Faults { down_for: ms(1)..ms(30), postponed_syncs: 0.5, ..Faults::network() };
     vec![
@@ -95,7 +98,7 @@ pub fn long_outages<N: Node>() -> Vec<Faults<N>> {
     ]
 }
 
-/// A slow design needs time for a large backlog. So a large run asks only that the work does not stop.
+/// A slow design needs time for a large backlog, so a large run only checks that work doesn't stop.
 pub const PATIENT: Progress = Progress { invariant: "Progress", within: ms(10_000) };
 
 /// Each of these workloads under each mix of faults, with the time that [`PATIENT`] needs.
@@ -107,7 +110,7 @@ pub fn large<N: Node>(workloads: &[Scenario<N>], mixes: Vec<Faults<N>>) -> Vec<S
     workloads.iter().flat_map(each).collect()
 }
 
-/// The step in which a story runs, and so the faults that it may order.
+/// The faults that a story may inject, which depend on the step of the challenge.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Failing {
     /// Faults of the network, and pauses.
@@ -116,14 +119,15 @@ pub enum Failing {
     Machines,
 }
 
-/// A random one of these clients, if possible an idle one. The first idle one would ask nearly all, and shrinking could not remove it.
+/// Picks one of these clients at random, preferring idle ones. If we always took the first idle
+/// client, it would send nearly every request, and shrinking couldn't remove it.
 pub fn idle_client<N: Node>(story: &mut Story<N>, clients: impl Iterator<Item = u32>) -> u32 {
     let draw = story.draw();
     let rank = |client: &u32| (story.is_idle(*client), draw.again((*client).into()).bits());
     clients.max_by_key(rank).expect("a story has clients")
 }
 
-/// The nodes crash, and are up again a millisecond later.
+/// Crashes the nodes, and restarts them a millisecond later.
 pub fn restart<N: Node>(story: &mut Story<N>, nodes: &[Addr]) {
     story.crash(nodes);
     story.wait_until(story.now() + ms(1));
@@ -137,7 +141,7 @@ pub fn wait_a_moment<N: Node>(story: &mut Story<N>) {
     story.wait_for_handlers(ms(20), handlers);
 }
 
-/// One random fault at this node. It lasts until the story recovers.
+/// Injects one random fault at this node. It lasts until the story recovers.
 pub fn disturb<N: Node>(story: &mut Story<N>, node: Addr, failing: Failing) {
     let all = story.nodes();
     let others = Vec::from_iter(all.iter().copied().filter(|it| *it != node));
@@ -157,14 +161,14 @@ pub fn disturb<N: Node>(story: &mut Story<N>, node: Addr, failing: Failing) {
     }
 }
 
-/// The messages that a node has received at some earlier time arrive again.
+/// Redelivers some messages that the node received earlier.
 pub fn repeat_old_messages<N: Node>(story: &mut Story<N>, node: Addr) {
     let (since, count) = (story.within(ms(0)..story.now()), story.one_of(&[2, 6, 20]));
     let since = story.one_of(&[ms(0), since, since, since]);
     story.repeat(node, since, count);
 }
 
-/// Up to three faults strike the work that has just begun at `nodes`.
+/// Injects up to three faults into the work that has just started at `nodes`.
 pub fn interrupt<N: Node>(story: &mut Story<N>, nodes: &[Addr], failing: Failing) {
     for _ in 0..story.draw().below(4) {
         wait_a_moment(story);
@@ -173,7 +177,8 @@ pub fn interrupt<N: Node>(story: &mut Story<N>, nodes: &[Addr], failing: Failing
     }
 }
 
-/// The faults last for a while, seldom for longer than any usual timeout. Held messages may stay held, and so arrive during later work.
+/// Waits for a while, which is rarely longer than a typical timeout, and then ends the faults. Held
+/// messages may stay held, so that they arrive during later work.
 pub fn sit_out<N: Node>(story: &mut Story<N>) {
     let longest = story.one_of(&[10, 10, 60, 60, 150, 400, 400, 1_500]);
     let end = story.now() + story.within(ms(longest / 2)..ms(longest));
@@ -187,7 +192,8 @@ pub fn sit_out<N: Node>(story: &mut Story<N>) {
     }
 }
 
-/// Repeats an episode up to `most` times, but begins none after `last_start`. Few episodes leave no later work that could repair a loss.
+/// Runs an episode up to `most` times, but doesn't start one after `last_start`. Runs with few
+/// episodes matter too, because they have no later work that could cover up a loss.
 pub fn episodes<N: Node>(
     story: &mut Story<N>,
     most: u64,

@@ -30,7 +30,8 @@ fn retries() -> Retries<Registrar> {
     Retries::new(|ret| *ret == Ret::TryAgain).among(&REGISTRARS)
 }
 
-/// Every 200 ms a new name goes on sale, and three clients ask within 20 ms. In between, they ask for the last few names.
+/// Every 200 ms a new name goes on sale, and three clients ask within 20 ms. In between, they ask
+/// for the last few names.
 pub fn contested() -> Scenario<Registrar> {
     let client = |turn: &Turn<'_, Registrar>| {
         let slot = turn.now.as_micros() / 100_000 + 1;
@@ -49,7 +50,8 @@ pub fn contested() -> Scenario<Registrar> {
         .retrying(retries())
 }
 
-/// Four clients keep looking up the name that a fifth is about to claim, so several lookups wait at one registrar.
+/// Four clients keep looking up the name that a fifth is about to claim, so several lookups wait at
+/// one registrar.
 pub fn watched() -> Scenario<Registrar> {
     let client = |turn: &Turn<'_, Registrar>| {
         let name = (turn.now.as_micros() / 80_000) as Name;
@@ -73,7 +75,8 @@ fn last_name(turn: &Turn<'_, Registrar>) -> Name {
     turn.calls().iter().map(|call| Names.key(&call.op)).max().unwrap_or(0)
 }
 
-/// The clients think for at most `think` ms, and `name` chooses the name of each operation.
+/// The clients wait at most `think` ms between operations, and `name` chooses the name of each
+/// operation.
 fn with_clients(
     clients: u32,
     think: u64,
@@ -88,7 +91,8 @@ fn with_clients(
         .retrying(retries())
 }
 
-/// Many names, of which the old ones are asked for again; many clients that ask for the same name.
+/// Returns two scenarios: one with many names, where clients come back to old ones, and one where
+/// many clients ask for the same name.
 pub fn busy() -> [Scenario<Registrar>; 2] {
     [
         with_clients(4, 20, |turn| turn.draw.again(1).below(1 + 3 * turn.nth) as Name),
@@ -96,7 +100,8 @@ pub fn busy() -> [Scenario<Registrar>; 2] {
     ]
 }
 
-/// The clients of a search. They ask for one name until it has an owner, and perhaps a little longer.
+/// The clients of a search. They ask for one name until it has an owner, and perhaps a little
+/// longer.
 pub fn one_name_at_a_time() -> Scenario<Registrar> {
     with_clients(6, 100, |turn| {
         let name = last_name(turn);
@@ -116,7 +121,8 @@ pub fn search() -> Search<Registrar> {
     Search::probing(|turn, _| Some(claim_or_lookup(turn, last_name(turn)))).without_encoding()
 }
 
-/// Answers to an earlier ballot arrive in a later one. These runs ask both sides anyway, so the probe asks nothing.
+/// Answers to an earlier ballot arrive in a later one. These runs ask both sides anyway, so the
+/// probe asks nothing.
 pub fn old_answers() -> Search<Registrar> {
     Search::probing(|_, _| None).aiming_at_old_answers().without_encoding()
 }
@@ -130,7 +136,7 @@ pub fn uncontested() -> Scenario<Registrar> {
     registrars().client("client", client).retrying(retries())
 }
 
-/// What one registrar alone would answer.
+/// The specification: how a single registrar would respond.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Names;
 
@@ -201,7 +207,8 @@ impl Checker<Registrar> for NoWaiting {
     }
 }
 
-/// No message is sent in the last second of a run, which begins 1.5 s after the last operation began. It holds the messages so far.
+/// Checks that no message is sent in a run's last second, which starts 1.5 s after the last
+/// operation started. The field counts the messages so far.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Silent(pub u64);
 
@@ -226,7 +233,8 @@ pub fn three_claims() -> Scope<Registrar> {
     Scope::new().client([claim(0, 1)]).client([claim(2, 2), claim(1, 3)])
 }
 
-/// All answers name the same owner. Unlike linearizability, this needs no history, so the explorer can check it.
+/// All answers name the same owner. Unlike linearizability, this needs no history, so the explorer
+/// can check it.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct OneOwner(Option<User>);
 

@@ -17,7 +17,7 @@ pub const LAST_POST: Duration = Duration::from_millis(2_400);
 /// Then each user reads once more, at this time.
 const LAST_READ: Duration = Duration::from_millis(4_500);
 
-/// Of one user. Each has a text of its own.
+/// The maximum number of operations per user, so that each one can have a unique text.
 const MOST_OPERATIONS: u64 = 300;
 
 fn since_start(time: SimTime) -> Duration {
@@ -66,7 +66,8 @@ pub fn with_users(mut scenario: Scenario<Phone>, users: Users) -> Scenario<Phone
     scenario.retrying(Retries { most: users.tries, ..Retries::new(|ret| *ret == Ret::TryAgain) })
 }
 
-/// A permutation, so that the order of the texts tells nothing.
+/// Returns a unique text for this turn. The numbers are shuffled, so their order doesn't give
+/// anything away.
 pub fn text(turn: &Turn<'_, Phone>) -> Text {
     100 + (3 * turn.nth as u32 + turn.client) * 557 % 900
 }
@@ -87,9 +88,10 @@ pub struct Promises {
     /// The number of calls that have been searched for posts.
     searched: usize,
     posts: Map<Text, Post>,
-    /// For each phone and post, the answer from which the phone's user first knew the post.
+    /// For each phone and post, the response through which the phone's user first learned of the
+    /// post.
     known: Map<(Addr, Text), OpId>,
-    /// For each phone, the known posts that no confirmed post of its user follows yet.
+    /// For each phone, the known posts that aren't yet followed by a confirmed post from its user.
     newest: Map<Addr, Vec<Text>>,
 }
 
@@ -97,7 +99,7 @@ pub struct Promises {
 struct Post {
     id: OpId,
     phone: Addr,
-    /// It must come after these posts. Their own lists give the rest of its past.
+    /// The posts that this one must come after. Their own lists give the rest of its causal past.
     after: Vec<Text>,
 }
 
@@ -132,7 +134,8 @@ impl Checker<Phone> for Promises {
 }
 
 impl Promises {
-    /// Users learn only from answers. So they still know what they knew when they made the calls since the last answer.
+    /// Records the new posts in `calls`. Users only learn from responses, so for any call since the
+    /// last response, what they know now is what they knew then.
     fn note_posts(&mut self, calls: &[Call<Op, Ret>]) {
         for call in &calls[self.searched..] {
             if let Op::Post(text) = call.op {
@@ -188,7 +191,8 @@ impl Promises {
     }
 }
 
-/// Delivery and SameChat. A post has `within` to reach all phones, counted from its confirmation or from `calm`, whichever is later.
+/// Delivery and SameChat. A post has `within` to reach all phones, counted from its confirmation or
+/// from `calm`, whichever is later.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Convergence {
     pub calm: Duration,
@@ -301,8 +305,8 @@ impl Checker<Phone> for Offline {
 const QUESTION: Text = 1;
 const REPLY: Text = 2;
 
-/// One user asks, a second one reads and replies, and the third one reads. One timer fires, and one phone crashes in a handler. Designs
-/// sort by address, so the first two users take both roles.
+/// One user asks, a second one reads and replies, and the third one reads. One timer fires, and one
+/// phone crashes in a handler. Designs sort by address, so the first two users take both roles.
 pub fn question_and_reply() -> [Scope<Phone>; 2] {
     let budget = Budget { fires: 1, crashes_in_handler: 1, ..Budget::NONE };
     [(0, 1), (1, 0)].map(|(asks, replies)| {

@@ -39,7 +39,7 @@ pub struct Sensors {
     pub reads: f64,
     /// The chance that a sensor repeats a confirmed passage instead of reporting a new one.
     pub repeats: f64,
-    /// A new passage has one of these.
+    /// The changes to the count that a new passage picks from.
     pub changes: &'static [i64],
 }
 
@@ -105,8 +105,8 @@ fn passages(calls: &[Call<Op, Ret>], read: &Call<Op, Ret>) -> Vec<Passage> {
     all.into_iter().map(|(_, passage)| passage).collect()
 }
 
-/// A read must include the confirmed passages of its own door, and those that other doors have confirmed until `spread`. It may
-/// include any others.
+/// Checks that a read includes the passages that its own door confirmed, and those that other doors
+/// confirmed by the time `spread`. It may include any others.
 fn check_read(
     invariant: &str,
     calls: &[Call<Op, Ret>],
@@ -160,7 +160,8 @@ impl Checker<Door> for Promises {
     }
 }
 
-/// SameCount. A passage has `within` to reach all doors, counted from its confirmation or from `calm`, whichever is later.
+/// SameCount. A passage has `within` to reach all doors, counted from its confirmation or from
+/// `calm`, whichever is later.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Convergence {
     pub calm: Duration,

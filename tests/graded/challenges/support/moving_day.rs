@@ -13,7 +13,8 @@ use sim::{Ask, Checker, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 pub const SERVERS: [Addr; 5] = [Addr(1), Addr(2), Addr(3), Addr(4), Addr(5)];
 pub const FIRST_MEMBERS: [Addr; 2] = [Addr(1), Addr(2)];
 
-/// The keys of the test of [`Spread`], and how many of them one server may take with it.
+/// The number of keys in the [`Spread`] test, and how many of them may become unavailable when one
+/// server stops.
 const MANY_KEYS: Key = 60;
 const MOST_BLOCKED: usize = 24;
 
@@ -46,12 +47,14 @@ pub fn moving() -> Scenario<Server> {
     with_clients(3, 6, 100)
 }
 
-/// Many counters; many additions to few counters; many clients.
+/// Returns three scenarios: one with many counters, one with many additions to a few counters, and
+/// one with many clients.
 pub fn busy() -> [Scenario<Server>; 3] {
     [with_clients(4, 200, 10), with_clients(6, 2, 10), with_clients(48, 12, 300)]
 }
 
-/// The clients think for at most `think` ms. The operator comes after them.
+/// Returns a scenario whose clients wait at most `think` ms between operations. The operator is the
+/// last client.
 pub fn with_clients(clients: u32, keys: u64, think: u64) -> Scenario<Server> {
     let client = move |turn: &Turn<'_, Server>| {
         let (request, key) = (request(turn), turn.draw.again(1).below(keys) as Key);
@@ -84,7 +87,8 @@ pub fn search() -> Search<Server> {
     probe.without_encoding().to_the_end(0.3)
 }
 
-/// Adds spare servers, removes a member, or does both. It builds on its calls, because shrinking leaves out some of its turns.
+/// Picks the next resize, which adds spare servers, removes a member, or both. It's based on the
+/// operator's past calls, because shrinking removes some of its turns.
 fn operator(turn: &Turn<'_, Server>) -> Option<Ask<Server>> {
     let resizes = || {
         turn.past().filter_map(|call| match &call.op {
@@ -111,7 +115,8 @@ fn operator(turn: &Turn<'_, Server>) -> Option<Ask<Server>> {
     })
 }
 
-/// Each of many clients writes its own counter, and the store grows to five members. At 3 s `victim` stops, and then the clients read.
+/// Each of many clients writes its own counter, and the store grows to five members. At 3 s
+/// `victim` stops, and then the clients read.
 pub fn losing(victim: Addr) -> Scenario<Server> {
     let client = |turn: &Turn<'_, Server>| {
         let (request, key, node) = (request(turn), turn.client, *turn.one_of(1, &SERVERS));
@@ -126,7 +131,8 @@ pub fn losing(victim: Addr) -> Scenario<Server> {
         let grow = Resize { number: 1, from: FIRST_MEMBERS.to_vec(), to: SERVERS.to_vec() };
         (turn.nth == 0).then(|| Ask { node: SERVERS[0], op: Op::Resize(grow), after: ms(500) })
     };
-    // Only an answer can switch a server off at a known time. So one more client reads a key that names the victim.
+    // The only way to switch a server off at a known time is through a response, so an extra client
+    // reads a key that identifies the victim.
     let switch = move |turn: &Turn<'_, Server>| {
         let op = Op::Get { request: request(turn), key: MANY_KEYS + victim.0 };
         (turn.nth == 0).then(|| Ask { node: victim, op, after: ms(3_000) })
@@ -144,7 +150,7 @@ pub fn losing(victim: Addr) -> Scenario<Server> {
         .lasting(ms(3_500), ms(2_000))
 }
 
-/// What one server alone would answer.
+/// The specification: how a single server would respond.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Counters;
 

@@ -41,15 +41,16 @@ pub fn cluster<N: Store>(size: usize) -> Scenario<N> {
         run.node(*server, format!("server {}", server.0), "server", config.into())
     };
     let mut run = empty_scenario("Your Own Consensus").lasting(FAULTS_FOR, ms(3_000));
-    // Only for the learner's own type can the compiler tell whether it has `Debug`.
+    // The compiler can only tell whether a type has `Debug` if it's the learner's concrete type.
     if let Some(run) = (&mut run as &mut dyn Any).downcast_mut::<Scenario<Server>>() {
         *run = run.clone().showing_fields();
     }
     servers.iter().fold(run, add).success(|ret| *ret != Ret::TryAgain)
 }
 
-/// Three clients that think for up to `think` ms. With the chance `roams`, an operation begins at a random server, and otherwise at
-/// the server that has answered last.
+/// Returns a cluster with three clients that wait up to `think` ms between operations. An operation
+/// starts at a random server with probability `roams`, and otherwise at the server that responded
+/// last.
 fn with_clients<N: Store>(size: usize, think: u64, roams: f64) -> Scenario<N> {
     let servers = &SERVERS[..size];
     let client = move |turn: &Turn<'_, N>| {
@@ -68,7 +69,8 @@ fn with_clients<N: Store>(size: usize, think: u64, roams: f64) -> Scenario<N> {
         .retrying(Retries::new(Texts::is_try_again).among(servers))
 }
 
-/// The three clients, and a reader that tries each `Get` once at a random server. The reader finds a leader that was replaced.
+/// Returns a cluster with the three clients, plus a reader that tries each `Get` once at a random
+/// server. The reader is there to run into a deposed leader.
 fn under<N: Store>(size: usize, faults: Faults<N>) -> Scenario<N> {
     let reader = move |turn: &Turn<'_, N>| {
         let op = Op::Get { id: Id(turn.client, turn.nth + 1), key: *turn.one_of(1, &KEYS) };
@@ -81,7 +83,7 @@ fn under<N: Store>(size: usize, faults: Faults<N>) -> Scenario<N> {
         .with_faults(faults)
 }
 
-/// An `Append` with the chance `writes`, and otherwise a `Get`.
+/// An `Append` with probability `writes`, and otherwise a `Get`.
 fn operation<N: Store>(turn: &Turn<'_, N>, key: Key, writes: f64) -> Option<Op> {
     let (id, client) = (Id(turn.client, turn.nth + 1), turn.client as usize);
     let letter = LETTERS[client % 3].chars().cycle().nth(client / 3 * 5 + turn.nth as usize)?;
@@ -91,7 +93,8 @@ fn operation<N: Store>(turn: &Turn<'_, N>, key: Key, writes: f64) -> Option<Op> 
     })
 }
 
-/// Clients that use this number of keys, think for up to `think` ms, and end after `most` operations.
+/// Returns a cluster whose clients use `keys` keys, wait up to `think` ms between operations, and
+/// stop after `most` operations.
 fn with_many<N: Store>(
     size: usize,
     (clients, keys): (u32, u64),
@@ -116,10 +119,11 @@ fn scenarios<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
     [3, 3, 3, 3, 3, 5].map(of_size).concat()
 }
 
-/// The runs in which a server leads twice. Most have five servers, because among three, an entry that one follower has acknowledged is
-/// already on a majority.
+/// The runs in which a server leads twice. Most have five servers, because among three, an entry
+/// that one follower has acknowledged is already on a majority.
 fn comebacks<N: Store>() -> Vec<Scenario<N>> {
-    // Each key has five clients, because the check of many open appends to one key takes too long.
+    // Only five clients share a key, because checking many concurrent appends to one key takes too
+    // long.
     let of_size = |(size, keys, writes): (usize, u32, f64)| {
         let servers = &SERVERS[..size];
         let client = move |turn: &Turn<'_, N>| {
@@ -141,12 +145,13 @@ fn search<N: Store>() -> Search<N> {
         .without_encoding()
 }
 
-/// Answers to an earlier term arrive in a later one. These runs ask both sides anyway, so the probe asks nothing.
+/// Answers to an earlier term arrive in a later one. These runs ask both sides anyway, so the probe
+/// asks nothing.
 fn old_answers<N: Store>() -> Search<N> {
     Search::probing(|_, _| None).echoes_within(ms(1_000)).aiming_at_old_answers().without_encoding()
 }
 
-/// A long log; many clients.
+/// Returns scenarios with a long log, and scenarios with many clients.
 fn large_runs<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
     large(&[with_many(3, (4, 8), 60, 80), with_many(3, (30, 8), 700, 10)], mixes)
 }
@@ -176,7 +181,7 @@ fn echoing<N: Store>() -> Faults<N> {
     Faults { drop: 0.1, duplicate: 0.3, partition: 0.4, partition_for: ms(100)..ms(500), ..late }
 }
 
-/// The scenarios that a step runs in place of the given ones, such as one for each configuration of a design.
+/// Replaces a step's scenarios with others, such as one for each configuration of a design.
 pub type Vary<N> = fn(Vec<Scenario<N>>) -> Vec<Scenario<N>>;
 
 pub fn check_without_faults<N: Store>(t: &mut Test, vary: Vary<N>) {
@@ -220,7 +225,7 @@ pub fn check_budget<N: Store>(t: &mut Test) {
     t.cost("slowest operation with a crash, ms", slowest, 1_500.0, &[]);
 }
 
-/// Three servers without faults, and clients that hardly think.
+/// Returns three servers without faults, and clients that barely pause between operations.
 fn busy<N: Store>() -> Scenario<N> {
     with_clients(3, 60, 0.0)
 }
@@ -231,7 +236,7 @@ fn losing_a_server<N: Store>() -> Scenario<N> {
     with_clients(3, 200, 0.0).with_faults(faults.after(After::Answer, Strike::Crash, 0.05))
 }
 
-/// What one server alone would answer.
+/// The specification: how a single server would respond.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Texts;
 
@@ -271,7 +276,8 @@ impl Service for Texts {
     }
 }
 
-/// No `Append` has two effects. This follows from linearizability, but this report names the `Append` and shows its tries.
+/// Checks that no `Append` takes effect twice. Linearizability implies this, but this checker's
+/// report names the `Append` and shows its attempts.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct AtMostOnce;
 
@@ -318,7 +324,7 @@ impl<N: Store> Checker<N> for AtMostOnce {
 /// The last client of a story. The others append.
 const READER: u32 = 10;
 
-/// The clients of a story ask only when its plot says so.
+/// Returns a cluster for stories, whose clients only send a request when the plot tells them to.
 fn with_prompted<N: Store>(size: usize) -> Scenario<N> {
     (0..READER)
         .fold(cluster(size), |run, number| run.client(format!("client {number}"), |_| None))
@@ -327,8 +333,9 @@ fn with_prompted<N: Store>(size: usize) -> Scenario<N> {
         .retrying(Retries { most: 1, ..Retries::new(Texts::is_try_again) })
 }
 
-/// One bare majority follows another, and the two share only one server, which may restart in between. Leaders that are cut off collect
-/// entries, so the longest log is often not the newest. The last leader never comes back, and the others must go on with such logs.
+/// One bare majority follows another, and the two share only one server, which may restart in
+/// between. Leaders that are cut off collect entries, so the longest log is often not the newest.
+/// The last leader never comes back, and the others must go on with such logs.
 fn bare_majorities<N: Store>(story: &mut Story<N>) {
     let servers = story.nodes();
     let mut majority = servers.clone();
@@ -342,14 +349,16 @@ fn bare_majorities<N: Store>(story: &mut Story<N>) {
         let follower = story.one_of(&without(&majority, &[leader]));
         let stays = is_new && story.draw().chance(0.5);
         let shared = if stays { leader } else { follower };
-        // The minority joins the shared server. At first there is no minority, so other followers join.
+        // The minority joins the shared server. At first there is no minority, so other followers
+        // join.
         let candidates =
             [vec![shared], without(&servers, &majority), without(&majority, &[shared, leader])];
         majority = candidates.concat()[..=servers.len() / 2].to_vec();
         story.heal();
         story.separate(&majority, &without(&servers, &majority));
         if stays {
-            // The replaced leader must now overwrite its entries, and its acknowledgement commits this append.
+            // The replaced leader must now overwrite its entries, and its acknowledgment commits
+            // this append.
             append(story, leader);
             wait_for_answer(story, &majority, ms(200));
         } else {
@@ -370,8 +379,9 @@ fn bare_majorities<N: Store>(story: &mut Story<N>) {
     }
 }
 
-/// The old leader gets appends that it cannot commit, and the majority finds a new one. The clients wait for 300 ms before they bring their
-/// appends to the new leader, and until then, the old log can be the longer one.
+/// The old leader gets appends that it can't commit, while the majority elects a new one. The
+/// clients wait 300 ms before they retry at the new leader, so until then the old log can be the
+/// longer one.
 fn replace_leader<N: Store>(story: &mut Story<N>, old: Addr, majority: &[Addr]) -> Addr {
     let count = story.draw().below(7);
     // In some designs, a leader without a majority soon steps down.
@@ -383,7 +393,8 @@ fn replace_leader<N: Store>(story: &mut Story<N>, old: Addr, majority: &[Addr]) 
     new
 }
 
-/// The reader asks these servers in turn. The first that gives any client a value counts as the leader.
+/// The reader asks these servers in turn. The first that gives any client a value counts as the
+/// leader.
 fn find_leader<N: Store>(story: &mut Story<N>, servers: &[Addr]) -> Addr {
     for server in servers.iter().cycle().take(50) {
         // After the faults, Progress would demand an answer to the reader's only try.

@@ -23,13 +23,14 @@ node::cast! {
     /// The role of a node.
     pub enum Role;
 
-    /// The learner's.
+    /// The learner's node.
     Front(Box<Front>) { node: Front, config: Config, view: |_| () }
     /// Provided.
     Database(Database<Front>) { view: |_| () }
 }
 
-/// Three fronts and the database, without clients. Faults happen for 3 s, and clocks drift by up to 10 %.
+/// Three fronts and the database, without clients. Faults happen for 3 s, and clocks drift by up to
+/// 10%.
 pub fn shop() -> Scenario<Shop> {
     let config = Config { fronts: FRONTS.to_vec(), database: DATABASE };
     let add = |run: Scenario<Shop>, front: Addr| {
@@ -44,7 +45,8 @@ pub fn shop() -> Scenario<Shop> {
         .success(|ret| *ret != Ret::TryAgain)
 }
 
-/// Each item has a manager, and a shopper at each front. They think for at most these times between two operations.
+/// Gives each item a manager, and a shopper at each front. The arguments are the longest that they
+/// wait between operations.
 pub fn with_clients(shopper_ms: u64, manager_ms: u64) -> Scenario<Shop> {
     let retries = || Retries::new(|ret| *ret == Ret::TryAgain);
     let mut scenario = shop();
@@ -71,7 +73,8 @@ pub fn with_clients(shopper_ms: u64, manager_ms: u64) -> Scenario<Shop> {
     scenario
 }
 
-/// Each shopper asks for any of the items, and for item 0 most often. The managers come after the shoppers, and share the items.
+/// Each shopper asks for any of the items, and for item 0 most often. The managers come after the
+/// shoppers, and share the items.
 pub fn with_items(shoppers: u32, managers: u32, items: Item, think: u64) -> Scenario<Shop> {
     let retries = || Retries::new(|ret| *ret == Ret::TryAgain);
     let shopper = move |turn: &Turn<'_, Shop>| {
@@ -99,7 +102,7 @@ pub fn next_tag(turn: &Turn<'_, Shop>) -> Tag {
     Tag { version: turn.nth + 1, cents: 101 + turn.draw.again(1).below(800) }
 }
 
-/// Many items; many shoppers and managers at once.
+/// Returns one scenario with many items, and one with many concurrent shoppers and managers.
 pub fn busy() -> [Scenario<Shop>; 2] {
     [with_items(6, 8, 80, 30), with_items(36, 20, 20, 150)]
 }
@@ -125,12 +128,12 @@ pub fn search() -> Search<Shop> {
     probe.without_encoding().sharing(DATABASE).echoes_within(ms(900))
 }
 
-/// The three promises of safety.
+/// The three safety promises.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct Promises {
     /// For each item, the newest tag that the database has reported.
     stored: Map<Item, Tag>,
-    /// All tries of changes.
+    /// Every attempt to change a price.
     changes: Vec<OpId>,
 }
 

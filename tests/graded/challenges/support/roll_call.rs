@@ -37,7 +37,8 @@ pub fn servers(size: u32) -> Scenario<Server> {
     config.servers.iter().fold(run, add).success(|_| true)
 }
 
-/// Keeps what the servers of the verdict do, the messages to and from them, and the faults. Without a verdict, any two servers will do.
+/// Trims a trace down to the servers in the violation, their messages, and the faults. If there's
+/// no violation, any two servers will do.
 fn follow_two(recording: &Recording<'_, Server>, trace: &mut Trace) {
     if !recording.focused {
         return;
@@ -46,7 +47,7 @@ fn follow_two(recording: &Recording<'_, Server>, trace: &mut Trace) {
     let (all, mut messages) = (trace.events.len(), BTreeSet::new());
     trace.events.retain_mut(|event| {
         let is_followed = followed.contains(&event.n);
-        // A part of a server's changes would add up to fields that it never had.
+        // Replaying only some of a server's changes would show a state that it never had.
         if !is_followed {
             event.d = None;
         }
@@ -64,7 +65,8 @@ fn follow_two(recording: &Recording<'_, Server>, trace: &mut Trace) {
     trace.folded = all - trace.events.len();
 }
 
-/// Two clients ask random servers. One server stops forever in each run, so that "all are alive" passes no step.
+/// Returns a cluster in which two clients query random servers. One server stops forever in each
+/// run, so always answering "everyone is alive" doesn't pass any step.
 pub fn asked(size: u32, faults: Faults<Server>) -> Scenario<Server> {
     let client = move |turn: &Turn<'_, Server>| {
         let node = Addr(1 + turn.draw.again(1).below(size.into()) as u32);
@@ -94,7 +96,7 @@ pub fn polled(size: u32) -> Scenario<Server> {
 pub struct Promises {
     /// The latest change of each server that has ever crashed.
     changes: BTreeMap<Addr, Change>,
-    /// The end of the faults, in a run where they hide live servers for long.
+    /// When the faults end, in a run where they can hide live servers for a long time.
     healed: Option<SimTime>,
 }
 
@@ -105,12 +107,14 @@ enum Change {
 }
 
 impl Promises {
-    /// For runs with partitions and long pauses. Nothing is promised until the deadline after their end.
+    /// For runs with partitions and long pauses. Nothing is promised until the deadline after their
+    /// end.
     pub fn after_healing() -> Promises {
         Promises { healed: Some(SimTime::default() + FAULTS_FOR), ..Promises::default() }
     }
 
-    /// The sentence names two servers, however many there are.
+    /// Checks one response. A failure message only names two servers, no matter how large the
+    /// cluster is.
     fn check(&self, step: &Step<'_, Server>, dead: &BTreeSet<Addr>) -> Result<(), Violation> {
         let (asked, is_due) = (step.node, |time: SimTime| step.now.since(time) >= DEADLINE);
         let ago = |time| format!("{:.1} s ago", step.now.since(time).as_secs_f64());

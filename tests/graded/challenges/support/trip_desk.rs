@@ -35,15 +35,16 @@ node::cast! {
     /// The role of a node.
     pub enum Role;
 
-    /// The learner's.
+    /// The learner's node.
     Desk(Box<Desk>) { node: Desk, config: Config, view: View::Desk }
     /// Provided.
     Supplier(Supplier<Desk>) { config: BTreeSet<Trip>, view: View::Supplier }
-    /// Only in the step for a star.
+    /// Only used in the step that earns a star.
     Popular(Popular) { config: Places, view: View::Supplier }
 }
 
-/// A given supplier that has one place for each trip. When a hold or a booking ends, another traveller takes the place at once.
+/// A provided supplier that only has one place per trip. As soon as a hold or a booking ends,
+/// another traveler takes the place.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Popular(Supplier<Desk>);
 
@@ -107,7 +108,7 @@ pub fn agency() -> Scenario<Agency> {
     agency_with(Role::Supplier)
 }
 
-/// The same with [`Popular`] suppliers.
+/// Like [`agency`], but with [`Popular`] suppliers.
 pub fn popular_agency() -> Scenario<Agency> {
     agency_with(|sold_out| Role::Popular(Places { sold_out, all: TRIPS.collect() }))
 }
@@ -151,7 +152,8 @@ pub fn with_customers(mut scenario: Scenario<Agency>) -> Scenario<Agency> {
     scenario.retrying(Retries::new(|ret| *ret == Ret::TryAgain))
 }
 
-/// Queues of customers who think for at most `think` ms. Any earlier customer can come back.
+/// Queues of customers who wait at most `think` ms between operations. Any earlier customer can
+/// come back.
 pub fn with_queues(scenario: Scenario<Agency>, queues: u32, think: u64) -> Scenario<Agency> {
     let queue = move |turn: &Turn<'_, Agency>| {
         let (new, back) = (new_trip(turn)?, turn.draw.again(2).below(turn.nth) as usize);
@@ -164,7 +166,8 @@ pub fn with_queues(scenario: Scenario<Agency>, queues: u32, think: u64) -> Scena
         .retrying(Retries::new(|ret| *ret == Ret::TryAgain))
 }
 
-/// In a probe, the last customers of the first two queues come back. Each probe runs to the end, where the bookings are counted.
+/// In a probe, the last customers of the first two queues come back. Each probe runs to the end,
+/// where the bookings are counted.
 pub fn search() -> Search<Agency> {
     let probe = Search::probing(|turn, node| {
         turn.past().next().filter(|_| node == DESK && turn.client < 2).map(|call| call.op)
@@ -186,7 +189,8 @@ pub fn with_hasty_queue(scenario: Scenario<Agency>, name: &str) -> Scenario<Agen
     scenario.client(name, next).retrying(once)
 }
 
-/// The statuses of a trip's orders at a supplier; `None` if the supplier is down or in the middle of a step.
+/// The statuses of a trip's orders at a supplier; `None` if the supplier is down or in the middle
+/// of a step.
 fn orders<'s>(step: &Step<'s, Agency>, supplier: Addr, trip: Trip) -> Option<&'s [Status]> {
     let View::Supplier(orders) = step.view(supplier)? else {
         return None;
@@ -203,10 +207,11 @@ fn bookings(orders: &[Status]) -> usize {
     orders.iter().filter(|status| **status == Status::Booked).count()
 }
 
-/// The four promises of safety.
+/// The four safety promises.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Promises {
-    /// A trip that is first asked for from this time on may be refused only if a supplier is sold out.
+    /// A trip that is first asked for from this time on may be refused only if a supplier is sold
+    /// out.
     pub calm: Duration,
 }
 
@@ -273,7 +278,7 @@ fn all_or_nothing(step: &Step<'_, Agency>, book: &Book<'_>) -> Result<(), Violat
     Err(Violation::new("AllOrNothing", text).at([DESK]).about([book.id()]))
 }
 
-/// The number of cancelled bookings at all suppliers.
+/// The number of canceled bookings at all suppliers.
 pub fn fees(step: &Step<'_, Agency>) -> usize {
     let fees = |(_, view): (Addr, &View)| match view {
         View::Supplier(orders) => {

@@ -26,7 +26,7 @@ node::cast! {
     /// The role of a node.
     pub enum Role;
 
-    /// The learner's.
+    /// The learner's node.
     Server(Box<Server>) { node: Server, config: Config, view: |_| Vec::new() }
     /// Provided.
     Service(ViewService<Server>) { view: |confirmed| confirmed }
@@ -46,7 +46,7 @@ pub fn store() -> Scenario<Store> {
         .success(|ret| *ret != Ret::TryAgain)
 }
 
-/// An `Add` with the chance `writes`, and otherwise a `Get`.
+/// An `Add` with probability `writes`, and otherwise a `Get`.
 pub fn operation(turn: &Turn<'_, Store>, keys: u64, writes: f64) -> Op {
     let request = RequestId { client: turn.client, number: turn.nth };
     let key = turn.draw.again(1).below(keys) as Key;
@@ -56,7 +56,8 @@ pub fn operation(turn: &Turn<'_, Store>, keys: u64, writes: f64) -> Op {
     }
 }
 
-/// The clients think for at most `think` ms. Most operations begin at the server that has answered last, which may be replaced by now.
+/// Returns a store whose clients wait at most `think` ms between operations. Most operations start
+/// at the server that responded last, which may have been replaced since.
 pub fn with_clients(clients: u32, keys: u64, think: u64) -> Scenario<Store> {
     let client = move |turn: &Turn<'_, Store>| {
         let last = turn.past().next().filter(|_| turn.draw.again(4).chance(0.7));
@@ -75,7 +76,7 @@ pub fn search() -> Search<Store> {
         .without_encoding()
 }
 
-/// What one server alone would answer.
+/// The specification: how a single server would respond.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Counters;
 
@@ -115,7 +116,8 @@ impl Service for Counters {
     }
 }
 
-/// All promises, for a run whose faults end at `calm`. Progress and ThreeCopies are due `within` this time after that.
+/// All promises, for a run whose faults end at `calm`. Progress and ThreeCopies are due `within`
+/// this time after that.
 pub fn promises(calm: Duration, within: Duration) -> (Linearizable<Counters>, Recovery) {
     let progress = Progress { invariant: "Progress", within };
     let due = Some(SimTime::default() + calm + within);

@@ -24,7 +24,8 @@ pub fn offices(vouchers: u32) -> Scenario<Office> {
         .success(|ret| matches!(ret, Ret::Voucher(_)))
 }
 
-/// Three queues, each of at most `most` customers. The customers of two queues go to office 1, and those of the third to any office.
+/// Three queues, each of at most `most` customers. The customers of two queues go to office 1, and
+/// those of the third to any office.
 pub fn with_customers(mut scenario: Scenario<Office>, most: u64) -> Scenario<Office> {
     for (queue, offices) in [&OFFICES[..1], &OFFICES[..1], &OFFICES].into_iter().enumerate() {
         scenario = scenario.client(format!("queue {queue}"), move |turn: &Turn<'_, Office>| {
@@ -43,7 +44,8 @@ pub fn with_customers(mut scenario: Scenario<Office>, most: u64) -> Scenario<Off
     scenario.retrying(Retries::new(|ret| *ret == Ret::TryAgain))
 }
 
-/// Most customers of these queues go to one office, and think for at most `think` ms. Any earlier customer can come back.
+/// Most customers of these queues go to one office, and wait at most `think` ms between operations.
+/// Any earlier customer can come back.
 pub fn with_queues(scenario: Scenario<Office>, queues: u32, think: u64) -> Scenario<Office> {
     let queue = move |turn: &Turn<'_, Office>| {
         let busiest = turn.calls().first().filter(|_| turn.draw.again(4).chance(0.6));
@@ -62,7 +64,8 @@ pub fn new_customer(turn: &Turn<'_, Office>) -> Op {
     Op::Take { customer: 1_000 * (u64::from(turn.client) + 1) + turn.nth }
 }
 
-/// A probe empties the offices, so that a voucher with two owners, or with none, shows. Some customers come back.
+/// A probe takes all remaining vouchers, which reveals any that has two owners or none. Some
+/// customers come back.
 pub fn search() -> Search<Office> {
     let probe = Search::probing(|turn, office| {
         let back = turn.past().filter(|call| call.node == office).nth(turn.draw.below(6) as usize);
@@ -71,7 +74,7 @@ pub fn search() -> Search<Office> {
     probe.without_encoding().asking_each(3).to_the_end(0.3)
 }
 
-/// The three promises of safety, for this number of vouchers.
+/// The three safety promises, for this number of vouchers.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Promises(pub u32);
 
@@ -103,7 +106,8 @@ impl Checker<Office> for Promises {
                 format!("there is no voucher {voucher}: voucher numbers must be below {}", self.0);
             return Err(Violation::new("NoVoucherTwice", text).about([new.id()]));
         }
-        // Each `NoneLeft` takes one customer out of those who may have a voucher, so it can expose an earlier one.
+        // Each `NoneLeft` rules out one more customer as a voucher's holder, so it can prove that
+        // an earlier `NoneLeft` was wrong.
         let refused = |take: &&Take<'_>| take.ret() == Some(&Ret::NoneLeft);
         if !refused(&new) {
             return Ok(());
@@ -134,7 +138,8 @@ fn contradiction(earlier: &Take<'_>, new: &Take<'_>) -> Result<(), Violation> {
 }
 
 impl Promises {
-    /// Enough other customers have a voucher, or still wait and may have one.
+    /// Checks that a `NoneLeft` is justified: enough other customers have a voucher, or are still
+    /// waiting and may have one.
     fn all_taken(&self, all: &[Take<'_>], refused: &Take<'_>) -> Result<(), Violation> {
         let before = all.iter().filter(|take| !refused.precedes(take));
         let mut holders: sim::Set<&Op> = before.map(Take::op).collect();
@@ -168,7 +173,8 @@ pub fn three_customers() -> Scope<Office> {
     Scope::new().client([take(0, 1)]).client([take(2, 2), take(1, 3)])
 }
 
-/// NoVoucherTwice for one voucher, and customers who ask once. It needs no history, so the explorer can check it.
+/// NoVoucherTwice for one voucher, and customers who ask once. It needs no history, so the explorer
+/// can check it.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct OneHolder(bool);
 

@@ -1,4 +1,5 @@
-//! [`Journal`]: the reads and writes behind a broken promise. Its words name each as `{teller} at {time}`, so a report points to it.
+//! [`Journal`] records the reads and writes that led to a broken promise. It describes each one as
+//! `{teller} at {time}`, which lets a report point to that step.
 
 use challenges::given::closing_time::{Account, Change, Find, Id, Msg, Row, Tag, Transfer};
 use node::Addr;
@@ -68,7 +69,7 @@ impl Journal {
         self.last(account, |it| matches!(it.change, Change::Commit(new) if new.transfer == id))
     }
 
-    /// A sentence about the transfer's two commits, if their timestamps differ.
+    /// Describes the transfer's two commits, if their timestamps differ.
     pub fn unequal_commits(&self, Transfer { id, from, to, .. }: Transfer) -> Option<String> {
         let debit = self.commit(from, id)?;
         let credit = self.commit(to, id)?;
@@ -90,8 +91,9 @@ impl Journal {
         self.last(account, |it| it.if_revision == lock.if_revision + 1)
     }
 
-    /// How far the transfer `id` was in the last row in which the teller has found this balance. `None` if it has found the balance
-    /// for several timestamps `since` the audit began, because the last row may then be another audit's.
+    /// Describes how far transfer `id` had gotten in the last row where the teller read this
+    /// balance. Returns `None` if the teller has read the balance for several timestamps `since`
+    /// the audit started, because the last row may then belong to another audit.
     pub fn read(
         &self,
         teller: Addr,
