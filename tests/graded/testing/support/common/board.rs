@@ -39,7 +39,7 @@ pub enum Response {
     Listed(Vec<Job>),
 }
 
-/// The number of the server's boot, and the number of the round since that boot.
+/// The server's boot count, and the round's number since that boot.
 pub type RoundId = (u32, u32);
 
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]

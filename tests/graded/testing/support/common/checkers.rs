@@ -70,7 +70,7 @@ pub fn accepts_histories(test: &mut Test, check: Check, duty: Duty, examples: &[
     test.check(alarm.is_none(), alarm.unwrap_or_default());
 }
 
-/// Fails with the first history that breaks a promise, but in which `check` doesn't find that.
+/// Fails with the first history whose broken promise `check` misses.
 #[track_caller]
 pub fn rejects_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
     test.check(duty.is_fair(check, examples), duty.does_not_count());
@@ -97,7 +97,8 @@ pub fn check_evidence(
     Err(format!("your checker says \"{message}\", but {problem}"))
 }
 
-/// The first complaint about one of the histories, without the jobs and calls that it doesn't need.
+/// Finds the first history that `complaint` objects to, removes the jobs and calls that don't
+/// matter, and returns the complaint about what's left.
 fn first(
     mut histories: impl Iterator<Item = Vec<Call>>,
     complaint: &dyn Fn(&[Call]) -> Option<String>,

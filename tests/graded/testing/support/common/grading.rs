@@ -19,7 +19,7 @@ pub const NO_FALSE_ALARM: &str = "NoFalseAlarm";
 pub const BUG_CAUGHT: &str = "BugCaught";
 pub const COVERAGE: &str = "Coverage";
 
-/// The runs that a suite gets on each broken board, and how many of them have to catch it.
+/// How many runs a suite gets on each broken board, and how many of them have to catch it.
 pub const RUNS: u64 = 100;
 pub const CATCHES: u64 = 3;
 /// With this many catches, a harmless change to the suite is unlikely to lose the board.
@@ -76,7 +76,7 @@ impl Checker<Server> for NoFalseAlarm {
     }
 }
 
-/// In how many runs each step on the way to a catch happened.
+/// Counts the runs that reached each step on the way to a catch.
 #[derive(Default, Debug)]
 pub struct Tally {
     pub runs: u64,
@@ -120,7 +120,7 @@ pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
     }
 }
 
-/// Says how safe a catch is.
+/// Describes the margin by which a board was caught.
 pub fn margin(&Tally { runs, caught, .. }: &Tally) -> String {
     if caught >= PLENTY {
         return format!("Caught in {caught} of the first {runs} runs.");

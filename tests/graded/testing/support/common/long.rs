@@ -75,7 +75,8 @@ impl Board {
     }
 }
 
-/// A copy in which one list has a job more or less, or one claim has the opposite response.
+/// Returns a copy in which one list has an extra or a missing job, or one claim has the opposite
+/// response.
 fn changed(original: &[Call], rolls: &mut Rolls) -> Vec<Call> {
     let mut history = original.to_vec();
     let known = Vec::from_iter(original.iter().filter_map(job_of));

@@ -11,7 +11,7 @@ use std::time::Duration;
 const MAX_TURNS: u64 = 60;
 pub const FAULTS_END: Duration = ms(2_000);
 const RUN_END: Duration = ms(3_000);
-/// It's long enough for the last call to time out.
+/// Extra time at the end of a run, long enough for the last call to time out.
 const LAST_RESPONSE: Duration = ms(400);
 
 pub type Check = fn(&[Call]) -> Result<(), Violation>;
@@ -44,7 +44,7 @@ impl Suite {
         self.run(version, run).history
     }
 
-    /// Makes run number `run`. That number is also the seed, under every seed key.
+    /// Performs run number `run`. That number is also the seed, regardless of the seed key.
     pub fn run(self, version: Version, run: u64) -> Run {
         let spec = RunSpec { seed: run, ..RunSpec::default() };
         let outcome = sim::run(&self.scenario(version, run), (), &spec);

@@ -93,8 +93,8 @@ pub struct Reach {
     happens: fn(&Moment<'_>) -> bool,
 }
 
-/// What happens in fewer than `enough` of `runs` runs on the correct boards. A suite `with_claims`
-/// only has to reach what involves a claim, because stage 2 covers the rest.
+/// Returns the situations that happen in fewer than `enough` of `runs` runs on the correct boards.
+/// If `with_claims` is set, only those that involve a claim count, because stage 2 covers the rest.
 pub fn rare(suite: Suite, with_claims: bool, runs: u64, enough: u64) -> Vec<Reach> {
     let reaches = |&(kinds, situation, happens): &Row| {
         kinds.iter().map(move |&kind| Reach { kind, situation, runs: 0, happens })
@@ -199,7 +199,8 @@ impl Moment<'_> {
         self.last_attempt().is_some_and(|last| self.run.servers[last] != self.server())
     }
 
-    /// A list is about every job.
+    /// Returns true if another client makes a concurrent call of this kind about the same job. If
+    /// this call is a list, any job counts.
     fn overlaps(&self, kind: Kind) -> bool {
         let call = self.call();
         self.run.history.iter().any(|other| {
