@@ -1,4 +1,5 @@
-//! [`Tally`]: a tiny machine for the scripts of stage 3. If one of them fails, the mistake is not in the learner's bank.
+//! [`Tally`] is a tiny state machine for stage 3's scripts. If one of them fails, the mistake isn't
+//! in the learner's bank.
 
 use serde::{Deserialize, Serialize};
 use shards::given::{Account, Group, Id, Input, Machine, Op, Out, Ret, ShardId};

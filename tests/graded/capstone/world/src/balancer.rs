@@ -1,4 +1,5 @@
-//! [`Balancer`]: sends each request to the passing shop that owns the request's show on a hash ring. It never retries.
+//! [`Balancer`] sends each request to the passing shop that owns the request's show on a hash ring.
+//! It never retries.
 
 use crate::address::Service;
 use crate::call::{Call, CallId, Reply};

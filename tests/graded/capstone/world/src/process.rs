@@ -1,4 +1,5 @@
-//! [`Process`]: a process of the shop as a node. It turns the calls of its tasks into messages, and messages into results.
+//! [`Process`] runs one of the shop's processes as a node. It turns its tasks' calls into messages,
+//! and the replies into results.
 
 use crate::address::{BALANCER, Service};
 use crate::call::{CallId, Reply};

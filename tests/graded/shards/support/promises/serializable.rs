@@ -1,4 +1,5 @@
-//! [`StrictlySerializable`]: checks the clients' history, and says which balance in a wrong response is impossible.
+//! [`StrictlySerializable`] checks the clients' history, and says which balance in a wrong response
+//! is impossible.
 
 use super::super::support::{Server, describe};
 use super::Ledger;
