@@ -65,6 +65,7 @@ pub fn with_unix_line_ends(bytes: &[u8]) -> Cow<'_, [u8]> {
 pub const TOP_LEVEL: [&str; 13] = [
     ".cargo",
     ".ci",
+    // Only releases up to 0.6 have this file, and `update` has to recognize it as ours.
     ".clippy.toml",
     ".gitignore",
     "Cargo.lock",

@@ -2,7 +2,8 @@
 //!
 //! Each connection carries one request: call [`Request::read`], and then [`Response::write`].
 //! There's no keep-alive and no chunked encoding. Any website can make a browser send requests to
-//! localhost, so servers should check [`Request::has_local_host`] and [`Request::is_same_origin_post`].
+//! localhost, so servers should check [`Request::has_local_host`] and
+//! [`Request::is_same_origin_post`].
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
