@@ -35,13 +35,16 @@ document() {
 describe() {
     local file
     find "$work/$1"/{labs,tests/sim} -name '*.rs' -exec sed -i '/^ *#\[doc(hidden)\]$/d' {} +
+    # Only `sim::internal` isn't promised, so it stays hidden.
+    sed -i 's/^pub mod internal;$/#[doc(hidden)] &/' "$work/$1/tests/sim/src/lib.rs"
     rm -rf "$build/doc"
     document "$1" --all-features --package node --package services --package sim
     # A lab's other features add no public item, and would compile the dependencies of its server.
     document "$1" --package '*-lab'
     mkdir "$work/$1/api"
     for file in "$build"/doc/*.json; do
-        jq -c '.index |= map_values(.attrs |= map(select(tostring | test("#\\[doc\\(.*\\bhidden\\b") | not)))' \
+        jq -c '.index |= map_values(if .name == "internal" and .inner.module then . else
+                .attrs |= map(select(tostring | test("#\\[doc\\(.*\\bhidden\\b") | not)) end)' \
             "$file" >"$work/$1/api/${file##*/}"
     done
 }
@@ -80,6 +83,7 @@ check_planted() {
     echo '#[doc(hidden)] pub fn planted_hidden() {}' >>"$tree/tests/sim/src/lib.rs"
     echo 'pub fn planted_in_hidden_module() {}' >>"$tree/tests/sim/src/time.rs"
     sed -i '1i #![doc(hidden)]' "$tree/tests/sim/src/time.rs"
+    echo 'pub fn planted_in_internal() {}' >>"$tree/tests/sim/src/internal.rs"
     for lab in $(bash tests/proofs/scripts/labs.sh); do
         item=in_${lab//-/_}
         items+=("$item")
@@ -94,6 +98,9 @@ check_planted() {
     for item in "${items[@]}"; do
         grep -w "planted_$item" "$work/removed.log" || fail "the removal of planted_$item was not reported"
     done
+    if grep -w planted_in_internal "$work/removed.log"; then
+        fail "removing an item from sim::internal was refused"
+    fi
 }
 
 working_tree | unpack current
