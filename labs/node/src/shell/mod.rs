@@ -213,7 +213,7 @@ impl<N: Node> Shell<N> {
         let mut machine = self.inner.machine.borrow_mut();
         // A stopped node must not open new connections.
         if machine.failed.is_none() {
-            machine.peers.reach(to, socket);
+            machine.peers.set_address(to, socket);
         }
     }
 

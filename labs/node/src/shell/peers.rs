@@ -60,7 +60,7 @@ struct Peer {
     socket: String,
     queue: mpsc::Sender<Frame>,
     /// Has one permit for each unused byte of [`MAX_QUEUED_BYTES`].
-    bytes: Arc<Semaphore>,
+    budget: Arc<Semaphore>,
 }
 
 /// An encoded message, and its share of [`MAX_QUEUED_BYTES`], which is released on drop.
@@ -75,14 +75,14 @@ pub(super) fn connect_all(config: &ShellConfig) -> Peers {
         cluster: Rc::default(),
     };
     for (addr, socket) in &config.peers {
-        peers.reach(*addr, Some(socket));
+        peers.set_address(*addr, Some(socket));
     }
     peers
 }
 
 impl Peers {
     /// Sets the socket of the peer `addr`, or removes the peer if `socket` is `None`.
-    pub fn reach(&mut self, addr: Addr, socket: Option<&str>) {
+    pub fn set_address(&mut self, addr: Addr, socket: Option<&str>) {
         let known = self.queues.get(&addr).map(|peer| peer.socket.as_str());
         if addr == self.me || known == socket {
             return;
@@ -99,13 +99,13 @@ impl Peers {
                 cluster: Rc::clone(&self.cluster),
             };
             tokio::task::spawn_local(link.keep_connected(frames));
-            let bytes = Arc::new(Semaphore::new(MAX_QUEUED_BYTES));
+            let budget = Arc::new(Semaphore::new(MAX_QUEUED_BYTES));
             self.queues.insert(
                 addr,
                 Peer {
                     socket,
                     queue,
-                    bytes,
+                    budget,
                 },
             );
         }
@@ -113,26 +113,23 @@ impl Peers {
 
     /// Queues a message, or drops it if the peer is unknown or its queue is full.
     pub fn send(&self, to: Addr, msg: &impl Data) {
-        let Some(Peer { queue, bytes, .. }) = self.queues.get(&to) else {
+        let Some(Peer { queue, budget, .. }) = self.queues.get(&to) else {
             return;
         };
-        let mut frame = match postcard::to_extend(msg, vec![0; 4]) {
+        let frame = match encode_frame(msg) {
             Ok(frame) => frame,
             Err(err) => {
-                return eprintln!(
-                    "dropped a message to {to}, because postcard can't encode it: {err}"
-                );
+                eprintln!("dropped a message to {to}, because postcard can't encode it: {err}");
+                return;
             }
         };
-        let len = (frame.len() - 4) as u32;
-        frame[..4].copy_from_slice(&len.to_le_bytes());
 
         let counted = if frame.len() > MAX_SHORT_FRAME_BYTES {
             frame.len().min(MAX_QUEUED_BYTES)
         } else {
             0
         };
-        if let Ok(permit) = Arc::clone(bytes).try_acquire_many_owned(counted as u32) {
+        if let Ok(permit) = Arc::clone(budget).try_acquire_many_owned(counted as u32) {
             let _lost = queue.try_send((frame, permit));
         }
     }
@@ -145,6 +142,14 @@ impl Peers {
     pub fn close(&mut self) {
         self.queues.clear();
     }
+}
+
+fn encode_frame(msg: &impl Data) -> postcard::Result<Vec<u8>> {
+    const PREFIX_LEN: usize = size_of::<u32>();
+    let mut frame = postcard::to_extend(msg, vec![0; PREFIX_LEN])?;
+    let body_len = (frame.len() - PREFIX_LEN) as u32;
+    frame[..PREFIX_LEN].copy_from_slice(&body_len.to_le_bytes());
+    Ok(frame)
 }
 
 fn write_status(bytes: &mut Vec<u8>, cluster: ClusterNumber) {
@@ -178,7 +183,7 @@ mod tests {
         let peer = Peer {
             socket: String::new(),
             queue,
-            bytes: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
+            budget: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
         };
         let mut peers = connect_all(&ShellConfig::new(Addr(1)));
         peers.queues.insert(Addr(2), peer);
