@@ -314,6 +314,7 @@ impl Session {
         let mut portal = self.portals.remove(name).ok_or_else(|| no_portal(name))?;
         let Some(plan) = portal.plan.clone() else {
             out.put(&Reply::EmptyQueryResponse);
+            self.portals.insert(name.into(), portal);
             return Ok(());
         };
 

@@ -200,6 +200,42 @@ fn a_portal_gives_as_many_rows_as_are_asked_for() {
 }
 
 #[test]
+fn an_empty_portal_lasts_until_its_transaction_ends() {
+    paused(async {
+        let mut client = connect(&server()).await;
+        let parse = Request::Parse {
+            name: "",
+            sql: "",
+            types: vec![],
+        };
+        let bind = Request::Bind {
+            portal: "p",
+            statement: "",
+            formats: vec![],
+            values: vec![],
+            results: vec![],
+        };
+        let execute = Request::Execute {
+            portal: "p",
+            rows: 0,
+        };
+        let describe = Request::Describe(Target::Portal("p"));
+
+        client.send(&[parse, bind, execute.clone()]).await;
+        client
+            .send(&[describe, execute.clone(), Request::Sync])
+            .await;
+        assert_eq!(
+            client.answers().await,
+            "ParseComplete | BindComplete | EmptyQueryResponse | NoData | EmptyQueryResponse | idle"
+        );
+
+        client.send(&[execute, Request::Sync]).await;
+        assert_eq!(client.answers().await, "ERROR 34000 | idle");
+    });
+}
+
+#[test]
 fn a_session_is_the_same_wherever_its_bytes_are_cut() {
     paused(async {
         let mut bytes = BytesMut::new();
