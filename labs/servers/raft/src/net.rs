@@ -247,7 +247,10 @@ async fn serve(
     }
     // This ends the streams, but lets other requests finish.
     let _ = close.send(true);
-    let _ = timeout(DRAIN_TIMEOUT, &mut grpc).await;
+    // If `select!` already took the task's result, polling its handle again would panic.
+    if !grpc.is_finished() {
+        let _ = timeout(DRAIN_TIMEOUT, &mut grpc).await;
+    }
     grpc.abort();
     let stopped = shell.shutdown().await;
     result.and(stopped.map_err(NetError::from))

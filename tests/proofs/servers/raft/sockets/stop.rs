@@ -2,6 +2,7 @@
 
 use crate::cluster::{folder, get, leader, local, members, put, settled};
 use crate::watches::Watches;
+use raft_server::net::NetError;
 use std::collections::BTreeMap;
 use tokio::task::JoinSet;
 use tonic::Code;
@@ -110,4 +111,15 @@ fn all_stop_and_start_again_with_what_they_had() {
             }
         });
     }
+}
+
+#[test]
+fn a_member_whose_grpc_task_dies_stops_with_an_error() {
+    local(async {
+        // The gRPC task panics as it starts, because a semaphore can't have this many permits.
+        let mut cluster = members(1, |config| config.max_clients = usize::MAX).await;
+
+        let result = cluster.remove(0).ended().await;
+        assert!(matches!(result, Err(NetError::Clients(_))), "{result:?}");
+    });
 }
