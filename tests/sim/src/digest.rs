@@ -1,7 +1,7 @@
 //! A hash that's the same in every process and build. We use it to check that two runs are
 //! identical, and to derive keys from names and timers.
 
-use crate::key::mix;
+use crate::key::{GOLDEN_GAMMA, mix};
 use std::hash::Hasher;
 
 /// A portable hasher. It's too slow for hash tables, because every number costs a call to [`mix`].
@@ -11,7 +11,7 @@ pub(crate) struct Digest(u64);
 impl Digest {
     #[inline]
     pub(crate) fn add(&mut self, n: u64) {
-        self.0 = mix(self.0 ^ n).wrapping_add(0x9e37_79b9_7f4a_7c15);
+        self.0 = mix(self.0 ^ n).wrapping_add(GOLDEN_GAMMA);
     }
 
     pub(crate) fn value(self) -> u64 {

@@ -51,6 +51,21 @@ impl File {
         }
     }
 
+    fn copy_durable(&self) -> Content {
+        self.durable().map(|bytes| Arc::new(bytes.to_vec()))
+    }
+
+    fn visible_len(&self) -> u64 {
+        self.view.as_ref().map_or(0, |view| view.len() as u64)
+    }
+
+    fn mark_view_durable(&mut self) {
+        self.durable = match &self.view {
+            Some(content) => Durable::OfView(content.len()),
+            None => Durable::Absent,
+        };
+    }
+
     fn write(&mut self, op: &DiskOp) {
         self.ahead += 1;
         if let Durable::OfView(len) = self.durable {
@@ -67,10 +82,7 @@ impl File {
     fn sync(&mut self) {
         if self.ahead == 0 {
             self.pending.clear();
-            self.durable = match &self.view {
-                Some(content) => Durable::OfView(content.len()),
-                None => Durable::Absent,
-            };
+            self.mark_view_durable();
             return;
         }
 
@@ -85,11 +97,30 @@ impl File {
             return;
         }
 
-        let mut content = self.durable().map(|bytes| Arc::new(bytes.to_vec()));
+        let mut content = self.copy_durable();
         for op in self.pending.drain(..) {
             op.apply(&mut content);
         }
         self.set_durable(content);
+    }
+
+    /// Resets both images to the durable bytes plus the pending writes that are `kept`.
+    fn crash(&mut self, kept: Kept) {
+        let mut content = self.copy_durable();
+        for op in self.pending.iter().take(kept.whole) {
+            op.apply(&mut content);
+        }
+        if let Some(DiskOp::Append(bytes)) = self.pending.get(kept.whole)
+            && kept.torn > 0
+        {
+            let torn = &bytes[..kept.torn.min(bytes.len())];
+            DiskOp::Append(torn.into()).apply(&mut content);
+        }
+
+        self.pending.clear();
+        self.ahead = 0;
+        self.view = content;
+        self.mark_view_durable();
     }
 
     fn set_durable(&mut self, content: Content) {
@@ -148,6 +179,14 @@ impl Kept {
         whole: usize::MAX,
         torn: 0,
     };
+}
+
+/// Looks up what a crash keeps of `file`. A file that isn't listed only keeps what was synced.
+pub(crate) fn kept_for(files: &[(FileName, Kept)], file: &str) -> Kept {
+    files
+        .iter()
+        .find(|(name, _)| **name == *file)
+        .map_or(Kept::SYNCED, |(_, kept)| *kept)
 }
 
 /// One node's files.
@@ -224,10 +263,9 @@ impl Disk {
             Some(file) => file,
             None => self.files.entry(name.clone()).or_default(),
         };
-        let before = file.view.as_ref().map_or(0, |view| view.len() as u64);
+        let old_len = file.visible_len();
         file.write(op);
-        let after = file.view.as_ref().map_or(0, |view| view.len() as u64);
-        self.used = self.used + after - before;
+        self.used = self.used + file.visible_len() - old_len;
     }
 
     /// Makes a visible write pending. From now on, a crash may keep it.
@@ -252,8 +290,7 @@ impl Disk {
     /// though reads still see them and a later sync succeeds.
     pub fn lose_pending(&mut self, name: &FileName) {
         if let Some(file) = self.files.get_mut(name) {
-            let durable = file.durable().map(|bytes| Arc::new(bytes.to_vec()));
-            file.set_durable(durable);
+            file.set_durable(file.copy_durable());
             file.pending.clear();
             // After the failed sync, a later sync must not mark the whole view as durable.
             file.ahead = file.ahead.saturating_add(1);
@@ -274,27 +311,8 @@ impl Disk {
             } else {
                 keep(name, &file.pending)
             };
-
-            let mut content = file.durable().map(|bytes| Arc::new(bytes.to_vec()));
-            let mut pending = file.pending.drain(..);
-            for op in pending.by_ref().take(kept.whole) {
-                op.apply(&mut content);
-            }
-            if let Some(DiskOp::Append(bytes)) = pending.next()
-                && kept.torn > 0
-            {
-                let torn = &bytes[..kept.torn.min(bytes.len())];
-                DiskOp::Append(torn.into()).apply(&mut content);
-            }
-            drop(pending);
-
-            file.ahead = 0;
-            self.used += content.as_ref().map_or(0, |view| view.len() as u64);
-            file.durable = match &content {
-                Some(bytes) => Durable::OfView(bytes.len()),
-                None => Durable::Absent,
-            };
-            file.view = content;
+            file.crash(kept);
+            self.used += file.visible_len();
         }
         self.files.retain(|_, file| !file.is_gone());
     }

@@ -4,6 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 use std::{fs, io, thread};
 
+const MAX_RETRIES: u32 = 100;
+const RETRY_DELAY: Duration = Duration::from_millis(20);
+
 /// Writes `text` to `temp_path` and renames that to `path`, so that a reader never sees a partial
 /// file.
 ///
@@ -12,10 +15,10 @@ use std::{fs, io, thread};
 pub fn replace(path: &Path, temp_path: &Path, text: &str) -> io::Result<()> {
     fs::write(temp_path, text)?;
 
-    let retries = if cfg!(windows) { 100 } else { 0 };
+    let retries = if cfg!(windows) { MAX_RETRIES } else { 0 };
     for _ in 0..retries {
         match fs::rename(temp_path, path) {
-            Err(error) if may_be_in_use(&error) => thread::sleep(Duration::from_millis(20)),
+            Err(error) if may_be_in_use(&error) => thread::sleep(RETRY_DELAY),
             result => return result,
         }
     }

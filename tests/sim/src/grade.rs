@@ -19,7 +19,7 @@ use crate::explore::Scope;
 use crate::judge::Costs;
 use crate::key::print_keys;
 use crate::panics;
-use crate::protocol::{BACKTRACE, Cost, DEFAULT_SEEDS, Verdict};
+use crate::protocol::{BACKTRACE, Cost, DEFAULT_SEEDS, Record, Verdict};
 use crate::regress::{self, Regression, Regressions};
 use crate::report::{Channel, Settings};
 use crate::runs::Failure;
@@ -93,7 +93,8 @@ struct Ended;
 pub fn grade(invariant: &'static str, body: impl FnOnce(&mut Test)) {
     // A `Box<dyn FnOnce>` would be simpler, but it makes each test take much longer to compile.
     let mut body = Some(body);
-    run(invariant, true, &mut |test| {
+    let is_required = true;
+    run(invariant, is_required, &mut |test| {
         if let Some(body) = body.take() {
             body(test)
         }
@@ -105,7 +106,8 @@ pub fn grade(invariant: &'static str, body: impl FnOnce(&mut Test)) {
 /// finished lab has no failing tests.
 #[track_caller]
 pub fn star(invariant: &'static str, mut body: fn(&mut Test)) {
-    run(invariant, !regress::is_learners_code(), &mut body);
+    let is_required = !regress::is_learners_code();
+    run(invariant, is_required, &mut body);
 }
 
 /// Runs `body` and reports the result. This isn't generic, because a lab has more than a hundred
@@ -143,9 +145,20 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
     let _watchdog = (channel.is_none() && limit > 0)
         .then(|| Watchdog::start(test.settings.test.clone(), limit));
     let result = panics::catch(|| body(&mut test));
-    let stray = panics::first_stray(channel.is_some());
+    // Under `cargo lab`, this is the process's only test, so other threads' panics are its own.
+    let stray = if channel.is_some() {
+        panics::first_in_process()
+    } else {
+        panics::first_in_thread()
+    };
 
-    let record = test.verdict(result.err(), stray, location).shortened();
+    let record = test.into_record(result.err(), stray, location).shortened();
+    report(record, channel, is_required);
+}
+
+/// Sends the result to `cargo lab`, or prints a failure if there's no `channel`. Unwinds if the
+/// Rust test should fail.
+fn report(record: Record, channel: Option<Channel>, is_required: bool) {
     let passed = record.outcome == Verdict::Passed;
     let text = record.describe();
     let backtrace = record.location.as_deref().and_then(panics::backtrace_at);
@@ -210,9 +223,7 @@ impl Test {
         let result = panics::catch_expected(code);
         match result {
             Ok(_) => self.fail("this should have panicked, but didn't".to_string()),
-            Err(panic) if panic.is_our_bug() => {
-                self.end_as(Failed::from_panic(String::new(), &panic))
-            }
+            Err(panic) if panic.is_our_bug() => self.end_as(Failed::from_panic("", &panic)),
             Err(panic) => match panic.todo() {
                 Some(task) => self.end(Verdict::Todo, task.to_string()),
                 None => panic.message,
@@ -269,7 +280,7 @@ impl Test {
         match (played.value, played.failure) {
             (Some(()), None) => {}
             (_, Some(failure)) => {
-                let mut failed = Failed::from_failure(&failure, None);
+                let mut failed = Failed::from_failure(&failure);
                 failed.location = failure
                     .panic
                     .and_then(|panic| panic.location)
@@ -304,7 +315,7 @@ impl Test {
         self.traced = true;
 
         if let Some(failure) = failure {
-            let mut failed = Failed::from_failure(&failure, None);
+            let mut failed = Failed::from_failure(&failure);
             failed.location = failed.location.or(Some(location));
             if let Some(run_name) = run_name {
                 failed.message += &format!(" ({run_name})");
@@ -404,7 +415,7 @@ impl Test {
     /// Ends the test with a failed random run, and records that run as a regression.
     #[track_caller]
     fn fail_with_shrunk(&mut self, lab: &str, shrunk: Shrunk, trace: Option<&Trace>) -> ! {
-        let mut failed = Failed::from_failure(&shrunk.failure, Some(&shrunk));
+        let mut failed = Failed::from_shrunk(&shrunk);
         self.events = trace.map(|trace| trace.events.len());
         if failed.location.is_none() {
             failed.location = Some(caller_location());
@@ -438,13 +449,8 @@ impl Test {
     #[track_caller]
     fn end(&mut self, verdict: Verdict, message: String) -> ! {
         self.end_as(Failed {
-            verdict,
-            invariant: self.invariant.to_string(),
-            message,
             location: Some(caller_location()),
-            seed: None,
-            kept: Vec::new(),
-            original_faults: 0,
+            ..Failed::new(verdict, self.invariant, &message)
         })
     }
 

@@ -19,6 +19,12 @@ pub(crate) use tag::Tag;
 /// The version of everything that a recorded seed depends on.
 pub const KIT_VERSION: u32 = 2;
 
+/// The increment of SplitMix64, which is 2^64 divided by the golden ratio.
+pub(crate) const GOLDEN_GAMMA: u64 = 0x9e37_79b9_7f4a_7c15;
+
+/// The value of [`FaultKey::a`] that distinguishes a story's `scene` key from a search's.
+const STORY: u32 = 1_000;
+
 /// Scrambles the bits of a number, using the finalizer of SplitMix64.
 #[inline]
 pub const fn mix(x: u64) -> u64 {
@@ -45,7 +51,7 @@ impl Draw {
     #[inline]
     pub const fn key(kind: u8, a: u32, b: u32, n: u64) -> u64 {
         let target = ((kind as u64) << 56) ^ ((a as u64) << 28) ^ (b as u64);
-        mix(target.wrapping_add(0x9e37_79b9_7f4a_7c15)).wrapping_add(n)
+        mix(target.wrapping_add(GOLDEN_GAMMA)).wrapping_add(n)
     }
 
     /// Returns all 64 bits.
@@ -63,9 +69,7 @@ impl Draw {
     /// Derives an independent draw for each value of `which`.
     #[inline]
     pub const fn again(self, which: u64) -> Self {
-        Draw(mix(self
-            .0
-            .wrapping_add(which.wrapping_mul(0x9e37_79b9_7f4a_7c15))))
+        Draw(mix(self.0.wrapping_add(which.wrapping_mul(GOLDEN_GAMMA))))
     }
 
     /// Returns true with the given probability.
@@ -190,7 +194,7 @@ impl FaultKey {
 
     /// Returns the key that marks a run as a [story](crate::judge::Story) in this part of its test.
     pub(crate) const fn story(part: u64) -> Self {
-        FaultKey::node(FaultKind::Scene, 1_000, part)
+        FaultKey::node(FaultKind::Scene, STORY, part)
     }
 
     pub(crate) fn is_story(&self) -> bool {

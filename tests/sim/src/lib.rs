@@ -96,44 +96,38 @@
 // node's type for a label or a run therefore leaves the rest of its work to a non-generic function,
 // and generic code avoids B-trees and the standard library's sorts.
 
-mod assumption;
-mod breadcrumb;
 pub mod call;
+pub mod example;
+pub mod explore;
+pub mod fault;
+pub mod history;
+pub mod judge;
+pub mod linear;
+pub mod prelude;
+pub mod txn;
+
+// Tests get what they need from these through the re-exports below. The rest is for the workbook's
+// own labs and tools.
 #[doc(hidden)]
 pub mod check;
-mod clock;
-mod digest;
 #[doc(hidden)]
 pub mod disk;
 #[doc(hidden)]
 pub mod drift;
-mod erased;
-pub mod example;
-pub mod explore;
-pub mod fault;
 #[doc(hidden)]
 pub mod files;
 #[doc(hidden)]
 pub mod grade;
-pub mod history;
 #[doc(hidden)]
 pub mod interactive;
 #[doc(hidden)]
 pub mod internal;
-pub mod judge;
 #[doc(hidden)]
 pub mod key;
-pub mod linear;
 #[doc(hidden)]
 pub mod machine;
-mod name;
-mod panics;
-pub mod prelude;
-mod printed;
-mod protocol;
 #[doc(hidden)]
 pub mod regress;
-mod report;
 #[doc(hidden)]
 pub mod runs;
 #[doc(hidden)]
@@ -146,7 +140,6 @@ pub mod shared;
 pub mod shrink;
 #[doc(hidden)]
 pub mod small;
-mod sort;
 #[doc(hidden)]
 pub mod success;
 #[doc(hidden)]
@@ -155,7 +148,18 @@ pub mod swarm;
 pub mod time;
 #[doc(hidden)]
 pub mod trace;
-pub mod txn;
+
+mod assumption;
+mod breadcrumb;
+mod clock;
+mod digest;
+mod erased;
+mod name;
+mod panics;
+mod printed;
+mod protocol;
+mod report;
+mod sort;
 mod wire;
 mod world;
 

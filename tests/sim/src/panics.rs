@@ -18,6 +18,12 @@ use std::sync::{Mutex, Once};
 /// The start of the panic message when one of the simulator's self-checks fails.
 pub(crate) const OUR_BUG: &str = "this is a bug in the simulator, not in your code.";
 
+/// The start of the message of a `todo!`.
+const TODO_PREFIX: &str = "not yet implemented";
+
+/// Longer panic messages are truncated in traces and reports.
+const MAX_MESSAGE_BYTES: usize = 8 * 1024;
+
 /// A panic that was caught.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Panic {
@@ -30,7 +36,7 @@ pub struct Panic {
 impl Panic {
     /// Returns the name of the task if the panic came from a `todo!`.
     pub fn todo(&self) -> Option<&str> {
-        let text = self.message.strip_prefix("not yet implemented")?;
+        let text = self.message.strip_prefix(TODO_PREFIX)?;
         Some(text.strip_prefix(": ").unwrap_or(text))
     }
 
@@ -49,11 +55,13 @@ impl Panic {
 
     /// Returns text such as `, called from src/lib.rs:40`. It's empty unless this is the thread's
     /// latest panic and the program has line tables.
-    pub(crate) fn callers(&self) -> String {
-        BACKTRACE.with_borrow(|last| match (last, &self.location) {
-            (Some((Some(recorded_at), backtrace)), Some(location)) if recorded_at == location => {
-                let lines = frames::user_callers(&backtrace.to_string(), location);
-                lines
+    pub(crate) fn describe_callers(&self) -> String {
+        let Some(location) = &self.location else {
+            return String::new();
+        };
+        BACKTRACE.with_borrow(|last| match last {
+            Some(last) if last.location == self.location => {
+                frames::user_callers(&last.backtrace.to_string(), location)
                     .iter()
                     .map(|line| format!(", called from {line}"))
                     .collect()
@@ -73,34 +81,163 @@ impl Panic {
     }
 }
 
+/// A backtrace, and the `file:line` of the panic that it belongs to.
+struct PanicBacktrace {
+    location: Option<String>,
+    backtrace: Backtrace,
+}
+
 thread_local! {
     /// The number of active calls to [`catch`]. The hook doesn't print while there are any.
     static CATCH_DEPTH: Cell<u32> = const { Cell::new(0) };
+    /// Passes a panic's location from the hook to [`catch`].
     static LAST_IN_THREAD: RefCell<Option<Panic>> = const { RefCell::new(None) };
     static FIRST_IN_THREAD: RefCell<Option<Panic>> = const { RefCell::new(None) };
-    /// The location and the backtrace of this thread's last panic, if it was in a library or
-    /// `RUST_BACKTRACE` is set.
-    static BACKTRACE: RefCell<Option<(Option<String>, Backtrace)>> = const { RefCell::new(None) };
+    /// From the latest panic other than a `todo!`. It only has frames if the panic was in a library
+    /// or `RUST_BACKTRACE` is on.
+    static BACKTRACE: RefCell<Option<PanicBacktrace>> = const { RefCell::new(None) };
 }
 
-static HOOK: Once = Once::new();
 static FIRST_IN_PROCESS: Mutex<Option<Panic>> = Mutex::new(None);
 
 /// Whether the hook stays silent outside [`catch`] too.
 static IS_SILENT: AtomicBool = AtomicBool::new(false);
 
-/// Stops printing panics, on all threads. `cargo lab` gets the first one from the test's record
+/// Runs `code`, and returns its panic as an error instead of printing it. The panic still fails a
+/// graded test, unless you [`forgive`] it.
+pub(crate) fn catch<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
+    install();
+    CATCH_DEPTH.set(CATCH_DEPTH.get() + 1);
+    let result = panic::catch_unwind(AssertUnwindSafe(code));
+    CATCH_DEPTH.set(CATCH_DEPTH.get() - 1);
+    result.map_err(take_caught)
+}
+
+/// Like [`catch`], but the panic doesn't fail a graded test.
+pub(crate) fn catch_expected<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
+    let in_process = first_in_process();
+    let in_thread = first_in_thread();
+    let result = catch(code);
+
+    if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
+        *first = in_process;
+    }
+    FIRST_IN_THREAD.set(in_thread);
+    result
+}
+
+/// Takes the hook's record of the panic with this payload. `resume_unwind` bypasses the hook, so
+/// the record may be missing or stale. In that case, we only know the message.
+fn take_caught(payload: Box<dyn std::any::Any + Send>) -> Panic {
+    let message = payload_message(payload.as_ref());
+    match LAST_IN_THREAD.take() {
+        Some(last) if last.message == message => last,
+        _ => Panic {
+            message,
+            location: None,
+        },
+    }
+}
+
+/// Installs the panic hook, unless it's already installed.
+pub(crate) fn install() {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(|| {
+        let previous_hook = panic::take_hook();
+        panic::set_hook(Box::new(move |info| {
+            record(info);
+            if CATCH_DEPTH.get() == 0 && !IS_SILENT.load(Ordering::Relaxed) {
+                previous_hook(info);
+            }
+        }));
+    });
+}
+
+/// Stores a panic as the latest one, and as the first if there hasn't been another.
+fn record(info: &PanicHookInfo<'_>) {
+    let panic = Panic {
+        message: payload_message(info.payload()),
+        location: info.location().map(crate::trace::line_of),
+    };
+
+    if panic.todo().is_none() {
+        // For a panic in a library, the report needs the backtrace to point at the user's code.
+        let backtrace = if panic.is_in_library() {
+            Backtrace::force_capture()
+        } else {
+            Backtrace::capture()
+        };
+        BACKTRACE.set(Some(PanicBacktrace {
+            location: panic.location.clone(),
+            backtrace,
+        }));
+    }
+
+    update_first(&|first| {
+        first.get_or_insert_with(|| panic.clone());
+    });
+    LAST_IN_THREAD.with(|last| {
+        if let Ok(mut last) = last.try_borrow_mut() {
+            *last = Some(panic);
+        }
+    });
+}
+
+/// Applies `change` to the first panic of both the process and this thread. It skips one that's
+/// unavailable, because a panic inside the hook would abort the process.
+fn update_first(change: &dyn Fn(&mut Option<Panic>)) {
+    if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
+        change(&mut first);
+    }
+    FIRST_IN_THREAD.with(|first| {
+        if let Ok(mut first) = first.try_borrow_mut() {
+            change(&mut first);
+        }
+    });
+}
+
+/// Returns the first panic on any thread since [`reset`], even if it was caught.
+pub(crate) fn first_in_process() -> Option<Panic> {
+    FIRST_IN_PROCESS.lock().ok()?.clone()
+}
+
+/// Returns the first panic on this thread since [`reset`], even if it was caught.
+pub(crate) fn first_in_thread() -> Option<Panic> {
+    FIRST_IN_THREAD.with_borrow(Option::clone)
+}
+
+/// Forgets the first panic. A graded test calls this when it starts.
+pub(crate) fn reset() {
+    update_first(&|first| *first = None);
+}
+
+/// Forgets the panic of a node that stopped on purpose, so that it doesn't fail the test. An
+/// earlier panic still counts.
+pub(crate) fn forgive(panic: &Panic) {
+    update_first(&|first| {
+        if first.as_ref() == Some(panic) {
+            *first = None;
+        }
+    });
+}
+
+/// Stops printing panics, on all threads. `cargo lab` gets the failure from the test's report
 /// instead.
 pub(crate) fn silence() {
     IS_SILENT.store(true, Ordering::Relaxed);
 }
 
-/// Takes the backtrace of this thread's latest panic, if it happened at `location` and
+/// Takes this thread's recorded backtrace. Returns it if its panic happened at `location` and
 /// `RUST_BACKTRACE` is on.
 pub(crate) fn backtrace_at(location: &str) -> Option<Backtrace> {
-    let (recorded_at, backtrace) = BACKTRACE.take()?;
-    (recorded_at? == location && Backtrace::capture().status() == BacktraceStatus::Captured)
-        .then_some(backtrace)
+    let last = BACKTRACE.take()?;
+    if last.location? != location {
+        return None;
+    }
+
+    // The recorded backtrace may have been forced, so its own status doesn't tell us.
+    let is_enabled = Backtrace::capture().status() == BacktraceStatus::Captured;
+    is_enabled.then_some(last.backtrace)
 }
 
 /// Runs `code` without letting its panics replace the recorded backtrace.
@@ -111,127 +248,15 @@ pub(crate) fn keeping_backtrace<T>(code: impl FnOnce() -> T) -> T {
     result
 }
 
-/// Installs the panic hook, unless it's already installed.
-pub(crate) fn install() {
-    HOOK.call_once(|| {
-        let previous_hook = panic::take_hook();
-        panic::set_hook(Box::new(move |info| {
-            let recorded = describe(info);
-            if recorded.todo().is_none() {
-                let backtrace = if recorded.is_in_library() {
-                    Backtrace::force_capture()
-                } else {
-                    Backtrace::capture()
-                };
-                BACKTRACE.set(Some((recorded.location.clone(), backtrace)));
-            }
-
-            if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
-                first.get_or_insert_with(|| recorded.clone());
-            }
-            FIRST_IN_THREAD.with(|first_in_thread| {
-                if let Ok(mut first_in_thread) = first_in_thread.try_borrow_mut() {
-                    first_in_thread.get_or_insert_with(|| recorded.clone());
-                }
-            });
-            LAST_IN_THREAD.with(|last| {
-                if let Ok(mut last) = last.try_borrow_mut() {
-                    *last = Some(recorded);
-                }
-            });
-
-            if CATCH_DEPTH.get() == 0 && !IS_SILENT.load(Ordering::Relaxed) {
-                previous_hook(info);
-            }
-        }));
-    });
-}
-
-/// Returns the first panic since [`reset`], even if it was caught. Only pass `any_thread` if the
-/// process runs a single test.
-pub(crate) fn first_stray(any_thread: bool) -> Option<Panic> {
-    if any_thread {
-        return FIRST_IN_PROCESS.lock().ok().and_then(|first| first.clone());
-    }
-    FIRST_IN_THREAD.with(|first_in_thread| first_in_thread.borrow().clone())
-}
-
-/// Forgets the first panic. A graded test calls this when it starts.
-pub(crate) fn reset() {
-    if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
-        *first = None;
-    }
-    FIRST_IN_THREAD.with(|first_in_thread| first_in_thread.borrow_mut().take());
-}
-
-/// Forgets the panic of a node that stopped on purpose, so that it doesn't fail the test. Any other
-/// panic still counts.
-pub(crate) fn forgive(panic: &Panic) {
-    let clear_if_same = |recorded: &mut Option<Panic>| {
-        if recorded.as_ref() == Some(panic) {
-            *recorded = None;
-        }
-    };
-    if let Ok(mut first) = FIRST_IN_PROCESS.lock() {
-        clear_if_same(&mut first);
-    }
-    FIRST_IN_THREAD.with(|first_in_thread| clear_if_same(&mut first_in_thread.borrow_mut()));
-}
-
-/// Like [`catch`], but keeps [`first_stray`] from reporting the panic.
-pub(crate) fn catch_expected<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
-    let first = first_stray(true);
-    let first_in_thread = first_stray(false);
-    let result = catch(code);
-
-    if let Ok(mut slot) = FIRST_IN_PROCESS.lock() {
-        *slot = first;
-    }
-    FIRST_IN_THREAD.with(|slot| *slot.borrow_mut() = first_in_thread);
-    result
-}
-
-/// Runs `code`, and returns its panic as an error instead of printing it.
-pub(crate) fn catch<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
-    install();
-    CATCH_DEPTH.set(CATCH_DEPTH.get() + 1);
-    let result = panic::catch_unwind(AssertUnwindSafe(code));
-    CATCH_DEPTH.set(CATCH_DEPTH.get() - 1);
-    result.map_err(from_payload)
-}
-
-/// Returns the hook's record of this panic, or just the message if the record is of another one.
-fn from_payload(payload: Box<dyn std::any::Any + Send>) -> Panic {
-    let message = payload_message(payload.as_ref());
-    let last = LAST_IN_THREAD.with(|last| last.borrow_mut().take());
-    last.filter(|panic| panic.message == message)
-        .unwrap_or(Panic {
-            message,
-            location: None,
-        })
-}
-
-fn describe(info: &PanicHookInfo<'_>) -> Panic {
-    Panic {
-        message: payload_message(info.payload()),
-        location: info
-            .location()
-            .map(|location| normalize_location(format!("{}:{}", location.file(), location.line()))),
-    }
-}
-
 /// Converts backslashes to `/`, and removes everything up to the last `../`. The compiler reaches a
 /// learner's files, and some of the tests, through `../..`.
 pub(crate) fn normalize_location(location: String) -> String {
     let location = location.replace('\\', "/");
-    match location.rfind("../") {
-        Some(offset) => location[offset + 3..].to_string(),
+    match location.rsplit_once("../") {
+        Some((_, rest)) => rest.to_string(),
         None => location,
     }
 }
-
-/// Longer panic messages are truncated in traces and reports.
-const MAX_MESSAGE_BYTES: usize = 8 * 1024;
 
 fn payload_message(payload: &(dyn std::any::Any + Send)) -> String {
     let text = crate::internal::panic::message(payload).unwrap_or("a panic without a message");

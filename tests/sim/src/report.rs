@@ -182,20 +182,12 @@ impl Settings {
             title: env_text("LAB_TITLE"),
             lab: env_text("LAB_NAME"),
             bug: env_text("LAB_BUG"),
-            count: env_text("LAB_COUNT").is_some_and(|value| value != "0"),
+            count: env_flag("LAB_COUNT"),
             part: env_number("LAB_PART"),
-            takeover: env_text("LAB_TAKEOVER").map(|text| {
-                let mut numbers = text
-                    .split(',')
-                    .map(|part| part.parse().expect("LAB_TAKEOVER has whole numbers"));
-                Takeover {
-                    after: numbers.next().unwrap_or(0),
-                    choices: numbers.collect(),
-                }
-            }),
+            takeover: env_text("LAB_TAKEOVER").as_deref().map(parse_takeover),
             parts: 0,
-            whole: env_text("LAB_WHOLE").is_some_and(|value| value != "0"),
-            detailed: env_text("LAB_DETAILED").is_some_and(|value| value != "0"),
+            whole: env_flag("LAB_WHOLE"),
+            detailed: env_flag("LAB_DETAILED"),
         }
     }
 
@@ -328,11 +320,26 @@ fn env_text(name: &str) -> Option<String> {
     env::var(name).ok().filter(|value| !value.is_empty())
 }
 
+fn env_flag(name: &str) -> bool {
+    env_text(name).is_some_and(|value| value != "0")
+}
+
 fn env_number(name: &str) -> Option<u64> {
     env_text(name).map(|value| match value.parse() {
         Ok(n) => n,
         Err(_) => panic!("{name}={value:?} is not a whole number: use only digits"),
     })
+}
+
+/// Parses text such as `40,2,1`: after 40 events, the reader chooses offer 2 and then offer 1.
+fn parse_takeover(text: &str) -> Takeover {
+    let mut numbers = text
+        .split(',')
+        .map(|part| part.parse().expect("LAB_TAKEOVER has whole numbers"));
+    Takeover {
+        after: numbers.next().unwrap_or(0),
+        choices: numbers.collect(),
+    }
 }
 
 /// Folds any number of hexadecimal digits into 64 bits. Zero stays zero.

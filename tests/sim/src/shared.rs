@@ -8,6 +8,9 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+/// Marks an empty cache. A fingerprint that happens to be 0 is stored as 1.
+const NOT_HASHED: u64 = 0;
+
 /// A reference-counted value that's cloned on mutable access if it's shared. It caches its hash
 /// until the next mutable access.
 #[derive(Clone, Default)]
@@ -16,7 +19,7 @@ pub struct Shared<T>(Arc<Inner<T>>);
 #[derive(Default)]
 struct Inner<T> {
     value: T,
-    /// The value's fingerprint, or 0 if it hasn't been computed.
+    /// The value's fingerprint, or [`NOT_HASHED`].
     cached_hash: AtomicU64,
 }
 
@@ -24,7 +27,7 @@ impl<T: Clone> Clone for Inner<T> {
     fn clone(&self) -> Self {
         Inner {
             value: self.value.clone(),
-            cached_hash: AtomicU64::new(0),
+            cached_hash: AtomicU64::new(NOT_HASHED),
         }
     }
 }
@@ -39,14 +42,14 @@ impl<T> Deref for Shared<T> {
 impl<T: Clone> DerefMut for Shared<T> {
     fn deref_mut(&mut self) -> &mut T {
         let inner = Arc::make_mut(&mut self.0);
-        *inner.cached_hash.get_mut() = 0;
+        *inner.cached_hash.get_mut() = NOT_HASHED;
         &mut inner.value
     }
 }
 
 impl<T: PartialEq> PartialEq for Shared<T> {
-    fn eq(&self, copy: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &copy.0) || self.0.value == copy.0.value
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0) || self.0.value == other.0.value
     }
 }
 
@@ -55,7 +58,7 @@ impl<T: Eq> Eq for Shared<T> {}
 impl<T: Hash> Hash for Shared<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let hash = match self.0.cached_hash.load(Ordering::Relaxed) {
-            0 => {
+            NOT_HASHED => {
                 let hash = fingerprint(&self.0.value).max(1);
                 self.0.cached_hash.store(hash, Ordering::Relaxed);
                 hash

@@ -5,7 +5,7 @@
 //! first, and then the clients' operations. For a search, a last round removes individual faults
 //! from within its phases.
 
-use crate::check::{Checker, Violation};
+use crate::check::Checker;
 use crate::key::{FaultKey, FaultKind, Tag};
 use crate::runs::{Failure, Outcome, RunSpec, run_shared_with};
 use crate::scenario::Scenario;
@@ -83,8 +83,8 @@ struct Shrinker<'a> {
     run: &'a dyn Fn(&RunSpec) -> Replay,
     clients: u32,
     seed: u64,
-    /// The [signature](signature_of) of the original failure.
-    signature: (String, bool, Option<String>),
+    /// The signature of the original failure.
+    signature: Signature,
     /// The keys of the smallest failing run so far.
     best: Vec<FaultKey>,
     failure: Failure,
@@ -96,19 +96,24 @@ struct Shrinker<'a> {
     max_handlers: u64,
 }
 
-/// Returns what has to stay the same while a failure shrinks: the invariant, whether the checker
-/// gave up, and the location of a panic. The location matters because all panics break the same
-/// invariant.
-fn signature_of(failure: &Failure) -> (String, bool, Option<String>) {
-    let Violation {
-        invariant, unknown, ..
-    } = &failure.violation;
-    let panic = failure.panic.as_ref();
-    (
-        invariant.clone(),
-        *unknown,
-        panic.and_then(|panic| panic.location.clone()),
-    )
+/// What has to stay the same while a failure shrinks.
+#[derive(PartialEq)]
+struct Signature {
+    invariant: String,
+    checker_gave_up: bool,
+    /// This distinguishes the panics of handlers, which all break the same invariant.
+    panic_location: Option<String>,
+}
+
+fn signature_of(failure: &Failure) -> Signature {
+    Signature {
+        invariant: failure.violation.invariant.clone(),
+        checker_gave_up: failure.violation.unknown,
+        panic_location: failure
+            .panic
+            .as_ref()
+            .and_then(|panic| panic.location.clone()),
+    }
 }
 
 /// Shrinks `outcome`, a run of `seed`, or returns `None` if it didn't fail. The result breaks the
@@ -158,7 +163,7 @@ fn shrink_with(
         max_handlers: if is_focused { MAX_HANDLERS } else { u64::MAX },
     };
 
-    let of = shrinker.best.len();
+    let original_keys = shrinker.best.len();
     shrinker.best.sort_unstable();
     shrinker.drop_faults();
     if is_focused {
@@ -177,7 +182,7 @@ fn shrink_with(
     Some(Shrunk {
         seed,
         // The count can grow, because a phase's faults only get their own keys in a schedule.
-        of: of.max(shrinker.best.iter().filter(|key| key.is_fault()).count()),
+        of: original_keys.max(shrinker.best.iter().filter(|key| key.is_fault()).count()),
         kept: shrinker.best,
         failure: shrinker.failure,
         replays: shrinker.replays,
@@ -314,9 +319,13 @@ impl Shrinker<'_> {
     /// smaller ranges of the rest. Finally retries the faults, since fewer operations may need
     /// fewer of them.
     fn omit_operations(&mut self) {
-        let needed: Vec<u32> = (0..self.clients)
-            .filter(|client| !self.omit(*client, 0, FaultKey::REST))
-            .collect();
+        let mut needed = Vec::new();
+        for client in 0..self.clients {
+            if !self.omit(client, 0, FaultKey::REST) {
+                needed.push(client);
+            }
+        }
+
         for client in needed {
             let mut end = self.call_count(client) as u64;
             let mut step = end.next_power_of_two();

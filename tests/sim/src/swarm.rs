@@ -17,6 +17,7 @@ use crate::shrink::{Shrunk, shrink};
 use crate::trace::{Facts, Trace};
 use crate::world::search;
 use node::Node;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// How many of a swarm's first seeds run twice, to check that runs are deterministic.
@@ -126,59 +127,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     // Recorded runs are shrunk and differ between learners, so they don't count toward a budget.
     runner.swarm.costs = Costs::default();
 
-    let scenario_count = scenarios.len() as u64;
-    let (max_seeds, max_handlers) = match (effort, settings.seeds) {
-        (Effort::Runs(runs), _) | (_, Some(runs)) => {
-            (settings.seed_count(runs, scenario_count), u64::MAX)
-        }
-        (Effort::Handlers(handlers), None) => {
-            let keys = settings.keys.unwrap_or(1);
-            (u64::MAX, runner.swarm.handlers + handlers * keys)
-        }
-    };
-
-    let mut failing = Vec::new();
-    let mut until = max_seeds;
-    let mut i = 0;
-    while i < until && (i < scenario_count || runner.swarm.handlers < max_handlers) {
-        let seed = settings.nth_seed(i, scenario_count);
-        let outcome = runner.run_nth(i, seed);
-        i += 1;
-        if runner.swarm.found.is_some() {
-            // The code isn't deterministic, so any other result would be meaningless.
-            return runner.finish();
-        }
-        let Some(failure) = &outcome.failure else {
-            continue;
-        };
-
-        if settings.count {
-            runner.swarm.hits += u64::from(!failure.violation.unknown);
-            continue;
-        }
-        runner.swarm.hits += 1;
-        if failing.is_empty() {
-            until = max_seeds.min(i + EXTRA_SEEDS);
-        }
-        failing.push((seed, outcome));
-        if failing.len() == MAX_SHRUNK_SEEDS {
-            break;
-        }
-    }
-
-    let mut spent = runner.keep_smallest(failing);
-    let is_long = |found: &Shrunk| found.faults() > MAX_SHORT_FAULTS;
-    while i < max_seeds
-        && spent < MAX_EXTRA_HANDLERS
-        && runner.swarm.found.as_ref().is_some_and(is_long)
-    {
-        let seed = settings.nth_seed(i, scenario_count);
-        let outcome = runner.run(seed, None);
-        i += 1;
-        spent += outcome.handlers + runner.keep_smallest(vec![(seed, outcome)]);
-    }
-
-    runner.trace_failure();
+    runner.run_new_seeds(effort);
     runner.finish()
 }
 
@@ -192,6 +141,17 @@ fn could_have_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -
         .map(|(key, _)| key);
     keys.iter().any(FaultKey::is_phase) == scenario.search.is_some()
         && keys.iter().copied().find(FaultKey::is_story) == story
+}
+
+/// Returns a key that's lowest for the best failure to report. We prefer a definite failure to an
+/// unknown result, then fewer faults, then an earlier violation.
+fn rank(shrunk: &Shrunk, is_judged: bool) -> impl Ord {
+    let faults = if is_judged {
+        shrunk.faults()
+    } else {
+        shrunk.kept.len()
+    };
+    (shrunk.failure.violation.unknown, faults, shrunk.failure.at)
 }
 
 /// Runs individual seeds, and accumulates their results in `swarm`.
@@ -215,6 +175,70 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             swarm: Swarm::default(),
             facts: Facts::default(),
             first_runs: Vec::new(),
+        }
+    }
+
+    /// Runs seeds until the `effort` is spent or a few have failed, and traces the smallest
+    /// failure.
+    fn run_new_seeds(&mut self, effort: Effort) {
+        let settings = self.settings;
+        let scenario_count = self.scenarios.len() as u64;
+        let (max_seeds, max_handlers) = match (effort, settings.seeds) {
+            (Effort::Runs(runs), _) | (_, Some(runs)) => {
+                (settings.seed_count(runs, scenario_count), u64::MAX)
+            }
+            (Effort::Handlers(handlers), None) => {
+                let keys = settings.keys.unwrap_or(1);
+                (u64::MAX, self.swarm.handlers + handlers * keys)
+            }
+        };
+
+        let mut failing = Vec::new();
+        let mut until = max_seeds;
+        let mut i = 0;
+        // Running out of handlers doesn't keep a scenario from getting its first run.
+        while i < until && (i < scenario_count || self.swarm.handlers < max_handlers) {
+            let seed = settings.nth_seed(i, scenario_count);
+            let outcome = self.run_nth(i, seed);
+            i += 1;
+            if self.swarm.found.is_some() {
+                // The code isn't deterministic, so any other result would be meaningless.
+                return;
+            }
+            let Some(failure) = &outcome.failure else {
+                continue;
+            };
+
+            if settings.count {
+                self.swarm.hits += u64::from(!failure.violation.unknown);
+                continue;
+            }
+            self.swarm.hits += 1;
+            if failing.is_empty() {
+                until = max_seeds.min(i + EXTRA_SEEDS);
+            }
+            failing.push((seed, outcome));
+            if failing.len() == MAX_SHRUNK_SEEDS {
+                break;
+            }
+        }
+
+        let spent = self.keep_smallest(failing);
+        self.look_for_shorter_failure(i..max_seeds, spent);
+        self.trace_failure();
+    }
+
+    /// Tries the seeds with these indices while the smallest failure has too many faults. `spent`
+    /// is the number of handler calls that shrinking has already taken.
+    fn look_for_shorter_failure(&mut self, indices: Range<u64>, mut spent: u64) {
+        let is_short = |found: &Shrunk| found.faults() <= MAX_SHORT_FAULTS;
+        for i in indices {
+            if spent >= MAX_EXTRA_HANDLERS || self.swarm.found.as_ref().is_none_or(is_short) {
+                return;
+            }
+            let seed = self.settings.nth_seed(i, self.scenarios.len() as u64);
+            let outcome = self.run(seed, None);
+            spent += outcome.handlers + self.keep_smallest(vec![(seed, outcome)]);
         }
     }
 
@@ -300,29 +324,9 @@ impl<'c, N: Node, C: Checker<N>> SwarmRunner<'c, N, C> {
             self.swarm.hits = self.swarm.hits.max(1);
             spent += shrunk.handlers;
 
-            // Prefer a definite failure to an unknown result, then fewer faults, then an earlier
-            // violation.
             let is_judged = self.scenarios[0].focused;
-            let faults = |shrunk: &Shrunk| {
-                if is_judged {
-                    shrunk.faults()
-                } else {
-                    shrunk.kept.len()
-                }
-            };
-            let size = |shrunk: &Shrunk| {
-                (
-                    shrunk.failure.violation.unknown,
-                    faults(shrunk),
-                    shrunk.failure.at,
-                )
-            };
-            if self
-                .swarm
-                .found
-                .as_ref()
-                .is_none_or(|best| size(&shrunk) < size(best))
-            {
+            let best = self.swarm.found.as_ref();
+            if best.is_none_or(|best| rank(&shrunk, is_judged) < rank(best, is_judged)) {
                 self.swarm.found = Some(shrunk);
             }
         }

@@ -38,7 +38,7 @@ impl<N: Node> Setup<N> {
         }
 
         let has_no_answer =
-            |open: &OpenCall<'_, N>| end.counters.partly_answered & 1 << open.number == 0;
+            |open: &OpenCall<'_, N>| end.counters.partly_answered & (1 << open.number) == 0;
         let OpenCall { id, node, op, .. } = self.open_calls(&end.counters).find(has_no_answer)?;
         let message = format!("{node} was asked {op:?} and never answered");
         let violation = Violation::new(EVERY_OPERATION_ANSWERED, message);

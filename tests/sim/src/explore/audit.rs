@@ -134,44 +134,67 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
     fn diverges(&mut self, skipped: Skipped<N, C>) -> bool {
         let mut queue = VecDeque::from([skipped]);
         for _ in 0..MAX_EXPANSIONS {
-            let Some(Skipped {
-                state,
-                assumed_equal,
-            }) = queue.pop_front()
-            else {
+            let Some(skipped) = queue.pop_front() else {
                 break;
             };
-            let known = assumed_equal.map(|known| self.successors(&known));
-            let (next, known) = match (self.successors(&state), known) {
-                (None, _) | (_, Some(None)) => return true,
-                (Some(next), known) => (next, known.flatten()),
+            let has_diverged = match &skipped.assumed_equal {
+                Some(equal) => self.steps_differ(&skipped.state, equal, &mut queue),
+                None => self.reaches_unseen_state(&skipped.state, &mut queue),
             };
-
-            let Some(known) = known else {
-                for step in next.into_iter().filter(|step| !step.idle) {
-                    if !self.seen.contains(&step.fingerprint) {
-                        return true;
-                    }
-                    queue.push_back(Skipped {
-                        state: step.state,
-                        assumed_equal: None,
-                    });
-                }
-                continue;
-            };
-
-            if next.len() != known.len() {
+            if has_diverged {
                 return true;
             }
-            for (a, b) in next.into_iter().zip(known) {
-                if (a.idle, a.fingerprint, a.view) != (b.idle, b.fingerprint, b.view) {
-                    return true;
-                }
-                queue.push_back(Skipped {
-                    state: a.state,
-                    assumed_equal: Some(b.state),
-                });
+        }
+        false
+    }
+
+    /// Returns true if a step from `state` breaks an invariant or leads to an unseen state.
+    /// Otherwise, adds the successors to `queue`. Idle steps are ignored, as in the search.
+    fn reaches_unseen_state(
+        &mut self,
+        state: &State<N, C>,
+        queue: &mut VecDeque<Skipped<N, C>>,
+    ) -> bool {
+        let Some(successors) = self.successors(state) else {
+            return true;
+        };
+        for step in successors.into_iter().filter(|step| !step.idle) {
+            if !self.seen.contains(&step.fingerprint) {
+                return true;
             }
+            queue.push_back(Skipped {
+                state: step.state,
+                assumed_equal: None,
+            });
+        }
+        false
+    }
+
+    /// Returns true if the two states have different successors, or one that breaks an invariant.
+    /// Otherwise, adds each pair of successors to `queue`.
+    fn steps_differ(
+        &mut self,
+        state: &State<N, C>,
+        assumed_equal: &State<N, C>,
+        queue: &mut VecDeque<Skipped<N, C>>,
+    ) -> bool {
+        let expected = self.successors(assumed_equal);
+        let actual = self.successors(state);
+        let (Some(actual), Some(expected)) = (actual, expected) else {
+            return true;
+        };
+        if actual.len() != expected.len() {
+            return true;
+        }
+
+        for (a, b) in actual.into_iter().zip(expected) {
+            if (a.idle, a.fingerprint, a.view) != (b.idle, b.fingerprint, b.view) {
+                return true;
+            }
+            queue.push_back(Skipped {
+                state: a.state,
+                assumed_equal: Some(b.state),
+            });
         }
         false
     }

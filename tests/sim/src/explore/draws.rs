@@ -85,10 +85,11 @@ impl Branches {
 impl RandomSource for Branches {
     fn choose(&mut self, n: u32) -> u32 {
         let (first, outcomes) = match self.seed {
-            Some(seed) => (
-                (mix(seed ^ mix(self.next_draw as u64)) % u64::from(n.max(1))) as u32,
-                1,
-            ),
+            Some(seed) => {
+                let bits = mix(seed ^ mix(self.next_draw as u64));
+                let only_outcome = (bits % u64::from(n.max(1))) as u32;
+                (only_outcome, 1)
+            }
             None => (0, n),
         };
         match self.draw(outcomes, |chosen| Drawn::Number(first + chosen)) {

@@ -145,19 +145,20 @@ impl<N: Node> Explorer<N> {
 
         if state.hosts[message.to].is_ready() {
             let input = || Job::Input(Input::Message(message.from, message.msg.clone()));
-            let pick = |stays| Pick::Deliver { packet, stays };
-            self.run(
-                state,
-                pick(false),
-                message.to,
-                input(),
-                without_packet,
-                visit,
-            )?;
+            let deliver = Pick::Deliver {
+                packet,
+                stays: false,
+            };
+            self.run(state, deliver, message.to, input(), without_packet, visit)?;
+
             if state.counters.budget.duplicates > 0 {
                 let mut base = Base::from_state(state);
                 base.counters.budget.duplicates -= 1;
-                self.run(state, pick(true), message.to, input(), base, visit)?;
+                let copy = Pick::Deliver {
+                    packet,
+                    stays: true,
+                };
+                self.run(state, copy, message.to, input(), base, visit)?;
             }
         }
 
@@ -272,17 +273,16 @@ impl<N: Node> Explorer<N> {
 
         let mut base = Base::from_state(state);
         if self.setup.scope.prompt {
-            let waiting = state
+            // Each message that could arrive now is late if the tick comes first.
+            let late = state
                 .net
                 .iter()
-                .filter(|packet| state.hosts[packet.to].is_ready());
-            match u8::try_from(waiting.count())
-                .ok()
-                .and_then(|n| state.counters.budget.late.checked_sub(n))
-            {
-                Some(left) => base.counters.budget.late = left,
-                None => return ControlFlow::Continue(()),
+                .filter(|packet| state.hosts[packet.to].is_ready())
+                .count();
+            if late > usize::from(base.counters.budget.late) {
+                return ControlFlow::Continue(());
             }
+            base.counters.budget.late -= late as u8;
         }
 
         base.counters.tick += 1;
@@ -299,62 +299,41 @@ impl<N: Node> Explorer<N> {
     ) -> ControlFlow<()> {
         let machine = &state.hosts[host].machine;
         let left = state.counters.budget;
-        let mut base = Base::from_state(state);
+        let has_ticks = self.setup.scope.tick.is_some();
+        let unchanged = Base::from_state(state);
+        let mut run = |pick, job, base| self.run(state, pick, host, job, base, visit);
 
         if !machine.is_up() {
-            let pick = |erased| Pick::Restart { host, erased };
-            self.run(
-                state,
-                pick(false),
+            let restart = Pick::Restart {
                 host,
-                Job::Boot { erased: false },
-                Base::from_state(state),
-                visit,
-            )?;
+                erased: false,
+            };
+            run(restart, Job::Boot { erased: false }, unchanged)?;
             if left.amnesias > 0 {
+                let mut base = unchanged;
                 base.counters.budget.amnesias -= 1;
-                self.run(
-                    state,
-                    pick(true),
-                    host,
-                    Job::Boot { erased: true },
-                    base,
-                    visit,
-                )?;
+                let amnesia = Pick::Restart { host, erased: true };
+                run(amnesia, Job::Boot { erased: true }, base)?;
             }
             return ControlFlow::Continue(());
         }
 
         if machine.is_paused() {
-            self.run(
-                state,
-                Pick::Resume { host },
-                host,
-                Job::Resume,
-                Base::from_state(state),
-                visit,
-            )?;
+            run(Pick::Resume { host }, Job::Resume, unchanged)?;
         }
         if machine.is_syncing() {
-            let pick = Pick::FinishSync { host };
-            self.run(
-                state,
-                pick,
-                host,
-                Job::FinishSync,
-                Base::from_state(state),
-                visit,
-            )?;
+            run(Pick::FinishSync { host }, Job::FinishSync, unchanged)?;
         }
 
-        if left.pauses > 0 && !machine.is_paused() && self.setup.scope.tick.is_some() {
-            let mut base = Base::from_state(state);
+        if left.pauses > 0 && !machine.is_paused() && has_ticks {
+            let mut base = unchanged;
             base.counters.budget.pauses -= 1;
-            self.run(state, Pick::Pause { host }, host, Job::Pause, base, visit)?;
+            run(Pick::Pause { host }, Job::Pause, base)?;
         }
         if left.crashes > 0 {
+            let mut base = unchanged;
             base.counters.budget.crashes -= 1;
-            self.run(state, Pick::Crash { host }, host, Job::Crash, base, visit)?;
+            run(Pick::Crash { host }, Job::Crash, base)?;
         }
         ControlFlow::Continue(())
     }

@@ -6,10 +6,11 @@
 
 use super::choice::{Act, Choice};
 use super::execution::{BadSync, Drawn};
-use super::{Explored, Outside, Scope, Verdict, explore_from};
+use super::{Counterexample, Explored, Outside, Scope, Verdict, explore_from};
 use crate::assumption::{CLONE_ADVICE, INDEPENDENT_CLONES};
 use crate::call::EVERY_OPERATION_ANSWERED;
 use crate::check::Checker;
+use crate::disk::kept_for;
 use crate::erased::Erased;
 use crate::machine::SyncOutcome;
 use crate::printed::Printed;
@@ -17,11 +18,18 @@ use crate::scenario::Scenario;
 use crate::script::{Played, Script};
 use crate::time::micros;
 use crate::world::{HandlerScript, Snapshot, World};
-use node::{Addr, Node};
+use node::{Addr, Node, OpId};
 
 /// How far apart a trace shows the steps of an untimed schedule, which really all happen at the
 /// same time.
 const STEP_MICROS: u64 = 1000;
+
+/// How far one of the scope's clients has got in a schedule.
+#[derive(Clone, Copy, Default)]
+struct ClientProgress {
+    requests_sent: usize,
+    latest_call: Option<OpId>,
+}
 
 /// Plays a schedule, starting right after all nodes of `scenario` have booted.
 pub fn replay<N: Node, C: Checker<N>>(
@@ -53,16 +61,19 @@ fn duration_micros<N: Node>(scope: &Scope<N>, act: &Act) -> Option<u64> {
 /// spreads out simultaneous steps, while keeping them before the next tick or wait. `remaining`
 /// starts with that step.
 fn trace_offset<N: Node>(scope: &Scope<N>, remaining: &[Choice], nth: u64) -> u64 {
-    let steps_left = remaining
+    let before_wait = remaining
         .iter()
         .position(|choice| duration_micros(scope, &choice.act).is_some());
-    let next_wait = steps_left.and_then(|i| duration_micros(scope, &remaining[i].act));
-    let spacing = |len: u64| len / (steps_left.unwrap_or(remaining.len()) as u64 + nth + 1);
-    match (scope.tick, next_wait) {
-        (Some(tick), next_wait) => spacing(next_wait.unwrap_or(micros(tick.len))) * nth,
-        (None, Some(next_wait)) => spacing(next_wait).min(STEP_MICROS) * nth,
-        (None, None) => STEP_MICROS * nth,
-    }
+    let next_wait = before_wait.and_then(|i| duration_micros(scope, &remaining[i].act));
+    let gaps = nth + before_wait.unwrap_or(remaining.len()) as u64 + 1;
+
+    let spacing = match (scope.tick, next_wait) {
+        (Some(_), Some(wait)) => wait / gaps,
+        (Some(tick), None) => micros(tick.len) / gaps,
+        (None, Some(wait)) => (wait / gaps).min(STEP_MICROS),
+        (None, None) => STEP_MICROS,
+    };
+    spacing * nth
 }
 
 impl<N: Node> Script<N> {
@@ -126,38 +137,45 @@ impl<N: Node> Script<N> {
         };
         match &explored.verdict {
             Verdict::Exhausted | Verdict::Unknown(_) => explored,
-            Verdict::Violated(found) => {
-                if found.violation.invariant == INDEPENDENT_CLONES {
-                    self.world.fail(found.node, found.violation.clone());
-                    self.unwind_if_failed();
-                }
-
-                let nodes: Vec<_> = self
-                    .world
-                    .scenario()
-                    .places
-                    .iter()
-                    .map(|place| format!("{} is {}", place.addr.0, place.name))
-                    .collect();
-                crate::printed::remark(&format!("{found}\nwhere {}", nodes.join(", ")));
-
-                // Replaying the schedule should break the same invariant, which unwinds out of
-                // here.
-                self.follow(scope, &found.schedule, |_| ());
-                if found.violation.invariant == EVERY_OPERATION_ANSWERED {
-                    self.world.check_answers(script_calls);
-                }
-                self.world.end();
-                self.unwind_if_failed();
-
-                let text = format!(
-                    "the explorer found a failure but can't reproduce it, so either your code is \
-                     not deterministic or a clone shares state. {}. {CLONE_ADVICE}",
-                    self.world.scenario().replay_advice
-                );
-                self.fail(text)
-            }
+            Verdict::Violated(found) => self.fail_with_counterexample(scope, found, script_calls),
         }
+    }
+
+    /// Prints a counterexample, and plays it so that the script fails with a trace. `script_calls`
+    /// is the number of calls from before the exploration.
+    #[track_caller]
+    fn fail_with_counterexample(
+        &mut self,
+        scope: &Scope<N>,
+        found: &Counterexample,
+        script_calls: usize,
+    ) -> ! {
+        // This violation has no schedule to play.
+        if found.violation.invariant == INDEPENDENT_CLONES {
+            self.world.fail(found.node, found.violation.clone());
+            self.unwind_if_failed();
+        }
+
+        let places = &self.world.scenario().places;
+        let legend: Vec<_> = places
+            .iter()
+            .map(|place| format!("{} is {}", place.addr.0, place.name))
+            .collect();
+        crate::printed::remark(&format!("{found}\nwhere {}", legend.join(", ")));
+
+        // The schedule should break the same invariant again, which unwinds out of here.
+        self.follow(scope, &found.schedule, |_| ());
+        if found.violation.invariant == EVERY_OPERATION_ANSWERED {
+            self.world.check_answers(script_calls);
+        }
+        self.world.end();
+        self.unwind_if_failed();
+
+        self.fail(format!(
+            "the explorer found a failure but can't reproduce it, so either your code is not \
+             deterministic or a clone shares state. {}. {CLONE_ADVICE}",
+            self.world.scenario().replay_advice
+        ))
     }
 
     /// Reads the file that `LAB_SCHEDULE` names, if it's set. It has one step per line.
@@ -180,20 +198,22 @@ impl<N: Node> Script<N> {
     #[doc(hidden)]
     pub fn follow(&mut self, scope: &Scope<N>, schedule: &[Choice], mut after: impl FnMut(&Self)) {
         self.world.hold_all();
-        let mut clients = vec![(0, None); scope.clients.len()];
+        let mut clients = vec![ClientProgress::default(); scope.clients.len()];
         let mut remaining = schedule;
-        let mut nth = 0;
+        let mut steps_since_wait = 0;
+
         while let [choice, rest @ ..] = remaining {
-            nth += 1;
-            self.world.shift_trace(trace_offset(scope, remaining, nth));
+            steps_since_wait += 1;
+            self.world
+                .shift_trace(trace_offset(scope, remaining, steps_since_wait));
             match duration_micros(scope, &choice.act) {
                 // Nothing happens while time passes. Timers that become due have their own steps.
                 Some(len) => {
                     self.world.note_lasting_faults();
                     self.world.skip_to(self.world.now() + len);
-                    nth = 0;
+                    steps_since_wait = 0;
                 }
-                None => self.step(scope, choice, &mut clients),
+                None => self.take_step(scope, choice, &mut clients),
             }
             self.unwind_if_failed();
             after(self);
@@ -201,15 +221,9 @@ impl<N: Node> Script<N> {
         }
     }
 
-    /// Takes one step. For each client, `clients` has the number of its requests so far and the ID
-    /// of the latest one.
+    /// Takes a step in which no time passes. Messages and timers are found by their `Debug` text.
     #[track_caller]
-    fn step(
-        &mut self,
-        scope: &Scope<N>,
-        choice: &Choice,
-        clients: &mut [(usize, Option<node::OpId>)],
-    ) {
+    fn take_step(&mut self, scope: &Scope<N>, choice: &Choice, clients: &mut [ClientProgress]) {
         if let Some(node) = self.acting_node(choice, scope, clients) {
             self.script_next_handler(node, choice);
         }
@@ -242,27 +256,24 @@ impl<N: Node> Script<N> {
             Act::Tick => {}
             Act::Outside(event) => self.apply_outside(*event),
             Act::Ask { client, .. } => {
-                let asks = scope.clients.get(*client).zip(clients.get_mut(*client));
-                match asks.and_then(|(asks, (asked, open))| Some((asks.get(*asked)?, asked, open)))
-                {
-                    Some(((node, op), asked, open)) => {
-                        *asked += 1;
-                        *open = Some(self.op(*node, op.clone()));
-                    }
-                    None => self.fail(format!("`{choice}`: the scope has no such operation")),
+                let request = scope
+                    .clients
+                    .get(*client)
+                    .and_then(|requests| requests.get(clients[*client].requests_sent));
+                let Some((node, op)) = request else {
+                    self.fail(format!("`{choice}`: the scope has no such operation"))
+                };
+                clients[*client].requests_sent += 1;
+                clients[*client].latest_call = Some(self.op(*node, op.clone()));
+            }
+            Act::Cancel { client } => {
+                match clients.get(*client).and_then(|state| state.latest_call) {
+                    Some(id) => self.cancel(id),
+                    None => self.fail(format!("`{choice}`: that client hasn't sent a request")),
                 }
             }
-            Act::Cancel { client } => match clients.get(*client).and_then(|state| state.1) {
-                Some(id) => self.cancel(id),
-                None => self.fail(format!("`{choice}`: that client hasn't sent a request")),
-            },
             Act::Crash(node) => {
-                let kept = choice.execution.kept.clone();
-                self.crash_keeping(*node, |file| {
-                    kept.iter()
-                        .find(|(name, _)| **name == *file)
-                        .map_or(crate::disk::Kept::SYNCED, |(_, kept)| *kept)
-                });
+                self.crash_keeping(*node, |file| kept_for(&choice.execution.kept, file));
             }
             Act::Restart(node) => self.restart(*node),
             Act::Amnesia(node) => self.restart_with_amnesia(*node),
@@ -277,14 +288,15 @@ impl<N: Node> Script<N> {
         &self,
         choice: &Choice,
         scope: &Scope<N>,
-        clients: &[(usize, Option<node::OpId>)],
+        clients: &[ClientProgress],
     ) -> Option<Addr> {
         match &choice.act {
             Act::Deliver { to, .. } => Some(*to),
             Act::Ask { node, .. } | Act::Fire { node, .. } => Some(*node),
             Act::Cancel { client } => {
-                let asked = clients.get(*client)?.0.checked_sub(1)?;
-                Some(scope.clients.get(*client)?.get(asked)?.0)
+                let latest = clients.get(*client)?.requests_sent.checked_sub(1)?;
+                let (node, _) = scope.clients.get(*client)?.get(latest)?;
+                Some(*node)
             }
             Act::Restart(node) | Act::Amnesia(node) | Act::Resume(node) | Act::FinishSync(node) => {
                 Some(*node)

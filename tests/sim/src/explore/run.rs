@@ -13,7 +13,7 @@ use super::state::{Counters, State};
 use crate::assumption::too_many_effects;
 use crate::check::{Checker, Violation};
 use crate::clock::Clock;
-use crate::disk::Kept;
+use crate::disk::kept_for;
 use crate::machine::{EffectSink, Interruption, Machine, Progress, SyncOutcome, count_effects};
 use crate::panics::{self, Panic};
 use crate::scenario::is_deliberate_stop;
@@ -242,39 +242,18 @@ impl<N: Node> Explorer<N> {
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         let left = step.base.counters.budget;
-        if [
-            left.crashes_in_handler,
-            left.pauses,
-            left.slow_syncs,
-            left.failed_syncs,
-        ] == [0; 4]
-        {
+        let has_budget = left.crashes_in_handler > 0
+            || left.pauses > 0
+            || left.slow_syncs > 0
+            || left.failed_syncs > 0;
+        if !has_budget {
             return self.execute(step, handled, execution, visit);
         }
 
-        // Effects queue up behind a sync in progress, so in that case all crash points are
-        // equivalent.
-        let is_syncing = handled.machine.is_syncing();
-        let held_syncs = handled.machine.held().filter(is_sync).count();
-        let new_syncs = handled.effects.iter().filter(is_sync).count();
-        let syncs = match step.job {
-            Job::FinishSync => held_syncs.saturating_sub(1),
-            Job::Resume if !is_syncing => held_syncs,
-            Job::Boot { .. } | Job::Input(_) if !is_syncing => new_syncs,
-            _ => 0,
-        };
-        let effects = if is_syncing {
-            count_effects(&handled.effects).min(1)
-        } else {
-            count_effects(&handled.effects)
-        };
-
+        let syncs = handled.syncs_started_by(&step.job);
+        let effects = handled.interruption_points();
         let if_budgeted = |budget: u8, count: usize| if budget > 0 { count } else { 0 };
-        let template = Handled {
-            machine: handled.machine.clone(),
-            effects: handled.effects.clone(),
-            timers: handled.timers,
-        };
+        let template = handled.copy();
         self.execute(step, handled, execution, visit)?;
 
         for k in 0..if_budgeted(left.crashes_in_handler, effects) {
@@ -353,11 +332,7 @@ impl<N: Node> Explorer<N> {
         for kept in crash_outcomes(&machine.disk, self.setup.scope.torn) {
             self.sends.clone_from(&sends);
             let mut machine = machine.clone();
-            machine.crash(|file, _| {
-                kept.iter()
-                    .find(|(name, _)| name == file)
-                    .map_or(Kept::SYNCED, |(_, kept)| *kept)
-            });
+            machine.crash(|file, _| kept_for(&kept, file));
             execution.kept = kept;
             self.settle(step, machine, timers, execution, visit)?;
         }
@@ -367,6 +342,32 @@ impl<N: Node> Explorer<N> {
 }
 
 impl<N: Node> Handled<'_, N> {
+    /// Counts the syncs that this step starts if none of them is slow or fails.
+    fn syncs_started_by(&self, job: &Job<N>) -> usize {
+        let is_syncing = self.machine.is_syncing();
+        let held_syncs = self.machine.held().filter(is_sync).count();
+        match job {
+            // The first held sync is the one that finishes.
+            Job::FinishSync => held_syncs.saturating_sub(1),
+            Job::Resume if !is_syncing => held_syncs,
+            Job::Boot { .. } | Job::Input(_) if !is_syncing => {
+                self.effects.iter().filter(is_sync).count()
+            }
+            _ => 0,
+        }
+    }
+
+    /// Counts the distinct points at which a crash or a pause can interrupt the effects.
+    fn interruption_points(&self) -> usize {
+        let effects = count_effects(&self.effects);
+        // Effects queue up behind a sync in progress, which makes all points equivalent.
+        if self.machine.is_syncing() {
+            effects.min(1)
+        } else {
+            effects
+        }
+    }
+
     fn copy(&self) -> Self {
         Handled {
             machine: self.machine.clone(),

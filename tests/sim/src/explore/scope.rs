@@ -95,6 +95,8 @@ pub(crate) struct Tick {
 pub const STATES: usize = 400_000;
 
 pub(crate) const MAX_CLIENTS: usize = 8;
+/// A state tracks the operations in the bits of a `u64`.
+const MAX_OPERATIONS: usize = 64;
 
 impl<N: Node> Clone for Scope<N> {
     fn clone(&self) -> Self {
@@ -153,9 +155,9 @@ impl<N: Node> Scope<N> {
         self.clients.push(asks.into_iter().collect());
         assert!(
             self.clients.len() <= MAX_CLIENTS
-                && self.clients.iter().map(Vec::len).sum::<usize>() <= 64,
-            "a scope can have at most {MAX_CLIENTS} clients with 64 operations: move some into a \
-             script that runs before it"
+                && self.clients.iter().map(Vec::len).sum::<usize>() <= MAX_OPERATIONS,
+            "a scope can have at most {MAX_CLIENTS} clients with {MAX_OPERATIONS} operations: move \
+             some into a script that runs before it"
         );
         self
     }

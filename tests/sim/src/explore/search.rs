@@ -30,14 +30,21 @@ pub(super) struct Search<N: Node, C> {
     pub(super) root: State<N, C>,
     /// The steps of the scope's prefix, which led to the root.
     prefix: Vec<Choice>,
-    /// Indexed by state ID: the ID of the parent, and the position of the step among the parent's
-    /// steps. Idle steps aren't counted.
-    pub(super) parents: Vec<(u32, u32)>,
+    /// Indexed by state ID.
+    pub(super) parents: Vec<Parent>,
     /// The fingerprints of all states reached so far.
     pub(super) seen: HashSet<u64, BuildHasherDefault<Already>>,
     pub(super) clients: usize,
     /// A sample of the states that were skipped as already seen.
     pub(super) skipped: Sample<Skipped<N, C>>,
+}
+
+/// How the search first reached a state.
+#[derive(Clone, Copy)]
+pub(super) struct Parent {
+    id: u32,
+    /// The position of the step among the parent's steps. Idle steps aren't counted.
+    nth: u32,
 }
 
 /// Where the search found a broken invariant.
@@ -269,7 +276,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
 
     fn breadth_first(&mut self, printed: Printed) -> Explored {
         let mut level = vec![(ROOT, self.root.copy())];
-        self.parents.push((ROOT, 0));
+        self.parents.push(Parent { id: ROOT, nth: 0 });
         let first = Draft::new(&self.root, Base::from_state(&self.root));
         self.seen.insert(first.fingerprint(self.clients));
 
@@ -341,7 +348,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
 
                 if seen.insert(next.draft.fingerprint(clients)) {
                     next_level.push((parents.len() as u32, next.draft.into_state()));
-                    parents.push((id, nth));
+                    parents.push(Parent { id, nth });
                 } else {
                     skipped.offer(|| Skipped::seen(next.draft));
                 }
@@ -386,9 +393,9 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         let mut steps: Vec<u32> = found.nth.into_iter().collect();
         let mut at = found.state_id;
         while at != ROOT {
-            let (state_id, nth) = self.parents[at as usize];
-            steps.push(nth);
-            at = state_id;
+            let parent = self.parents[at as usize];
+            steps.push(parent.nth);
+            at = parent.id;
         }
 
         let mut state = self.root.copy();

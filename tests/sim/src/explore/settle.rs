@@ -31,15 +31,7 @@ impl<N: Node> Explorer<N> {
 
         let is_up = machine.is_up();
         let timers = if is_up {
-            let before = &step.state.hosts[step.host].timers;
-            let mut timers = Vec::with_capacity(before.len() + changes.len());
-            timers.extend_from_slice(before);
-            if let Pick::Fire { timer, .. } = step.pick {
-                timers.remove(timer);
-            }
-            let ticks = self.setup.scope.tick.is_some();
-            let now = ticks.then(|| step.clock.local(step.now));
-            changed_timers(timers, changes, now)
+            self.timers_after(step, changes)
         } else {
             Vec::new()
         };
@@ -81,6 +73,37 @@ impl<N: Node> Explorer<N> {
         self.visit_successor(step, execution, draft, broken, idle, visit)
     }
 
+    /// Returns the node's sorted timers, without the one that fired and with the handler's
+    /// `changes`.
+    fn timers_after<C>(
+        &self,
+        step: &Move<'_, N, C>,
+        changes: &[TimerChange<N::Timer>],
+    ) -> Vec<PendingTimer<N::Timer>> {
+        let before = &step.state.hosts[step.host].timers;
+        let mut timers = Vec::with_capacity(before.len() + changes.len());
+        timers.extend_from_slice(before);
+        if let Pick::Fire { timer, .. } = step.pick {
+            timers.remove(timer);
+        }
+
+        for change in changes {
+            let (TimerChange::Set(timer, _) | TimerChange::Cancel(timer)) = change;
+            timers.retain(|pending| pending.timer != *timer);
+            if let TimerChange::Set(timer, after) = change {
+                let due = match self.setup.scope.tick {
+                    Some(_) => step.clock.local(step.now) + *after,
+                    None => LocalTime::default(),
+                };
+                let timer = timer.clone();
+                timers.push(PendingTimer { timer, due });
+            }
+        }
+
+        crate::sort::insertion(&mut timers, PendingTimer::lt);
+        timers
+    }
+
     /// Checks that the step's messages survive encoding, if the scenario asks for that. Each
     /// distinct message is only checked once.
     fn encode_sends(&mut self, sender: Addr) -> Result<(), Violation> {
@@ -118,15 +141,20 @@ impl<N: Node> Explorer<N> {
             return false;
         };
 
-        is_optional
-            && !scope.at_end
-            && self.sends.is_empty()
-            && self.rets.is_empty()
-            && is_fault_free(execution)
-            && new.core_hash == old.core_hash
-            && new.timers.iter().all(|timer| old.timers.contains(timer))
-            && (new.timers.len() == old.timers.len() || matches!(step.pick, Pick::Fire { .. }))
-            && *after.checker() == step.state.checker
+        // A state isn't final until such steps have been taken.
+        if !is_optional || scope.at_end {
+            return false;
+        }
+
+        let has_output = !self.sends.is_empty() || !self.rets.is_empty();
+        if has_output || !is_fault_free(execution) || new.core_hash != old.core_hash {
+            return false;
+        }
+
+        let sets_no_timer = new.timers.iter().all(|timer| old.timers.contains(timer));
+        let keeps_timers = new.timers.len() == old.timers.len();
+        let is_firing = matches!(step.pick, Pick::Fire { .. });
+        sets_no_timer && (keeps_timers || is_firing) && *after.checker() == step.state.checker
     }
 
     /// Shows the step's events to the checkers, in the same order as the simulator would.
@@ -218,23 +246,4 @@ fn charge_budget(counters: &mut Counters, execution: &Execution) {
         Some((_, BadSync::Slow)) => counters.budget.slow_syncs -= 1,
         Some((_, BadSync::Failed)) => counters.budget.failed_syncs -= 1,
     }
-}
-
-/// Applies a handler's changes to its node's timers. `now` is `None` in untimed mode.
-fn changed_timers<T: Ord + Clone>(
-    mut timers: Vec<PendingTimer<T>>,
-    changes: &[TimerChange<T>],
-    now: Option<LocalTime>,
-) -> Vec<PendingTimer<T>> {
-    for change in changes {
-        let (TimerChange::Set(timer, _) | TimerChange::Cancel(timer)) = change;
-        timers.retain(|pending| pending.timer != *timer);
-        if let TimerChange::Set(timer, after) = change {
-            let due = now.map_or(LocalTime::default(), |now| now + *after);
-            let timer = timer.clone();
-            timers.push(PendingTimer { timer, due });
-        }
-    }
-    crate::sort::insertion(&mut timers, PendingTimer::lt);
-    timers
 }

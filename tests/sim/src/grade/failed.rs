@@ -6,6 +6,9 @@ use crate::protocol::Verdict;
 use crate::runs::Failure;
 use crate::shrink::Shrunk;
 
+/// The invariant under which a bug in the simulator ("the kit") is reported.
+const SELF_CHECK: &str = "the kit: self-check";
+
 /// Why a test didn't pass. The test stores this before it unwinds, so the first failure counts even
 /// if other code catches the unwinding.
 #[derive(Clone, Debug)]
@@ -22,48 +25,60 @@ pub(super) struct Failed {
 }
 
 impl Failed {
-    /// Describes a failed run. Only a random run has `shrunk`.
-    pub(super) fn from_failure(failure: &Failure, shrunk: Option<&Shrunk>) -> Self {
-        let mut failed = match &failure.panic {
-            Some(panic) => Failed::from_panic(failure.violation.invariant.clone(), panic),
-            None => Failed {
-                verdict: if failure.violation.unknown {
-                    Verdict::Unknown
-                } else {
-                    Verdict::Failed
-                },
-                ..Failed::from_panic(failure.violation.invariant.clone(), &Panic::default())
-            },
-        };
-
-        // For an unfinished task, the message stays the task's name.
-        if failed.verdict != Verdict::Todo {
-            failed.message.clone_from(&failure.violation.message);
-        }
-        if let Some(shrunk) = shrunk {
-            failed.seed = Some(shrunk.seed);
-            failed.kept.clone_from(&shrunk.kept);
-            failed.original_faults = shrunk.of;
-        }
-        failed
-    }
-
-    /// Classifies a panic as an unfinished task, a bug in the simulator, or a real panic.
-    pub(super) fn from_panic(invariant: String, panic: &Panic) -> Self {
-        let todo = panic.todo();
-        let (verdict, invariant) = match todo {
-            Some(_) => (Verdict::Todo, invariant),
-            None if panic.is_our_bug() => (Verdict::Unknown, "the kit: self-check".into()),
-            None => (Verdict::Panicked, invariant),
-        };
+    /// Creates a failure without a location, a seed or faults.
+    pub(super) fn new(verdict: Verdict, invariant: &str, message: &str) -> Self {
         Failed {
             verdict,
-            invariant,
-            message: todo.unwrap_or(&panic.message).to_string(),
-            location: panic.location.clone(),
+            invariant: invariant.to_string(),
+            message: message.to_string(),
+            location: None,
             seed: None,
             kept: Vec::new(),
             original_faults: 0,
         }
+    }
+
+    /// Describes a simulated run that broke an invariant or panicked.
+    pub(super) fn from_failure(failure: &Failure) -> Self {
+        let violation = &failure.violation;
+        let Some(panic) = &failure.panic else {
+            let verdict = if violation.unknown {
+                Verdict::Unknown
+            } else {
+                Verdict::Failed
+            };
+            return Failed::new(verdict, &violation.invariant, &violation.message);
+        };
+
+        let mut failed = Failed::from_panic(&violation.invariant, panic);
+        // The violation adds context to the panic's message, but a task is reported by name alone.
+        if failed.verdict != Verdict::Todo {
+            failed.message.clone_from(&violation.message);
+        }
+        failed
+    }
+
+    /// Describes a failed random run, including the seed and the faults that replay it.
+    pub(super) fn from_shrunk(shrunk: &Shrunk) -> Self {
+        Failed {
+            seed: Some(shrunk.seed),
+            kept: shrunk.kept.clone(),
+            original_faults: shrunk.of,
+            ..Failed::from_failure(&shrunk.failure)
+        }
+    }
+
+    /// Classifies a panic as an unfinished task (a `todo!`), a bug in the simulator, or a real
+    /// panic.
+    pub(super) fn from_panic(invariant: &str, panic: &Panic) -> Self {
+        let mut failed = if let Some(task) = panic.todo() {
+            Failed::new(Verdict::Todo, invariant, task)
+        } else if panic.is_our_bug() {
+            Failed::new(Verdict::Unknown, SELF_CHECK, &panic.message)
+        } else {
+            Failed::new(Verdict::Panicked, invariant, &panic.message)
+        };
+        failed.location.clone_from(&panic.location);
+        failed
     }
 }

@@ -188,14 +188,20 @@ impl Test {
                 .map(|(name, cost)| (name.to_string(), *cost))
                 .collect(),
         });
-        self.checks += u64::from(self.settings.key == 0);
-        if self.settings.key != 0 || seen <= budget {
+        let has_public_seeds = self.settings.key == 0;
+        self.checks += u64::from(has_public_seeds);
+        if !has_public_seeds || seen <= budget {
             return;
         }
 
         let message = format!("{name}: {seen:.1}, but the budget is {budget}");
         self.traced = self.judged_runs > 0;
+        self.save_sample_trace(name, seen, &message);
+        self.end(Verdict::Failed, message)
+    }
 
+    /// In a replay, saves the trace of a sample run, to illustrate a cost that exceeds its budget.
+    fn save_sample_trace(&mut self, name: &str, seen: f64, message: &str) {
         // If the test called `judge` several times, prefer the call that measured this figure, and
         // fall back to the last one.
         let sample = std::mem::take(&mut self.samples)
@@ -206,7 +212,7 @@ impl Test {
             trace.violation = Some(Violation {
                 t: trace.events.last().map_or(0, |event| event.t),
                 invariant: self.invariant.to_string(),
-                message: message.clone(),
+                message: message.to_string(),
                 nodes: Vec::new(),
                 calls: Vec::new(),
                 is_about_load: true,
@@ -215,9 +221,9 @@ impl Test {
             // The budget is checked only in a run of all seeds.
             trace.seed = None;
             self.settings.label_trace(&mut trace);
-            self.settings.save_trace(&trace, &facts, true);
+            let failed = true;
+            self.settings.save_trace(&trace, &facts, failed);
         }
-        self.end(Verdict::Failed, message)
     }
 }
 

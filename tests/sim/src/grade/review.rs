@@ -21,26 +21,28 @@ pub(super) struct Review {
     lists: Vec<(String, Vec<Addr>)>,
     /// The first probability that's out of range, with its setting.
     bad_rate: Option<(&'static str, f64)>,
-    faults: Usable<String>,
-    checkers: Usable<&'static str>,
+    faults: Usable,
+    checkers: Usable,
 }
 
-/// Tracks whether at least one of several faults or checkers can have an effect.
+/// Whether at least one of the faults, or of the checkers, can have an effect.
 #[derive(Default)]
-struct Usable<T> {
-    has_any: bool,
-    /// What rules out the first one that can't.
-    obstacle: Option<T>,
+enum Usable {
+    #[default]
+    NoneSeen,
+    /// All are ruled out so far, the first one for this reason.
+    RuledOut(String),
+    Yes,
 }
 
-impl<T> Usable<T> {
-    fn add(&mut self, obstacle: Option<T>) {
-        self.has_any |= obstacle.is_none();
-        self.obstacle = self.obstacle.take().or(obstacle);
-    }
-
-    fn reason_if_unusable(&self) -> Option<&T> {
-        self.obstacle.as_ref().filter(|_| !self.has_any)
+impl Usable {
+    /// Accounts for one more fault or checker, which is usable unless it has an `obstacle`.
+    fn add(&mut self, obstacle: Option<String>) {
+        match obstacle {
+            None => *self = Usable::Yes,
+            Some(reason) if matches!(self, Usable::NoneSeen) => *self = Usable::RuledOut(reason),
+            Some(_) => {}
+        }
     }
 }
 
@@ -70,15 +72,16 @@ impl Review {
         let faults = &scenario.faults;
         self.nodes
             .extend(scenario.places.iter().map(|place| place.addr));
-        self.checkers.add(checker.blind_spot(scenario, has_calls));
+        let blind_spot = checker.blind_spot(scenario, has_calls);
+        self.checkers.add(blind_spot.map(String::from));
         for retries in scenario.clients.iter().flat_map(|client| &client.retries) {
             self.add_list("`among`".into(), &retries.nodes);
         }
 
-        let mut rates = rates(faults);
+        let mut rates = configured_rates(faults);
         match scenario.search {
             // A story injects its own faults.
-            Some(search) if search.story.is_some() => self.faults.add(None),
+            Some(search) if search.story.is_some() => self.faults = Usable::Yes,
             Some(search) => {
                 let settings = search.settings;
                 self.add_list("`sharing`".into(), settings.shared.as_slice());
@@ -129,7 +132,7 @@ impl Review {
     }
 
     /// Describes what's wrong with the settings and how to fix it, if anything is.
-    pub(super) fn mistake(&self) -> Option<String> {
+    pub(super) fn find_mistake(&self) -> Option<String> {
         if let Some((name, rate)) = self.bad_rate {
             return Some(format!(
                 "`{name}` has the rate {rate}, but a rate is a probability from 0 to 1. For 5%, \
@@ -147,15 +150,16 @@ impl Review {
             ));
         }
 
-        if let Some(reason) = self.checkers.reason_if_unusable() {
+        if let Usable::RuledOut(reason) = &self.checkers {
             return Some(format!("these runs prove nothing, because {reason}"));
         }
-        self.faults.reason_if_unusable().map(|reason| {
-            format!(
+        if let Usable::RuledOut(reason) = &self.faults {
+            return Some(format!(
                 "none of the faults that this test asks for can happen: {reason}. Change that \
                  setting, or use `Faults::none()`"
-            )
-        })
+            ));
+        }
+        None
     }
 }
 
@@ -178,16 +182,19 @@ impl Limits<'_> {
         match (kind, self.targets(kind)) {
             (_, Some([])) => Some("an empty list in `only`"),
             (LinkGone, Some([_])) => Some("`only`, which has to name both ends of the link"),
-            (Drift, _) => (!self.has_drift).then_some("`with_drift_ppm(0)`"),
+            (Drift, _) if !self.has_drift => Some("`with_drift_ppm(0)`"),
+            // Drift starts before the nodes boot, so it doesn't need any time for faults.
+            (Drift, _) => None,
             (Late, _) if self.fifo => Some("`fifo`"),
             (Amnesia, _) if self.max_amnesia == 0 => Some("`max_amnesia: 0`"),
             _ if stops_a_node && self.max_down == 0 => Some("`max_down: 0`"),
-            _ => (!self.has_time).then_some("`lasting`, which leaves no time for faults"),
+            _ if !self.has_time => Some("`lasting`, which leaves no time for faults"),
+            _ => None,
         }
     }
 }
 
-fn rates<N: Node>(faults: &Faults<N>) -> Vec<Rate> {
+fn configured_rates<N: Node>(faults: &Faults<N>) -> Vec<Rate> {
     use FaultKind::*;
     let mut rates = vec![
         ("drop", Drop, faults.drop),
@@ -229,7 +236,11 @@ fn search_rates(crashes: bool) -> [Rate; 5] {
         ("search", FaultKind::Pause, 1.0),
         ("search", FaultKind::Drop, 1.0),
         ("search", FaultKind::Duplicate, 1.0),
-        ("with_crashes", FaultKind::Crash, f64::from(crashes)),
+        (
+            "with_crashes",
+            FaultKind::Crash,
+            if crashes { 1.0 } else { 0.0 },
+        ),
     ]
 }
 

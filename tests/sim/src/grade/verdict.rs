@@ -7,89 +7,50 @@ use crate::key::{FaultKey, KIT_VERSION};
 use crate::panics::{self, Panic};
 use crate::protocol::{Record, Verdict};
 
+/// The version of the [`Record`] format.
+const RECORD_VERSION: u32 = 1;
+
 /// Appended to the message of a panic that didn't end the test.
 const SWALLOWED: &str =
     " (this panic was caught, or happened on another thread, but it still counts)";
 
 impl Test {
-    /// Explains why the test proves nothing even if it didn't fail. A replay of one seed or one
-    /// schedule is exempt.
-    fn vacuous_reason(&self) -> Option<String> {
-        let is_replay = self.settings.seed.is_some() || self.settings.schedule.is_some();
-        self.review
-            .mistake()
-            .or(self.tally.vacuous_reason())
-            .filter(|_| !is_replay)
-    }
-
-    /// Returns the test's result. The first of these that applies decides it:
-    ///
-    /// 1. A failure that the test recorded.
-    /// 2. `panic`, which ended the body, or else `stray`, which the body survived.
-    /// 3. A reason why the test proves nothing.
-    pub(super) fn verdict(
+    /// Builds the test's report. `panic` ended the body, and `stray` is the first panic since the
+    /// test started, even if the body survived it.
+    pub(super) fn into_record(
         self,
         panic: Option<Panic>,
         stray: Option<Panic>,
         test_location: String,
     ) -> Record {
-        let invariant = self.invariant.to_string();
-        let vacuous = match self.checks {
-            0 => Some((
-                Verdict::Unknown,
-                "the test finished without checking anything".to_string(),
-            )),
-            _ => self.vacuous_reason().map(|text| (Verdict::Failed, text)),
+        let result = match self.find_failure(panic, stray, test_location) {
+            Some(failed) => failed,
+            None => Failed::new(Verdict::Passed, self.invariant, ""),
         };
 
-        let failed = self
-            .failed
-            .or_else(|| {
-                let is_swallowed = panic.is_none();
-                let mut failed = Failed::from_panic(invariant.clone(), &panic.or(stray)?);
-                if is_swallowed && failed.verdict == Verdict::Panicked {
-                    failed.message += SWALLOWED;
-                }
-                Some(failed)
-            })
-            .or_else(|| {
-                let (verdict, message) = vacuous?;
-                Some(Failed {
-                    verdict,
-                    message,
-                    location: Some(test_location),
-                    ..Failed::from_panic(invariant.clone(), &Panic::default())
-                })
-            });
+        // A check of plain values isn't traced, so it has no events to replay.
+        let can_replay = self.traced && !matches!(result.verdict, Verdict::Todo | Verdict::Passed);
+        let replay = if can_replay {
+            self.settings
+                .replay_command(self.lab, result.seed, &result.kept)
+        } else {
+            None
+        };
 
-        let passed = failed.is_none();
-        let replay = failed.as_ref().and_then(|failed| match failed.verdict {
-            Verdict::Todo | Verdict::Passed => None,
-            // A check of plain values has no events to replay.
-            _ if !self.traced => None,
-            _ => self
-                .settings
-                .replay_command(self.lab, failed.seed, &failed.kept),
-        });
-
-        let failed = failed.unwrap_or_else(|| Failed::from_panic(invariant, &Panic::default()));
         Record {
-            v: 1,
+            v: RECORD_VERSION,
             kit: KIT_VERSION,
+            // `Channel::send` fills this in.
             nonce: String::new(),
             test: self.settings.test,
-            outcome: if passed {
-                Verdict::Passed
-            } else {
-                failed.verdict
-            },
+            outcome: result.verdict,
             checks: self.checks,
-            invariant: failed.invariant,
-            seed: failed.seed,
-            kept: failed.kept.iter().map(FaultKey::to_string).collect(),
-            of: Some(failed.original_faults as u64),
-            message: failed.message,
-            location: failed.location.map(panics::normalize_location),
+            invariant: result.invariant,
+            seed: result.seed,
+            kept: result.kept.iter().map(FaultKey::to_string).collect(),
+            of: Some(result.original_faults as u64),
+            message: result.message,
+            location: result.location.map(panics::normalize_location),
             replay,
             hits: self.counted.map(|(hits, _)| hits),
             runs: self.counted.map(|(_, runs)| runs),
@@ -97,5 +58,49 @@ impl Test {
             events: self.events,
             costs: self.costs,
         }
+    }
+
+    /// Returns the most important reason why the test didn't pass, if there is one.
+    fn find_failure(
+        &self,
+        panic: Option<Panic>,
+        stray: Option<Panic>,
+        test_location: String,
+    ) -> Option<Failed> {
+        // A failed check unwinds, so it also shows up as `panic`.
+        if let Some(failed) = &self.failed {
+            return Some(failed.clone());
+        }
+        if let Some(panic) = panic {
+            return Some(Failed::from_panic(self.invariant, &panic));
+        }
+        if let Some(stray) = stray {
+            let mut failed = Failed::from_panic(self.invariant, &stray);
+            if failed.verdict == Verdict::Panicked {
+                failed.message += SWALLOWED;
+            }
+            return Some(failed);
+        }
+
+        let mut failed = if self.checks == 0 {
+            Failed::new(
+                Verdict::Unknown,
+                self.invariant,
+                "the test finished without checking anything",
+            )
+        } else {
+            Failed::new(Verdict::Failed, self.invariant, &self.vacuous_reason()?)
+        };
+        failed.location = Some(test_location);
+        Some(failed)
+    }
+
+    /// Explains why the test proves nothing even though no check failed. A replay of one seed or
+    /// one schedule is exempt.
+    fn vacuous_reason(&self) -> Option<String> {
+        if self.settings.seed.is_some() || self.settings.schedule.is_some() {
+            return None;
+        }
+        self.review.find_mistake().or(self.tally.vacuous_reason())
     }
 }

@@ -108,19 +108,22 @@ impl EndState {
         EndState {
             now: micros,
             hash,
-            states: snapshot.machines.iter().map(state).collect(),
+            states: snapshot.machines.iter().map(describe_state).collect(),
             views: views(script),
             offers: offer::offers(scene, script, &snapshot),
         }
     }
 }
 
-fn state<N: Node>(machine: &Machine<N>) -> &'static str {
-    match (machine.is_up(), machine.is_paused(), machine.is_mid_step()) {
-        (false, _, _) => "down",
-        (true, true, _) => "paused",
-        (true, false, true) => "in the middle of a step",
-        (true, false, false) => "up",
+fn describe_state<N: Node>(machine: &Machine<N>) -> &'static str {
+    if !machine.is_up() {
+        "down"
+    } else if machine.is_paused() {
+        "paused"
+    } else if machine.is_mid_step() {
+        "in the middle of a step"
+    } else {
+        "up"
     }
 }
 
@@ -147,7 +150,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
     let broken = failure
         .as_ref()
         .filter(|_| !is_stuck)
-        .map(|failure| broken(failure, panic.as_ref()));
+        .map(|failure| describe_failure(failure, panic.as_ref()));
 
     let why = match (&failure, rejection) {
         (Some(failure), _) if is_stuck => Some(failure.violation.message.clone()),
@@ -185,7 +188,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
         said: sentences,
         now,
         hash: format!("{hash:016x}"),
-        nodes: nodes(scene, end_state.as_ref(), &before),
+        nodes: describe_nodes(scene, end_state.as_ref(), &before),
         offers,
         broken,
         parted,
@@ -200,7 +203,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, path: &[Choice], playback: Playba
 }
 
 /// Describes a failure for the page. `panic` is a panic outside a handler, which takes precedence.
-fn broken(failure: &Failure, panic: Option<&Panic>) -> Broken {
+fn describe_failure(failure: &Failure, panic: Option<&Panic>) -> Broken {
     let panic = panic.or(failure.panic.as_ref());
     let todo = panic.and_then(Panic::todo);
     let violation = &failure.violation;
@@ -215,7 +218,7 @@ fn broken(failure: &Failure, panic: Option<&Panic>) -> Broken {
     }
 }
 
-fn nodes<N: Node>(
+fn describe_nodes<N: Node>(
     scene: &Scene<N>,
     end_state: Option<&EndState>,
     before: &[Option<Value>],

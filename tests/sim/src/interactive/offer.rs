@@ -103,15 +103,15 @@ pub(super) fn offers<N: Node>(
     script: &Script<N>,
     snapshot: &Snapshot<N, Erased<N>>,
 ) -> Vec<Offer> {
-    let mut cards = messages(scene, script, snapshot);
-    cards.extend(timers(scene, script, snapshot));
-    cards.extend(asks(scene, snapshot));
-    cards.extend(calls(scene, snapshot));
+    let mut cards = message_cards(scene, script, snapshot);
+    cards.extend(timer_cards(scene, script, snapshot));
+    cards.extend(request_cards(scene, snapshot));
+    cards.extend(open_call_cards(scene, snapshot));
     cards.extend(
         snapshot
             .machines
             .iter()
-            .map(|machine| node(scene, snapshot, machine)),
+            .map(|machine| node_card(scene, snapshot, machine)),
     );
 
     if let Some(wait) = scene.wait {
@@ -137,7 +137,7 @@ fn is_ready<N: Node, C>(snapshot: &Snapshot<N, C>, node: Addr) -> bool {
     machine(snapshot, node).is_some_and(|machine| machine.is_up() && !machine.is_paused())
 }
 
-fn messages<N: Node>(
+fn message_cards<N: Node>(
     scene: &Scene<N>,
     script: &Script<N>,
     snapshot: &Snapshot<N, Erased<N>>,
@@ -145,7 +145,8 @@ fn messages<N: Node>(
     let mut cards: Vec<Offer> = Vec::new();
     let mut card_indices: BTreeMap<(Addr, Addr, String), usize> = BTreeMap::new();
     for (from, to, msg) in script.waiting() {
-        let key = (from, to, format!("{msg:?}"));
+        let debug_text = format!("{msg:?}");
+        let key = (from, to, debug_text.clone());
         if let Some(index) = card_indices.get(&key) {
             cards[*index].count += 1;
             continue;
@@ -159,7 +160,7 @@ fn messages<N: Node>(
         let deliver = |stays| Act::Deliver {
             from,
             to,
-            msg: key.2.clone(),
+            msg: debug_text.clone(),
             stays,
         };
         if is_ready(snapshot, to) {
@@ -171,7 +172,7 @@ fn messages<N: Node>(
             let state = if is_up { "paused" } else { "down" };
             card.remark = Some(format!("its receiver is {state}"));
         }
-        let msg = key.2.clone();
+        let msg = debug_text;
         card.deeds
             .push(button("Drop", [Act::Lose { from, to, msg }]));
 
@@ -181,7 +182,7 @@ fn messages<N: Node>(
     cards
 }
 
-fn timers<N: Node>(
+fn timer_cards<N: Node>(
     scene: &Scene<N>,
     script: &Script<N>,
     snapshot: &Snapshot<N, Erased<N>>,
@@ -215,7 +216,7 @@ fn timers<N: Node>(
     cards
 }
 
-fn asks<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
+fn request_cards<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
     scene
         .asks
         .iter()
@@ -235,7 +236,7 @@ fn asks<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Off
 
 /// Returns a card for each running node whose latest call is still open. Each node has one client,
 /// with the same index.
-fn calls<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
+fn open_call_cards<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Offer> {
     let mut cards = Vec::new();
     for (client, place) in scene.places().iter().enumerate() {
         let last = snapshot
@@ -256,7 +257,7 @@ fn calls<N: Node>(scene: &Scene<N>, snapshot: &Snapshot<N, Erased<N>>) -> Vec<Of
     cards
 }
 
-fn node<N: Node>(
+fn node_card<N: Node>(
     scene: &Scene<N>,
     snapshot: &Snapshot<N, Erased<N>>,
     machine: &Machine<N>,
@@ -279,7 +280,7 @@ fn node<N: Node>(
         add_button("Restart with an empty disk", Act::Amnesia(addr));
     }
 
-    let touches = |link: &&(Addr, Addr)| link.0 == addr || link.1 == addr;
+    let touches = |(from, to): &&(Addr, Addr)| *from == addr || *to == addr;
     let cut = snapshot.cut.iter().filter(touches).count();
     let links = 2 * (snapshot.machines.len() - 1);
     if cut < links {

@@ -50,12 +50,7 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
             break;
         }
 
-        let next_note = follower.left_out.len();
-        let can_continue = follower.follow_event(event, &trace.events[i + 1..]);
-        if let Some(text) = follower.left_out.get_mut(next_note) {
-            text.clone_from(&sentences[i]);
-        }
-        if !can_continue {
+        if !follower.follow_event(event, &sentences[i], &trace.events[i + 1..]) {
             break;
         }
     }
@@ -64,24 +59,26 @@ pub(super) fn follow<N: Node>(scene: &Scene<N>, trace: &Trace) -> (Vec<Choice>, 
 
 struct Follower<'s, 't, N: Node> {
     run: InteractiveRun<'s, N>,
-    /// One sentence for each event that was left out. `step` pushes an empty one, which [`follow`]
-    /// fills in.
+    /// One sentence for each event that was left out.
     left_out: Vec<String>,
-    /// Maps the ID of a message, or of a copy, to the original's ID and `Send` event.
-    sent: BTreeMap<u64, (u64, &'t Event)>,
+    /// Maps the ID of a message, or of a copy, to the original's `Send` event.
+    sent: BTreeMap<u64, &'t Event>,
 }
 
 impl<'t, N: Node> Follower<'_, 't, N> {
-    /// Extends the path for `event`, which the events in `rest` follow. Returns false if the path
-    /// has to end here.
-    fn follow_event(&mut self, event: &'t Event, rest: &[Event]) -> bool {
+    /// Extends the path for `event`, or notes its `sentence` as left out. `rest` has the later
+    /// events. Returns false if the path has to end here.
+    fn follow_event(&mut self, event: &'t Event, sentence: &str, rest: &[Event]) -> bool {
         match (event.k, event.id) {
-            (Kind::Send, Some(id)) => drop(self.sent.insert(id, (id, event))),
+            (Kind::Send, Some(id)) => {
+                self.sent.insert(id, event);
+            }
             (Kind::Dup, Some(id)) => {
                 if let Some(original) = event.of.and_then(|of| self.sent.get(&of).copied()) {
                     self.sent.insert(id, original);
                 }
             }
+            // These are effects of a handler, so they happen as part of its step.
             (
                 Kind::Write
                 | Kind::Sync
@@ -92,12 +89,12 @@ impl<'t, N: Node> Follower<'_, 't, N> {
                 | Kind::Dup,
                 _,
             ) => {}
-            _ => return self.step(event, rest),
+            _ => return self.add_steps(event, sentence, rest),
         }
         true
     }
 
-    fn step(&mut self, event: &Event, rest: &[Event]) -> bool {
+    fn add_steps(&mut self, event: &Event, sentence: &str, rest: &[Event]) -> bool {
         let Some(mut end_state) = self.run.playback(0).end_state else {
             return false;
         };
@@ -111,12 +108,14 @@ impl<'t, N: Node> Follower<'_, 't, N> {
         }
 
         let steps = match event.k {
-            Kind::Part => vec![self.link(event, Outside::Part)],
-            Kind::Heal => vec![self.link(event, Outside::Heal)],
-            _ => self.matching_steps(&end_state.offers, event, rest),
+            Kind::Part => vec![link_step(event, Outside::Part)],
+            Kind::Heal => vec![link_step(event, Outside::Heal)],
+            _ => self
+                .matching_steps(&end_state.offers, event, rest)
+                .unwrap_or_default(),
         };
         if steps.is_empty() && !needs_no_step(event) {
-            self.left_out.push(String::new());
+            self.left_out.push(sentence.to_owned());
         }
 
         let parsed = steps.iter().filter_map(|step| step.parse().ok());
@@ -133,13 +132,18 @@ impl<'t, N: Node> Follower<'_, 't, N> {
         self.run.path.push(Choice { act, execution });
     }
 
-    fn link(&self, event: &Event, change: fn(Addr, Addr) -> Outside) -> String {
-        change(Addr(event.n), Addr(event.to.unwrap_or_default())).to_string()
-    }
-
-    /// Returns the steps of the button that matches `event`, or none if there's no such button.
-    fn matching_steps(&self, offers: &[Offer], event: &Event, rest: &[Event]) -> Vec<String> {
+    /// Returns the steps of the button that matches `event`. The labels have to agree with those in
+    /// `offer.rs`.
+    fn matching_steps(
+        &self,
+        offers: &[Offer],
+        event: &Event,
+        rest: &[Event],
+    ) -> Option<Vec<String>> {
         let (topic, labels): (_, &[&str]) = match event.k {
+            Kind::Recv if self.arrives_again(event, rest) => {
+                (Topic::Message, &["Deliver, keep a copy"])
+            }
             Kind::Recv => (Topic::Message, &["Deliver"]),
             Kind::Drop => (Topic::Message, &["Drop"]),
             Kind::Timer => (Topic::Timer, &["Fire", "Wait, then fire"]),
@@ -148,50 +152,47 @@ impl<'t, N: Node> Follower<'_, 't, N> {
             Kind::Up => (Topic::Node, &["Restart"]),
             Kind::Pause => (Topic::Node, &["Pause"]),
             Kind::Resume => (Topic::Node, &["Resume"]),
-            _ => return Vec::new(),
+            _ => return None,
         };
 
-        let sent = event.id.and_then(|id| self.sent.get(&id));
-        let (from, text) = match (topic, sent) {
-            (Topic::Message, Some((_, sent))) => (Some(sent.n), &sent.m),
-            (Topic::Message, None) => return Vec::new(),
-            _ => (None, &event.m),
-        };
-        let node = match sent {
-            Some((_, sent)) if topic == Topic::Message => sent.to,
-            _ => Some(event.n),
+        let card = self.find_card(offers, topic, event)?;
+        let button = labels
+            .iter()
+            .find_map(|label| card.deeds.iter().find(|button| button.word == *label))?;
+        Some(button.steps.clone())
+    }
+
+    /// Finds the card for the message, timer, request or node that `event` is about.
+    fn find_card<'o>(&self, offers: &'o [Offer], topic: Topic, event: &Event) -> Option<&'o Offer> {
+        let (from, node, text) = if topic == Topic::Message {
+            let sent = self.sent.get(&event.id?)?;
+            (Some(sent.n), sent.to?, &sent.m)
+        } else {
+            (None, event.n, &event.m)
         };
 
         let is_candidate =
-            |offer: &&Offer| (offer.topic, offer.from, Some(offer.node)) == (topic, from, node);
+            |offer: &&Offer| (offer.topic, offer.from, offer.node) == (topic, from, node);
         let candidates = || offers.iter().filter(is_candidate);
         let exact = candidates().find(|offer| topic == Topic::Node || offer.text == *text);
+
         // If no card has the exact label, settle for the same first word, such as `write first` for
         // `write x`.
-        let first_word = |text: &str| text.split(' ').next().map(str::to_owned);
-        let found = exact
-            .or_else(|| candidates().find(|offer| first_word(&offer.text) == first_word(text)));
-
-        // If a duplicate arrives later, this delivery has to leave a copy in flight.
-        let original_id = |id: &Option<u64>| {
-            id.and_then(|id| self.sent.get(&id))
-                .map(|(original, _)| *original)
-        };
-        let arrives_again = event.k == Kind::Recv
-            && rest.iter().any(|later| {
-                later.k == Kind::Recv && original_id(&later.id) == sent.map(|entry| entry.0)
-            });
-        let buttons = found.map_or(&[][..], |offer| &offer.deeds);
-        let find_button = |label: &str| buttons.iter().find(|button| button.word == label);
-        let button = if arrives_again {
-            find_button("Deliver, keep a copy")
-        } else {
-            labels.iter().find_map(|label| find_button(label))
-        };
-        button
-            .map(|button| button.steps.clone())
-            .unwrap_or_default()
+        let first_word = text.split(' ').next();
+        exact.or_else(|| candidates().find(|offer| offer.text.split(' ').next() == first_word))
     }
+
+    /// Returns whether `rest` delivers another copy of the message in `delivery`.
+    fn arrives_again(&self, delivery: &Event, rest: &[Event]) -> bool {
+        let original_id = |event: &Event| self.sent.get(&event.id?)?.id;
+        rest.iter()
+            .any(|later| later.k == Kind::Recv && original_id(later) == original_id(delivery))
+    }
+}
+
+/// Formats the step that applies `change` to the link of `event`.
+fn link_step(event: &Event, change: fn(Addr, Addr) -> Outside) -> String {
+    change(Addr(event.n), Addr(event.to.unwrap_or_default())).to_string()
 }
 
 /// Returns true for events that can happen without a step, such as the first boot or a loss on a

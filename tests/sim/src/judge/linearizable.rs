@@ -151,10 +151,9 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
     /// Checks the complete history. With `should_explain`, a violation also names the earlier
     /// operations that the wrong response conflicts with.
     fn violation(&self, should_explain: bool) -> Option<Violation> {
-        let none_forgotten = Set::new();
-        match self.check(u64::MAX, &none_forgotten, linear::STEPS) {
-            Verdict::Linearizable { .. } => return None,
-            Verdict::NotLinearizable(_) => {}
+        match self.check(u64::MAX, &Set::new(), linear::STEPS) {
+            Verdict::Linearizable { .. } => None,
+            Verdict::NotLinearizable(_) => self.blame_first_wrong_response(should_explain),
             Verdict::Unknown(stuck) => {
                 let message = format!(
                     "unknown (not a pass): too many operations on key {} overlap, so the judge \
@@ -162,11 +161,14 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
                      all the others: look for one that waits a long time",
                     stuck.key
                 );
-                return Some(Violation::unknown(S::INVARIANT, message));
+                Some(Violation::unknown(S::INVARIANT, message))
             }
         }
+    }
 
-        // Binary search for the first response after which the history isn't linearizable.
+    /// Reports the first response after which the history isn't linearizable, using binary search.
+    fn blame_first_wrong_response(&self, should_explain: bool) -> Option<Violation> {
+        let none_forgotten = Set::new();
         let mut answers: Vec<_> = self
             .operations
             .iter()

@@ -1,7 +1,7 @@
 //! A liveness checker: once the faults have ended, clients have to get their responses.
 
 use super::NO_CALLS;
-use super::operation::{operations, scenario_operations};
+use super::operation::{Operation, operations, scenario_operations};
 use crate::check::{Checker, Step, Violation};
 use crate::scenario::{Client, Scenario};
 use crate::time::{SimTime, micros};
@@ -75,16 +75,7 @@ impl<N: Node> Checker<N> for Progress {
                 continue;
             }
 
-            let node = operation.last.node;
-            let retries = operation
-                .first
-                .client
-                .and_then(|client| scenario.clients[client as usize].retries.as_ref());
-            let may_give_up = retries.is_none_or(|retries| retries.most < u32::MAX);
-            let cannot_fail_over = retries.is_none_or(|retries| retries.next_node(node) == node);
-            if (may_give_up && operation.first.asked < faults_end)
-                || (cannot_fail_over && step.is_gone(node))
-            {
+            if is_excused(&operation, scenario, step) {
                 continue;
             }
 
@@ -109,11 +100,33 @@ impl<N: Node> Checker<N> for Progress {
                 format!("at its deadline, {deadline}")
             };
             let message = format!("{op:?} was first asked at {asked}, and has no answer {when}");
-            let violation = Violation::new(self.invariant, message).at([node]);
+            let violation = Violation::new(self.invariant, message).at([operation.last.node]);
             return Err(violation.about([operation.id()]).since(deadline));
         }
         Ok(())
     }
+}
+
+/// Returns true if the client may have given up because of a fault, or has no node left to ask.
+fn is_excused<N: Node>(
+    operation: &Operation<'_, N::Op, N::Ret>,
+    scenario: &Scenario<N>,
+    step: &Step<'_, N>,
+) -> bool {
+    let retries = operation
+        .first
+        .client
+        .and_then(|client| scenario.clients[client as usize].retries.as_ref());
+
+    let may_give_up = retries.is_none_or(|retries| retries.most < u32::MAX);
+    let started_during_faults = operation.first.asked < SimTime(micros(scenario.horizon));
+    if may_give_up && started_during_faults {
+        return true;
+    }
+
+    let node = operation.last.node;
+    let cannot_fail_over = retries.is_none_or(|retries| retries.next_node(node) == node);
+    cannot_fail_over && step.is_gone(node)
 }
 
 impl Progress {
@@ -121,9 +134,9 @@ impl Progress {
         for operation in operations(step.calls(), |_| false) {
             let call = operation.last;
             let deadline = call.asked + self.within;
-            let is_excused = call.gone || (call.id.number() as usize) < step.disturbed_calls();
+            let is_disturbed = call.gone || (call.id.number() as usize) < step.disturbed_calls();
             let is_answered = operation.answer.is_some_and(|answer| answer.at <= deadline);
-            if is_excused || is_answered || deadline > step.now {
+            if is_disturbed || is_answered || deadline > step.now {
                 continue;
             }
 

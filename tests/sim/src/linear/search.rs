@@ -29,9 +29,23 @@ const HEAD: ListIndex = 0;
 enum Cursor {
     /// At this entry of the list.
     Answered(ListIndex),
-    /// At this index into the operations. The second field is the position before which a candidate
-    /// must have been requested.
-    Unanswered(usize, u64),
+    /// At this index into the operations. A candidate has to be requested before the position
+    /// `limit` in the history.
+    Unanswered { index: usize, limit: u64 },
+}
+
+/// A request or a response in the linked list.
+#[derive(Clone, Copy)]
+struct ListEntry {
+    operation: usize,
+    is_response: bool,
+}
+
+/// Where an answered operation is in the linked list.
+#[derive(Clone, Copy, Default)]
+struct Span {
+    request: ListIndex,
+    response: ListIndex,
 }
 
 /// An operation in the order so far, with what's needed to undo it.
@@ -49,12 +63,11 @@ pub(super) struct Search<'a, M: Model> {
     operations: Vec<&'a Operation<M::Op, M::Ret>>,
     /// The number of answered operations.
     answered: usize,
-    /// For each list entry: its operation, and whether it's the response.
-    events: Vec<(usize, bool)>,
+    entries: Vec<ListEntry>,
     next: Vec<ListIndex>,
     prev: Vec<ListIndex>,
-    /// For each answered operation: the list entries of its request and its response.
-    elements: Vec<(ListIndex, ListIndex)>,
+    /// Indexed by answered operation.
+    spans: Vec<Span>,
     set: PlacedSet,
     state: M::State,
     path: Vec<Placed<M::State>>,
@@ -93,15 +106,22 @@ impl<'a, M: Model> Search<'a, M> {
         sort_events(&mut order);
 
         let len = order.len() + 2;
-        let mut elements = vec![(0, 0); answered];
-        let mut events = vec![(usize::MAX, true)];
-        for (at, &(_, i, is_response)) in order.iter().enumerate() {
-            events.push((i, is_response));
+        let mut spans = vec![Span::default(); answered];
+        // The entry at `HEAD` is a placeholder, which is never read.
+        let mut entries = vec![ListEntry {
+            operation: usize::MAX,
+            is_response: true,
+        }];
+        for &(_, operation, is_response) in &order {
             if is_response {
-                elements[i].1 = at + 1;
+                spans[operation].response = entries.len();
             } else {
-                elements[i].0 = at + 1;
+                spans[operation].request = entries.len();
             }
+            entries.push(ListEntry {
+                operation,
+                is_response,
+            });
         }
 
         Search {
@@ -109,10 +129,10 @@ impl<'a, M: Model> Search<'a, M> {
             set: PlacedSet::new(answered, sorted.len() - answered),
             operations: sorted,
             answered,
-            events,
+            entries,
             next: (1..=len).collect(),
             prev: (0..len).map(|i| i.saturating_sub(1)).collect(),
-            elements,
+            spans,
             state: start,
             path: Vec::with_capacity(answered),
             placed: 0,
@@ -153,22 +173,32 @@ impl<'a, M: Model> Search<'a, M> {
     /// Returns the next operation to try in this position, and the cursor for the one after it.
     fn next_candidate(&mut self, cursor: &mut Cursor) -> Option<(usize, Cursor)> {
         if let Cursor::Answered(at) = *cursor {
-            let (operation, is_response) = self.events[at];
+            let ListEntry {
+                operation,
+                is_response,
+            } = self.entries[at];
             if !is_response {
                 return Some((operation, Cursor::Answered(self.next[at])));
             }
             // Nothing that was requested after this response can come before it.
             self.update_best();
-            let first = self.answered;
-            *cursor = Cursor::Unanswered(first, self.operations[operation].end());
+            *cursor = Cursor::Unanswered {
+                index: self.answered,
+                limit: self.operations[operation].end(),
+            };
         }
 
-        let Cursor::Unanswered(mut i, limit) = *cursor else {
+        let Cursor::Unanswered {
+            index: mut i,
+            limit,
+        } = *cursor
+        else {
             unreachable!("set just above")
         };
         while i < self.operations.len() && self.operations[i].invoked.place < limit {
             if !self.set.contains(i) {
-                return Some((i, Cursor::Unanswered(i + 1, limit)));
+                let index = i + 1;
+                return Some((i, Cursor::Unanswered { index, limit }));
             }
             i += 1;
         }
@@ -195,7 +225,7 @@ impl<'a, M: Model> Search<'a, M> {
 
         if !is_unanswered {
             self.placed += 1;
-            let (request, response) = self.elements[operation];
+            let Span { request, response } = self.spans[operation];
             self.unlink(request);
             self.unlink(response);
         }
@@ -205,7 +235,10 @@ impl<'a, M: Model> Search<'a, M> {
         // cursor keeps us from trying the alternatives.
         let only_reads = |ret| self.model.only_reads(&details.op, ret);
         let resume = if details.ret().is_some_and(only_reads) {
-            Cursor::Unanswered(self.operations.len(), 0)
+            Cursor::Unanswered {
+                index: self.operations.len(),
+                limit: 0,
+            }
         } else {
             resume
         };
@@ -222,7 +255,7 @@ impl<'a, M: Model> Search<'a, M> {
         self.set.remove(last.operation);
         if last.operation < self.answered {
             self.placed -= 1;
-            let (request, response) = self.elements[last.operation];
+            let Span { request, response } = self.spans[last.operation];
             // Relink in the opposite order, or an element would point to a removed one.
             self.relink(response);
             self.relink(request);
@@ -255,10 +288,10 @@ impl<'a, M: Model> Search<'a, M> {
         }
 
         let mut at = self.next[HEAD];
-        while !self.events[at].1 {
+        while !self.entries[at].is_response {
             at = self.next[at];
         }
-        self.best = Some((self.placed, self.events[at].0, self.state.clone()));
+        self.best = Some((self.placed, self.entries[at].operation, self.state.clone()));
     }
 
     /// Describes how far an unsuccessful search got. `steps` is the total for all keys.

@@ -28,7 +28,8 @@ fn is_library(location: &str) -> bool {
 /// Returns true for a library or an absolute path. Cargo only passes relative paths to the compiler
 /// for the workspace's own files.
 pub(super) fn is_outside_of_workspace(location: &str) -> bool {
-    is_library(location) || location.starts_with('/') || location.get(1..3) == Some(":/")
+    let has_drive_letter = location.get(1..3) == Some(":/");
+    is_library(location) || location.starts_with('/') || has_drive_letter
 }
 
 /// Removes the machine-specific start of a library's path, leaving `core/src/time.rs:12` or

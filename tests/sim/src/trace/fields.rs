@@ -57,44 +57,8 @@ pub(crate) fn changes(old: &str, new: &str) -> Vec<Change> {
 /// Where possible, each changed field gets its own splice, because a large field between two small
 /// ones usually hasn't changed.
 fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
-    if let (Some(old_parts), Some(new_parts)) = (parts(old), parts(new))
-        && !old_parts.name.is_empty()
-        && (old_parts.name, old_parts.open, old_parts.items.len())
-            == (new_parts.name, new_parts.open, new_parts.items.len())
-    {
-        let start = |whole: &str, item: &str| item.as_ptr().addr() - whole.as_ptr().addr();
-        let splices_before = splices.len();
-        let mut end = old.len();
-        let mut new_end = new.len();
-        let mut only_values_differ = true;
-        for (old_item, new_item) in old_parts.items.iter().zip(&new_parts.items).rev() {
-            let from = start(old, old_item);
-            let new_from = start(new, new_item);
-            only_values_differ &=
-                old[from + old_item.len()..end] == new[new_from + new_item.len()..new_end];
-
-            let (old_value, new_value) = match (entry(old_item), entry(new_item)) {
-                (Some((_, old_value)), Some((_, new_value))) => (old_value, new_value),
-                _ => (*old_item, *new_item),
-            };
-            let old_key = &old_item[..start(old_item, old_value)];
-            let new_key = &new_item[..start(new_item, new_value)];
-            only_values_differ &= old_key == new_key;
-            if old_value != new_value {
-                splice(
-                    offset + start(old, old_value),
-                    old_value,
-                    new_value,
-                    splices,
-                );
-            }
-            end = from;
-            new_end = new_from;
-        }
-        if only_values_differ && old[..end] == new[..new_end] {
-            return;
-        }
-        splices.truncate(splices_before);
+    if let Some(item_splices) = splice_items(offset, old, new) {
+        return splices.extend(item_splices);
     }
 
     // Otherwise, replace everything between the common prefix and the common suffix.
@@ -104,6 +68,52 @@ fn splice(offset: usize, old: &str, new: &str, splices: &mut Vec<Splice>) {
     let end = ceil_char_boundary(old, old.len() - ends.take_while(|(a, b)| a == b).count());
     let inserted = &new[head..new.len() - (old.len() - end)];
     splices.push(Splice(offset + head, end - head, inserted.to_string()));
+}
+
+/// Returns separate edits for the items of a struct or a variant, last one first. Returns `None` if
+/// anything but the items' values differs, such as a name or the spacing.
+fn splice_items(offset: usize, old: &str, new: &str) -> Option<Vec<Splice>> {
+    let old_parts = parts(old)?;
+    let new_parts = parts(new)?;
+    if old_parts.name.is_empty()
+        || !is_same_kind(&old_parts, &new_parts)
+        || old_parts.items.len() != new_parts.items.len()
+    {
+        return None;
+    }
+
+    let offset_in = |whole: &str, item: &str| item.as_ptr().addr() - whole.as_ptr().addr();
+    let mut splices = Vec::new();
+    let mut old_end = old.len();
+    let mut new_end = new.len();
+    for (old_item, new_item) in old_parts.items.iter().zip(&new_parts.items).rev() {
+        let old_start = offset_in(old, old_item);
+        let new_start = offset_in(new, new_item);
+        let old_separator = &old[old_start + old_item.len()..old_end];
+        let new_separator = &new[new_start + new_item.len()..new_end];
+
+        let (old_value, new_value) = match (entry(old_item), entry(new_item)) {
+            (Some((_, old_value)), Some((_, new_value))) => (old_value, new_value),
+            _ => (*old_item, *new_item),
+        };
+        let old_key = &old_item[..offset_in(old_item, old_value)];
+        let new_key = &new_item[..offset_in(new_item, new_value)];
+        if old_separator != new_separator || old_key != new_key {
+            return None;
+        }
+
+        if old_value != new_value {
+            let value_offset = offset + offset_in(old, old_value);
+            splice(value_offset, old_value, new_value, &mut splices);
+        }
+        old_end = old_start;
+        new_end = new_start;
+    }
+    (old[..old_end] == new[..new_end]).then_some(splices)
+}
+
+fn is_same_kind(a: &Parts<'_>, b: &Parts<'_>) -> bool {
+    a.name == b.name && a.open == b.open
 }
 
 pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change {
@@ -129,36 +139,42 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
     }
 
     let is_short = old.len().max(new.len()) <= MAX_UNSPLIT_BYTES && !path.is_empty();
-    let both = parts(old).zip(parts(new));
-    let Some((old_parts, new_parts)) = both.filter(|(old_parts, new_parts)| {
-        (old_parts.name, old_parts.open) == (new_parts.name, new_parts.open) && !is_short
-    }) else {
-        return found.push(change(path, Some(old), Some(new)));
+    let (old_parts, new_parts) = match (parts(old), parts(new)) {
+        (Some(old), Some(new)) if !is_short && is_same_kind(&old, &new) => (old, new),
+        _ => return found.push(change(path, Some(old), Some(new))),
     };
 
-    if let (b'{', Some(old_entries), Some(new_entries)) =
-        (old_parts.open, entries(&old_parts), entries(&new_parts))
+    if old_parts.open == b'{'
+        && let Some(old_entries) = entries(&old_parts)
+        && let Some(new_entries) = entries(&new_parts)
     {
-        return compare_entries(
-            path,
-            !old_parts.name.is_empty(),
-            [&old_entries, &new_entries],
-            found,
-        );
+        let is_struct = !old_parts.name.is_empty();
+        compare_entries(path, is_struct, &old_entries, &new_entries, found);
+    } else {
+        compare_items(path, &old_parts, &new_parts, found);
     }
+}
 
+/// Appends the changes between two versions of a tuple, a list or a set.
+fn compare_items(
+    path: &str,
+    old_parts: &Parts<'_>,
+    new_parts: &Parts<'_>,
+    found: &mut Vec<Change>,
+) {
+    let is_tuple = old_parts.open == b'(';
+    let is_list = old_parts.open == b'[';
     let pairs = || old_parts.items.iter().zip(&new_parts.items);
     let removed = missing(&old_parts.items, &new_parts.items);
     let added = missing(&new_parts.items, &old_parts.items);
+
     // A list can be a table, whose items stay in their positions, or a queue, whose items all
     // shift. Only tables and tuples are compared by position.
     let items_stay_put = pairs()
         .filter(|(old_item, new_item)| old_item != new_item)
         .count()
         <= removed.len();
-    if old_parts.items.len() == new_parts.items.len()
-        && (old_parts.open == b'(' || old_parts.open == b'[' && items_stay_put)
-    {
+    if old_parts.items.len() == new_parts.items.len() && (is_tuple || (is_list && items_stay_put)) {
         for (index, (old_item, new_item)) in pairs().enumerate() {
             let child_path = match old_parts.open {
                 b'(' if old_parts.items.len() == 1 => path.to_string(),
@@ -174,9 +190,8 @@ fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
     let common_len = pairs().take_while(|(x, y)| x == y).count();
     let was = old_parts.items[common_len..].join(", ");
     let now = new_parts.items[common_len..].join(", ");
-    if old_parts.open == b'['
-        && (was.is_empty() || now.is_empty() || removed.len() + added.len() == 0)
-    {
+    let is_reordered = removed.is_empty() && added.is_empty();
+    if is_list && (was.is_empty() || now.is_empty() || is_reordered) {
         let [was, now] =
             [&was, &now].map(|text| Some(text.as_str()).filter(|text| !text.is_empty()));
         let from = if common_len == 0 {
@@ -211,7 +226,8 @@ fn entries<'t>(parts: &Parts<'t>) -> Option<Entries<'t>> {
 fn compare_entries(
     path: &str,
     is_struct: bool,
-    [old, new]: [&Entries<'_>; 2],
+    old: &Entries<'_>,
+    new: &Entries<'_>,
     found: &mut Vec<Change>,
 ) {
     let child_path = |key: &str| {

@@ -26,6 +26,15 @@ const WR: u8 = 1 << Edge::Wr as u8;
 const RW: u8 = 1 << Edge::Rw as u8;
 const RT: u8 = 1 << Edge::Rt as u8;
 
+/// Returns the dependencies that a cycle of this kind may use.
+fn allowed_edges(kind: Name) -> u8 {
+    match kind {
+        Name::G0 => WW,
+        Name::G1c => WW | WR,
+        _ => WW | WR | RW,
+    }
+}
+
 #[derive(Clone)]
 pub(super) struct Graph {
     committed: Vec<bool>,
@@ -96,20 +105,8 @@ impl Graph {
         for component in self.components(WW | WR | RW | rt_mask, |_| true) {
             let within: BTreeSet<usize> = component.into_iter().collect();
             for kind in [Name::G0, Name::G1c, Name::GSingle, Name::G2Item] {
-                let mask = match kind {
-                    Name::G0 => WW,
-                    Name::G1c => WW | WR,
-                    _ => WW | WR | RW,
-                } | rt_mask;
-                let is_match = |walk: &Walk| {
-                    (walk.has_rt == real_time)
-                        && match kind {
-                            Name::G0 => true,
-                            Name::G1c => walk.has_wr,
-                            Name::GSingle => walk.rw_count == 1,
-                            _ => walk.rw_count >= 2,
-                        }
-                };
+                let mask = allowed_edges(kind) | rt_mask;
+                let is_match = |walk: &Walk| walk.has_rt == real_time && walk.has_edges_of(kind);
                 if let Some(steps) = self.shortest_cycle(&within, mask, is_match) {
                     found.push(anomaly(kind, real_time, &steps, txns));
                     break;
@@ -252,6 +249,16 @@ struct Walk {
 }
 
 impl Walk {
+    /// Returns whether the walk has the edges that define a cycle of this kind.
+    fn has_edges_of(&self, kind: Name) -> bool {
+        match kind {
+            Name::G0 => true,
+            Name::G1c => self.has_wr,
+            Name::GSingle => self.rw_count == 1,
+            _ => self.rw_count >= 2,
+        }
+    }
+
     fn step(mut self, edge: Edge) -> Self {
         match edge {
             Edge::Ww => {}

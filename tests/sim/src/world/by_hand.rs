@@ -4,13 +4,14 @@
 //! that failed. Nothing waits for input: we apply the choices so far, put the next [`Offer`]s in
 //! the trace, and end the run. Each new choice replays it from the start.
 
-use crate::check::{Checker, Event, Violation};
+use crate::check::{Checker, Violation};
 use crate::disk::Kept;
 use crate::key::Draw;
 use crate::scenario::Ask;
-use crate::trace::{Kind, Offer, clock_text};
+use crate::trace::{Offer, clock_text};
 use crate::world::World;
 use crate::world::host::Waiting;
+use crate::world::network::all_links;
 use crate::world::queue::Scheduled;
 use node::Node;
 
@@ -25,7 +26,10 @@ enum Action {
     Deliver(u64),
     DeliverCopy(u64),
     Lose(u64),
-    Fire(usize, usize),
+    Fire {
+        node: usize,
+        timer: usize,
+    },
     Crash(usize),
     Restart(usize),
     Pause(usize),
@@ -104,10 +108,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     fn menu(&self) -> Menu {
         use Action::*;
-        let scenario = self.scenario();
-        let net = self.net();
         let mut menu = Menu::default();
-        let name = |i: usize| &scenario.places[i].name;
 
         let times = [
             ("10 ms", Run(10_000)),
@@ -115,6 +116,21 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             ("1 s", Run(1_000_000)),
         ];
         menu.add(format_args!("run without further faults for"), &times);
+
+        self.offer_messages(&mut menu);
+        self.offer_nodes(&mut menu);
+        if self.net().links.iter().any(|link| link.cuts > 0) {
+            menu.add(format_args!("the cut links"), &[("repair", Heal)]);
+        }
+        self.offer_requests(&mut menu);
+        menu
+    }
+
+    fn offer_messages(&self, menu: &mut Menu) {
+        use Action::*;
+        let scenario = self.scenario();
+        let net = self.net();
+        let name = |i: usize| &scenario.places[i].name;
 
         let mut links = Vec::new();
         for packet in net.in_flight() {
@@ -134,28 +150,21 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             ];
             menu.add(format_args!("{text} from {from} to {to}"), &actions);
         }
+    }
 
-        self.offer_nodes(&mut menu);
-        if net.links.iter().any(|link| link.cuts > 0) {
-            menu.add(format_args!("the cut links"), &[("repair", Heal)]);
-        }
-
-        for client in self
-            .idle_clients()
-            .unwrap_or_default()
-            .into_iter()
-            .take(MAX_OFFERED_CLIENTS)
-        {
+    fn offer_requests(&self, menu: &mut Menu) {
+        let scenario = self.scenario();
+        let idle = self.idle_clients().unwrap_or_default();
+        for client in idle.into_iter().take(MAX_OFFERED_CLIENTS) {
             if let Some(ask) = self.next_ask(client) {
                 let who = &scenario.clients[client as usize].name;
                 let op = (scenario.show.op)(&ask.op);
                 menu.add(
                     format_args!("{op} from {who} to {}", scenario.name_of(ask.node)),
-                    &[("ask", Ask(client))],
+                    &[("ask", Action::Ask(client))],
                 );
             }
         }
-        menu
     }
 
     fn offer_nodes(&self, menu: &mut Menu) {
@@ -183,10 +192,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
             for (nth, (timer, due)) in host.due_timers().enumerate() {
                 let timer = (scenario.show.timer)(timer);
-                let due = clock_text(host.true_time(due).0);
+                let due = clock_text(host.true_time(due).as_micros());
+                let fire = Fire {
+                    node: i,
+                    timer: nth,
+                };
                 menu.add(
                     format_args!("the timer {timer} of {}, due at {due}", name(i)),
-                    &[("fire", Fire(i, nth))],
+                    &[("fire", fire)],
                 );
             }
         }
@@ -198,7 +211,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     fn carry_out(&mut self, action: Action) {
-        let nodes = self.core.hosts.len();
+        let nodes = self.core.hosts.len() as u16;
         match action {
             Action::Deliver(id) | Action::DeliverCopy(id) | Action::Lose(id) => {
                 let net = &mut self.core.net;
@@ -214,36 +227,36 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 }
                 self.deliver(packet.to.into(), Waiting::Message(packet));
             }
-            Action::Fire(i, nth) => {
-                let Some((timer, due)) = self.host(i).due_timers().nth(nth) else {
+            Action::Fire { node, timer } => {
+                let Some((timer, due)) = self.host(node).due_timers().nth(timer) else {
                     return;
                 };
                 let timer = timer.clone();
-                let due = self.host(i).true_time(due).0;
+                let due = self.host(node).true_time(due).as_micros();
                 self.postpone_all(due.max(self.now()));
-                self.fire(i, &timer);
+                self.fire(node, &timer);
             }
             Action::Crash(i) => {
                 self.crash_keeping(i, |_, _| Kept::SYNCED);
-                self.trace_event(i, Kind::Crash, String::new());
-                self.after(i, Event::Crash);
+                self.show_crash(i, "");
             }
             Action::Restart(i) => self.boot(i),
             Action::Pause(i) => self.pause(i),
             Action::Resume(i) => self.resume(i),
             Action::FinishSync(i) => self.finish_sync(i),
-            Action::Isolate(_) | Action::Heal => {
-                for link in 0..nodes * nodes {
-                    let from = link / nodes;
-                    let to = link % nodes;
-                    match action {
-                        Action::Isolate(i) if (from == i) == (to == i) => {}
-                        Action::Isolate(_) => self.cut_link(from as u16, to as u16),
-                        _ => {
-                            while self.net().is_cut(from as u16, to as u16) {
-                                self.heal_link(from as u16, to as u16)
-                            }
-                        }
+            Action::Isolate(i) => {
+                let isolated = i as u16;
+                for (from, to) in all_links(nodes) {
+                    if from != to && (from == isolated || to == isolated) {
+                        self.cut_link(from, to);
+                    }
+                }
+            }
+            Action::Heal => {
+                for (from, to) in all_links(nodes) {
+                    // Overlapping partitions can have cut a link several times.
+                    while self.net().is_cut(from, to) {
+                        self.heal_link(from, to);
                     }
                 }
             }
@@ -254,7 +267,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             }
             Action::Run(time) => {
                 let until = self.now() + time;
-                while !self.failed() && self.advance(until) {}
+                self.run_until(until);
                 if !self.failed() {
                     self.skip_to(until);
                 }

@@ -50,24 +50,30 @@ pub(super) struct HandlerKey {
 /// The bit of [`HandlerKey::b`] that says it isn't an address.
 const NAMED: u32 = 1 << 31;
 
+// These distinguish the kinds of input in a hash. Stored seeds depend on their values.
+const BOOT_TAG: u64 = 1;
+const OP_TAG: u64 = 2;
+const CANCEL_TAG: u64 = 3;
+
 impl<T: Hash + Debug> Cause<'_, T> {
     /// Returns the key of this input's handler at `node`. For a timer or a boot, the caller still
     /// has to set the count.
     pub(super) fn handler_key(&self, node: u32) -> HandlerKey {
-        let named = |tag: u64| NAMED | (mix(tag) >> 33) as u32;
+        // The top 31 bits of a hash fit below the `NAMED` bit.
+        let named = |hash: u64| NAMED | (hash >> 33) as u32;
         let for_client = |tag: u64, client: Option<u32>| {
-            named(tag << 32 | u64::from(client.unwrap_or(u32::MAX)))
+            named(mix(tag << 32 | u64::from(client.unwrap_or(u32::MAX))))
         };
 
         let (a, b, n) = match self {
             Cause::Message { from, nth } => (*from, node, u64::from(*nth)),
-            Cause::Boot => (node, named(1), 0),
-            Cause::Op(client, nth) => (node, for_client(2, *client), u64::from(*nth)),
-            Cause::Cancel(client, nth) => (node, for_client(3, *client), u64::from(*nth)),
+            Cause::Boot => (node, named(mix(BOOT_TAG)), 0),
+            Cause::Op(client, nth) => (node, for_client(OP_TAG, *client), u64::from(*nth)),
+            Cause::Cancel(client, nth) => (node, for_client(CANCEL_TAG, *client), u64::from(*nth)),
             Cause::Timer(timer) => {
                 let mut digest = Digest::default();
                 timer.hash(&mut digest);
-                (node, NAMED | (digest.value() >> 33) as u32, 0)
+                (node, named(digest.value()), 0)
             }
         };
         HandlerKey { a, b, n }

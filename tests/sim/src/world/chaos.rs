@@ -11,6 +11,7 @@ use crate::machine::Interruption;
 use crate::time::micros;
 use crate::trace::{Kind, clock_text};
 use crate::world::World;
+use crate::world::crashes::DiskFate;
 use crate::world::fault_words::FollowUp;
 use crate::world::host::SlowSync;
 use crate::world::injector::draw_within;
@@ -38,34 +39,28 @@ pub(super) struct Chaos {
 /// An aimed fault interrupts a handler after fewer effects than this.
 const AIMED_CRASH_POINTS: u64 = 4;
 
-const PER_NODE_FAULTS: [FaultKind; 5] = [
-    FaultKind::Crash,
-    FaultKind::Amnesia,
-    FaultKind::Step,
-    FaultKind::Pause,
-    FaultKind::FullDisk,
-];
-
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Decides the faults that apply to the entire run, and schedules the first slot and the end of
     /// the faults. Call this before the nodes boot.
     pub(super) fn begin_chaos(&mut self) {
+        self.inject_drift();
+        self.plan_outages();
+
+        self.core.net.queue.push(0, Scheduled::Slot(0));
+        let horizon = self.horizon();
+        self.core.net.queue.push(horizon, Scheduled::Quiet);
+    }
+
+    /// Decides which clocks run fast or slow, and by how much.
+    fn inject_drift(&mut self) {
         let scenario = self.core.scenario.clone();
         let bound = u64::from(scenario.drift_ppm);
         for i in 0..self.core.hosts.len() {
             let key = FaultKey::node(FaultKind::Drift, self.addr(i).0, 0);
             let may_strike = scenario.faults.may_strike(FaultKind::Drift, self.addr(i));
-            if may_strike
-                && bound > 0
-                && self
-                    .core
-                    .net
-                    .injector
-                    .should_inject(key, scenario.faults.drift)
-            {
-                let draw = key
-                    .draw(self.core.net.injector.seed)
-                    .again(stream::fault::DRIFT);
+            let injector = &self.core.net.injector;
+            if may_strike && bound > 0 && injector.should_inject(key, scenario.faults.drift) {
+                let draw = key.draw(injector.seed).again(stream::fault::DRIFT);
                 let mut ppm = draw.below(2 * bound + 1) as i64 - bound as i64;
                 if self.core.chaos.drifts_to_the_bound {
                     ppm = ppm.signum() * bound as i64;
@@ -75,11 +70,6 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.trace_event(i, Kind::Clock, rate_text(ppm as i32));
             }
         }
-
-        self.plan_outages();
-        self.core.net.queue.push(0, Scheduled::Slot(0));
-        let horizon = self.horizon();
-        self.core.net.queue.push(horizon, Scheduled::Quiet);
     }
 
     /// Carries out any event other than a message or a timer.
@@ -135,14 +125,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let scenario = self.core.scenario.clone();
         let faults = &scenario.faults;
         let n = u64::from(slot);
-        let rates = [
-            faults.crash,
-            faults.amnesia,
-            faults.wall_step,
-            faults.pause,
-            faults.full_disk,
+        let per_node_faults = [
+            (FaultKind::Crash, faults.crash),
+            (FaultKind::Amnesia, faults.amnesia),
+            (FaultKind::Step, faults.wall_step),
+            (FaultKind::Pause, faults.pause),
+            (FaultKind::FullDisk, faults.full_disk),
         ];
-        for (kind, rate) in PER_NODE_FAULTS.into_iter().zip(rates) {
+        for (kind, rate) in per_node_faults {
             if rate <= 0.0 {
                 continue;
             }
@@ -210,9 +200,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 true
             }
             (FaultKind::LinkGone, Some(i)) => self.sever(i as u16, node::Addr(key.b)),
-            (FaultKind::Crash, Some(i)) => self.try_crash(i, draw, false),
+            (FaultKind::Crash, Some(i)) => self.try_crash(i, draw, DiskFate::Survives),
             (FaultKind::Amnesia, Some(i)) => {
-                self.core.chaos.erased_disks < faults.max_amnesia && self.try_crash(i, draw, true)
+                self.core.chaos.erased_disks < faults.max_amnesia
+                    && self.try_crash(i, draw, DiskFate::Erased)
             }
             (FaultKind::Pause, Some(i)) => self.try_pause(i, draw),
             (FaultKind::Step, Some(i)) => self.step_wall_randomly(i, draw),
@@ -261,7 +252,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .below(AIMED_CRASH_POINTS) as usize;
 
         match with {
-            Strike::Crash => self.try_crash(i, draw, false),
+            Strike::Crash => self.try_crash(i, draw, DiskFate::Survives),
             Strike::Pause => self.try_pause(i, draw),
             Strike::CrashInHandler => {
                 self.may_take_down() && self.plan_interruption(i, Interruption::CrashAfter(effects))

@@ -8,7 +8,7 @@ use crate::call::Call;
 use crate::check::Checker;
 use crate::key::{Draw, FaultKey, FaultKind};
 use crate::scenario::{Ask, Client, Turn};
-use crate::time::{SimTime, micros, ms};
+use crate::time::{SimTime, micros};
 use crate::world::World;
 use crate::world::host::Waiting;
 use crate::world::queue::Scheduled;
@@ -16,6 +16,11 @@ use crate::world::random::CLIENT;
 use crate::world::stream;
 use node::{Addr, Node, OpId};
 use std::ops::Range;
+
+/// How long an operation takes if shrinking has left it out.
+const SKIP_MICROS: u64 = 1_000;
+/// How often a client without a retry policy checks whether its node has restarted.
+const POLL_MICROS: u64 = 10_000;
 
 /// The state of one client.
 #[derive(Clone)]
@@ -67,7 +72,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Lets a client decide what to do next, unless it's still waiting for a response.
     pub(super) fn take_turn(&mut self, client: u32) {
-        let scenario = self.core.scenario.clone();
+        let scenario = &self.core.scenario;
         let client_count = self.core.clients.len() as u64;
         let process = &mut self.core.clients[client as usize];
         if let Some(open) = process.open {
@@ -89,7 +94,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 return self.retry(client, node, op);
             }
         }
+        self.choose_operation(client);
+    }
 
+    /// Lets a client choose its next request and schedules it, unless the client has stopped,
+    /// already has one, or is out of time.
+    fn choose_operation(&mut self, client: u32) {
+        let scenario = &self.core.scenario;
+        let process = &mut self.core.clients[client as usize];
         let end = micros(scenario.horizon + scenario.asks_after_faults);
         let skips_the_rest =
             |skip: &Range<u64>| skip.end == FaultKey::REST && skip.contains(&process.nth);
@@ -222,7 +234,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             );
         };
         if skipped {
-            let at = self.core.net.now + 1000;
+            let at = self.core.net.now + SKIP_MICROS;
             self.core.net.queue.push(at, Scheduled::Turn(client));
             return;
         }
@@ -233,7 +245,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             }
             // The client waits until the node has restarted.
             self.core.clients[client as usize].next = Some(ask);
-            let at = self.core.net.now + micros(ms(10));
+            let at = self.core.net.now + POLL_MICROS;
             self.core.net.queue.push(at, Scheduled::Ask(client));
             return;
         }

@@ -4,7 +4,7 @@
 //! If it interrupts a handler, the checkers see the handler's own event in between.
 
 use crate::check::{Checker, Event};
-use crate::disk::{Kept, size};
+use crate::disk::{Kept, kept_for, size};
 use crate::key::{Draw, FaultKind, Tag};
 use crate::machine::{Interruption, count_effects};
 use crate::trace::Kind;
@@ -25,6 +25,13 @@ pub(super) const TIMER_LAG: Duration = Duration::from_millis(1);
 /// The fraction of pauses after which timers are late, if the test enables that.
 const LATE_TIMERS_SHARE: f64 = 0.5;
 
+/// Whether a node still has its disk after a crash.
+#[derive(Clone, Copy)]
+pub(super) enum DiskFate {
+    Survives,
+    Erased,
+}
+
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Returns whether [`crate::Faults::max_down`] allows one more node to be down or paused.
     pub(super) fn may_take_down(&self) -> bool {
@@ -39,19 +46,24 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Crashes node `i` for a random time. Returns false if it's already down, or if too many nodes
     /// are.
-    pub(super) fn try_crash(&mut self, i: usize, draw: Draw, erase: bool) -> bool {
+    pub(super) fn try_crash(&mut self, i: usize, draw: Draw, disk: DiskFate) -> bool {
         let was_up = self.core.hosts[i].machine.is_up();
         let was_ready = self.core.hosts[i].is_ready();
         if !was_up || (was_ready && !self.may_take_down()) {
             return false;
         }
 
-        if erase {
-            self.core.hosts[i].erased = true;
-            self.core.chaos.erased_disks += 1;
-        }
+        let description = match disk {
+            DiskFate::Survives => "",
+            DiskFate::Erased => {
+                self.core.hosts[i].erased = true;
+                self.core.chaos.erased_disks += 1;
+                "and its disk is lost"
+            }
+        };
         self.crash(i, draw);
-        self.show_crash_and_plan_restart(i, if erase { "and its disk is lost" } else { "" }, draw);
+        self.show_crash(i, description);
+        self.plan_restart(i, draw);
         true
     }
 
@@ -164,7 +176,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .take()
                 .unwrap_or_default();
         }
+        self.draw_interruption(i, cause, effects)
+    }
 
+    /// Decides whether a random fault interrupts a handler with this many effects, and records it
+    /// if so.
+    fn draw_interruption(
+        &mut self,
+        i: usize,
+        cause: &Cause<'_, N::Timer>,
+        effects: usize,
+    ) -> Interruption {
         let faults = &self.core.scenario.faults;
         let host = &self.core.hosts[i];
         let injector = &self.core.net.injector;
@@ -185,10 +207,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let hits = |roll: u64, rate: f64| (roll as f64) < rate * (1u64 << 32) as f64;
         let crash_roll = draw.bits() & 0xffff_ffff;
         let pause_roll = draw.bits() >> 32;
-        let aimed = hits(crash_roll, mid_update_rate)
-            .then(|| mid_update_point(&self.core.out.effects, draw))
-            .flatten();
-        let kind = if aimed.is_some() || hits(crash_roll, crash_rate) {
+        let mid_update = if hits(crash_roll, mid_update_rate) {
+            mid_update_point(&self.core.out.effects, draw)
+        } else {
+            None
+        };
+        let kind = if mid_update.is_some() || hits(crash_roll, crash_rate) {
             FaultKind::CrashInHandler
         } else if hits(pause_roll, pause_rate) {
             FaultKind::PauseInHandler
@@ -204,7 +228,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
         self.core.net.inject(key);
         let draw = key.draw(self.core.net.injector.seed);
-        let count = aimed.unwrap_or(
+        let count = mid_update.unwrap_or(
             draw.again(stream::fault::INTERRUPTION)
                 .below(effects as u64 + 1) as usize,
         );
@@ -221,10 +245,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let scripted_kept = std::mem::take(&mut self.core.hosts[i].scripted_kept);
         self.crash_keeping(i, |name, pending| {
             if scripted {
-                return scripted_kept
-                    .iter()
-                    .find(|(file, _)| **file == *name)
-                    .map_or(Kept::SYNCED, |(_, kept)| *kept);
+                return kept_for(&scripted_kept, name);
             }
 
             file += 1;
@@ -268,32 +289,39 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
-    /// Reports a crash to the trace and the checkers. In a random run, also schedules the restart,
-    /// unless the node stopped on purpose.
+    /// Reports a crash to the trace and the checkers, without scheduling a restart.
     pub(crate) fn show_crash(&mut self, i: usize, description: &str) {
-        let draw = self.mid_handler_draw(i);
-        self.show_crash_and_plan_restart(i, description, draw);
-    }
-
-    pub(super) fn show_crash_and_plan_restart(&mut self, i: usize, description: &str, draw: Draw) {
-        let now = self.core.net.now;
         self.trace_event(i, Kind::Crash, description.into());
         self.after(i, Event::Crash);
+    }
 
+    /// Reports a crash during a handler or its effects, and plans the restart.
+    pub(super) fn show_crash_in_handler(&mut self, i: usize, description: &str) {
+        self.show_crash(i, description);
+        self.plan_restart(i, self.mid_handler_draw(i));
+    }
+
+    /// Schedules a restart after a random downtime, which ends early if the faults do. Does nothing
+    /// in a script, or if the node stopped on purpose.
+    pub(super) fn plan_restart(&mut self, i: usize, draw: Draw) {
+        let now = self.core.net.now;
         let stopped = self.core.hosts[i].stopped.is_some();
         if !self.core.net.scripted && !stopped {
             let time = draw_within(
                 draw.again(stream::fault::DOWN_TIME),
                 &self.core.scenario.faults.down_for,
             );
-            let host = i as u16;
-            let epoch = self.core.hosts[i].epoch;
-            let at = (now + time).min(self.horizon().max(now));
-            self.core
-                .net
-                .queue
-                .push(at, Scheduled::Restart { host, epoch });
+            self.schedule_restart(i, (now + time).min(self.horizon().max(now)));
         }
+    }
+
+    /// Schedules a crashed node's boot for the true time `at`.
+    pub(super) fn schedule_restart(&mut self, i: usize, at: u64) {
+        let restart = Scheduled::Restart {
+            host: i as u16,
+            epoch: self.core.hosts[i].epoch,
+        };
+        self.core.net.queue.push(at, restart);
     }
 }
 

@@ -20,8 +20,8 @@ impl<N: Node> Network<N> {
     #[inline]
     pub(super) fn schedule(&mut self, packet: Packet<N::Msg>, delay: u64) {
         let mut at = self.now + delay;
+        let link = self.link_index(packet.from, packet.to);
         if let Some(last_arrival) = &mut self.fifo {
-            let link = usize::from(packet.from) * self.addrs.len() + usize::from(packet.to);
             at = at.max(last_arrival[link]);
             last_arrival[link] = at;
         }
@@ -62,19 +62,12 @@ impl<N: Node> Network<N> {
 
         let wants_delay = self.fifo.is_none() && late_roll < self.rates.late;
         if wants_delay && try_inject(self, FaultKind::Late) {
-            delay += self.min_lateness
-                + draw
-                    .again(stream::message::LATENESS)
-                    .below(self.lateness_span);
+            delay += self.extra_delay(draw.again(stream::message::LATENESS));
             self.remark("late");
         }
 
         if duplicate_roll < self.rates.duplicate && try_inject(self, FaultKind::Duplicate) {
-            let later = delay
-                + self.min_lateness
-                + draw
-                    .again(stream::message::DUPLICATE_DELAY)
-                    .below(self.lateness_span);
+            let later = delay + self.extra_delay(draw.again(stream::message::DUPLICATE_DELAY));
             let copy = self.duplicate(&packet);
             if self.fifo.is_some() {
                 self.schedule(packet, delay);
@@ -84,6 +77,11 @@ impl<N: Node> Network<N> {
         }
 
         self.schedule(packet, delay);
+    }
+
+    /// Draws a time from [`Faults::late_by`](crate::Faults::late_by), in microseconds.
+    fn extra_delay(&self, draw: Draw) -> u64 {
+        self.min_lateness + draw.below(self.lateness_span)
     }
 
     /// Returns whether the packet's link currently loses all messages of its kind.
@@ -147,8 +145,7 @@ impl<N: Node> Network<N> {
     }
 
     pub(crate) fn is_cut(&self, from: u16, to: u16) -> bool {
-        let n = self.addrs.len();
-        self.links[usize::from(from) * n + usize::from(to)].cuts > 0
+        self.links[self.link_index(from, to)].cuts > 0
     }
 
     /// Encodes and decodes a message, and counts its bytes. Fails the run unless it comes out

@@ -35,6 +35,17 @@ pub(super) enum Requested<'a> {
     Timer(String, &'a dyn Debug, Option<Duration>),
 }
 
+/// What the recorder knows about a handler that has just returned.
+pub(super) struct HandlerReport<'a> {
+    /// The time on the node's own clock, in microseconds.
+    pub(super) local_time: u64,
+    /// Formats the node's fields, if that's possible.
+    pub(super) fields: &'a mut dyn FnMut() -> Option<String>,
+    pub(super) requests: &'a [Requested<'a>],
+    /// The source locations of the requests.
+    pub(super) origins: Vec<Origin>,
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Details {
     nodes: Map<u32, NodeDetails>,
@@ -162,21 +173,26 @@ impl Lines {
     }
 
     /// Records the details of the handler that just returned, and queues those of its effects.
-    /// `clock` is the time on the node's own clock.
     pub(super) fn record_handler(
         &mut self,
-        (time, addr, clock): (u64, Addr, u64),
-        fields: &mut dyn FnMut() -> Option<String>,
-        (requests, mut origins): (&[Requested<'_>], Vec<Origin>),
+        time: u64,
+        addr: Addr,
+        handler: HandlerReport<'_>,
         disk: &Disk,
     ) {
+        let HandlerReport {
+            local_time,
+            fields,
+            requests,
+            mut origins,
+        } = handler;
         let (Some(details), Some(head)) = (&mut self.details, self.lines.get_mut(self.group_start))
         else {
             return;
         };
         let is_boot = head.event.k == Kind::Up;
         let head = head.event.detail();
-        head.time = Some(clock);
+        head.time = Some(local_time);
         details.track_fields(addr, fields, head);
 
         let node = details.nodes.entry(addr.0).or_default();
@@ -193,15 +209,7 @@ impl Lines {
                 || !line_of(origin.place).starts_with("tests/graded")
         });
         for (nth, request) in requests.iter().enumerate() {
-            let is_answer = |origin: &Origin| {
-                matches!((origin.deed, request), (Deed::Ret(_), Requested::Ret(..)))
-            };
-            let index = origins
-                .iter()
-                .position(|origin| origin.deed == request.deed());
-            let origin = index
-                .or_else(|| origins.iter().position(is_answer))
-                .map(|at| origins.remove(at));
+            let origin = request.take_origin(&mut origins);
             let mut detail = Detail {
                 at: origin
                     .as_ref()
@@ -394,6 +402,18 @@ impl NodeDetails {
 }
 
 impl Requested<'_> {
+    /// Removes and returns the first origin that matches this request. A response may have been
+    /// forwarded under another ID, so it falls back to the origin of any response.
+    fn take_origin(&self, origins: &mut Vec<Origin>) -> Option<Origin> {
+        let mut index = origins.iter().position(|origin| origin.deed == self.deed());
+        if index.is_none() && matches!(self, Requested::Ret(..)) {
+            index = origins
+                .iter()
+                .position(|origin| matches!(origin.deed, Deed::Ret(_)));
+        }
+        Some(origins.remove(index?))
+    }
+
     fn deed(&self) -> Deed {
         match self {
             Requested::Send(..) => Deed::Send,

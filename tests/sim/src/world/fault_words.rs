@@ -90,15 +90,7 @@ impl Lines {
         let mut impacts = Vec::new();
         for group in self.fault_groups() {
             let impact = self.impact(&group);
-            let is_taken_over = !self.head.offers.is_empty() || !self.head.chosen.is_empty();
-            let outlasts_trace = |last: &&InjectedFault| {
-                self.end_of_cut(last)
-                    .is_none_or(|end| end.event >= self.end)
-            };
-            let is_in_force = is_taken_over
-                && group[0].events.start < self.end
-                && group.last().is_some_and(outlasts_trace);
-            if impact.cuts_links && impact.lost.is_empty() && !is_in_force {
+            if impact.cuts_links && impact.lost.is_empty() && !self.affects_takeover(&group) {
                 continue;
             }
 
@@ -114,6 +106,18 @@ impl Lines {
             impacts.push(impact);
         }
         (faults, impacts)
+    }
+
+    /// Returns true if a reader has taken over the replay, and this group's cut is in effect where
+    /// the trace ends.
+    fn affects_takeover(&self, group: &[&InjectedFault]) -> bool {
+        let is_taken_over = !self.head.offers.is_empty() || !self.head.chosen.is_empty();
+        let has_started = group[0].events.start < self.end;
+        let outlasts_trace = |last: &&InjectedFault| {
+            self.end_of_cut(last)
+                .is_none_or(|end| end.event >= self.end)
+        };
+        is_taken_over && has_started && group.last().is_some_and(outlasts_trace)
     }
 
     /// Groups the faults that a reader would see as one: a series of losses or delays on a link, a

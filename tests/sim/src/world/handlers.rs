@@ -102,9 +102,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let call = &self.core.net.calls[index];
         let op = call.op.clone();
         let cause = Cause::Op(call.client, self.core.net.turns[index]);
-        let caller = (call.client, call.retry_of);
-        if let Some(recorder) = self.recorder() {
-            recorder.record_request(now, addr, id, &op, caller);
+        if let Some(recorder) = &mut self.core.net.recorder {
+            recorder.record_request(now, addr, id, &op, call.client, call.retry_of);
         }
 
         let progress = self.step(i, &cause, Input::Op(id, op.clone()));
@@ -210,16 +209,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
 
         if let Err(panic) = result {
-            self.core.out = Output::default();
-            if self.core.scenario.is_stop(&panic) {
-                panics::forgive(&panic);
-                self.core.hosts[i].stopped = Some(panic.message.clone());
-                let progress = Progress::Stopped(Stop::Said(panic.message));
-                self.crash_if_stopped(i, &progress);
-                return progress;
-            }
-            self.fail_with_panic(i, panic);
-            return Progress::Done;
+            return self.handle_panic(i, panic);
         }
 
         if self.core.out.effects.len() > self.core.scenario.max_effects {
@@ -279,13 +269,29 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         run(&mut host.machine, &mut sink)
     }
 
+    /// Discards the output of a handler that panicked. The node crashes if it stopped on purpose,
+    /// and otherwise the run fails.
+    fn handle_panic(&mut self, i: usize, panic: Panic) -> Progress {
+        self.core.out = Output::default();
+        if !self.core.scenario.is_stop(&panic) {
+            self.fail_with_panic(i, panic);
+            return Progress::Done;
+        }
+
+        panics::forgive(&panic);
+        self.core.hosts[i].stopped = Some(panic.message.clone());
+        let progress = Progress::Stopped(Stop::Said(panic.message));
+        self.crash_if_stopped(i, &progress);
+        progress
+    }
+
     pub(super) fn fail_with_panic(&mut self, i: usize, panic: Panic) {
         let addr = self.addr(i);
         // Only a traced run looks up the callers, because that is slow.
         let context = match self.recorder() {
             Some(recorder) if panic.is_in_library() => format!(
                 "{}, while it handled {}",
-                panic.callers(),
+                panic.describe_callers(),
                 recorder.lines.describe_input()
             ),
             _ => String::new(),
@@ -314,15 +320,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
         match progress {
             Progress::Done | Progress::Held => {}
-            Progress::CrashPoint => self.show_crash(i, IN_HANDLER),
+            Progress::CrashPoint => self.show_crash_in_handler(i, IN_HANDLER),
             Progress::Stopped(Stop::DiskFull(file)) => {
-                self.show_crash(i, &format!("at a write to {file}: the disk is full"));
+                self.show_crash_in_handler(i, &format!("at a write to {file}: the disk is full"));
             }
             Progress::Stopped(Stop::SyncFailed(file)) => {
-                self.show_crash(i, &format!("at the failed sync of {file}"));
+                self.show_crash_in_handler(i, &format!("at the failed sync of {file}"));
             }
             Progress::Stopped(Stop::Said(message)) => {
-                self.show_crash(i, &format!("it stops itself and says: {message}"));
+                self.show_crash_in_handler(i, &format!("it stops itself and says: {message}"));
             }
         }
 

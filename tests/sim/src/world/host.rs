@@ -18,6 +18,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+const NOT_QUEUED: u64 = u64::MAX;
+
 /// A timer that is or was pending. Its slot stays reserved as long as the queue refers to it.
 #[derive(Clone)]
 pub(super) struct TimerSlot<T> {
@@ -25,7 +27,7 @@ pub(super) struct TimerSlot<T> {
     pub(super) active: bool,
     /// When it's due, on the node's own clock.
     pub(super) due: LocalTime,
-    /// The true time of its next event in the queue, or `u64::MAX` if it has none.
+    /// The true time of its next event in the queue, or [`NOT_QUEUED`].
     queued_at: u64,
 }
 
@@ -230,7 +232,7 @@ impl<N: Node> Host<N> {
             if pending.timer == timer {
                 return i;
             }
-            if !pending.active && pending.queued_at == u64::MAX {
+            if !pending.active && pending.queued_at == NOT_QUEUED {
                 free = Some(i);
             }
         }
@@ -239,7 +241,7 @@ impl<N: Node> Host<N> {
             timer,
             active: false,
             due: LocalTime::default(),
-            queued_at: u64::MAX,
+            queued_at: NOT_QUEUED,
         };
         match free {
             Some(i) => self.timers[i] = slot,
@@ -265,7 +267,7 @@ impl<N: Node> Host<N> {
             return None; // This event is stale: the timer is queued for another time.
         }
 
-        pending.queued_at = u64::MAX;
+        pending.queued_at = NOT_QUEUED;
         if !pending.active {
             return None;
         }
@@ -298,7 +300,7 @@ impl<N: Node> Host<N> {
             .iter_mut()
             .filter(|pending| pending.queued_at <= until)
         {
-            pending.queued_at = u64::MAX;
+            pending.queued_at = NOT_QUEUED;
         }
     }
 
@@ -387,7 +389,7 @@ impl<N: Node> Host<N> {
         (0..).zip(&self.timers).all(|(entry, pending)| {
             let due = || self.clock.true_time(pending.due).as_micros().max(now);
             let is_in_time = !pending.active || pending.queued_at <= due();
-            is_in_time && (pending.queued_at == u64::MAX || is_queued(pending.queued_at, entry))
+            is_in_time && (pending.queued_at == NOT_QUEUED || is_queued(pending.queued_at, entry))
         })
     }
 }

@@ -213,7 +213,8 @@ impl Lines {
         node: Addr,
         id: OpId,
         text: String,
-        (client, first_try): (Option<u32>, Option<OpId>),
+        client: Option<u32>,
+        first_try: Option<OpId>,
     ) {
         let name = client
             .map(|client| self.clients[client as usize].clone())
@@ -378,11 +379,10 @@ impl Lines {
         }
 
         let hidden = self.hidden_messages();
-        let (shown, left_out): (Vec<Line>, Vec<Line>) = self.lines.into_iter().partition(|line| {
-            line.event
-                .id
-                .is_none_or(|id| is_call(line.event.k) || !hidden.contains(&id))
-        });
+        let (shown, left_out): (Vec<Line>, Vec<Line>) = self
+            .lines
+            .into_iter()
+            .partition(|line| is_shown(&line.event, &hidden));
         let sent = left_out.iter().filter(|line| line.event.k == Kind::Send);
         self.head.left_out = sent.count();
         self.head.events = fold(shown);
@@ -397,16 +397,13 @@ impl Lines {
         let mut visible_group = None;
         for line in self.lines.iter().rev() {
             let event = &line.event;
-            let is_shown = event
-                .id
-                .is_none_or(|id| is_call(event.k) || !hidden.contains(&id));
             let changes = !event.s.is_empty() || event.b.is_some();
             match (event.k, event.id) {
                 (Kind::Recv, Some(id)) if changes || visible_group == Some(line.group) => {
                     hidden.remove(&id);
                 }
                 (Kind::Recv, _) => {}
-                _ if is_shown => visible_group = Some(line.group),
+                _ if is_shown(event, &hidden) => visible_group = Some(line.group),
                 _ => {}
             }
         }
@@ -414,7 +411,8 @@ impl Lines {
     }
 }
 
-/// Returns true if this kind of event has the ID of a call, rather than of a message.
-fn is_call(kind: Kind) -> bool {
-    matches!(kind, Kind::Op | Kind::Ret)
+/// Returns true unless `event` is about one of the `hidden` messages.
+fn is_shown(event: &Event, hidden: &Set<u64>) -> bool {
+    let has_call_id = matches!(event.k, Kind::Op | Kind::Ret);
+    has_call_id || event.id.is_none_or(|id| !hidden.contains(&id))
 }

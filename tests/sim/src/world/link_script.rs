@@ -4,7 +4,7 @@
 //! by index, and times are in microseconds.
 
 use crate::sort;
-use crate::world::network::{Network, Packet};
+use crate::world::network::{Network, Packet, all_links};
 use crate::world::queue::Scheduled;
 use node::{Addr, Node};
 use std::collections::VecDeque;
@@ -44,7 +44,7 @@ impl<N: Node> Network<N> {
     pub(super) fn route_scripted(&mut self, packet: Packet<N::Msg>) {
         let Packet { from, to, .. } = packet;
         let default_delay = self.min_delay;
-        let is_cut = self.link(from, to).cuts > 0;
+        let is_cut = self.is_cut(from, to);
         let script = self.script(from, to);
         script.sent.push(packet.msg.clone());
         let delay = script.delay.unwrap_or(default_delay);
@@ -178,7 +178,7 @@ impl<N: Node> Network<N> {
 
     /// Returns all messages that were sent on the link so far.
     pub(crate) fn sent(&self, from: u16, to: u16) -> &[N::Msg] {
-        let link = &self.links[usize::from(from) * self.addrs.len() + usize::from(to)];
+        let link = &self.links[self.link_index(from, to)];
         link.script.as_deref().map_or(&[], |script| &script.sent)
     }
 
@@ -190,8 +190,7 @@ impl<N: Node> Network<N> {
     /// Holds all messages on every link, including those already in flight. This cancels any
     /// pending `drop_next` or `duplicate_next`.
     pub(super) fn hold_all(&mut self) {
-        let n = self.addrs.len() as u16;
-        for (from, to) in (0..n).flat_map(|from| (0..n).map(move |to| (from, to))) {
+        for (from, to) in all_links(self.addrs.len() as u16) {
             self.hold(from, to);
         }
 

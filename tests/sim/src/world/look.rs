@@ -19,9 +19,9 @@ impl<N: Node> Look<N> for Core<N> {
     fn view(&self, addr: Addr) -> Option<&N::View> {
         let i = usize::from(self.net.index_of(addr)?);
         self.has_cached_views.set(true);
-        let host = &self.hosts[i];
-        let view = || host.machine.view(host.clock.local(self.net.now));
-        self.views[i].get_or_init(view).as_ref()
+        self.views[i]
+            .get_or_init(|| self.hosts[i].view(self.net.now))
+            .as_ref()
     }
 
     fn true_time(&self, addr: Addr, local: LocalTime) -> SimTime {

@@ -138,6 +138,11 @@ pub(crate) struct Network<N: Node> {
 
 const NO_NODE: u16 = u16::MAX;
 
+/// Iterates over all (sender, receiver) pairs of node indices, including a node with itself.
+pub(super) fn all_links(nodes: u16) -> impl Iterator<Item = (u16, u16)> {
+    (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)))
+}
+
 impl<N: Node> Network<N> {
     pub(super) fn new(scenario: &Scenario<N>, injector: FaultInjector, scripted: bool) -> Self {
         let addrs: Vec<Addr> = scenario.places.iter().map(|place| place.addr).collect();
@@ -213,9 +218,14 @@ impl<N: Node> Network<N> {
         (index != NO_NODE).then_some(index)
     }
 
+    #[inline]
+    pub(super) fn link_index(&self, from: u16, to: u16) -> usize {
+        usize::from(from) * self.addrs.len() + usize::from(to)
+    }
+
     pub(super) fn link(&mut self, from: u16, to: u16) -> &mut Link<N::Msg> {
-        let n = self.addrs.len();
-        &mut self.links[usize::from(from) * n + usize::from(to)]
+        let index = self.link_index(from, to);
+        &mut self.links[index]
     }
 
     /// Returns whether faults of this kind may hit the link.
@@ -351,10 +361,8 @@ impl<N: Node> Network<N> {
                 .fail(Violation::new("the kit: answers to questions", message).at([sender]));
         };
         if call.gone {
-            if let Some(recorder) = self
-                .recorder
-                .as_mut()
-                .filter(|recorder| recorder.lines.is_detailed())
+            if let Some(recorder) = &mut self.recorder
+                && recorder.lines.is_detailed()
             {
                 recorder.record_response(self.now, sender, id.number(), &value);
                 self.remark("the client has left, and does not get it");

@@ -1,11 +1,10 @@
 //! Large-scale faults: power cuts, and permanent failures of nodes and links.
 
-use crate::check::{Checker, Event};
+use crate::check::Checker;
 use crate::disk::Kept;
 use crate::key::{Draw, FaultKey, FaultKind};
-use crate::trace::Kind;
 use crate::world::World;
-use crate::world::queue::Scheduled;
+use crate::world::crashes::DiskFate;
 use crate::world::stream;
 use node::{Addr, Node};
 
@@ -98,7 +97,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             if let Some(recorder) = self.recorder() {
                 recorder.lines.record_power_cut();
             }
-            self.show_crash_and_plan_restart(i, POWER_CUT, draw);
+            self.show_crash(i, POWER_CUT);
+            self.plan_restart(i, draw);
             has_crashed = true;
         }
         has_crashed
@@ -106,20 +106,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Crashes a node and restarts it within a millisecond. Returns false if it can't crash now.
     pub(super) fn crash_and_restart(&mut self, i: usize, draw: Draw) -> bool {
-        let crashed = self.try_crash(i, draw, false);
+        let crashed = self.try_crash(i, draw, DiskFate::Survives);
         if crashed {
             // The crash has also scheduled an ordinary restart, which does nothing if the node is
             // already up.
-            let host = i as u16;
-            let epoch = self.core.hosts[i].epoch;
-            let downtime = 1 + draw
-                .again(stream::fault::RESTART_TIME)
-                .below(RESTART_MICROS);
-            let at = self.core.net.now + downtime;
-            self.core
-                .net
-                .queue
-                .push(at, Scheduled::Restart { host, epoch });
+            let time_draw = draw.again(stream::fault::RESTART_TIME);
+            self.schedule_restart(i, self.now() + 1 + time_draw.below(RESTART_MICROS));
         }
         crashed
     }
@@ -139,8 +131,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return;
         }
         self.crash_keeping(i, |_, _| Kept::SYNCED);
-        self.trace_event(i, Kind::Crash, reason.to_string());
-        self.after(i, Event::Crash);
+        self.show_crash(i, reason);
     }
 
     /// Cuts a link for good, in both directions. Returns false if there's no node `b`.

@@ -6,6 +6,9 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+/// The width of the indices in a packed event. Its kind is in the bits above.
+const INDEX_BITS: u32 = 28;
+
 /// A scheduled event. It only holds indices, because the heap moves its entries around a lot.
 ///
 /// An event with an `epoch` is ignored if the host has crashed since it was scheduled.
@@ -48,32 +51,32 @@ impl Scheduled {
     fn pack(self) -> u32 {
         let pair = |kind: u32, host: u16, low: u16| {
             debug_assert!(host < 1 << 12, "at most 4096 nodes");
-            kind << 28 | u32::from(host) << 16 | u32::from(low)
+            kind << INDEX_BITS | u32::from(host) << 16 | u32::from(low)
         };
         match self {
             Scheduled::Deliver(slot) => slot,
             Scheduled::Timer { host, entry } => pair(1, host, entry),
-            Scheduled::Slot(n) => 2 << 28 | n,
-            Scheduled::Fault(n) => 3 << 28 | n,
-            Scheduled::Heal(n) => 4 << 28 | n,
+            Scheduled::Slot(n) => 2 << INDEX_BITS | n,
+            Scheduled::Fault(n) => 3 << INDEX_BITS | n,
+            Scheduled::Heal(n) => 4 << INDEX_BITS | n,
             Scheduled::Restart { host, epoch } => pair(5, host, epoch),
             Scheduled::Resume { host, epoch } => pair(6, host, epoch),
             Scheduled::SyncDone { host, epoch } => pair(7, host, epoch),
             Scheduled::Room(host) => pair(8, host, 0),
-            Scheduled::Turn(n) => 9 << 28 | n,
-            Scheduled::Ask(n) => 10 << 28 | n,
-            Scheduled::GiveUp(n) => 11 << 28 | n,
+            Scheduled::Turn(n) => 9 << INDEX_BITS | n,
+            Scheduled::Ask(n) => 10 << INDEX_BITS | n,
+            Scheduled::GiveUp(n) => 11 << INDEX_BITS | n,
             Scheduled::Retire(host) => pair(12, host, 0),
-            Scheduled::Quiet => 13 << 28,
+            Scheduled::Quiet => 13 << INDEX_BITS,
         }
     }
 
     #[inline]
     fn unpack(word: u32) -> Self {
-        let n = word & 0x0fff_ffff;
+        let n = word & ((1 << INDEX_BITS) - 1);
         let host = (n >> 16) as u16;
         let low = n as u16;
-        match word >> 28 {
+        match word >> INDEX_BITS {
             0 => Scheduled::Deliver(n),
             1 => Scheduled::Timer { host, entry: low },
             2 => Scheduled::Slot(n),
@@ -112,7 +115,7 @@ impl Queue {
     /// Removes the next event and returns it with its time, unless that's after `until`.
     #[inline]
     pub(super) fn pop_until(&mut self, until: u64) -> Option<(u64, Scheduled)> {
-        let next = self.heap.peek()?.0;
+        let &Reverse(next) = self.heap.peek()?;
         let at = (next >> 64) as u64;
         if at > until {
             return None;
@@ -122,13 +125,14 @@ impl Queue {
     }
 
     pub(super) fn next_time(&self) -> Option<u64> {
-        self.heap.peek().map(|next| (next.0 >> 64) as u64)
+        self.heap.peek().map(|&Reverse(next)| (next >> 64) as u64)
     }
 
     /// Iterates over all events and their times, in arbitrary order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (u64, Scheduled)> {
-        let entry = |word: u128| ((word >> 64) as u64, Scheduled::unpack(word as u32));
-        self.heap.iter().map(move |word| entry(word.0))
+        self.heap
+            .iter()
+            .map(|&Reverse(entry)| ((entry >> 64) as u64, Scheduled::unpack(entry as u32)))
     }
 
     /// Returns the slots of all scheduled messages, in ascending order.
@@ -145,7 +149,8 @@ impl Queue {
     }
 
     pub(super) fn cancel(&mut self, event: Scheduled) {
-        self.heap.retain(|word| word.0 as u32 != event.pack());
+        self.heap
+            .retain(|&Reverse(entry)| entry as u32 != event.pack());
     }
 }
 

@@ -8,7 +8,7 @@ use crate::clock::Clock;
 use crate::panics;
 use crate::scenario::{Scenario, Show};
 use crate::trace::{self, Kind, Lane, Trace};
-use crate::world::details::Requested;
+use crate::world::details::{HandlerReport, Requested};
 use crate::world::host::Host;
 use crate::world::lines::{Lines, View};
 use node::driver::{Effect, Output, TimerChange};
@@ -70,18 +70,18 @@ impl<N: Node> Recorder<N> {
         self.lines.set_full_text(timer);
     }
 
-    /// Records a request. `caller` has the client's index and, for a retry, the ID of the first
-    /// try.
+    /// Records a request. `client` is the client's index, and `first_try` is set for a retry.
     pub(super) fn record_request(
         &mut self,
         time: u64,
         addr: Addr,
         id: OpId,
         op: &N::Op,
-        caller: (Option<u32>, Option<OpId>),
+        client: Option<u32>,
+        first_try: Option<OpId>,
     ) {
         self.lines
-            .record_request(time, addr, id, (self.show.op)(op), caller);
+            .record_request(time, addr, id, (self.show.op)(op), client, first_try);
         self.lines.set_full_text(op);
     }
 
@@ -109,29 +109,10 @@ impl<N: Node> Recorder<N> {
             return;
         };
 
-        let show = self.show;
-        let mut requests = Vec::new();
-        if let Some(out) = out {
-            for effect in &out.effects {
-                requests.push(match effect {
-                    Effect::Send { to, msg } => Requested::Send(*to, (show.msg)(msg).text),
-                    Effect::Ret { id, ret, .. } => Requested::Ret(*id, (show.ret)(ret)),
-                    Effect::Disk { file, op, .. } => Requested::Write(file, op),
-                    Effect::Sync { file } => Requested::Sync(file),
-                    Effect::Note(_) => continue,
-                });
-            }
-            for change in &out.timers {
-                requests.push(match change {
-                    TimerChange::Set(timer, after) => {
-                        Requested::Timer((show.timer)(timer), timer, Some(*after))
-                    }
-                    TimerChange::Cancel(timer) => {
-                        Requested::Timer((show.timer)(timer), timer, None)
-                    }
-                });
-            }
-        }
+        let requests = match out {
+            Some(out) => self.label_output(out),
+            None => Vec::new(),
+        };
 
         // A panic in the node's `Debug` mustn't change the run.
         let formatter_and_node = self.fields.zip(machine.node());
@@ -139,13 +120,38 @@ impl<N: Node> Recorder<N> {
             formatter_and_node
                 .and_then(|(fields, node)| panics::catch_expected(|| fields(node)).ok())
         };
-        let clock = host.clock.local(time).as_micros();
-        self.lines.record_handler(
-            (time, addr, clock),
+        let handler = HandlerReport {
+            local_time: host.clock.local(time).as_micros(),
             fields,
-            (&requests, origins),
-            &machine.disk,
-        );
+            requests: &requests,
+            origins,
+        };
+        self.lines
+            .record_handler(time, addr, handler, &machine.disk);
+    }
+
+    /// Labels a handler's effects other than notes, followed by its timer changes.
+    fn label_output<'a>(&self, out: &'a Output<N>) -> Vec<Requested<'a>> {
+        let show = self.show;
+        let mut requests = Vec::new();
+        for effect in &out.effects {
+            requests.push(match effect {
+                Effect::Send { to, msg } => Requested::Send(*to, (show.msg)(msg).text),
+                Effect::Ret { id, ret, .. } => Requested::Ret(*id, (show.ret)(ret)),
+                Effect::Disk { file, op, .. } => Requested::Write(file, op),
+                Effect::Sync { file } => Requested::Sync(file),
+                Effect::Note(_) => continue,
+            });
+        }
+
+        for change in &out.timers {
+            let (timer, after) = match change {
+                TimerChange::Set(timer, after) => (timer, Some(*after)),
+                TimerChange::Cancel(timer) => (timer, None),
+            };
+            requests.push(Requested::Timer((show.timer)(timer), timer, after));
+        }
+        requests
     }
 
     /// Records the node's view after the latest handler or fault.

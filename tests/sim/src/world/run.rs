@@ -73,7 +73,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let itemized = self.core.net.injector.itemized();
         let faults = std::mem::take(&mut self.core.net.injector.injected);
 
-        let kept = if spec.trace && (spec.kept.is_some() || self.core.scenario.detailed) {
+        let lists_keys = spec.trace && (spec.kept.is_some() || self.core.scenario.detailed);
+        let kept = if lists_keys {
             let keys = itemized.as_ref().unwrap_or(&faults);
             keys.iter().map(FaultKey::to_string).collect()
         } else {

@@ -8,6 +8,7 @@ use crate::scenario::{IsGood, Retired};
 use crate::time::SimTime;
 use crate::world::World;
 use crate::world::host::Waiting;
+use crate::world::network::all_links;
 use node::{Addr, LocalTime, Node};
 
 /// A copy of a run's state between two events.
@@ -70,9 +71,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         });
 
         let nodes = core.hosts.len() as u16;
-        let cut = (0..nodes)
-            .flat_map(|from| (0..nodes).map(move |to| (from, to)))
-            .filter(|(from, to)| core.net.is_cut(*from, *to));
+        let cut = all_links(nodes).filter(|(from, to)| core.net.is_cut(*from, *to));
 
         Snapshot {
             now: SimTime(core.net.now),

@@ -6,7 +6,7 @@
 //! possible. For example, only a node that's up can crash.
 
 use crate::call::Call;
-use crate::check::{Event, Violation};
+use crate::check::Violation;
 use crate::disk::Kept;
 use crate::erased::Erased;
 use crate::machine::Machine;
@@ -179,8 +179,7 @@ impl<N: Node> Steered<N> {
     pub fn crash(&mut self, node: usize) {
         self.world.crash_keeping(node, |_, _| Kept::SYNCED);
         self.world.host_mut(node).next_slow_sync = None;
-        self.world.trace_event(node, Kind::Crash, String::new());
-        self.world.after(node, Event::Crash);
+        self.world.show_crash(node, "");
     }
 
     /// Restarts a crashed node.

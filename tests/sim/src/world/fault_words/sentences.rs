@@ -198,19 +198,16 @@ impl Lines {
         lossy.retain(|&(from, to)| lost.is_empty() || has_lost((from, to)) || has_lost((to, from)));
 
         let nodes = &self.head.nodes;
-        let subjects = [&lossy, all].map(|links| match links.len() {
+        let [lossy_subject, full_subject] = [&lossy, all].map(|links| match links.len() {
             1 => format!("the link {} is", listed(links, nodes)),
             count if count == nodes.len() * (nodes.len() - 1) => "all links are".into(),
             _ => format!("the links {} are", shortest_list(links, nodes)),
         });
-        let (subject, others) = match subjects {
-            [lossy_subject, full_subject]
-                if lossy == *all
-                    || lossy_subject.len() > MAX_LABEL_BYTES.max(full_subject.len()) =>
-            {
-                (full_subject, "")
-            }
-            [lossy_subject, _] => (lossy_subject, "; this fault's other cuts lose no message"),
+        let is_too_long = lossy_subject.len() > MAX_LABEL_BYTES.max(full_subject.len());
+        let (subject, others) = if lossy == *all || is_too_long {
+            (full_subject, "")
+        } else {
+            (lossy_subject, "; this fault's other cuts lose no message")
         };
 
         let end = self.end_of_cut(group.last()?);

@@ -4,12 +4,9 @@ use super::SearchRun;
 use super::node_set::NodeSet;
 use super::phase::Phase;
 use super::plan::Plan;
-use crate::check::Event;
 use crate::disk::Kept;
 use crate::key::{Draw, FaultKind, Tag};
-use crate::trace::Kind;
 use crate::world::outages::RESTART_MICROS;
-use crate::world::queue::Scheduled;
 use crate::world::random::TimeoutBias;
 use crate::world::stream;
 use node::Node;
@@ -197,8 +194,7 @@ impl<N: Node> SearchRun<N> {
         } else {
             self.world.crash(node, draw);
         }
-        self.world.trace_event(node, Kind::Crash, String::new());
-        self.world.after(node, Event::Crash);
+        self.world.show_crash(node, "");
         true
     }
 
@@ -210,10 +206,6 @@ impl<N: Node> SearchRun<N> {
 
         let time_draw = draw.again(stream::crash::RESTART_TIME);
         let at = self.world.now() + 1 + time_draw.below(RESTART_MICROS - 1);
-        let restart = Scheduled::Restart {
-            host: node as u16,
-            epoch: self.world.host(node).epoch,
-        };
-        self.world.core.net.queue.push(at, restart);
+        self.world.schedule_restart(node, at);
     }
 }

@@ -104,7 +104,7 @@ impl Schedule {
     /// Parses the entries in `keys`, dropping the operations of any phase whose start was left out.
     pub(super) fn from_keys(keys: &[FaultKey]) -> Schedule {
         let mut entries: Vec<_> = keys.iter().filter_map(Entry::from_key).collect();
-        crate::sort::insertion(&mut entries, |a, b| a.1.rank() < b.1.rank());
+        crate::sort::insertion(&mut entries, |(_, a), (_, b)| a.rank() < b.rank());
         entries.dedup_by_key(|(_, entry)| entry.rank());
 
         let mut current_phase = None;

@@ -4,11 +4,12 @@
 //! separately.
 
 use super::Story;
-use crate::check::Event;
 use crate::disk::Kept;
-use crate::trace::Kind;
 use crate::world::stream;
 use node::{Addr, Node};
+
+/// The fraction of crashes that lose every unsynced write. The others keep a random prefix.
+const LOSES_UNSYNCED_SHARE: f64 = 0.5;
 
 impl<N: Node> Story<N> {
     /// Calls `fault`, unless it's impossible, too late, or left out by shrinking. It uses up a key
@@ -88,13 +89,12 @@ impl<N: Node> Story<N> {
         self.inject(!indices.is_empty(), &|story| {
             for &index in &indices {
                 let draw = draw.again(stream::fault::power_cut_of(index));
-                if draw.chance(0.5) {
+                if draw.chance(LOSES_UNSYNCED_SHARE) {
                     story.world.crash_keeping(index, |_, _| Kept::SYNCED);
                 } else {
                     story.world.crash(index, draw);
                 }
-                story.world.trace_event(index, Kind::Crash, String::new());
-                story.world.after(index, Event::Crash);
+                story.world.show_crash(index, "");
             }
         });
     }

@@ -172,8 +172,9 @@ impl Planner {
 
     fn roles(&self) -> Roles {
         let rng = &mut self.rng(RunStream::Roles);
-        let minority = self.majority().saturating_sub(2);
-        let duel_share = if minority == 0 {
+        // With the leader, a group of this size is one short of a majority.
+        let group_size = self.majority().saturating_sub(2);
+        let duel_share = if group_size == 0 {
             SMALL_CLUSTER_DUEL_SHARE
         } else {
             LARGE_CLUSTER_DUEL_SHARE
@@ -187,8 +188,8 @@ impl Planner {
         let leader = rng.subset(self.peers, 1);
         let rival = self.draw_peers(1, leader, rng);
         let rest = self.peers.difference(leader.union(rival));
-        let witnesses = rng.subset(rest, minority);
-        let helpers = rng.subset(rest.difference(witnesses), minority);
+        let witnesses = rng.subset(rest, group_size);
+        let helpers = rng.subset(rest.difference(witnesses), group_size);
         Roles {
             steps,
             leader,
