@@ -4,6 +4,8 @@
 //! The simulator assumes that runs are deterministic, that a clone is independent of its original,
 //! and that a handler has a bounded number of effects. If one of those is false, a failed run says
 //! nothing about the protocol, so we report the broken assumption instead.
+//!
+//! These invariants have the prefix `the kit:`, which marks them as the simulator's own.
 
 use crate::check::Violation;
 use node::Addr;

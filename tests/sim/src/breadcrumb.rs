@@ -1,8 +1,8 @@
 //! Records which handler is running, so that we can name one that never returns.
 //!
 //! When a test hits a limit, `cargo lab` reruns it with `LAB_BREADCRUMB` set to a file, and reads
-//! the handler from there. Under plain `cargo test`, a [`Watchdog`] thread reads it from memory. In
-//! any other run, nothing is recorded.
+//! the handler from there. In a graded test under plain `cargo test`, a [`Watchdog`] thread reads
+//! it from memory. With neither of those, nothing is recorded.
 
 mod watchdog;
 

@@ -21,9 +21,11 @@ pub struct Call<O, R> {
     /// The sequential process that made the call. After a call that was never answered, a client
     /// continues under a new process number.
     pub process: u64,
-    /// The client's index in the scenario, or `None` if a script made the call.
+    /// The client's index in the scenario, or `None` if a script or an interactive diagram made the
+    /// call.
     pub client: Option<u32>,
-    /// If this call is a retry, the first try of its operation.
+    /// If one of the scenario's clients is retrying, the first try of its operation. It's `None`
+    /// for a script's retries.
     pub retry_of: Option<OpId>,
     /// The node that the request went to.
     pub node: Addr,

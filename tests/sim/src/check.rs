@@ -28,7 +28,8 @@ pub struct Violation {
     /// When the invariant was broken, if that was before the checker noticed it. The replay ends
     /// there.
     pub broken_at: Option<SimTime>,
-    /// See [`Violation::about_news`].
+    /// Whether this is about what `nodes[0]` believes about `nodes[1]`. See
+    /// [`Violation::about_news`].
     #[doc(hidden)]
     pub is_about_news: bool,
 }
@@ -141,8 +142,8 @@ pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
 
 /// Something that happened at a node.
 ///
-/// A checker sees a handler's event after its effects have been carried out or held back. One
-/// [`Event::Ret`] follows for each response among those effects.
+/// A checker sees a handler's event after its effects have been carried out or held back. An
+/// [`Event::Ret`] follows for each response that has reached a waiting client.
 #[derive(Debug)]
 pub enum Event<'a, N: Node> {
     /// The node started, for the first time or after a crash.
@@ -191,7 +192,7 @@ pub enum Event<'a, N: Node> {
     Clock,
     /// The network changed (a link was cut or healed).
     Network,
-    /// The run is over.
+    /// The run is over, or was cut short for [`Checker::so_far`].
     End,
 }
 
@@ -228,7 +229,7 @@ pub trait Look<N: Node> {
         Counts::default()
     }
 
-    /// Returns whether a node is down for good.
+    /// Returns whether a permanent fault or a retirement has shut the node down.
     fn is_gone(&self, _addr: Addr) -> bool {
         false
     }
@@ -338,7 +339,8 @@ impl<'a, N: Node> Step<'a, N> {
         self.look.counts(addr)
     }
 
-    /// Returns whether a node will never restart.
+    /// Returns whether a permanent fault or a retirement has shut the node down for good. A node
+    /// that [stopped itself](Scenario::stops_on) doesn't count.
     pub fn is_gone(&self, addr: Addr) -> bool {
         self.look.is_gone(addr)
     }

@@ -69,8 +69,8 @@ impl Clock {
         )
     }
 
-    /// Returns the earliest true time at which the monotonic clock reads at least `local`. It may
-    /// be in the past.
+    /// Returns the earliest true time at which the monotonic clock reads at least `local`, at its
+    /// current rate. It may be in the past.
     #[inline]
     pub(crate) fn true_time(&self, local: LocalTime) -> SimTime {
         // We need 128 bits because a timer that's set to "never" is due at `u64::MAX`, which would

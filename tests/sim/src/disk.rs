@@ -38,7 +38,8 @@ struct File {
     view: Content,
     durable: Durable,
     pending: Vec<DiskOp>,
-    /// The number of writes that are visible, but not yet pending.
+    /// The number of writes that are visible, but not yet pending. [`Disk::lose_pending`] adds one
+    /// that stays until the next crash.
     ahead: u32,
 }
 
@@ -234,7 +235,8 @@ impl Disk {
         Some(content.as_slice())
     }
 
-    /// Returns the contents that are certain to survive a crash.
+    /// Returns the contents as of the last sync, which is what a crash leaves if it keeps no
+    /// pending write.
     pub fn durable(&self, file: &str) -> Option<&[u8]> {
         self.files.get(file)?.durable()
     }

@@ -1,8 +1,8 @@
 //! Type erasure for checkers.
 //!
-//! With every checker behind [`Erased`], the simulator is compiled once for a lab's node, rather
-//! than once for each combination of invariants. That compilation is most of the wait between
-//! saving a file and seeing the test result.
+//! Tests wrap their checkers in [`Erased`], so the simulator is compiled once for a lab's node,
+//! rather than once for each combination of invariants. That compilation is most of the wait
+//! between saving a file and seeing the test result.
 
 use crate::check::{Checker, Step, Violation};
 use crate::scenario::Scenario;

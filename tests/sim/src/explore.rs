@@ -95,7 +95,7 @@ pub enum Verdict {
     Unknown(String),
 }
 
-/// A shortest path to a violation.
+/// A path to a violation, which is the shortest one after the scope's prefix.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[doc(hidden)]
 pub struct Counterexample {

@@ -13,7 +13,8 @@ use std::time::Duration;
 /// has to tolerate. A [test](crate::grade()) doesn't pass if a rate is below 0 or above 1.
 ///
 /// A cut link loses the messages that are sent while it's cut, and a crashed node loses those that
-/// arrive while it's down. Any other message that's already in flight still arrives.
+/// arrive while it's down. Cutting a link doesn't affect messages in flight, except in a
+/// [search](crate::judge::Search).
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
@@ -29,9 +30,9 @@ pub struct Faults<N: Node> {
     /// The chance that a message arrives twice.
     pub duplicate: f64,
     /// The chance that a message takes longer than the scenario's delay, so that others can
-    /// overtake it.
+    /// overtake it. It has no effect with [`Scenario::fifo()`](crate::Scenario::fifo()).
     pub late: f64,
-    /// The extra delay of a late message.
+    /// The extra delay of a late message or a duplicate.
     pub late_by: Range<Duration>,
     /// The chance per slot that a partition starts. A third of the partitions cut links in both
     /// directions, a third cut one direction, and a third leave one node that can reach both sides.
@@ -41,7 +42,7 @@ pub struct Faults<N: Node> {
     /// The chance per node and slot of a crash. Each file keeps a random prefix of its unsynced
     /// writes, and possibly a torn piece of the next append.
     pub crash: f64,
-    /// How long a crashed node stays down.
+    /// How long a crashed node stays down, unless the time for faults ends first.
     pub down_for: Range<Duration>,
     /// The chance that a node crashes partway through a handler's effects, per handler that has
     /// any.
@@ -71,7 +72,7 @@ pub struct Faults<N: Node> {
     pub bad_sync: f64,
     /// The chance per node and slot that the disk is full for the length of a slot.
     pub full_disk: f64,
-    /// The chance per operation that the client gives up early.
+    /// The chance per operation that the client gives up after a random time of up to one slot.
     pub cancel: f64,
     /// Faults that target whichever node has a certain role.
     pub aimed: Vec<Aim<N>>,
@@ -90,9 +91,9 @@ pub struct Faults<N: Node> {
     pub link_gone: f64,
     /// Faults that hit a node right after one of its effects.
     pub triggered: Vec<Trigger>,
-    /// The maximum number of nodes that are down, paused or erased at the same time, including by
-    /// aimed faults. `usize::MAX` means no limit. A node can still stop beyond this limit because
-    /// of a failed sync or a full disk, or on purpose.
+    /// The maximum number of nodes that are down or paused at the same time, including by aimed
+    /// faults. `usize::MAX` means no limit. It doesn't prevent a power cut, a permanent crash, or a
+    /// node that stops because of a failed sync, a full disk or on purpose.
     pub max_down: usize,
     /// The maximum number of disks that are lost in a run.
     pub max_amnesia: usize,
@@ -141,11 +142,11 @@ pub enum After {
 pub enum Strike {
     /// A crash between two handlers.
     Crash,
-    /// A crash between two effects of the next handler that has any.
+    /// A crash after 0 to 3 effects, in the next handler that has more than that.
     CrashInHandler,
     /// A pause between two handlers.
     Pause,
-    /// A pause between two effects of the next handler that has any.
+    /// A pause after 0 to 3 effects, in the next handler that has more than that.
     PauseInHandler,
     /// All its links are cut, in both directions. Messages that are already in flight still arrive.
     Isolate,
@@ -279,7 +280,7 @@ impl<N: Node> Faults<N> {
         self
     }
 
-    /// Restricts faults of `kind` to these nodes.
+    /// Restricts faults of `kind` to these nodes. Only the first call for each kind takes effect.
     ///
     /// - `Drop`, `Duplicate`, `Late` and `Partition` then only affect links from or to these nodes,
     ///   and `LinkGone` only a link between two of them.

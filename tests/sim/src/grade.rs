@@ -356,8 +356,8 @@ impl Test {
         );
     }
 
-    /// Makes random runs and returns their costs. Ends the test if one fails, or if the runs prove
-    /// nothing.
+    /// Makes random runs and returns their costs. Ends the test if one fails or if the runs prove
+    /// nothing, unless `LAB_COUNT` is set.
     #[track_caller]
     fn run_swarm<N: Node>(
         &mut self,
@@ -412,7 +412,8 @@ impl Test {
         costs
     }
 
-    /// Ends the test with a failed random run, and records that run as a regression.
+    /// Ends the test with a failed random run. A broken invariant is also recorded as a regression,
+    /// unless this is a replay.
     #[track_caller]
     fn fail_with_shrunk(&mut self, lab: &str, shrunk: Shrunk, trace: Option<&Trace>) -> ! {
         let mut failed = Failed::from_shrunk(&shrunk);

@@ -180,8 +180,8 @@ impl<O, R> History<O, R> {
     /// Merges operations that were recorded separately, for example by the client threads of a real
     /// system.
     ///
-    /// Positions are recomputed from the times. If one operation ends at the same time as another
-    /// starts, they count as overlapping.
+    /// The positions of requests and final responses are recomputed from their times. If one
+    /// operation ends at the same time as another starts, they count as overlapping.
     ///
     /// # Panics
     ///

@@ -26,8 +26,8 @@
 //!
 //! # Limits
 //!
-//! A judge only finds a bug if a client gets a wrong response, or none at all, in one of its runs.
-//! A pass means "no failure found in N runs", not "correct".
+//! A judge misses a bug that has no visible effect in any of its runs, such as a wrong response, a
+//! missing one, or a panic. A pass means "no failure found in N runs", not "correct".
 //!
 //! [`Scenario::retrying`]: crate::Scenario::retrying
 //! [`Scenario::asking_after_faults`]: crate::Scenario::asking_after_faults

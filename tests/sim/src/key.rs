@@ -75,6 +75,7 @@ impl Draw {
     /// Returns true with the given probability.
     #[inline]
     pub fn chance(self, probability: f64) -> bool {
+        // An `f64` represents 53 bits exactly.
         ((self.0 >> 11) as f64) < probability * (1u64 << 53) as f64
     }
 }
@@ -116,7 +117,7 @@ kinds! {
     Amnesia = 7 "amnesia",
     /// A wall clock jumps.
     Step = 8 "step",
-    /// A node's clocks run fast or slow.
+    /// A node's monotonic clock runs fast or slow.
     Drift = 9 "drift",
     /// A node is paused between two handlers.
     Pause = 10 "pause",
@@ -128,7 +129,7 @@ kinds! {
     BadSync = 13 "badsync",
     /// A disk is full for a while.
     FullDisk = 14 "full",
-    /// A fault that targets whichever node has a certain role.
+    /// A fault that targets whichever node has a certain role, or one that a story injects.
     Aimed = 15 "aim",
     /// A client skips its operations `b..n`. Only shrinking creates these.
     Skip = 16 "skip",
@@ -147,11 +148,11 @@ kinds! {
     /// A fault that hits a node right after a handler that synced a file.
     AfterSync = 23 "synced",
     /// A phase of a [search](crate::judge::Search): links are cut, nodes stop or restart, and some
-    /// clients ask.
+    /// clients ask. This kind also marks a run as a story.
     Scene = 24 "scene",
     /// Step `n` of the probe that follows phase `a` of a search.
     Probe = 25 "probe",
-    /// In a search, an old message arrives again right after its receiver ran a handler.
+    /// In a search or a story, an old message arrives again.
     Echo = 26 "echo",
     /// In a search, a node crashes and restarts just after a handler.
     Reboot = 27 "reboot",
@@ -172,8 +173,8 @@ kinds! {
 pub struct FaultKey {
     /// The kind of the fault.
     pub kind: FaultKind,
-    /// The address of a node or of a message's sender, or the index of a client or of an aimed
-    /// fault.
+    /// Usually the address of a node or of a message's sender. Depending on the kind, it can also
+    /// identify a client, an aimed fault, a story, or a part of a search.
     pub a: u32,
     /// The receiver of a message, the index of a trigger, or the first skipped operation. It's 0
     /// for other faults.
@@ -225,13 +226,14 @@ impl FaultKey {
         }
     }
 
-    /// Returns false for `skip`, `scene` and `probe`, which only say what clients request and when.
+    /// Returns false for `skip`, `scene` and `probe`, which give a run its structure rather than
+    /// name a single fault.
     pub fn is_fault(&self) -> bool {
         self.kind != FaultKind::Skip && !self.is_phase()
     }
 
     /// Returns true for a search's main phases, the steps of its probes, and the entries of their
-    /// schedule.
+    /// schedule. It's also true for the key that marks a story.
     pub(crate) fn is_phase(&self) -> bool {
         matches!(self.kind, FaultKind::Scene | FaultKind::Probe)
     }
@@ -257,6 +259,7 @@ impl FaultKey {
         }
     }
 
+    /// Returns true if the key's text always has the form `a>b`. For a trigger, `b` is its index.
     const fn is_link(kind: FaultKind) -> bool {
         matches!(
             kind,

@@ -74,23 +74,29 @@
 // |---|---|
 // | `scenario`, `fault` | a test's nodes, clients and failure model |
 // | `world` | the simulation itself: hosts, network, event queue, fault injector |
+// | `call`, `time`, `clock`, `drift` | clients' calls, true time, and the nodes' own clocks |
 // | `machine`, `disk` | one node with its effects and files, shared with the explorer |
 // | `runs`, `swarm`, `shrink` | running one seed, running many, and minimizing a failure |
 // | `key` | stable keys for random decisions, so that removing a fault leaves the others alone |
+// | `name`, `digest` | the names inside keys, and a hash that's the same in every build |
 // | `assumption`, `wire` | reports on nondeterminism, shared state and unencodable messages |
 // | `panics`, `breadcrumb` | reports on code that panics or hangs |
 // | `script` | runs that a test controls step by step |
 // | `explore` | the model checker |
 // | `interactive` | `cargo lab explore`, where a person chooses each event |
-// | `steered` | the book's interactive diagrams, where time passes and a reader injects faults |
+// | `world::steered` | the book's interactive diagrams, where a reader injects the faults |
 // | `check`, `small` | the interface for invariants, and collections for their state |
 // | `history`, `linear`, `txn` | checkers for linearizability and isolation levels |
 // | `judge` | black-box testing: histories, progress, costs and the directed search |
 // | `trace` | the readable record of a run |
-// | `grade`, `regress`, `protocol` | graded tests, recorded failures, and reports to `cargo lab` |
+// | `grade`, `success`, `regress` | graded tests, their count of successes, and recorded failures |
+// | `report`, `protocol`, `printed` | a test's settings, its report, and its captured output |
+// | `erased`, `sort` | type erasure and sorting that keep generic code quick to compile |
+// | `shared`, `files`, `internal` | a copy-on-write pointer, atomic writes, and other helpers |
+// | `prelude`, `example` | the usual imports, and the system that the docs use as an example |
 //
-// Architecture invariant: checkers only see a node's `View` and its messages. Its fields only
-// appear in a detailed trace.
+// Architecture invariant: checkers see a node's `View`, inputs and outputs, but not its fields.
+// Those only appear in a detailed trace.
 //
 // Generic code is recompiled for each lab while a learner waits. A function that only needs the
 // node's type for a label or a run therefore leaves the rest of its work to a non-generic function,

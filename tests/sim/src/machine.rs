@@ -59,7 +59,7 @@ impl<N: Node> Clone for Machine<N> {
     }
 }
 
-/// Machines are equal if they'll behave the same from now on, so the number of boots is ignored.
+/// Equality ignores the configuration, the number of boots, `is_damaged` and `origins`.
 impl<N: Node> PartialEq for Machine<N> {
     fn eq(&self, other: &Self) -> bool {
         self.addr == other.addr

@@ -9,8 +9,8 @@ const MAX_LEN: usize = 24;
 /// How many characters of a name that's too long stay readable. A hash replaces the rest.
 const PREFIX_LEN: usize = 16;
 
-/// Identifies a handler's input other than a message: a timer, a client such as `client0`, or
-/// `boot`.
+/// The textual part of a fault key. It usually identifies a handler's input other than a message: a
+/// timer, a client such as `client0`, or `boot`. A search also stores its tags here.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Name([u8; MAX_LEN]);
 
@@ -62,6 +62,7 @@ impl Name {
         if self.is_none() {
             return 0;
         }
+        // The top bit keeps this apart from 0 and from addresses.
         1 << 31 | (hash(&self.0) >> 33) as u32
     }
 }

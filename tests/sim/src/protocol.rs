@@ -22,13 +22,14 @@ pub const BACKTRACE: &str = "stack backtrace:";
 pub enum Verdict {
     /// The test finished, and checked at least one thing.
     Passed,
-    /// A check failed, or an invariant was broken.
+    /// A check failed, an invariant was broken, or the runs proved nothing.
     Failed,
     /// The test reached an unfinished task.
     Todo,
-    /// The code under test panicked.
+    /// The code under test, or the test itself, panicked.
     Panicked,
-    /// A budget ran out before the result was known. This isn't a pass.
+    /// The test couldn't decide, for example because a budget ran out or it checked nothing. This
+    /// isn't a pass.
     Unknown,
 }
 
@@ -53,7 +54,7 @@ pub struct Record {
     pub seed: Option<u64>,
     /// The faults that remain after shrinking, in the format of `--keep`.
     pub kept: Vec<String>,
-    /// How many faults the run had before it was shrunk.
+    /// How many faults the run had before it was shrunk, or 0 if that's unknown or doesn't apply.
     pub of: Option<u64>,
     /// What went wrong.
     pub message: String,

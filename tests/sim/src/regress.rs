@@ -27,8 +27,8 @@ impl Regression {
 }
 
 impl Regressions {
-    /// Reads a file, treating a missing one as empty. Fails if another version of the simulator
-    /// wrote it, because its seeds would now give different runs.
+    /// Reads a file, treating a missing or unreadable one as empty. Fails if it's malformed, or if
+    /// another version of the simulator wrote it, because its seeds would now give different runs.
     pub fn read(path: &Path) -> Result<Self, String> {
         let Ok(text) = fs::read_to_string(path) else {
             return Ok(Regressions {
@@ -77,8 +77,9 @@ impl Regressions {
             .map_err(|err| format!("{} could not be written: {err}", path.display()))
     }
 
-    /// Records a learner's failing run, so that the test starts with it next time. Does nothing if
-    /// the code under test isn't a learner's lab, or if there's no `.lab` directory.
+    /// Records a learner's failing run, so that the test starts with it next time. Does nothing
+    /// under `cargo lab`, if the code under test isn't a learner's lab, or if there's no `.lab`
+    /// directory.
     pub fn remember(lab: &str, entry: Regression) {
         // `cargo lab` records the failures that are reported to it, under its own lock.
         let is_reported = std::env::var_os("LAB_REPORT").is_some();

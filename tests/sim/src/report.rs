@@ -239,7 +239,8 @@ impl Settings {
         Some(scenario)
     }
 
-    /// Returns false for the book's traces, which don't include facts or the test's name.
+    /// Returns whether the trace is detailed or goes to `LAB_FAILURE`. Other traces, such as the
+    /// book's, don't include facts or the test's name.
     fn is_for_debugger(&self) -> bool {
         self.detailed || self.failure.is_some()
     }

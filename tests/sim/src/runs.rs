@@ -36,14 +36,15 @@ pub struct RunSpec {
 pub struct Outcome<N: Node> {
     /// The first broken invariant.
     pub failure: Option<Failure>,
-    /// The faults that happened, in order.
+    /// The keys of the faults that happened, in order, along with any skipped operations and phases
+    /// of a search.
     pub faults: Vec<FaultKey>,
     /// A hash of all messages, timers, responses and writes, or 0 unless [`RunSpec::hash`] was set.
     /// Equal runs have the same hash in every process and build.
     pub hash: u64,
     /// The number of messages delivered.
     pub delivered: u64,
-    /// The number of handler calls.
+    /// The number of handler calls. A search also counts its other work here, such as probes.
     pub handlers: u64,
     /// The number of responses that clients received.
     pub answers: u64,
@@ -76,7 +77,7 @@ pub struct Failure {
     pub at: SimTime,
     /// The node where the violation was detected.
     pub node: Addr,
-    /// The panic, if the violation is that a handler panicked.
+    /// The panic, if the violation is that a handler or a script panicked.
     pub panic: Option<Panic>,
 }
 

@@ -44,7 +44,7 @@ pub struct Scenario<N: Node> {
     pub places: Vec<Place<N>>,
     /// The clients of random runs. A script sends its own requests.
     pub clients: Vec<Client<N>>,
-    /// The one-way delay of a message. A script uses the lower bound for every message.
+    /// The one-way delay of a message. A script uses the lower bound unless it sets a link's delay.
     pub delay: Range<Duration>,
     /// How fast or slow a clock may run, in parts per million.
     pub drift_ppm: u32,
@@ -58,8 +58,8 @@ pub struct Scenario<N: Node> {
     /// See [`Scenario::retiring`].
     #[doc(hidden)]
     pub retired: Option<Retired<N>>,
-    /// Whether a failure's operations are shrunk too, and listed in its report.
-    /// [`crate::Test::judge`] sets this.
+    /// Whether a failure's operations are shrunk more thoroughly, and listed in its report.
+    /// [`crate::Test::judge`] sets this, as do searches and stories.
     #[doc(hidden)]
     pub focused: bool,
     /// Whether a trace has every event, along with the nodes' fields and source lines.
@@ -90,7 +90,8 @@ pub struct Scenario<N: Node> {
     /// See [`Scenario::over_the_wire`].
     pub wire: bool,
     /// Whether it's a violation if an operation has no response when the run ends, unless its node
-    /// crashed. This is on by default, because a node that never responds passes every other check.
+    /// crashed or its client gave up. This is on by default, because a node that never responds
+    /// passes most other checks.
     ///
     /// The explorer only checks it with [`Scope::check_ends`](crate::explore::Scope::check_ends). A
     /// script can stop at any point, so it has to check its own responses.
@@ -154,8 +155,8 @@ pub struct Show<N: Node> {
     pub timer: fn(&N::Timer) -> String,
     /// Returns the bands that are open while a node has this view.
     pub bands: fn(&N::View) -> Vec<BandLabel>,
-    /// Returns true for routine messages, such as heartbeats. A trace leaves them out if they
-    /// didn't change anything.
+    /// Returns true for routine messages, such as heartbeats. An ordinary trace leaves them out if
+    /// they had no visible effect.
     pub dull: fn(&N::Msg) -> bool,
 }
 

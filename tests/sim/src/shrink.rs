@@ -1,9 +1,9 @@
 //! Reduces a failing run to the few faults that it needs, using delta debugging.
 //!
 //! We replay the seed with some keys left out, and keep the smaller run if it fails in the same
-//! way. That works because leaving out a key doesn't change the other faults. Faults are removed
-//! first, and then the clients' operations. For a search, a last round removes individual faults
-//! from within its phases.
+//! way. That works because each fault's random draw depends on its own key, not on the other
+//! faults. Faults are removed first, and then the clients' operations. For a search, a last round
+//! removes individual faults from within its phases.
 
 use crate::check::Checker;
 use crate::key::{FaultKey, FaultKind, Tag};
@@ -19,8 +19,8 @@ use std::sync::Arc;
 pub struct Shrunk {
     /// The run's seed.
     pub seed: u64,
-    /// The remaining faults, sorted. The violation needs every one of them, unless the budget of
-    /// replays ran out.
+    /// The sorted keys that replay the run: the remaining faults, along with any skipped operations
+    /// and phases of a search.
     pub kept: Vec<FaultKey>,
     /// The number of faults before shrinking.
     pub of: usize,

@@ -1,8 +1,8 @@
 //! A map and a set that are backed by sorted vectors, for a checker's state.
 //!
-//! They behave like `BTreeMap` and `BTreeSet`, except that insertion takes linear time. In return,
-//! they're quick to clone, which the explorer does for every state. They also compile ten times
-//! faster, which matters because a lab's checkers have dozens of them.
+//! They behave like `BTreeMap` and `BTreeSet`, except that insertion and removal take linear time.
+//! In return, they're quick to clone, which the explorer does for every state. They also compile
+//! ten times faster, which matters because a lab's checkers have dozens of them.
 
 use std::borrow::Borrow;
 use std::fmt::{self, Debug};

@@ -1,5 +1,5 @@
-//! Counts successful operations. A system that rejects every request doesn't break any invariant,
-//! so a test in which nothing succeeds mustn't pass.
+//! Counts successful operations. A system that rejects every request doesn't break any safety
+//! invariant, so a test in which no request succeeds mustn't pass.
 
 use crate::call::Call;
 use crate::scenario::IsGood;
@@ -10,7 +10,8 @@ use node::Node;
 pub struct Tally {
     /// The number of requests, counting only scenarios that define success.
     pub asked: u64,
-    /// How many of those got a successful response.
+    /// How many of those got a successful response. An exploration counts the successes on all its
+    /// paths, so this can exceed `asked`.
     pub succeeded: u64,
 }
 

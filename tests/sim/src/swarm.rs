@@ -46,16 +46,17 @@ pub struct Swarm {
     pub asked: u64,
     /// How many of those requests succeeded.
     pub succeeded: u64,
-    /// The costs of the runs. They're only measured for [`crate::Test::judge`].
+    /// The costs of the runs. They're only measured for a [focused](Scenario::focused) scenario.
     pub costs: Costs,
     /// The smallest failure.
     pub found: Option<Shrunk>,
-    /// Its trace.
+    /// Its trace. A replay of one seed has a trace even if it passes.
     pub trace: Option<Trace>,
 }
 
 impl Swarm {
-    /// Returns an error message if too few operations succeeded for the runs to prove anything.
+    /// Returns an error message if too few operations succeeded for the runs to prove anything. A
+    /// swarm without clients, or with fewer than [`TWICE`] runs, is exempt.
     pub(crate) fn vacuous_reason<N: Node>(&self, scenario: &Scenario<N>) -> Option<String> {
         let Swarm { runs, asked, .. } = self;
         if scenario.clients.is_empty() || *runs < TWICE {

@@ -31,8 +31,8 @@ pub enum End {
     Committed,
     /// The client received an abort. No other transaction may ever see this transaction's writes.
     Aborted,
-    /// The client got no response. The transaction counts as committed if another transaction saw
-    /// one of its writes.
+    /// The client got no response. The transaction counts as committed if a
+    /// [committed](End::Committed) one saw any of its writes.
     Unknown,
 }
 
@@ -92,7 +92,7 @@ impl fmt::Display for Name {
 /// An isolation level. Each one also forbids what the previous ones do.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Level {
-    /// Forbids G0 (Adya's PL-1).
+    /// Forbids G0 (Adya's PL-1), along with [`Name::Incompatible`] and [`Name::Internal`].
     ReadUncommitted,
     /// Forbids G1a, G1b and G1c (PL-2).
     ReadCommitted,

@@ -26,6 +26,7 @@
 //! | `clients.rs` | the clients of random runs |
 //! | `recorder.rs`, `lines.rs`, `details.rs`, `fault_words.rs` | recording the trace |
 //! | `snapshot.rs` | the state from which an exploration starts |
+//! | `variant.rs` | distinguishing kinds of messages without knowing their type |
 //! | `self_check.rs` | the simulator's own invariants |
 
 mod by_hand;
@@ -94,10 +95,10 @@ struct Core<N: Node> {
     net: Network<N>,
     /// The effects and timers of the current handler. The buffers are reused.
     out: Output<N>,
-    /// Each node's view, which is only computed if a checker asks for it.
+    /// The views that the checkers have asked for since the last event. See `look.rs`.
     views: Vec<OnceCell<Option<N::View>>>,
     has_cached_views: Cell<bool>,
-    /// The number of handler calls so far.
+    /// The number of handler calls so far. A search adds its other work, such as probes.
     handlers: u64,
     /// The index of the node whose handler ran last, and why it ran.
     last_handler: (usize, CauseKind),
@@ -109,7 +110,7 @@ struct Core<N: Node> {
     paused_in_handler: bool,
     chaos: Chaos,
     clients: Vec<Process<N>>,
-    /// The panic, if the violation is that a handler panicked.
+    /// The panic, if the violation is that a handler or a script panicked.
     panic: Option<Panic>,
     /// The node where the violation was detected.
     failed_at: Option<Addr>,
@@ -245,7 +246,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     /// Shows the checkers an event of node `i`, followed by the messages and responses that they
-    /// haven't seen yet.
+    /// haven't seen yet. This also traces the node's view, and schedules what a final response
+    /// triggers.
     fn after(&mut self, i: usize, event: Event<'_, N>) {
         self.enter_checkers(i, event);
         self.core.invalidate_views();

@@ -1,5 +1,6 @@
-//! How the explorer handles the two settings of a scenario that depend on responses. It checks
-//! `must_answer` in final states, and rejects `retiring`.
+//! Applies two of a scenario's settings in the explorer. It checks `must_answer` in final states,
+//! where only a fault could still happen, and panics on a response that would shut a node down
+//! under `retiring`.
 
 use super::state::{Counters, Setup, State};
 use crate::call::EVERY_OPERATION_ANSWERED;

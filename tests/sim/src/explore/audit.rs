@@ -1,9 +1,9 @@
 //! Checks that the explorer was right to trust a node's `Hash` and `Clone`.
 //!
 //! If a hand-written `Hash` leaves out a field that matters, two different states look equal, and
-//! the search skips everything that follows one of them. When a search finds no violation, we
-//! therefore audit a sample of the skipped states: the search should have seen their successors
-//! too.
+//! the search skips everything that follows one of them. When a search covers its scope without a
+//! violation, we therefore audit a sample of the skipped states: the search should have seen their
+//! successors too.
 //!
 //! If it missed one, it starts over, and identifies each node's state by the inputs that the node
 //! has received. That's always correct, but produces more states.

@@ -12,6 +12,7 @@ use node::{Addr, Node};
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
+/// A successor of `before` that hasn't been built yet.
 pub(super) struct Draft<'a, N: Node, C> {
     before: &'a State<N, C>,
     /// The index and the new state of the node that took the step.

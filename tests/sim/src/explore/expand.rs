@@ -33,7 +33,8 @@ pub(super) enum Pick {
 }
 
 impl Pick {
-    /// Returns true for steps that also happen in a run without faults.
+    /// Returns true for ordinary progress and for recovery from a fault. A state is final if it has
+    /// no such step.
     pub(super) fn is_benign(self) -> bool {
         match self {
             Pick::Deliver { stays, .. } => !stays,

@@ -1,5 +1,5 @@
 //! Enumerates what a crash can leave of a disk's unsynced writes, so that the explorer can try each
-//! case.
+//! case. Torn writes are only sampled, at up to three lengths.
 
 use crate::disk::{Disk, Kept};
 use node::driver::{DiskOp, FileName};

@@ -1,4 +1,5 @@
-//! Connects the explorer to scripts.
+//! Plays the explorer's schedules in the simulator. A schedule is a list of [`Choice`]s, such as
+//! `deliver 1>2 Vote` or `crash 1`.
 //!
 //! A script can start an exploration from its current state. The explorer doesn't record traces, so
 //! when it finds a counterexample, the script plays that schedule in the simulator. This confirms
@@ -57,9 +58,11 @@ fn duration_micros<N: Node>(scope: &Scope<N>, act: &Act) -> Option<u64> {
     }
 }
 
-/// Returns how many microseconds late a trace shows the `nth` step since time last passed. This
-/// spreads out simultaneous steps, while keeping them before the next tick or wait. `remaining`
-/// starts with that step.
+/// Returns how many microseconds late a trace shows the `nth` step since time last passed.
+/// `remaining` starts with that step.
+///
+/// This spreads out simultaneous steps, while keeping them before the next tick or wait. For
+/// example, three steps before a tick of 10 ms appear at 2, 4 and 6 ms.
 fn trace_offset<N: Node>(scope: &Scope<N>, remaining: &[Choice], nth: u64) -> u64 {
     let before_wait = remaining
         .iter()
@@ -117,7 +120,8 @@ impl<N: Node> Script<N> {
         explored
     }
 
-    /// Like [`Script::explore_exhaustively`], but the script continues if the search gives up.
+    /// Like [`Script::explore_exhaustively`], but the script continues if the search gives up, and
+    /// the scope's operations don't have to succeed.
     #[track_caller]
     pub(crate) fn explore_up_to_the_limit(
         &mut self,

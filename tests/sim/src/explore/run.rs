@@ -1,4 +1,4 @@
-//! Executes one step of one node in every possible way.
+//! Executes one step of one node, and enumerates its outcomes.
 //!
 //! A step branches three times: on the handler's random draws, on the fault that hits its effects,
 //! and on what the disk keeps if the node crashes. `settle.rs` turns each branch into a successor
@@ -195,6 +195,7 @@ impl<N: Node> Explorer<N> {
         flow
     }
 
+    /// Visits a step whose handler broke an invariant before any of its effects happened.
     fn fail<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
@@ -232,8 +233,8 @@ impl<N: Node> Explorer<N> {
         visit(&self.setup, next)
     }
 
-    /// Executes the effects without a fault, and then once for each crash, pause, slow sync and
-    /// failed sync that the budget allows.
+    /// Executes the effects without a fault, and then once for each single crash, pause, slow sync
+    /// or failed sync that the budget allows. Faults aren't combined within a step.
     fn execute_with_each_fault<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
@@ -342,7 +343,7 @@ impl<N: Node> Explorer<N> {
 }
 
 impl<N: Node> Handled<'_, N> {
-    /// Counts the syncs that this step starts if none of them is slow or fails.
+    /// Returns an upper bound on the syncs that this step starts.
     fn syncs_started_by(&self, job: &Job<N>) -> usize {
         let is_syncing = self.machine.is_syncing();
         let held_syncs = self.machine.held().filter(is_sync).count();

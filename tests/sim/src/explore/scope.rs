@@ -9,8 +9,8 @@ use std::time::Duration;
 /// How many times each kind of fault may happen on one path. Everything is 0 by default.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Budget {
-    /// Lost messages. A message can stay in flight forever for free, so this only matters with
-    /// [`Scope::prompt`].
+    /// Lost messages. A message can stay in flight forever for free, so this mainly matters with
+    /// [`Scope::prompt`] or [`Scope::check_ends`].
     pub drops: u8,
     /// Messages that are delivered while a copy stays in flight.
     pub duplicates: u8,
@@ -210,8 +210,8 @@ impl<N: Node> Scope<N> {
         self
     }
 
-    /// Calls [`crate::Checker::at_end`] in every final state, which is one with no message, timer,
-    /// operation, tick, restart or pause left.
+    /// Calls [`crate::Checker::at_end`] in every final state, which is one where the scope allows
+    /// nothing more than a new fault.
     ///
     /// This also checks [`Scenario::must_answer`] for the scope's clients in those states, unless
     /// there's a pending timer that the scope doesn't allow to fire.

@@ -35,7 +35,7 @@ pub(super) struct Search<N: Node, C> {
     /// The fingerprints of all states reached so far.
     pub(super) seen: HashSet<u64, BuildHasherDefault<Already>>,
     pub(super) clients: usize,
-    /// A sample of the states that were skipped as already seen.
+    /// A sample of the states that were skipped, as already seen or as the result of an idle step.
     pub(super) skipped: Sample<Skipped<N, C>>,
 }
 

@@ -141,7 +141,7 @@ impl<N: Node> Explorer<N> {
             return false;
         };
 
-        // A state isn't final until such steps have been taken.
+        // With `at_end`, the search needs even these steps in order to reach the final states.
         if !is_optional || scope.at_end {
             return false;
         }

@@ -40,8 +40,8 @@ pub(super) struct HostState<N: Node> {
     /// Sorted.
     pub(super) timers: Vec<PendingTimer<N::Timer>>,
     pub(super) view: Option<N::View>,
-    /// A hash of the node's inputs since it booted. It's only set if we can't trust the node's own
-    /// `Hash`, which it then replaces.
+    /// A hash of the node's inputs since the search began or the node last crashed. It's only set
+    /// if we can't trust the node's own `Hash`, which it then replaces.
     pub(super) input_hash: Option<u64>,
     /// The hash of the machine and the clock.
     pub(super) core_hash: u64,
@@ -115,7 +115,7 @@ pub(super) struct Counters {
     pub(super) tick: u32,
     /// How many requests all clients have sent. Operations are numbered in that order.
     pub(super) asked: u8,
-    /// One bit for each operation that has had its final response.
+    /// One bit for each operation whose client has received its final response.
     pub(super) done: u64,
     /// One bit for each operation that has had a non-final response. It's only maintained for
     /// [`Setup::must_answer`].

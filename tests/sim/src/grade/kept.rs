@@ -51,7 +51,7 @@ impl KeptRun {
     ///
     /// # Panics
     ///
-    /// Panics if the run breaks an invariant.
+    /// Panics if the test doesn't pass with this run.
     pub fn check(self) {
         let test = self.test;
         PENDING_RUN.set(Some(self));

@@ -2,8 +2,8 @@
 //! crash rate combined with `max_down: 0`.
 //!
 //! The review never changes a run, and only matters if the test would otherwise pass. It considers
-//! all of a test's scenarios together, because they often share settings. For example, a list of
-//! five servers may also be used for a cluster of three.
+//! the scenarios of all of a test's random runs together, because they often share settings. For
+//! example, a list of five servers may also be used for a cluster of three.
 
 use crate::check::Checker;
 use crate::erased::Erased;
@@ -12,7 +12,7 @@ use crate::key::FaultKind;
 use crate::scenario::Scenario;
 use node::{Addr, Node};
 
-/// The relevant settings of all the scenarios that a test has run so far.
+/// The relevant settings of the scenarios in a test's random runs so far.
 #[derive(Default)]
 pub(super) struct Review {
     /// The nodes of all scenarios.
@@ -52,9 +52,11 @@ type Rate = (&'static str, FaultKind, f64);
 /// The settings that can rule out a scenario's faults. This isn't generic, so that most of this
 /// file is only compiled once.
 struct Limits<'s> {
+    /// The nodes that each kind of fault is restricted to.
     only: &'s [(FaultKind, Vec<Addr>)],
     max_down: usize,
     max_amnesia: usize,
+    /// Whether the scenario leaves any time for faults.
     has_time: bool,
     has_drift: bool,
     fifo: bool,
@@ -80,7 +82,7 @@ impl Review {
 
         let mut rates = configured_rates(faults);
         match scenario.search {
-            // A story injects its own faults.
+            // A story injects its own faults, regardless of these limits.
             Some(search) if search.story.is_some() => self.faults = Usable::Yes,
             Some(search) => {
                 let settings = search.settings;

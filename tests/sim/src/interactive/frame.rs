@@ -1,4 +1,7 @@
 //! The description of an interactive run that we send to the page, as JSON.
+//!
+//! A run is a *scene* (its nodes and checkers) and a *path* (the steps chosen so far). The page
+//! reads the fields by name, so don't rename them.
 
 use super::offer::{self, Offer};
 use super::{PATH_ERROR, Playback, Scene};
@@ -26,8 +29,8 @@ pub struct Frame {
     pub said: Vec<String>,
     /// True time in microseconds.
     pub now: u64,
-    /// A hash of the state: two paths with the same hash lead to the same nodes, disks, timers and
-    /// messages.
+    /// A hash of the time, the nodes, their disks, the cut links, and the sets of pending timers
+    /// and messages.
     pub hash: String,
     /// The nodes, in the scene's order.
     pub nodes: Vec<NodeSeen>,

@@ -63,7 +63,8 @@ pub struct Deed {
     pub word: String,
     /// The steps that it appends to the path, in the syntax of [`Choice`].
     pub steps: Vec<String>,
-    /// Whether the last step runs a handler, so that the page can add a fault such as ` | cut 1`.
+    /// Whether the page can add a fault such as ` | cut 1` to the last step. That's the case for a
+    /// delivery, a timer, a request and an ordinary restart.
     pub handler: bool,
 }
 
@@ -96,8 +97,8 @@ fn empty_card(topic: Topic, node: Addr, text: String) -> Offer {
     }
 }
 
-/// Returns all cards: messages in the order they were sent, timers in the order they're due, and
-/// then the rest.
+/// Returns all cards: messages in the order they were sent, then timers (by due time in a timed
+/// scene), and then the rest.
 pub(super) fn offers<N: Node>(
     scene: &Scene<N>,
     script: &Script<N>,

@@ -1,4 +1,4 @@
-//! Validates a path against a scene before it's played.
+//! Validates a path (the steps that a reader has chosen) against a scene before it's played.
 //!
 //! A step only has the text of an operation, while a script takes the real values from a [`Scope`].
 //! We therefore look up each operation in the scene, and build a scope from those.

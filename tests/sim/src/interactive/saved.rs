@@ -10,7 +10,8 @@ use node::Node;
 /// names. A path that can no longer be followed passes with a note, because changed code may send
 /// different messages.
 ///
-/// Without `LAB_PATH`, this also starts every scene, to catch one whose nodes don't boot.
+/// Without `LAB_PATH`, this also starts every scene, to catch one that fails at boot or offers
+/// nothing to do.
 #[track_caller]
 pub fn saved(test: &mut Test, lab: &str, scenes: &[impl AsRef<dyn AnyScene>]) {
     let all_scenes = || scenes.iter().map(AsRef::as_ref);

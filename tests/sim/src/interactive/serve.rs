@@ -56,7 +56,8 @@ struct SceneInfo {
 ///
 /// # Panics
 ///
-/// Panics if that variable isn't set, or if a file can't be read or written.
+/// Panics if that variable isn't set, if the question can't be read, or if the answer can't be
+/// written.
 pub fn serve(scenes: &[impl AsRef<dyn AnyScene>]) {
     let Some(file) = std::env::var_os(QUESTION_FILE_VAR).map(PathBuf::from) else {
         panic!("this is the back end of `cargo lab explore`: run that command instead");

@@ -62,7 +62,7 @@ pub struct Costs {
     pub nodes: Vec<Counts>,
     /// The latency of each answered operation, in microseconds since its first try.
     latencies: Vec<u64>,
-    /// The highest latency of each run.
+    /// The highest latency of each run that had a response.
     longest: Vec<u64>,
 }
 
@@ -104,8 +104,8 @@ impl Costs {
         median_ms(&self.latencies)
     }
 
-    /// Returns the median of each run's highest latency, in milliseconds. If each run has one
-    /// fault, that's the time it takes to recover.
+    /// Returns the median of each run's highest latency, in milliseconds. Unanswered operations
+    /// don't count. If each run has one fault, this estimates the time it takes to recover.
     pub fn longest_wait_ms(&self) -> f64 {
         median_ms(&self.longest)
     }

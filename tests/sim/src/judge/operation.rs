@@ -74,6 +74,7 @@ pub(super) fn merge<O: PartialEq, R>(
             .last()
             .filter(|ret| call.done && !try_again(call.client, &ret.value));
 
+        // The scenario's clients label their retries. For a script's call, we have to infer it.
         let mut earlier = merged.iter_mut().rev();
         let retried = match (call.client, call.retry_of) {
             (Some(_), None) => None,

@@ -26,7 +26,7 @@ type CloneCheck<N> = fn(&Arc<Scenario<N>>, Erased<N>, u64) -> bool;
 ///   while only some nodes can reach each other, or while links lose certain kinds of messages. A
 ///   phase often ends right after a write, with the work half done. Unlike other partitions, some
 ///   phases also lose the messages that are in flight on the links they cut.
-/// - **Probes.** After a phase, the search copies the run and queries the copy right away. For
+/// - **Probes.** After some phases, the search copies the run and queries the copy right away. For
 ///   example, it restarts and queries a majority, and then queries the nodes that were cut off.
 ///   This turns hidden damage into a wrong response.
 /// - **Redeliveries.** After a handler, the search tries old messages on a copy of the node, and

@@ -256,7 +256,7 @@ impl<'a, M: Model> Search<'a, M> {
         if last.operation < self.answered {
             self.placed -= 1;
             let Span { request, response } = self.spans[last.operation];
-            // Relink in the opposite order, or an element would point to a removed one.
+            // Relink in the opposite order, or an entry would point to a removed one.
             self.relink(response);
             self.relink(request);
         }

@@ -16,8 +16,9 @@ pub struct Client<N: Node> {
     /// Chooses the next request, or returns `None` to stop. It has to be a pure function of the
     /// [`Turn`].
     pub next: NextOp<N>,
-    /// How long the client waits for a response. After that, the node's `on_cancel` is called, the
-    /// call stays open forever, and the client continues as a new process.
+    /// How long the client waits for a response, unless [`Retries::timeout`] overrides it. After
+    /// that, the node's `on_cancel` is called, the call stays open forever, and the client
+    /// continues as a new process.
     pub patience: Option<Duration>,
     /// How the client retries, if it does.
     pub retries: Option<Retries<N>>,

@@ -4,9 +4,9 @@ use super::Scenario;
 use node::{Addr, Node};
 
 impl<N: Node> Scenario<N> {
-    /// Replaces each address in `text` with its node's name. For example, `n3` becomes
-    /// `client C (n3)` the first time, and `client C` after that. A judge's report never includes
-    /// the address.
+    /// Replaces addresses in `text` with their nodes' names. For example, `n3` becomes
+    /// `client C (n3)` the first time, and `client C` after that. In a judge's report, it's just
+    /// `client C` each time. An address right after a `(`, as in `Some(n3)`, is left alone.
     pub fn with_names(&self, text: &str) -> String {
         let mut names = Vec::with_capacity(self.places.len());
         for place in &self.places {

@@ -16,7 +16,8 @@ pub struct Recording<'a, N: Node> {
     pub calls: &'a [Call<N::Op, N::Ret>],
     /// The broken invariant, if there is one.
     pub violation: Option<&'a Violation>,
-    /// False if the reader asked for the entire run.
+    /// The scenario's [`focused`](crate::Scenario::focused) flag. It's true in a judge's run,
+    /// unless the entire run is wanted.
     pub focused: bool,
     /// If set, the trace has to keep everything that a reader may ask for, and mark the important
     /// events as [chosen](crate::trace::Detail::chosen).

@@ -1,7 +1,7 @@
 //! The methods with which a script controls the network.
 //!
-//! A message's fate is decided when it leaves its node, so nothing here affects a message that's
-//! already in flight.
+//! A message's fate is decided when it leaves its node. After that, these methods can only affect
+//! it if it's held.
 
 use super::Script;
 use crate::time::micros;

@@ -1,4 +1,4 @@
-//! Tracks how a value changes during a run, using only its `Debug` text.
+//! Tracks how a value changes during a run, using only its `Debug` or JSON text.
 //!
 //! Each update is described twice. *Splices* are exact text edits, from which the debugger can
 //! rebuild the value. *Changes* are for people. For example, going from `S { term: 1 }` to

@@ -67,8 +67,8 @@ pub fn figure(trace: &Trace, name: &str) -> String {
     out
 }
 
-/// Escapes `text` for HTML. Braces are escaped too, because mdBook looks for `{{#include}}` in
-/// included text as well.
+/// Escapes `text` for HTML, and turns line breaks into spaces. `{` is escaped too, because mdBook
+/// looks for `{{#include}}` in included text as well.
 pub fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for ch in text.chars() {

@@ -21,7 +21,8 @@ pub struct Trace {
     pub title: String,
     /// The seed, or `None` for a scripted or explored run.
     pub seed: Option<u64>,
-    /// The faults that remain after shrinking, in the format of `--keep`.
+    /// The run's fault keys, in the format of `--keep`. They're only listed for a shrunk or a
+    /// detailed run.
     pub kept: Vec<String>,
     /// The lanes, from top to bottom.
     pub nodes: Vec<Lane>,
@@ -39,7 +40,8 @@ pub struct Trace {
     /// Which of the test's scripts and swarms made this run, starting at 1.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub part: usize,
-    /// The faults in `kept` that had a visible effect, in the order they happened.
+    /// The run's faults, in the order they happened. Related ones are grouped, and a cut that lost
+    /// no message is normally left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<Fault>,
     /// The choices of a reader who took over the run.
@@ -94,7 +96,8 @@ pub struct Replay {
 /// One fault of a random run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fault {
-    /// Its key for `--keep`. A series of lost messages has several, separated by commas.
+    /// Its key for `--keep`. A group of faults, such as a series of lost messages, has several,
+    /// separated by commas.
     pub key: String,
     /// True time in microseconds.
     pub t: u64,
@@ -157,7 +160,7 @@ pub enum Kind {
     Write,
     /// What `n` wrote to `m` is durable.
     Sync,
-    /// `n` crashes, and loses whatever wasn't durable.
+    /// `n` crashes, and may lose whatever wasn't durable.
     Crash,
     /// `n` starts or restarts.
     Up,
@@ -171,7 +174,7 @@ pub enum Kind {
     Heal,
     /// The clock of `n` changes as described in `m`.
     Clock,
-    /// `n` adds the note `m` to the trace.
+    /// `n` adds the note `m` to the trace, or the simulator adds one about `n`.
     Note,
     /// A client sends `n` the request `m`, as call `id`. In a detailed trace, `of` is the first try
     /// if this is a retry.
@@ -235,7 +238,7 @@ pub struct Event {
     /// The bands that are now open on the node's lane, if they changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub b: Option<Vec<Band>>,
-    /// What a detailed trace adds.
+    /// What a detailed trace adds. The simulator's own notes have this in any trace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub d: Option<Box<Detail>>,
 }

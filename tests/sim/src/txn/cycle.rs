@@ -93,7 +93,7 @@ impl Graph {
     }
 
     /// Reports one cycle for each strongly connected component: the shortest one of the most basic
-    /// kind. Cycles of later kinds would be the same cycle with detours. With `real_time`, only
+    /// kind. Any level that forbids a later kind forbids that one too. With `real_time`, only
     /// cycles that have a real-time edge count.
     pub(super) fn anomalies<K: Debug, V: Debug>(
         &self,

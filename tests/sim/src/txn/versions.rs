@@ -17,7 +17,8 @@ struct Writer {
 
 pub(super) struct Versions<K, V> {
     writers: Map<(K, V), Writer>,
-    /// For each key, the longest list that anyone read.
+    /// For each key, the longest consistent list that a committed transaction read, without its own
+    /// appends.
     order: Map<K, Vec<V>>,
     /// Whether each transaction counts as committed. One with an unknown end does if a read saw its
     /// writes.

@@ -18,7 +18,8 @@ pub(super) enum Cause<'a, T> {
         nth: u32,
     },
     Timer(&'a T),
-    /// A request: the client's index (`None` in a script) and the number of its operation.
+    /// A request: the client's index (`None` unless it's one of the scenario's) and the number of
+    /// its operation.
     Op(Option<u32>, u32),
     /// A client gave up. The fields are the same as in [`Cause::Op`].
     Cancel(Option<u32>, u32),

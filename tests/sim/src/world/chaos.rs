@@ -22,8 +22,7 @@ use node::Node;
 /// The state of a run's timed faults.
 #[derive(Clone, Default)]
 pub(super) struct Chaos {
-    /// The faults that have been queued, each with its target's index unless the key already names
-    /// that node.
+    /// The faults that have been queued. A triggered fault comes with the index of its target.
     pub(super) planned: Vec<(FaultKey, Option<u16>)>,
     /// The links that each partition cuts. The list is emptied when it heals.
     pub(super) partitions: Vec<Vec<(u16, u16)>>,

@@ -210,6 +210,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.net.queue.push(at, Scheduled::Ask(client));
     }
 
+    /// Sends the request that a client has chosen, unless it's too late, shrinking has left it out,
+    /// or the node is down.
     pub(super) fn send_request(&mut self, client: u32) {
         let scenario = &self.core.scenario;
         let has_retries = scenario.clients[client as usize].retries.is_some();

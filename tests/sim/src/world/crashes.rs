@@ -118,6 +118,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.hosts[i].delay_overdue_timers(i as u16, net.now, TIMER_LAG, &mut net.queue);
     }
 
+    /// Randomly delays the overdue timers of a node that's about to resume, if the test allows it.
     fn draw_late_timers(&mut self, i: usize) {
         let host = &mut self.core.hosts[i];
         if !self.core.chaos.has_late_timers || !host.has_overdue_timers() {

@@ -31,7 +31,7 @@ pub(super) struct TimerSlot<T> {
     queued_at: u64,
 }
 
-/// Input that waits for a paused node to resume.
+/// Input for a node's handler. It waits in the host while the node is paused.
 pub(super) enum Waiting<N: Node> {
     Message(Packet<N::Msg>),
     Timer(N::Timer),
@@ -226,6 +226,7 @@ impl<N: Node> Host<N> {
         }
     }
 
+    /// Returns the index of the timer's slot. A new timer reuses a free slot if there is one.
     fn slot_for(&mut self, timer: N::Timer) -> usize {
         let mut free = None;
         for (i, pending) in self.timers.iter().enumerate() {
@@ -354,7 +355,7 @@ impl<N: Node> Host<N> {
         std::mem::take(&mut self.waiting)
     }
 
-    /// Corrupts a file, or returns false if it doesn't exist.
+    /// Corrupts a file, or returns false if it has no durable contents.
     pub(crate) fn damage(&mut self, file: &str, change: impl FnOnce(&mut Vec<u8>)) -> bool {
         self.machine.is_damaged = true;
         self.machine.disk.damage(file, change)

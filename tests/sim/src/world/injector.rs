@@ -1,7 +1,7 @@
 //! Decides which faults happen in a run.
 //!
-//! A fault has to pass two tests. Its key's draw has to fall below the fault's rate, and in a
-//! replay, the key has to be on the list of faults to keep. Shrinking works by shortening that
+//! A random fault has to pass two tests. Its draw has to fall below the fault's rate, and in a
+//! replay, its key has to be on the list of faults to keep. Shrinking works by shortening that
 //! list.
 
 use crate::key::{Draw, FaultKey};
@@ -18,7 +18,7 @@ pub(super) struct FaultInjector {
     pub(super) injected: Vec<FaultKey>,
     /// If the run replays entire phases of a search, the keys of the equivalent schedule.
     pub(super) schedule: Vec<FaultKey>,
-    /// Set once the time for faults is over, and always in a script.
+    /// Set once the time for faults is over, and whenever a script or a person controls the run.
     pub(super) disabled: bool,
 }
 

@@ -23,6 +23,7 @@ use serde_json::{Map, Value};
 /// How much of one handler's printed output a trace keeps.
 const MAX_PRINTED_BYTES: u64 = 2_000;
 
+/// An event, and the number of its group.
 #[derive(Clone)]
 pub(super) struct Line {
     pub(super) event: Event,
@@ -35,6 +36,7 @@ pub(super) struct View<'v> {
     pub(super) bands: &'v dyn Fn() -> Vec<BandLabel>,
 }
 
+/// A trace that's still being recorded.
 #[derive(Clone)]
 pub(super) struct Lines {
     /// The trace without its events.

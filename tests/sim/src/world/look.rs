@@ -1,7 +1,9 @@
-//! Gives checkers read access to the simulated world.
+//! Implements [`Look`], through which checkers read the simulated world.
 //!
-//! A node's view is only computed when a checker asks for it, and is then cached until the next
-//! event.
+//! Several checkers may ask for the same node's view, so we compute it on the first request and
+//! cache it until the next event. Traces, aimed faults and scripts don't use this cache.
+//!
+//! An unknown address gets a neutral result, such as `None` or zero counts.
 
 use crate::call::Call;
 use crate::check::Look;

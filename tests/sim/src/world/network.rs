@@ -41,7 +41,7 @@ pub(super) struct Link<M> {
     /// Adding a message's number to this gives the key of its draw.
     base_key: u64,
     sent: u64,
-    /// How many partitions and scripted cuts block it.
+    /// How many overlapping cuts block it. It works if there are none.
     pub(super) cuts: u32,
     /// Only scripts and stories use this, so it's boxed.
     pub(super) script: Option<Box<LinkScript<M>>>,
@@ -89,7 +89,7 @@ pub(super) struct UncheckedRet {
 pub(crate) struct Network<N: Node> {
     pub(super) now: u64,
     pub(super) queue: Queue,
-    /// The messages in flight. Each has a `Deliver` event in the queue.
+    /// The messages in flight that aren't held. Each has a `Deliver` event in the queue.
     pub(super) packets: Slab<Packet<N::Msg>>,
     /// Indexed by `from * addrs.len() + to`.
     pub(super) links: Vec<Link<N::Msg>>,
@@ -97,7 +97,8 @@ pub(crate) struct Network<N: Node> {
     indices: Vec<u16>,
     pub(super) addrs: Vec<Addr>,
     pub(super) calls: Vec<Call<N::Op, N::Ret>>,
-    /// For each call, the number of its operation among those of its client.
+    /// For each call, the number of its operation among those of its client. A call without a
+    /// client has its own index.
     pub(super) turns: Vec<u32>,
     /// The number of requests and responses so far, which gives each its position.
     pub(super) order: u64,
@@ -114,10 +115,13 @@ pub(crate) struct Network<N: Node> {
     pub(super) rates: Rates,
     /// See [`Faults::only`].
     only: Vec<(FaultKind, Vec<Addr>)>,
+    /// A message takes `min_delay` plus a random time below `delay_span`.
     pub(super) min_delay: u64,
     delay_span: u64,
+    /// The extra delay of a late message or a duplicate is drawn in the same way.
     pub(super) min_lateness: u64,
     pub(super) lateness_span: u64,
+    /// Whether each message is encoded and decoded.
     wire: bool,
     /// If links are FIFO, the arrival time of each link's latest message.
     pub(super) fifo: Option<Vec<u64>>,
@@ -130,7 +134,9 @@ pub(crate) struct Network<N: Node> {
     pub(super) scripted: bool,
     pub(super) last_message_id: u64,
     pub(super) delivered: u64,
+    /// The number of responses that reached a client.
     pub(super) answers: u64,
+    /// How many of those were final and successful.
     pub(super) successes: u64,
     /// What each node has sent and written.
     pub(super) counts: Vec<Counts>,

@@ -1,4 +1,5 @@
-//! Large-scale faults: power cuts, and permanent failures of nodes and links.
+//! Large-scale and lasting faults: power cuts, and permanent failures of nodes and links. Immediate
+//! restarts and planned shutdowns are here too.
 
 use crate::check::Checker;
 use crate::disk::Kept;
@@ -15,7 +16,7 @@ const POWER_CUT: &str = "the power fails, and what was not synced may be lost";
 pub(super) const RESTART_MICROS: u64 = 1_000;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// Decides the faults that happen at most once per run.
+    /// Decides whether a node or a link fails for good, and which nodes postpone their syncs.
     pub(super) fn plan_outages(&mut self) {
         let scenario = self.core.scenario.clone();
         let faults = &scenario.faults;

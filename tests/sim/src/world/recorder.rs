@@ -1,4 +1,4 @@
-//! Records a run's trace. That's slow, so we only do it in scripts and replays.
+//! Records a run's trace. That's slow, so most random runs go without a recorder.
 //!
 //! The recorder is generic and gets compiled for each lab, so all it does is turn the lab's values
 //! into text. [`Lines`] does the rest.

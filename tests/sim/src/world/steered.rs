@@ -1,9 +1,9 @@
 //! A seeded world in which the caller injects all the faults. The `live` package builds the book's
 //! interactive diagrams on it.
 //!
-//! Nothing here unwinds, so it also works in WebAssembly. Nodes are identified by their index in
-//! the scenario, and times are microseconds of true time. The caller has to check that an action is
-//! possible. For example, only a node that's up can crash.
+//! Unlike in a script, a violation doesn't unwind, so this also works in WebAssembly. Nodes are
+//! identified by their index in the scenario, and times are microseconds of true time. The caller
+//! has to check that an action is possible. For example, only a node that's up can crash.
 
 use crate::call::Call;
 use crate::check::Violation;

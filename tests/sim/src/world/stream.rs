@@ -56,7 +56,7 @@ pub(super) mod fault {
     /// What a power cut, or a crash inside a handler, does to writes that weren't synced.
     pub const UNSYNCED_WRITES: u64 = 9;
 
-    /// The crash of one node in a power cut.
+    /// The crash of one node in a power cut or in a story.
     pub const fn power_cut_of(node: usize) -> u64 {
         20 + node as u64
     }

@@ -22,6 +22,7 @@ pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String 
     };
 
     match key.kind {
+        // A tagged key borrows one of the kinds below, but its fields mean something else.
         _ if Tag::parse(&key).is_some() => "a part of the search's schedule".to_string(),
         Kind::Drop => format!("{} is lost", message()),
         Kind::Duplicate => format!("{} arrives twice", message()),

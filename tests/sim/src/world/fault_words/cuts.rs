@@ -20,6 +20,7 @@ pub(super) struct Cut {
     healed: Option<End>,
 }
 
+/// The point in the trace at which a cut ends.
 #[derive(Clone, Copy)]
 pub(super) struct End {
     /// The index of the first event after the cut.

@@ -84,6 +84,8 @@ impl Lines {
         let fault = group[0];
         let node = self.name(fault.key.a);
         let first_event = self.events(fault.events.start).next();
+        // Aimed and triggered faults can do many things, so the later arms go by a fault's impact
+        // rather than its kind.
         Some(match (fault.key.kind, fault.follow_up) {
             (FaultKind::Drop, _) => {
                 let message = self.describe_message(self.last_sent(fault)?);

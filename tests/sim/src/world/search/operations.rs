@@ -1,7 +1,8 @@
 //! Chooses a phase's next operation: the node, the client and the request.
 //!
-//! In a main phase, clients pick their own nodes, so we sample several turns in the hope that one
-//! goes to the node we want. In a probe, we send the search's question straight to that node.
+//! In a main phase, clients pick their own nodes, so we ask them for up to [`MAX_ATTEMPTS`]
+//! requests in the hope that one goes to the node we want. In a probe, which checks for damage
+//! after a main phase, we send the search's question straight to that node.
 
 use super::SearchRun;
 use super::node_set::NodeSet;

@@ -111,8 +111,8 @@ impl Phase {
     }
 
     /// Returns the number at which this phase starts counting messages, timers and decisions. Each
-    /// phase has its own range, so the keys of its faults don't change when shrinking removes an
-    /// earlier phase.
+    /// main phase has its own range, as does each step within a probe, so the keys of its faults
+    /// don't change when shrinking removes an earlier phase.
     pub(super) fn first_counter(self) -> u64 {
         let position = match self.kind() {
             PhaseKind::Main { number, .. } => number % PHASE_LIMIT,

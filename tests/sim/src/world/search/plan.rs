@@ -8,8 +8,8 @@ use std::time::Duration;
 /// The chance that one direction of a link works under [`Topology::Random`].
 const RANDOM_LINK_WORKS: f64 = 0.65;
 
-/// A phase's faults, its operations, and when it ends. The default does nothing and ends
-/// immediately.
+/// A phase's faults, its operations, and when it ends. The default adds no faults or operations,
+/// and ends immediately.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Plan {
     // The network.

@@ -46,7 +46,7 @@ const FAILOVER_SHARE: f64 = 0.9;
 const CONTENTION_SHARE: f64 = 0.8;
 /// The fraction of phases that lose the messages in flight on the links they cut.
 const IN_FLIGHT_LOSS_SHARE: f64 = 0.8;
-/// The fraction of phases in which every node can reach the shared node.
+/// The fraction of phases that exempt the shared node's links from their cuts.
 const SHARED_CONNECTED_SHARE: f64 = 0.8;
 
 /// The kind of phase that dominates a run. A deep bug needs the same kind several times in a row.
@@ -265,8 +265,8 @@ impl Planner {
         self.peers.len() / 2 + 1
     }
 
-    /// Picks `size` peers, but at least one. It only includes `avoided` nodes if there aren't
-    /// enough others.
+    /// Picks `size` peers, but at least one. It skips the `avoided` nodes if there are enough
+    /// others, and otherwise picks among all peers.
     fn draw_peers(&self, size: usize, avoided: NodeSet, rng: &mut Rng) -> NodeSet {
         let size = size.max(1);
         let preferred = self.peers.difference(avoided);

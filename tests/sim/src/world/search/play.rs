@@ -64,7 +64,7 @@ pub(super) struct Totals {
 struct Handler {
     node: usize,
     cause: CauseKind,
-    /// Whether it wrote to a file.
+    /// Whether it wrote any bytes to a file.
     wrote: bool,
     /// Whether it sent a successful response.
     answered: bool,

@@ -1,4 +1,5 @@
-//! The methods with which a plot cuts links and stops nodes.
+//! The methods with which a plot, the function that directs a [`Story`], cuts links and stops
+//! nodes.
 //!
 //! The `n`th fault that it requests has the key `aim:1000@n`, so shrinking can leave out each one
 //! separately.
@@ -65,7 +66,8 @@ impl<N: Node> Story<N> {
         self.inject(true, &|story| _ = story.world.sever(a, b));
     }
 
-    /// Restores the links that the plot has cut. Lost messages stay lost.
+    /// Restores the links that the plot has cut, except with [`Story::separate_forever`]. Lost
+    /// messages stay lost.
     pub fn heal(&mut self) {
         for partition in std::mem::take(&mut self.partitions) {
             if !self.world.failed() {
@@ -74,7 +76,7 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// Crashes the nodes until [`Story::start`]. Each loses some or all of its unsynced writes.
+    /// Crashes the nodes until [`Story::start`]. Each may lose some or all of its unsynced writes.
     ///
     /// Messages that they've already sent still arrive. A message to one of them is only lost if it
     /// arrives while that node is down.
@@ -121,7 +123,8 @@ impl<N: Node> Story<N> {
         self.world.core.chaos.has_late_timers = true;
     }
 
-    /// Resumes any of `nodes` that are paused, and restarts any that have crashed.
+    /// Resumes any of `nodes` that are paused, and restarts any that have crashed, unless they're
+    /// down for good or have stopped themselves.
     pub fn start(&mut self, nodes: &[Addr]) {
         for node in nodes {
             let index = self.index_of(*node);

@@ -1,4 +1,5 @@
-//! The methods with which a plot holds and repeats messages.
+//! The methods with which a plot, the function that directs a [`Story`], holds and repeats
+//! messages.
 //!
 //! Each affected message gets its own key, so that shrinking can leave it out: `late` if it's held,
 //! and `echo` if it's repeated.
@@ -91,8 +92,9 @@ impl<N: Node> Story<N> {
         }
     }
 
-    /// Immediately redelivers the first `count` kept messages that were sent to `node` at or after
-    /// `since`. Messages whose link is now cut are skipped.
+    /// Immediately redelivers the first `count` kept messages (at most 100) that were sent to
+    /// `node` at or after `since`. It skips those whose link is now cut, and those too recent to
+    /// have arrived.
     pub fn repeat(&mut self, node: Addr, since: Duration, count: usize) {
         let first_key = self.next_fault_key().n * MAX_REPEATED as u64;
         let index = self.index_of(node);

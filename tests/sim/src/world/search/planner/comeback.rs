@@ -100,7 +100,9 @@ struct Roles {
     steps: &'static [Step],
     leader: NodeSet,
     rival: NodeSet,
+    /// The peers that acknowledge the leader's unfinished work.
     witnesses: NodeSet,
+    /// The peers that stay with the leader when it's cut off.
     helpers: NodeSet,
 }
 
@@ -219,6 +221,7 @@ impl Planner {
     /// Plans a takeover, which ends when the rival has responded, has just started an operation, or
     /// has made the leader write.
     fn takeover(&self, leader: NodeSet, rival: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
+        // Each ending has the targets, the number of operations, and the handler to stop after.
         let endings = [
             (rival, 1, StopAfter::first(Action::Answer)),
             (rival, 1, StopAfter::first(Action::WriteForClient)),

@@ -18,7 +18,8 @@ const MAX_GAPS: &[Duration] = &[ms(4), ms(12)];
 const HANDLERS_PER_PEER: u64 = 40;
 const MAX_TIME: Duration = ms(500);
 const HUB_CRASH_RATES: &[f64] = &[0.0, 0.3, 0.6];
-/// The fraction of phases that restart both contenders, so that their timers start together.
+/// The fraction of phases that restart both contenders, so that their timers start together. This
+/// only applies if the search allows crashes.
 const RESTART_SHARE: f64 = 0.3;
 /// A phase that stops after a write allows up to this many per member of a majority.
 const MAX_WRITES_PER_MEMBER: usize = 6;

@@ -10,6 +10,7 @@ use crate::world::search::plan::{Action, Plan, StopAfter};
 use crate::world::search::rng::Rng;
 use std::time::Duration;
 
+/// The number of operations is picked from these, so a repeated value is more likely.
 const OPERATIONS: &[u32] = &[1, 1, 1, 2];
 const MAX_GAP: Duration = ms(10);
 const HANDLERS_PER_PEER: u64 = 60;
@@ -21,6 +22,7 @@ const REDELIVERY_SCALES: &[f64] = &[0.0, 0.5];
 
 impl Planner {
     pub(super) fn failover(&self, last_active: NodeSet, rng: &mut Rng) -> Plan {
+        // Stored seeds depend on the order of these draws.
         let writes = rng.one_to(MAX_WRITES_PER_MEMBER * self.majority());
         let group = self.draw_peers(self.majority(), last_active, rng);
         let operations = rng.pick(OPERATIONS);

@@ -9,7 +9,7 @@ use crate::world::search::plan::{Plan, Topology};
 use crate::world::search::rng::Rng;
 use std::time::Duration;
 
-/// The chance that a probe follows a main phase.
+/// The chance that a probe follows a main phase that made progress.
 const PROBE_CHANCE: f64 = 0.6;
 /// The chance of a probe after each of the first [`EARLY_PHASES`]. It's lower because a bug that
 /// needs few phases shows up often enough.
@@ -27,7 +27,7 @@ const HOLD_STEP: u64 = 4;
 /// The chance that a probe that runs to the end has that step.
 const HOLD_SHARE: f64 = 0.4;
 
-/// The fraction of probes that start with a restart.
+/// The fraction of probes that start with a restart, if the search allows crashes.
 const RESTART_SHARE: f64 = 0.5;
 const INITIAL_REDELIVERIES: &[u32] = &[0, 0, 2, 6];
 /// Each step multiplies the run's redelivery rate by one of these.

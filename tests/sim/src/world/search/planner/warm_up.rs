@@ -7,6 +7,7 @@ use crate::world::search::plan::{Plan, Topology};
 use crate::world::search::rng::Rng;
 use std::time::Duration;
 
+/// The number of operations is picked from these.
 const OPERATIONS: &[u32] = &[20, 40, 70];
 const MAX_GAP: Duration = ms(2);
 const MAX_HANDLERS: u64 = 2_000;
