@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn never_is_in_the_future_on_every_clock() {
+    fn the_maximum_local_time_stays_in_the_future() {
         for ppm in [-50_000, 0, 10_000] {
             let mut clock = Clock::with_ppm(ppm);
             clock.reset(1_234);
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_timer_is_due_at_the_first_moment_its_clock_shows() {
+    fn true_time_is_the_earliest_time_with_that_reading() {
         for ppm in [-50_000, -9_999, -1, 0, 1, 777, 10_000] {
             let mut clock = Clock::with_ppm(ppm);
             clock.reset(1_234);

@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_answer_and_an_answer_to_nobody_are_errors() {
+    fn duplicate_and_unrequested_responses_are_errors() {
         let mut history = History::new();
         history.invoke(0, 1, 1, "watch");
         assert_eq!(history.told(1, 1, 7, false), Ok(()));

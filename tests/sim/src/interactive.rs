@@ -129,7 +129,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
                     before = frame::views(script);
                 }
                 if let Some(next) = plan.steps.get(taken) {
-                    sentences.push(words::sentence(self.scene, script, next));
+                    sentences.push(words::describe_step(self.scene, script, next));
                 }
             };
             let followed = panics::catch(|| {

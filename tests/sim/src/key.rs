@@ -391,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_reads_back_as_it_was_written() {
+    fn keys_round_trip_through_text() {
         let keys = [
             FaultKey::link(FaultKind::Drop, 1, 2, 3),
             FaultKey::node(FaultKind::Pause, 4, 12),

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_short_and_reads_back() {
+    fn names_are_sanitized_and_round_trip_through_text() {
         assert_eq!(
             Name::of("Retry { id: 3, to: n2 }").to_string(),
             "Retry.id.3.to.n2"

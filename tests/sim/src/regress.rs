@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_another_kit_is_refused_and_an_absent_one_is_empty() {
+    fn a_file_keeps_its_newest_entries_and_is_validated_on_reading() {
         let dir = tempfile::tempdir().expect("a temporary folder can be made");
         let path = dir.path().join("regressions/toy.json");
         assert_eq!(

@@ -47,7 +47,7 @@ impl Record {
             Verdict::Panicked => "a panic",
             _ => invariant,
         };
-        let mut text = format!("{label}: {}", lists::wrapped(&self.message));
+        let mut text = format!("{label}: {}", lists::wrap(&self.message));
         if let Some(location) = &self.location {
             text += &format!("\n  at {location}");
         }

@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_is_one_owners_and_changes_the_fingerprint() {
+    fn mutation_updates_the_hash_and_leaves_clones_alone() {
         let mut original = Shared::<Vec<u8>>::default();
         let before = fingerprint(&original);
         let copy = original.clone();

@@ -321,7 +321,7 @@ impl Shrinker<'_> {
     fn omit_operations(&mut self) {
         let mut needed = Vec::new();
         for client in 0..self.clients {
-            if !self.omit(client, 0, FaultKey::REST) {
+            if !self.try_omit(client, 0, FaultKey::REST) {
                 needed.push(client);
             }
         }
@@ -330,7 +330,7 @@ impl Shrinker<'_> {
             let mut end = self.call_count(client) as u64;
             let mut step = end.next_power_of_two();
             while step > 0 {
-                if step < end && self.omit(client, end - step, FaultKey::REST) {
+                if step < end && self.try_omit(client, end - step, FaultKey::REST) {
                     end -= step;
                 }
                 step /= 2;
@@ -341,7 +341,7 @@ impl Shrinker<'_> {
                 let Some((from, to)) = ranges.pop_front() else {
                     break;
                 };
-                if from < to && !self.omit(client, from, to) && to - from > 1 {
+                if from < to && !self.try_omit(client, from, to) && to - from > 1 {
                     ranges.extend([(from, from.midpoint(to)), (from.midpoint(to), to)]);
                 }
             }
@@ -351,7 +351,7 @@ impl Shrinker<'_> {
     }
 
     /// Tries to make `client` skip its operations `from..to`, and returns whether that worked.
-    fn omit(&mut self, client: u32, from: u64, to: u64) -> bool {
+    fn try_omit(&mut self, client: u32, from: u64, to: u64) -> bool {
         let mut kept = self.best.clone();
         let is_clients_skip = |key: &FaultKey| key.kind == FaultKind::Skip && key.a == client;
         kept.retain(|key| !(is_clients_skip(key) && u64::from(key.b) >= from && key.n <= to));

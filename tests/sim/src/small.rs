@@ -316,7 +316,7 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
     #[test]
-    fn they_answer_as_the_standard_collections_do() {
+    fn map_and_set_behave_like_the_standard_collections() {
         let mut map = Map::new();
         let mut set = Set::new();
         let mut tree = BTreeMap::new();

@@ -333,7 +333,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Scheduled::Timer { host, entry } => {
                 let i = usize::from(host);
                 let Core { hosts, net, .. } = &mut self.core;
-                let due = hosts[i].timer_due(host, entry, at, &mut net.queue);
+                let due = hosts[i].poll_timer(host, entry, at, &mut net.queue);
                 if let Some(timer) = due {
                     self.deliver(i, Waiting::Timer(timer));
                 }

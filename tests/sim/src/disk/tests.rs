@@ -34,7 +34,7 @@ fn after_crash(disk: &Disk, whole: usize, torn: usize) -> Option<Vec<u8>> {
 }
 
 #[test]
-fn a_crash_keeps_what_was_synced_and_a_first_part_of_the_rest() {
+fn a_crash_keeps_synced_data_and_a_prefix_of_pending_writes() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"ab"));
     disk.sync(&name("log"));
@@ -54,7 +54,7 @@ fn a_crash_keeps_what_was_synced_and_a_first_part_of_the_rest() {
 }
 
 #[test]
-fn what_no_effect_has_carried_out_is_lost_in_any_crash() {
+fn a_crash_loses_writes_that_are_not_yet_pending() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"ab"));
     disk.write(&name("log"), &append(b"cd"));
@@ -90,7 +90,7 @@ fn a_replace_is_atomic_and_not_durable_before_its_sync() {
 }
 
 #[test]
-fn a_sync_makes_absence_and_a_cut_durable_too() {
+fn a_sync_makes_truncation_and_removal_durable() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"abcd"));
     disk.sync(&name("log"));
@@ -110,7 +110,7 @@ fn a_sync_makes_absence_and_a_cut_durable_too() {
 }
 
 #[test]
-fn a_truncation_within_writes_under_way_leaves_what_is_durable() {
+fn a_truncation_does_not_affect_a_sync_in_progress() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"ab"));
     disk.sync(&name("log"));
@@ -131,7 +131,7 @@ fn a_truncation_within_writes_under_way_leaves_what_is_durable() {
 }
 
 #[test]
-fn files_keep_first_parts_of_their_own() {
+fn each_file_keeps_its_own_prefix() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "a", append(b"1"));
     write_pending(&mut disk, "b", append(b"2"));
@@ -146,7 +146,7 @@ fn files_keep_first_parts_of_their_own() {
 }
 
 #[test]
-fn room_is_counted_by_what_reads_see() {
+fn used_space_is_the_size_of_the_visible_contents() {
     let mut disk = Disk::with_capacity(6);
     write_pending(&mut disk, "log", append(b"abcd"));
     assert_eq!((disk.free_bytes(), disk.used_bytes()), (2, 4));
@@ -162,7 +162,7 @@ fn room_is_counted_by_what_reads_see() {
 }
 
 #[test]
-fn after_a_failed_sync_that_was_believed_nothing_of_it_is_ever_durable() {
+fn retrying_a_failed_sync_does_not_make_its_writes_durable() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"ab"));
     disk.sync(&name("log"));
@@ -179,7 +179,7 @@ fn after_a_failed_sync_that_was_believed_nothing_of_it_is_ever_durable() {
 }
 
 #[test]
-fn damage_is_what_the_next_start_reads() {
+fn damage_is_visible_and_survives_a_crash() {
     let mut disk = Disk::default();
     write_pending(&mut disk, "log", append(b"abcd"));
     assert!(!disk.damage("log", |_| ()), "nothing of it is durable");

@@ -361,7 +361,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_choice_is_its_text() {
+    fn choices_round_trip_through_text_and_json() {
         for text in [
             "deliver 1>2 Vote { term: 1 }",
             "copy 1>2 Vote { term: 1 } | cut 2 | keep log=1+3 vote=1",

@@ -116,7 +116,7 @@ mod tests {
     use std::collections::HashSet;
 
     #[test]
-    fn near_values_have_far_fingerprints() {
+    fn similar_values_have_well_distributed_fingerprints() {
         let mut seen = HashSet::new();
         for a in 0..300_u64 {
             for b in 0..300_u32 {
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_and_zeros_count() {
+    fn trailing_zeros_change_the_fingerprint() {
         assert_ne!(fingerprint(&[0_u8; 3][..]), fingerprint(&[0_u8; 4][..]));
         assert_ne!(
             fingerprint(&vec![0_u64, 0]),

@@ -11,7 +11,11 @@ use std::time::Duration;
 
 /// Describes a step. Call this before taking the step, while its message or timer can still be
 /// looked up in `script`.
-pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &Choice) -> String {
+pub(super) fn describe_step<N: Node>(
+    scene: &Scene<N>,
+    script: &Script<N>,
+    choice: &Choice,
+) -> String {
     let name = |node: &Addr| scene.name_of(*node);
     let show = &scene.scenario.show;
     let message_label = |from: &Addr, to: &Addr, msg: &str| {
@@ -68,13 +72,13 @@ pub(super) fn sentence<N: Node>(scene: &Scene<N>, script: &Script<N>, choice: &C
                 .map_or_else(|| op.clone(), |(_, offered)| (show.op)(offered));
             format!("a client asks {} to {text}", name(node))
         }
-        other => simple_sentence(scene, other),
+        other => describe_simple_act(scene, other),
     };
     text + &describe_execution(choice)
 }
 
 /// Describes a step that doesn't need a label from the script's state.
-fn simple_sentence<N: Node>(scene: &Scene<N>, act: &Act) -> String {
+fn describe_simple_act<N: Node>(scene: &Scene<N>, act: &Act) -> String {
     let name = |node: &Addr| scene.name_of(*node);
     match act {
         Act::Tick => format!("{} pass", format_millis(scene.wait.unwrap_or_default())),
@@ -109,7 +113,7 @@ fn simple_sentence<N: Node>(scene: &Scene<N>, act: &Act) -> String {
     }
 }
 
-fn count_effects(count: usize) -> String {
+fn format_effect_count(count: usize) -> String {
     match count {
         1 => "1 effect".to_string(),
         _ => format!("{count} effects"),
@@ -121,12 +125,15 @@ fn describe_execution(choice: &Choice) -> String {
     let mut text = match choice.execution.interruption {
         Interruption::Never => String::new(),
         Interruption::CrashAfter(count) => {
-            format!("; it crashes after {} of its handler", count_effects(count))
+            format!(
+                "; it crashes after {} of its handler",
+                format_effect_count(count)
+            )
         }
         Interruption::PauseAfter(count) => {
             format!(
                 "; it is paused after {} of its handler",
-                count_effects(count)
+                format_effect_count(count)
             )
         }
     };

@@ -27,13 +27,13 @@ pub(super) fn busy_lines(trace: &Trace, node: Addr, name: &str, until: u64) -> V
     let incoming = messages().filter(|event| event.to == Some(node.0));
     vec![
         format!("In the last second, {name} is busy:"),
-        format!("  it sends {}", tally(sent())),
-        format!("  others send it {}", tally(incoming)),
+        format!("  it sends {}", summarize_kinds(sent())),
+        format!("  others send it {}", summarize_kinds(incoming)),
     ]
 }
 
 /// Counts messages by kind, most frequent first, as in `70 × Read, 12 × Write Unlock`.
-fn tally<'t>(messages: impl Iterator<Item = &'t Event>) -> String {
+fn summarize_kinds<'t>(messages: impl Iterator<Item = &'t Event>) -> String {
     let mut counts: BTreeMap<String, u64> = BTreeMap::new();
     for message in messages {
         *counts.entry(kind_of(&message.m)).or_default() += 1;

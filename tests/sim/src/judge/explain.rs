@@ -45,7 +45,7 @@ pub(crate) fn explain<N: Node>(
             operation.first = retry;
         }
 
-        let row = row(scenario, &operation, until);
+        let row = describe_operation(scenario, &operation, until);
         let is_overdue = row.answered.is_none() && found.failure.violation.broken_at.is_some();
         if let Some(trace) = trace.filter(|_| is_overdue && named.len() == 1) {
             let node = operation.last.node;
@@ -68,7 +68,7 @@ fn append_report(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fa
     if omitted > 0 {
         lines.push(format!("  … {omitted} earlier operations"));
     }
-    lines.extend(timeline(&rows[omitted..]));
+    lines.extend(draw_timeline(&rows[omitted..]));
 
     let until = found.failure.at.as_micros();
     let faults = &faults[..faults.partition_point(|fault| fault.t <= until)];
@@ -105,7 +105,7 @@ struct Row {
 }
 
 /// Describes the operation as it was at the time `until`.
-fn row<N: Node>(
+fn describe_operation<N: Node>(
     scenario: &Scenario<N>,
     operation: &Operation<'_, N::Op, N::Ret>,
     until: SimTime,
@@ -140,7 +140,7 @@ fn row<N: Node>(
 
 /// Draws one line for each operation: `[===]` if it was answered, and `[....` if not. The bars show
 /// the order of events, not their times.
-fn timeline(rows: &[Row]) -> Vec<String> {
+fn draw_timeline(rows: &[Row]) -> Vec<String> {
     let ends = |row: &Row| [Some(row.asked), row.answered];
     let mut positions: Vec<u64> = rows.iter().flat_map(ends).flatten().collect();
     crate::sort::by_key(&mut positions, |position| *position);

@@ -102,7 +102,7 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
         later_answers: &[(OpId, &'s Ret<S::Ret>)],
         should_explain: bool,
     ) -> Option<Violation> {
-        if let Some(violation) = self.violation(should_explain) {
+        if let Some(violation) = self.find_violation(should_explain) {
             return Some(violation);
         }
         later_answers.iter().find_map(|(id, later)| {
@@ -111,7 +111,7 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
                 .iter()
                 .position(|operation| operation.id() == *id)?;
             let earliest = self.operations[index].answer.replace(later);
-            let violation = self.violation(should_explain);
+            let violation = self.find_violation(should_explain);
             self.operations[index].answer = earliest;
             violation
         })
@@ -150,7 +150,7 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
 
     /// Checks the complete history. With `should_explain`, a violation also names the earlier
     /// operations that the wrong response conflicts with.
-    fn violation(&self, should_explain: bool) -> Option<Violation> {
+    fn find_violation(&self, should_explain: bool) -> Option<Violation> {
         match self.check(u64::MAX, &Set::new(), linear::STEPS) {
             Verdict::Linearizable { .. } => None,
             Verdict::NotLinearizable(_) => self.blame_first_wrong_response(should_explain),
@@ -188,7 +188,7 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
         let mut needed = vec![wrong];
         if should_explain {
             let earlier = answers[..first_wrong].iter().rev().map(|(_, index)| *index);
-            needed.extend(self.needed(answer.order, earlier));
+            needed.extend(self.find_conflicts(answer.order, earlier));
         }
 
         let operation = &self.operations[wrong];
@@ -215,7 +215,7 @@ impl<'s, S: Service<Op: Clone, Ret: Clone>> KeyHistory<'s, S> {
     /// Returns the `earlier` operations whose responses the contradiction depends on, by forgetting
     /// one response at a time. An operation without a response may still take effect, so any
     /// contradiction that remains is real.
-    fn needed(&self, end: u64, earlier: impl Iterator<Item = usize>) -> Vec<usize> {
+    fn find_conflicts(&self, end: u64, earlier: impl Iterator<Item = usize>) -> Vec<usize> {
         let mut forgotten = Set::new();
         let mut needed = Vec::new();
         for index in earlier {

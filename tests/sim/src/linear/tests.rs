@@ -108,7 +108,7 @@ fn many_overlapping_reads_take_few_steps() {
 }
 
 #[test]
-fn a_stale_read_is_named() {
+fn the_verdict_identifies_a_stale_read() {
     let verdict = judge([put(0, 1, 1), put(2, 3, 2), get(4, 5, 1)]);
     let Verdict::NotLinearizable(stuck) = &verdict else {
         panic!("{verdict}")
@@ -121,7 +121,7 @@ fn a_stale_read_is_named() {
 }
 
 #[test]
-fn a_value_may_not_go_back() {
+fn a_later_read_cannot_see_an_older_value() {
     let verdict = judge([put(0, 1, 1), put(2, 9, 2), get(3, 4, 2), get(5, 6, 1)]);
     assert!(matches!(verdict, Verdict::NotLinearizable(_)));
 }
@@ -136,7 +136,7 @@ fn an_unanswered_write_may_happen_late_or_never_but_not_before_it_was_asked() {
 }
 
 #[test]
-fn a_dropped_unanswered_write_would_accuse_a_right_store() {
+fn an_unanswered_write_can_explain_a_read() {
     let rows = [(0, None, Op::Put(0, 7), None), get(1, 2, 7)];
     assert!(judge(rows).passed());
     assert!(!judge(rows[1..].to_vec()).passed());
@@ -151,7 +151,7 @@ fn intractable() -> impl Iterator<Item = Row> {
 }
 
 #[test]
-fn a_budget_that_runs_out_is_unknown_and_no_pass() {
+fn running_out_of_budget_gives_an_unknown_verdict() {
     let verdict = check(&Kv, &history(intractable()), 100_000);
     let Verdict::Unknown(stuck) = &verdict else {
         panic!("{verdict}")
@@ -198,7 +198,7 @@ fn a_search_continues_where_its_turn_has_ended() {
 }
 
 #[test]
-fn keys_do_not_disturb_each_other_and_the_bad_one_is_named() {
+fn keys_are_checked_independently() {
     let with_key = |key, row: Row| match row {
         (from, to, Op::Put(_, value), ret) => (from, to, Op::Put(key, value), ret),
         (from, to, _, ret) => (from, to, Op::Get(key), ret),
@@ -250,7 +250,7 @@ fn valid_rows(operations: u64, keys: u64, clients: u64, lost_every: u64) -> Vec<
 }
 
 #[test]
-fn ten_thousand_operations_are_judged() {
+fn ten_thousand_operations_fit_in_the_budget() {
     for (clients, lost) in [(10, 0), (25, 0), (10, 100)] {
         let history = history(valid_rows(10_000, 10, clients, lost));
         let start = std::time::Instant::now();

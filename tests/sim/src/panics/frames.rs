@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_users_lines_lie_between_the_library_and_the_simulator() {
+    fn finds_user_frames_between_a_library_and_the_simulator() {
         let backtrace = r"
    0: trace
         at /rustc/59807616/library/std/src/../../backtrace/src/backtrace/win64.rs:85
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_place_of_a_library_is_shortened() {
+    fn only_library_paths_are_shortened() {
         for (location, short) in [
             (
                 "/rustc/598/library/core/src/time.rs:1",

@@ -4,12 +4,12 @@
 const COLUMNS: usize = 80;
 
 /// Wraps each indented line that's too long. Other lines are left alone.
-pub(super) fn wrapped(message: &str) -> String {
+pub(super) fn wrap(message: &str) -> String {
     let lines: Vec<_> = message
         .split('\n')
         .map(|line| {
             if line.starts_with(' ') && line.chars().count() > COLUMNS {
-                wrapped_item(line)
+                wrap_item(line)
             } else {
                 line.to_string()
             }
@@ -20,7 +20,7 @@ pub(super) fn wrapped(message: &str) -> String {
 
 /// Wraps one item, with a hanging indent as wide as its marker. The marker is a bar such as
 /// `[===]`, or a number such as `1.`.
-fn wrapped_item(line: &str) -> String {
+fn wrap_item(line: &str) -> String {
     let text = line.trim_start_matches(|ch: char| " [=].".contains(ch) || ch.is_ascii_digit());
     let marker = &line[..line.len() - text.len()];
     let indent = marker.len().min(COLUMNS / 2);
@@ -44,10 +44,10 @@ fn wrapped_item(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::wrapped;
+    use super::wrap;
 
     #[test]
-    fn an_item_continues_behind_its_bar_or_its_number() {
+    fn wrapped_items_are_indented_past_their_marker() {
         let words = "a → bcdef ".repeat(7);
         let verdict = format!("{words}is one sentence");
         let message = format!("{verdict}\n  [=]   {words}the end\n  1. {words}the very end");
@@ -55,6 +55,6 @@ mod tests {
             "{verdict}\n  [=]   {}\n        the end\n  1. {words}the\n     very end",
             words.trim_end()
         );
-        assert_eq!(wrapped(&message), expected);
+        assert_eq!(wrap(&message), expected);
     }
 }

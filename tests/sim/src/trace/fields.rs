@@ -350,7 +350,7 @@ mod tests {
         })]
 
         #[test]
-        fn the_splices_make_each_text_of_the_one_before(
+        fn splices_rebuild_each_text_from_the_previous_one(
             texts in prop::collection::vec(
                 "S \\{ [ab]: [é1è\"'(),: ]{0,4}, ?c: T\\([é1è,]{0,3}\\) \\}",
                 1..4,

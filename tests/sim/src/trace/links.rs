@@ -40,7 +40,7 @@ struct Block<'n> {
 }
 
 /// Groups together the senders that have links to the same receivers.
-fn blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'n>> {
+fn group_into_blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'n>> {
     let mut blocks: Vec<Block<'n>> = Vec::new();
     for from in nodes {
         let is_linked = |to: &&Lane| links.contains(&(from.id, to.id));
@@ -59,7 +59,7 @@ fn blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'n>> {
 
 /// Describes `links` with phrases such as `between hotel and the others` or `from A to B, C`.
 pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
-    let blocks = blocks(links, nodes);
+    let blocks = group_into_blocks(links, nodes);
     let mut phrases = Vec::new();
     for (index, Block { senders, receivers }) in blocks.iter().enumerate() {
         let reverse = blocks
@@ -68,8 +68,12 @@ pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
         match reverse {
             // The earlier block's phrase already covers both directions.
             Some(reverse) if reverse < index => {}
-            Some(_) => phrases.push(between(senders, receivers, nodes.len())),
-            None => phrases.push(format!("from {} to {}", names(senders), names(receivers))),
+            Some(_) => phrases.push(describe_two_way(senders, receivers, nodes.len())),
+            None => phrases.push(format!(
+                "from {} to {}",
+                join_names(senders),
+                join_names(receivers)
+            )),
         }
     }
     phrases.join(", and ")
@@ -77,17 +81,17 @@ pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
 
 /// Describes two-way links between the groups `a` and `b`, smaller group first. `total` is the
 /// number of nodes in the network.
-fn between(a: &[&Lane], b: &[&Lane], total: usize) -> String {
+fn describe_two_way(a: &[&Lane], b: &[&Lane], total: usize) -> String {
     if a.len() > b.len() {
-        between(b, a, total)
+        describe_two_way(b, a, total)
     } else if a.len() + b.len() == total && b.len() > 1 {
-        format!("between {} and the others", names(a))
+        format!("between {} and the others", join_names(a))
     } else {
-        format!("between {} and {}", names(a), names(b))
+        format!("between {} and {}", join_names(a), join_names(b))
     }
 }
 
-fn names(nodes: &[&Lane]) -> String {
+fn join_names(nodes: &[&Lane]) -> String {
     let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
     names.join(", ")
 }

@@ -67,7 +67,7 @@ impl<'t> Narrator<'t> {
         }
 
         let sentence = self.sentence(event);
-        (sentence, self.changes(event))
+        (sentence, self.update_view(event))
     }
 
     /// Returns a node's display name.
@@ -79,7 +79,7 @@ impl<'t> Narrator<'t> {
             .map_or_else(|| format!("node {id}"), |lane| lane.name.clone())
     }
 
-    fn changes(&mut self, event: &'t Event) -> Vec<ViewChange> {
+    fn update_view(&mut self, event: &'t Event) -> Vec<ViewChange> {
         let view = self.views.entry(event.n).or_default();
         if event.k == Kind::Crash {
             view.clear();

@@ -74,7 +74,7 @@ fn sample() -> Trace {
 }
 
 #[test]
-fn a_trace_survives_its_file() {
+fn a_trace_round_trips_through_json() {
     let trace = sample();
     assert_eq!(Trace::from_json(&trace.to_json()), Ok(trace.clone()));
 
@@ -86,7 +86,7 @@ fn a_trace_survives_its_file() {
 }
 
 #[test]
-fn another_version_is_refused_by_name() {
+fn an_unsupported_version_is_rejected() {
     let other = Trace { v: 2, ..sample() };
     assert_eq!(
         Trace::from_json(&other.to_json()),
@@ -112,7 +112,7 @@ fn every_event_has_one_sentence() {
 }
 
 #[test]
-fn a_change_knows_what_was_before() {
+fn a_view_change_includes_the_previous_value() {
     let trace = sample();
     let mut narrator = Narrator::new(&trace);
     let changes: Vec<_> = trace
@@ -146,7 +146,7 @@ fn a_figure_is_one_block_of_escaped_html() {
 }
 
 #[test]
-fn times_and_values_are_for_people() {
+fn formats_times_and_view_values() {
     let times = [0, 402_500, 999_999, 1_000_000, 12_004_000].map(clock_text);
     let expected = [
         "0.000 ms",
@@ -171,7 +171,7 @@ fn times_and_values_are_for_people() {
 
 #[test]
 #[expect(deprecated)]
-fn a_terminal_gets_a_line_an_event_and_the_violation() {
+fn plain_text_lists_faults_events_and_the_violation() {
     let mut trace = sample();
     trace.kept = ["late:1>0#7", "cut:0.Expire#2", "cut:1>0#7+"]
         .map(str::to_owned)

@@ -75,7 +75,7 @@ fn a_write_cycle_is_g0() {
 }
 
 #[test]
-fn what_an_aborted_transaction_wrote_is_g1a() {
+fn an_aborted_read_is_g1a() {
     let txns = [
         with_end(End::Aborted, txn([append('x', 1)])),
         txn([read('x', &[1]), append('x', 2)]),
@@ -86,7 +86,7 @@ fn what_an_aborted_transaction_wrote_is_g1a() {
 }
 
 #[test]
-fn what_was_about_to_be_overwritten_is_g1b() {
+fn an_intermediate_read_is_g1b() {
     let txns = [
         txn([append('x', 1), append('x', 2)]),
         txn([read('x', &[1])]),
@@ -95,7 +95,7 @@ fn what_was_about_to_be_overwritten_is_g1b() {
 }
 
 #[test]
-fn two_that_saw_each_other_are_g1c() {
+fn reading_each_others_writes_is_g1c() {
     let txns = [
         txn([append('x', 1), read('y', &[2])]),
         txn([append('y', 2), read('x', &[1])]),
@@ -157,7 +157,7 @@ fn reads_that_contradict_each_other_and_values_from_nowhere_are_incompatible() {
 }
 
 #[test]
-fn a_transaction_sees_what_it_did_itself() {
+fn a_transaction_must_agree_with_its_own_reads_and_writes() {
     assert_eq!(
         anomaly_names(&[txn([append('x', 1), read('x', &[])])]),
         [Name::Internal]
@@ -170,7 +170,7 @@ fn a_transaction_sees_what_it_did_itself() {
 }
 
 #[test]
-fn an_unknown_end_counts_when_it_was_seen_and_not_otherwise() {
+fn an_unknown_end_counts_as_committed_only_if_a_write_was_read() {
     let seen = [
         with_end(End::Unknown, txn([append('x', 1), append('y', 1)])),
         txn([read('x', &[1])]),

@@ -190,7 +190,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 );
             }
 
-            for (nth, (timer, due)) in host.due_timers().enumerate() {
+            for (nth, (timer, due)) in host.timer_deadlines().enumerate() {
                 let timer = (scenario.show.timer)(timer);
                 let due = clock_text(host.true_time(due).as_micros());
                 let fire = Fire {
@@ -228,7 +228,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.deliver(packet.to.into(), Waiting::Message(packet));
             }
             Action::Fire { node, timer } => {
-                let Some((timer, due)) = self.host(node).due_timers().nth(timer) else {
+                let Some((timer, due)) = self.host(node).timer_deadlines().nth(timer) else {
                     return;
                 };
                 let timer = timer.clone();

@@ -64,7 +64,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 if self.core.chaos.drifts_to_the_bound {
                     ppm = ppm.signum() * bound as i64;
                 }
-                self.core.net.inject(key);
+                self.core.net.record_fault(key);
                 self.core.hosts[i].clock.set_ppm(0, ppm as i32);
                 self.trace_event(i, Kind::Clock, rate_text(ppm as i32));
             }
@@ -300,7 +300,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.core.hosts[i].clock.step_wall(by);
         let direction = if by < 0 { "back" } else { "ahead" };
         let by = clock_text(by.unsigned_abs());
-        self.clock_event(i, format!("the date steps {direction} by {by}"));
+        self.show_clock_change(i, format!("the date steps {direction} by {by}"));
     }
 
     pub(crate) fn set_rate(&mut self, i: usize, ppm: i32) {
@@ -308,10 +308,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let host = &mut self.core.hosts[i];
         host.clock.set_ppm(now, ppm);
         host.requeue_timers(i as u16, now, &mut self.core.net.queue);
-        self.clock_event(i, rate_text(ppm));
+        self.show_clock_change(i, rate_text(ppm));
     }
 
-    fn clock_event(&mut self, i: usize, text: String) {
+    fn show_clock_change(&mut self, i: usize, text: String) {
         self.trace_event(i, Kind::Clock, text);
         self.after(i, Event::Clock);
     }

@@ -281,7 +281,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if self.core.net.injector.should_inject(key, faults.cancel)
             && faults.may_strike(key.kind, node)
         {
-            self.core.net.inject(key);
+            self.core.net.record_fault(key);
             let draw = key
                 .draw(self.core.net.injector.seed)
                 .again(stream::fault::START);

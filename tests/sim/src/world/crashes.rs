@@ -128,7 +128,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         host.overdue_pauses += 1;
         let key = Tag::LateTimers.key(host.addr().0, &[], host.overdue_pauses);
         if self.core.net.injector.should_inject(key, LATE_TIMERS_SHARE) {
-            self.core.net.inject(key);
+            self.core.net.record_fault(key);
             self.delay_timers(i);
         }
     }
@@ -227,7 +227,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return Interruption::Never;
         }
 
-        self.core.net.inject(key);
+        self.core.net.record_fault(key);
         let draw = key.draw(self.core.net.injector.seed);
         let count = mid_update.unwrap_or(
             draw.again(stream::fault::INTERRUPTION)

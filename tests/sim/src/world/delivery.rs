@@ -50,7 +50,7 @@ impl<N: Node> Network<N> {
             let is_allowed =
                 net.injector.allows(key) && net.may_strike(kind, packet.from, packet.to);
             if is_allowed {
-                net.inject(key);
+                net.record_fault(key);
             }
             is_allowed
         };

@@ -197,7 +197,7 @@ impl Lines {
 
         let node = details.nodes.entry(addr.0).or_default();
         let mut events = if is_boot {
-            node.recovered_values(disk)
+            node.recover_saved_values(disk)
         } else {
             Vec::new()
         };
@@ -380,7 +380,7 @@ impl NodeDetails {
 
     /// Returns an event for each saved value that a restart finds on the disk, and forgets the
     /// values that were lost.
-    fn recovered_values(&mut self, disk: &Disk) -> Vec<(Kind, String, Detail)> {
+    fn recover_saved_values(&mut self, disk: &Disk) -> Vec<(Kind, String, Detail)> {
         let mut found = Vec::new();
         for (file, saved) in self.saved.iter_mut() {
             let kept = saved

@@ -43,7 +43,7 @@ impl<N: Node> HostEffects<'_, N> {
         {
             return None;
         }
-        self.net.inject(key);
+        self.net.record_fault(key);
         Some(key.draw(self.net.injector.seed))
     }
 
@@ -77,7 +77,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         if self.net.scripted || self.net.injector.disabled {
             return SyncOutcome::Durable;
         }
-        if self.postponement.postpones(*self.syncs) {
+        if self.postponement.try_postpone(*self.syncs) {
             return SyncOutcome::Slow;
         }
         if self

@@ -1,7 +1,7 @@
 //! A simulated computer: a [`Machine`], plus its clock, timers, randomness and planned faults.
 //!
 //! Resetting or canceling a timer leaves its event in the queue. An event only means that a timer
-//! *may* be due, and [`Host::timer_due`] checks whether it really is.
+//! *may* be due, and [`Host::poll_timer`] checks whether it really is.
 
 use crate::clock::Clock;
 use crate::disk::Kept;
@@ -217,7 +217,7 @@ impl<N: Node> Host<N> {
         pending.due = due;
 
         // A timer that only moves later, as an election timer does on every heartbeat, keeps its
-        // old event. `timer_due` requeues it when that event comes up.
+        // old event. `poll_timer` requeues it when that event comes up.
         let at = self.clock.true_time(due).as_micros().max(now);
         if at < pending.queued_at {
             pending.queued_at = at;
@@ -253,7 +253,7 @@ impl<N: Node> Host<N> {
 
     /// Handles a timer's event from the queue. Returns the timer if it really fires now.
     #[inline]
-    pub(super) fn timer_due(
+    pub(super) fn poll_timer(
         &mut self,
         index: u16,
         entry: u16,

@@ -74,11 +74,11 @@ impl<N: Node> Host<N> {
     }
 
     pub(crate) fn pending_timers(&self) -> impl Iterator<Item = &N::Timer> {
-        self.due_timers().map(|(timer, _)| timer)
+        self.timer_deadlines().map(|(timer, _)| timer)
     }
 
     /// Returns the pending timers, and when each is due on the node's clock.
-    pub(super) fn due_timers(&self) -> impl Iterator<Item = (&N::Timer, LocalTime)> {
+    pub(super) fn timer_deadlines(&self) -> impl Iterator<Item = (&N::Timer, LocalTime)> {
         self.timers
             .iter()
             .filter(|pending| pending.active)

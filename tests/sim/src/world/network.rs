@@ -268,7 +268,7 @@ impl<N: Node> Network<N> {
     }
 
     /// Records a fault. Call this before adding the events that it causes.
-    pub(super) fn inject(&mut self, key: FaultKey) {
+    pub(super) fn record_fault(&mut self, key: FaultKey) {
         self.injector.record(key);
         if let Some(recorder) = &mut self.recorder {
             recorder.lines.record_fault(key, self.now, None);
@@ -339,7 +339,7 @@ impl<N: Node> Network<N> {
         if cut {
             return self.lose(&packet);
         }
-        if self.is_held_by_story(&packet) {
+        if self.intercept_for_story(&packet) {
             return self.hold_packet(packet);
         }
         let draw = Draw::new(self.injector.seed, key);

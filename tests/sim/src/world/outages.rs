@@ -61,7 +61,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             if injector.should_inject(key, faults.postponed_syncs)
                 && faults.may_strike(key.kind, *addr)
             {
-                self.core.net.inject(key);
+                self.core.net.record_fault(key);
                 self.core.hosts[i].postponement.is_on = true;
             }
         }

@@ -118,7 +118,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn cut_link(&mut self, from: u16, to: u16) {
         self.core.net.link(from, to).cuts += 1;
         if self.core.net.link(from, to).cuts == 1 {
-            self.link_event(Kind::Part, from, to);
+            self.show_link_change(Kind::Part, from, to);
         }
     }
 
@@ -127,12 +127,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if *cuts > 0 {
             *cuts -= 1;
             if *cuts == 0 {
-                self.link_event(Kind::Heal, from, to);
+                self.show_link_change(Kind::Heal, from, to);
             }
         }
     }
 
-    pub(super) fn link_event(&mut self, kind: Kind, from: u16, to: u16) {
+    pub(super) fn show_link_change(&mut self, kind: Kind, from: u16, to: u16) {
         let sender = self.addr(from.into());
         let receiver = self.addr(to.into());
         let now = self.core.net.now;

@@ -213,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_comes_back_as_it_was_planned() {
+    fn simultaneous_events_pop_unchanged_and_in_order() {
         let all = [
             Scheduled::Deliver(0x0fff_fffe),
             Scheduled::Timer {

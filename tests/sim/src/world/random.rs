@@ -115,7 +115,7 @@ mod tests {
     use crate::world::cause::Cause;
 
     #[test]
-    fn a_retry_draws_other_numbers_and_shifts_no_later_operation() {
+    fn retries_get_fresh_draws_without_affecting_later_operations() {
         let draws = |operations: &[u32]| -> Vec<u32> {
             let mut random = HostRandomness::new(Some(7));
             let draw = |nth: &u32| {

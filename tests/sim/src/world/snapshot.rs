@@ -65,7 +65,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 Waiting::Timer(timer) => Some((timer, host.local_time(core.net.now))),
                 _ => None,
             });
-            host.due_timers()
+            host.timer_deadlines()
                 .chain(overdue)
                 .map(|(timer, due)| (host.addr(), timer.clone(), due))
         });

@@ -164,7 +164,7 @@ impl<N: Node> Steered<N> {
     pub fn timers(&self, node: usize) -> impl Iterator<Item = (&N::Timer, u64)> {
         self.world
             .host(node)
-            .due_timers()
+            .timer_deadlines()
             .map(move |(timer, due)| (timer, self.true_time(node, due)))
     }
 

@@ -28,7 +28,7 @@ pub(super) struct Postponement {
 impl Postponement {
     /// Decides whether to postpone the sync with this number, and remembers that it's in progress
     /// if so.
-    pub(super) fn postpones(&mut self, sync: u64) -> bool {
+    pub(super) fn try_postpone(&mut self, sync: u64) -> bool {
         self.is_waiting = self.last_needed.is_some_and(|last| sync > last);
         self.is_waiting
     }

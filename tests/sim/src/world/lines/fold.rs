@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_timers_that_led_to_nothing_the_last_is_shown_with_their_number() {
+    fn idle_firings_fold_into_the_last_one_with_a_count() {
         let line = |kind, time, node, label: &str, group| {
             let mut event = Event::new(kind, time, node);
             event.m = label.to_string();

@@ -313,7 +313,7 @@ impl<N: Node> SearchRun<N> {
             return false;
         }
 
-        self.world.core.net.inject(key);
+        self.world.core.net.record_fault(key);
         self.restart(handler.node, self.draw(key));
         true
     }

@@ -134,7 +134,7 @@ impl<N: Node> SearchRun<N> {
         let Some(packet) = self.find_redelivery(plan.redelivered_to(node), node, key) else {
             return false;
         };
-        self.world.core.net.inject(key);
+        self.world.core.net.record_fault(key);
         let copy = self.world.core.net.copy_for_redelivery(&packet);
         self.world.on_message(node, copy);
         true

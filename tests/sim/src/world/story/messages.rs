@@ -26,7 +26,7 @@ pub(in crate::world) struct Tap<M> {
 impl<N: Node> Network<N> {
     /// Logs a message in the story's tap, if there is one. Returns true if the caller has to hold
     /// the message.
-    pub(in crate::world) fn is_held_by_story(&mut self, packet: &Packet<N::Msg>) -> bool {
+    pub(in crate::world) fn intercept_for_story(&mut self, packet: &Packet<N::Msg>) -> bool {
         let Some(tap) = self.tap.as_mut().filter(|_| packet.from != packet.to) else {
             return false;
         };
@@ -37,7 +37,7 @@ impl<N: Node> Network<N> {
         let is_held = tap.holding.contains(&(packet.from, packet.to))
             && self.injector.should_inject(key, 1.0);
         if is_held {
-            self.inject(key);
+            self.record_fault(key);
             self.remark("late");
         }
         is_held
@@ -114,7 +114,7 @@ impl<N: Node> Story<N> {
             let key = FaultKey::node(FaultKind::Echo, node.0, number);
             let can_receive = self.allows_faults() && self.world.host(index).is_ready();
             if can_receive && self.world.core.net.injector.allows(key) {
-                self.world.core.net.inject(key);
+                self.world.core.net.record_fault(key);
                 let copy = self.world.core.net.copy_for_redelivery(&packet);
                 self.world.on_message(index, copy);
             }
