@@ -136,7 +136,8 @@ pub fn find_stage<'l>(lab: &'l Lab, word: &str) -> Option<&'l Stage> {
         None => matches_stage(stage, word),
     });
     // Several stages may share a file, which then doesn't identify any of them.
-    found.next().filter(|_| found.next().is_none())
+    let first = found.next()?;
+    found.next().is_none().then_some(first)
 }
 
 /// Returns the task that `word` names, along with its stage.

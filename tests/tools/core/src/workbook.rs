@@ -81,8 +81,8 @@ impl Workbook {
     /// Finds and reads the user's workbook, and applies its hint rules to this process.
     pub fn open() -> Result<Workbook, Error> {
         let workbook = Workbook::at(root::find()?)?;
-        let usual = HintRules::defaults(root::is_handed_out(&workbook.root));
-        hint_rules::set_rules(workbook.catalogue.hints.unwrap_or(usual));
+        let defaults = HintRules::defaults(root::is_handed_out(&workbook.root));
+        hint_rules::set_rules(workbook.catalogue.hints.unwrap_or(defaults));
         Ok(workbook)
     }
 

@@ -47,7 +47,7 @@ pub fn build_tests(
         return build(package, targets, None, cancel);
     };
 
-    with_lock(package, dir, cancel, || {
+    let outcome = with_lock(package, dir, cancel, || {
         let mut built = build(package, targets, None, cancel)?;
 
         // If all stages were one program, a skipped stage would look like one that's still to do.
@@ -69,8 +69,9 @@ pub fn build_tests(
             .map(|(target, program)| (target.clone(), Arc::new(PinnedProgram::new(program))))
             .collect();
         Ok(built)
-    })
-    .map(|done| done.unwrap_or_else(|not_tried| not_tried))
+    })?;
+    let (Ok(built) | Err(built)) = outcome;
+    Ok(built)
 }
 
 /// Locks the build directory `dir`, tells cargo which sources have changed, and calls `build`.
@@ -122,22 +123,7 @@ fn build(
         command.args(["--color=never", "--message-format=json"]);
     }
 
-    command.arg("--manifest-path").arg(&package.workspace);
-    command.args(["--package", &package.name]);
-    command.args(
-        package
-            .settings
-            .iter()
-            .flat_map(|setting| ["--config", setting]),
-    );
-    let features = targets
-        .iter()
-        .map(|target| package.features.get(target).cloned());
-    if let Some(features) = features.collect::<Option<Vec<_>>>() {
-        command.args(["--no-default-features", "--features"]);
-        command.arg(features.concat().join(","));
-    }
-
+    select_package(&mut command, package, targets);
     if let Some(dir) = &package.build_dir {
         build_in(&mut command, dir);
         own_traits::substitute_sources(&mut command, package, dir, copy)?;
@@ -153,6 +139,23 @@ fn build(
         built.crates_hint = crates::hint(package, &built.errors)?;
     }
     Ok(built)
+}
+
+/// Adds the options that choose the package, its settings, and the features that `targets` need.
+fn select_package(command: &mut Command, package: &Package, targets: &[String]) {
+    command.arg("--manifest-path").arg(&package.workspace);
+    command.args(["--package", &package.name]);
+    for setting in &package.settings {
+        command.args(["--config", setting]);
+    }
+
+    let features = targets
+        .iter()
+        .map(|target| package.features.get(target).cloned());
+    if let Some(features) = features.collect::<Option<Vec<_>>>() {
+        command.args(["--no-default-features", "--features"]);
+        command.arg(features.concat().join(","));
+    }
 }
 
 /// Returns the command that builds the `lab-book` program.

@@ -231,12 +231,8 @@ pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
     let mut line = Vec::new();
     while matches!(reader.read_until(b'\n', &mut line), Ok(1..)) {
         let plain = style::without_colors(&String::from_utf8_lossy(&line));
-        let hidden = ["Finished `", "Executable unittests "];
-        if hidden
-            .iter()
-            .any(|prefix| plain.trim_start().starts_with(prefix))
-        {
-            // The test results make these lines redundant.
+        if is_redundant(&plain) {
+            // It's only kept in `text`.
         } else if !is_status(&plain) {
             stderr.deferred.extend(&line);
         } else if !quiet {
@@ -248,10 +244,17 @@ pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
     stderr
 }
 
+/// Returns true for the status lines that the test results make redundant.
+fn is_redundant(line: &str) -> bool {
+    let line = line.trim_start();
+    line.starts_with("Finished `") || line.starts_with("Executable unittests ")
+}
+
 /// Writes `text` to standard error, overwriting the last status line.
 fn show(text: &str) {
+    const ERASE_TO_END_OF_LINE: &str = "\x1b[K";
     let erase = if style::can_redraw_errors() {
-        "\x1b[K"
+        ERASE_TO_END_OF_LINE
     } else {
         ""
     };

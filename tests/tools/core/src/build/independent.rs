@@ -51,12 +51,11 @@ pub fn build_remaining(
         let before = copy.clone();
         for error in &errors {
             let cause = before.cause_of(error);
-            if cause.is_none()
-                && !combined
-                    .errors
-                    .iter()
-                    .any(|known| known.plain == error.plain)
-            {
+            let is_reported = combined
+                .errors
+                .iter()
+                .any(|known| known.plain == error.plain);
+            if cause.is_none() && !is_reported {
                 combined.append_output(&error.plain, package.quiet);
                 combined.errors.push(error.clone());
             }
@@ -69,7 +68,9 @@ pub fn build_remaining(
         });
         if remaining.is_empty() || copy.sources == before.sources || rebuilds == MAX_REBUILDS {
             // The first build's first error may belong to a stage that is left out.
-            if let Some(error) = errors.first().filter(|_| rebuilds > 0) {
+            if rebuilds > 0
+                && let Some(error) = errors.first()
+            {
                 let reason = before.cause_of(error).unwrap_or_else(|| error.describe());
                 combined
                     .left_out
@@ -114,11 +115,8 @@ impl PrunedSources<'_> {
         let file = file.replace('\\', "/");
         let lab = self.package.lab();
         let split_at_dir = |dir: &str| file.rsplit_once(&format!("{dir}/{lab}/"));
-        let file = PathBuf::from(
-            split_at_dir("labs")
-                .or_else(|| split_at_dir("tests/graded"))?
-                .1,
-        );
+        let (_, relative) = split_at_dir("labs").or_else(|| split_at_dir("tests/graded"))?;
+        let file = PathBuf::from(relative);
         let item = self.sources.get(&file).map(|text| items_at(text, *line));
         Some((file, item))
     }
@@ -163,10 +161,8 @@ impl PrunedSources<'_> {
             _ => None,
         };
 
-        let is_owner = |module: &&Module| match &declared {
-            Some(name) if *name == module.name => true,
-            _ => module.owns(&file),
-        };
+        let is_owner =
+            |module: &&Module| declared.as_ref() == Some(&module.name) || module.owns(&file);
         let modules = self.package.independent.iter();
         let mut owners: Vec<&Module> = modules.clone().filter(is_owner).collect();
         if owners.is_empty() && item.is_none() {
@@ -191,18 +187,13 @@ impl PrunedSources<'_> {
             self.restore_skeleton(module);
         }
 
-        // If no stage owns the code, blank out the item but keep its line breaks.
-        if let (Some(item), Some(text)) = (item, self.sources.get_mut(&file))
-            && owners.is_empty()
+        // There's no stage to reset, so remove only the faulty item.
+        if owners.is_empty()
             && !affects_all_stages
-            && text.get(item.clone()).is_some()
+            && let Some(item) = item
+            && let Some(text) = self.sources.get_mut(&file)
+            && let Some(blanks) = text.get(item.clone()).map(blank_out)
         {
-            let blank = |byte: u8| if byte == b'\n' { '\n' } else { ' ' };
-            let blanks: String = text.as_bytes()[item.clone()]
-                .iter()
-                .copied()
-                .map(blank)
-                .collect();
             text.replace_range(item, &blanks);
             let module = declared.unwrap_or_else(|| module_of(&file));
             self.causes.entry(module).or_insert(reason);
@@ -228,6 +219,13 @@ impl PrunedSources<'_> {
             library.push_str(&format!("\npub mod {};\n", module.name));
         }
     }
+}
+
+/// Replaces `code` with whitespace that has the same length in bytes and the same line breaks.
+fn blank_out(code: &str) -> String {
+    code.bytes()
+        .map(|byte| if byte == b'\n' { '\n' } else { ' ' })
+        .collect()
 }
 
 /// Returns the byte range of the top-level items that overlap `line` (1-based), including their

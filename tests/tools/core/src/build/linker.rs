@@ -49,10 +49,11 @@ pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, E
 /// Returns the first line that the linker printed, or else the first error.
 fn cause(errors: &str) -> &str {
     // rustc's first notes are the linker's command line and a remark that it was shortened.
+    let is_command_line = |note: &str| note.contains(r#"" ""#); // As in `"cc" "-m64"`.
     let from_linker = errors
         .lines()
         .filter_map(|line| line.trim().strip_prefix("= note: "))
-        .find(|note| !note.contains("\" \"") && !note.starts_with("some arguments are omitted"));
+        .find(|note| !is_command_line(note) && !note.starts_with("some arguments are omitted"));
     let first_error = errors.lines().find(|line| line.starts_with("error"));
     match (from_linker, first_error) {
         (Some(note), Some(error)) if error.starts_with(machine::LINK_FAILED) => note.trim(),

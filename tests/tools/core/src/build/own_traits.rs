@@ -132,7 +132,7 @@ fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
     let mut learner_types = all_types(sources);
     let files: Vec<File> = sources.values().map(|text| File::read(text)).collect();
 
-    let mut inserts: Vec<(&PathBuf, usize, String)> = Vec::new();
+    let mut inserts: Vec<(&Path, usize, String)> = Vec::new();
     for ((path, text), file) in sources.iter().zip(&files) {
         let resolve =
             |written: &str| resolve_alias(&last_segment(written), file, &files, &learner_types);
@@ -145,31 +145,20 @@ fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
             let nearest = learner_types
                 .iter()
                 .enumerate()
-                .filter(|(_, (_, ty))| ty.name == type_name && !ty.derives.contains(&trait_name))
-                .min_by_key(|(_, (file, _))| (*file != path, module_of(file) != module_of(path)));
-            let Some((index, (type_path, definition))) = nearest else {
+                .filter(|(_, ty)| ty.name == type_name && !ty.derives.contains(&trait_name))
+                .min_by_key(|(_, ty)| (ty.path != path, module_of(ty.path) != module_of(path)));
+            let Some((index, definition)) = nearest else {
                 continue;
             };
 
-            let was_moved_from = |old_path| {
-                !learner_types
-                    .iter()
-                    .any(|(file, ty)| *file == old_path && ty.name == type_name)
-            };
-            let must_derive = provided_types
-                .iter()
-                .filter(|(file, ty)| {
-                    ty.name == type_name && (file == type_path || was_moved_from(*file))
-                })
-                .any(|(_, ty)| ty.is_data && ty.derives.contains(&trait_name));
-            if must_derive {
+            if must_derive(definition, &trait_name, &provided_types, &learner_types) {
                 inserts.push((path, impl_start, "#[cfg(any())] ".into()));
                 inserts.push((
-                    *type_path,
+                    definition.path,
                     definition.start,
                     format!("#[derive({derive})] "),
                 ));
-                learner_types[index].1.derives.push(trait_name);
+                learner_types[index].derives.push(trait_name);
             }
         }
     }
@@ -186,13 +175,32 @@ fn with_derives(sources: &Sources, reference: &Sources) -> Option<Sources> {
     Some(derived)
 }
 
+/// Returns true if `definition` is the learner's version of a provided data type that derives the
+/// trait. The learner may have moved it to another file.
+fn must_derive(
+    definition: &TypeDef<'_>,
+    trait_name: &str,
+    provided_types: &[TypeDef<'_>],
+    learner_types: &[TypeDef<'_>],
+) -> bool {
+    let was_moved_from = |old_path: &Path| {
+        !learner_types
+            .iter()
+            .any(|ty| ty.path == old_path && ty.name == definition.name)
+    };
+    provided_types
+        .iter()
+        .filter(|ty| ty.name == definition.name)
+        .filter(|ty| ty.path == definition.path || was_moved_from(ty.path))
+        .any(|ty| ty.is_data && ty.derives.iter().any(|name| name == trait_name))
+}
+
 /// Returns the trait or type that `name` refers to in `file`, by following `use … as` and `type`
 /// aliases in any of the `files`.
-fn resolve_alias(name: &str, file: &File, files: &[File], types: &[(&PathBuf, TypeDef)]) -> String {
+fn resolve_alias(name: &str, file: &File, files: &[File], types: &[TypeDef<'_>]) -> String {
     let mut name = name;
     for _ in 0..paths::MAX_ALIAS_DEPTH {
-        if TRAITS.iter().any(|(known, _)| *known == name)
-            || types.iter().any(|(_, ty)| ty.name == name)
+        if TRAITS.iter().any(|(known, _)| *known == name) || types.iter().any(|ty| ty.name == name)
         {
             break;
         }
@@ -205,7 +213,8 @@ fn resolve_alias(name: &str, file: &File, files: &[File], types: &[(&PathBuf, Ty
 }
 
 /// A struct or an enum.
-struct TypeDef {
+struct TypeDef<'p> {
+    path: &'p Path,
     /// The name as [`type_key`] returns it.
     name: String,
     derives: Vec<String>,
@@ -216,15 +225,14 @@ struct TypeDef {
     is_data: bool,
 }
 
-fn all_types(sources: &Sources) -> Vec<(&PathBuf, TypeDef)> {
+fn all_types(sources: &Sources) -> Vec<TypeDef<'_>> {
     sources
         .iter()
-        .map(|(path, text)| (path, types(path, &code_only(text))))
-        .flat_map(|(path, types)| types.into_iter().map(move |ty| (path, ty)))
+        .flat_map(|(path, text)| types_in_file(path, &code_only(text)))
         .collect()
 }
 
-fn types(path: &Path, code: &str) -> Vec<TypeDef> {
+fn types_in_file<'p>(path: &'p Path, code: &str) -> Vec<TypeDef<'p>> {
     let mut types = Vec::new();
     for keyword in ["struct", "enum"] {
         for offset in keyword_offsets(code, keyword) {
@@ -242,6 +250,7 @@ fn types(path: &Path, code: &str) -> Vec<TypeDef> {
                 || !has("Hash")
                 || all_fields_public(&rest[name.len()..]);
             types.push(TypeDef {
+                path,
                 name: type_key(path, name),
                 start,
                 is_data,

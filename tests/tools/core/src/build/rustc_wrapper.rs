@@ -7,7 +7,7 @@
 use crate::build::own_traits;
 use crate::exec::guard::Guard;
 use crate::exec::process::End;
-use crate::exec::{launcher, sandbox};
+use crate::exec::{launcher, process, sandbox};
 use crate::limits::Limits;
 use crate::workbook::verdict::machine;
 use serde_json::json;
@@ -112,7 +112,7 @@ fn stop_reason(end: End, limits: &Limits) -> Option<String> {
             );
         }
         End::MemoryLimit => "the compiler was stopped: it used too much memory".to_string(),
-        End::Signalled(9) => machine::COMPILER_KILLED.to_string(),
+        End::Signalled(process::SIGKILL) => machine::COMPILER_KILLED.to_string(),
         End::Signalled(signal) => format!("the compiler was stopped: signal {signal} ended it"),
     };
     Some(format!(

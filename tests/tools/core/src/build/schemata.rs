@@ -59,10 +59,16 @@ pub struct Copies<'a> {
     scratch: &'a Scratch,
     build: BuildFn<'a>,
     copies: Vec<CopyResult>,
-    /// The numbers of the copies in the combined program, along with its package and build.
-    combined: Option<(BTreeSet<u32>, Package, Built)>,
+    combined: Option<CombinedProgram>,
     /// The combined program's compile error, if we couldn't attribute it to a copy.
     pub combined_error: Option<String>,
+}
+
+struct CombinedProgram {
+    /// The numbers of the copies that it contains.
+    numbers: BTreeSet<u32>,
+    package: Package,
+    built: Built,
 }
 
 /// The location of one copy's body in the combined source.
@@ -83,14 +89,15 @@ impl<'a> Copies<'a> {
     ) -> Result<Copies<'a>, Error> {
         let reference = scratch.reference();
         let mut copies: Vec<CopyResult> = copies.collect();
-        let (combined, spoiled) = loop {
+        let mut combined_error = None;
+        let combined = loop {
             let combinable: BTreeMap<u32, &Sources> = (1..)
                 .zip(&copies)
                 .filter_map(|(number, copy)| Some((number, copy.as_ref().ok()?)))
                 .filter(|(_, copy)| differs_only_in_bodies(reference, copy))
                 .collect();
             if combinable.len() < 2 {
-                break (None, None);
+                break None;
             }
 
             let (sources, locations) = weave(reference, &combinable, ENV_SELECTOR);
@@ -98,16 +105,18 @@ impl<'a> Copies<'a> {
             let mut built = build(&package)?;
             if !built.programs.is_empty() {
                 preserve_programs(&mut built, &scratch.programs_dir())?;
-                break (
-                    Some((combinable.into_keys().collect(), package, built)),
-                    None,
-                );
+                break Some(CombinedProgram {
+                    numbers: combinable.into_keys().collect(),
+                    package,
+                    built,
+                });
             }
 
             // One broken copy breaks the whole program, so try again without the broken ones.
             let blamed = blame_copies(&locations, built.errors());
             if blamed.is_empty() {
-                break (None, Some(built.first_error()));
+                combined_error = Some(built.first_error());
+                break None;
             }
             for (number, reason) in blamed {
                 copies[number as usize - 1] = Err(reason);
@@ -119,7 +128,7 @@ impl<'a> Copies<'a> {
             build,
             copies,
             combined,
-            combined_error: spoiled,
+            combined_error,
         })
     }
 
@@ -132,12 +141,12 @@ impl<'a> Copies<'a> {
         };
 
         let number = u32::try_from(index + 1).ok();
-        if let Some((numbers, package, built)) = &self.combined
-            && number.is_some_and(|number| numbers.contains(&number))
+        if let Some(combined) = &self.combined
+            && number.is_some_and(|number| combined.numbers.contains(&number))
         {
-            let mut package = package.clone();
+            let mut package = combined.package.clone();
             package.planted = number;
-            return Ok(Ok((package, built.clone())));
+            return Ok(Ok((package, combined.built.clone())));
         }
 
         let package = self.scratch.write_sources(copy)?;
@@ -252,7 +261,8 @@ fn blame_copies<'a>(
 /// Combines `copies`, which must only differ in bodies, into one set of sources. The program
 /// selects a copy by calling `planted::set` with its 1-based number.
 pub fn switchable(reference: &Sources, copies: &[Sources]) -> Sources {
-    weave(reference, &(1..).zip(copies).collect(), SETTABLE_SELECTOR).0
+    let (sources, _) = weave(reference, &(1..).zip(copies).collect(), SETTABLE_SELECTOR);
+    sources
 }
 
 /// Returns the combined sources, and the location of each copy's bodies in them. `selector` is the

@@ -22,14 +22,14 @@ use toml::Value;
 pub struct Scratch {
     workspace: PathBuf,
     /// The directory of the copied package.
-    package: PathBuf,
-    target: PathBuf,
+    package_dir: PathBuf,
+    build_dir: PathBuf,
     is_new: bool,
     name: String,
     lab: String,
     /// The root of the workbook.
     root: PathBuf,
-    compiler: Limits,
+    compiler_limits: Limits,
     /// The unmodified reference's directory, which the tests treat as their package's.
     solution_dir: PathBuf,
     sources: Sources,
@@ -41,31 +41,31 @@ impl Scratch {
     /// Sets up the workspace for `lab`, with its graded tests and the learner's own tests (as the
     /// target `mine`). Blocks while another process is using a scratch workspace.
     pub fn open(workbook: &Workbook, lab: &str) -> Result<Scratch, Error> {
-        let target = build_folder::for_workbook(&workbook.root);
-        let lock = durable::lock_for_long(&target.join("mutants"))?;
+        let build_dir = build_folder::for_workbook(&workbook.root);
+        let lock = durable::lock_for_long(&build_dir.join("mutants"))?;
         let solution = workbook.solution_folder(lab);
-        let workspace = target.join("mutants").join(lab);
+        let workspace = build_dir.join("mutants").join(lab);
         let scratch = Scratch {
-            package: workspace.join("solutions").join(lab),
+            package_dir: workspace.join("solutions").join(lab),
             is_new: !workspace.join("Cargo.lock").is_file(),
-            target,
+            build_dir,
             name: format!("{lab}-solution"),
             lab: lab.to_string(),
             root: workbook.root.clone(),
-            compiler: workbook.lab(lab)?.compiler_limits(),
+            compiler_limits: workbook.lab(lab)?.compiler_limits(),
             sources: skeleton::read_sources(&solution)?,
             solution_dir: solution.clone(),
             workspace,
             _lock: lock,
         };
 
-        let dir = &scratch.package;
+        let dir = &scratch.package_dir;
         fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         let root_manifest = workspace_manifest(&workbook.root, lab)?;
         write_if_changed(&scratch.workspace.join("Cargo.toml"), &root_manifest)?;
         let own_tests = workbook.lab_folder(lab).join("tests/mine.rs");
         let manifest = package_manifest(&solution, &workbook.graded_folder(lab), &own_tests)?;
-        write_if_changed(&scratch.package.join("Cargo.toml"), &manifest)?;
+        write_if_changed(&scratch.package_dir.join("Cargo.toml"), &manifest)?;
         copy_lock(&workbook.root, &scratch.workspace)?;
         Ok(scratch)
     }
@@ -98,15 +98,15 @@ impl Scratch {
 
     /// Writes `sources` to the workspace, and returns the package to build.
     pub fn write_sources(&self, sources: &Sources) -> Result<Package, Error> {
-        skeleton::lay(&self.package, sources)?;
+        skeleton::lay(&self.package_dir, sources)?;
         Ok(Package {
             name: self.name.clone(),
             root: self.root.clone(),
-            compiler_limits: self.compiler,
+            compiler_limits: self.compiler_limits,
             dir: self.solution_dir.clone(),
             workspace: self.workspace.join("Cargo.toml"),
-            build_dir: Some(self.target.clone()),
-            parts: Part::for_lab(&self.root, &self.lab, &self.name, &self.package),
+            build_dir: Some(self.build_dir.clone()),
+            parts: Part::for_lab(&self.root, &self.lab, &self.name, &self.package_dir),
             single_program: true,
             quiet: true,
             planted: None,

@@ -4,6 +4,12 @@ use serde::{Deserialize, Serialize};
 use std::fs;
 use std::process::{Child, ExitStatus};
 
+/// The signal that Linux sends to a process when the system runs out of memory.
+pub(crate) const SIGKILL: i32 = 9;
+
+/// The exit code of a Rust program that panicked, and of a test program in which a test failed.
+pub(crate) const PANIC_EXIT_CODE: i32 = 101;
+
 /// How a process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum End {

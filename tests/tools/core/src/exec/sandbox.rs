@@ -242,22 +242,41 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     mount(&mut command, "--ro-bind", &sandbox.workbook);
     mount(&mut command, "--bind", &sandbox.target);
 
-    // Hide the reference solution whenever a student's code is being compiled.
+    hide_secrets(&mut command, &sandbox, &compiler)?;
+
+    let dir = env::current_dir().unwrap_or_else(|_| "/".into());
+    command.arg("--dir").arg(&dir);
+    command.args(["--remount-ro", "/", "--chdir"]).arg(dir);
+    command.arg("--").arg(sandbox.sysroot.join("bin/rustc"));
+    command.args(compiler.get_args());
+    forward_env(&mut command, env::vars_os(), &COMPILER_ENV_PREFIXES);
+    Ok(command)
+}
+
+/// Adds mounts to `command` that cover the files that this run of the `compiler` must not read.
+fn hide_secrets(
+    command: &mut Command,
+    sandbox: &Sandbox,
+    compiler: &Command,
+) -> Result<(), String> {
     let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
     let crate_name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
+    let is_student_package = package.ends_with("-lab");
     // A student's own tests are compiled in a copy of the reference's package.
-    if package.ends_with("-lab") || crate_name == "mine" {
-        for hidden in sandbox.spoiler_paths() {
-            if hidden.is_dir() {
-                command.arg("--tmpfs").arg(hidden);
+    let is_student_test = crate_name == "mine";
+
+    if is_student_package || is_student_test {
+        for spoiler in sandbox.spoiler_paths() {
+            if spoiler.is_dir() {
+                command.arg("--tmpfs").arg(spoiler);
             } else {
-                command.args(["--ro-bind", "/dev/null"]).arg(hidden);
+                command.args(["--ro-bind", "/dev/null"]).arg(spoiler);
             }
         }
     }
 
     let is_library = compiler.get_args().all(|arg| arg != "--test");
-    if package.ends_with("-lab") && is_library {
+    if is_student_package && is_library {
         // The incremental cache can contain parts of the reference.
         let caches = compiler
             .get_args()
@@ -267,8 +286,9 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
         }
     }
 
-    // Only the two test programs that contain the hidden tests may read them. The student's code
-    // could `include_str!` them.
+    // Only the test programs that contain the hidden tests may read them. The student's code could
+    // `include_str!` them.
+    let contains_hidden_tests = crate_name == "submission" || crate_name.ends_with("_hidden");
     let graded = sandbox.workbook.join("tests/graded");
     let read_error = |error| {
         format!(
@@ -278,18 +298,11 @@ pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     };
     for lab in std::fs::read_dir(&graded).map_err(read_error)? {
         let hidden = lab.map_err(read_error)?.path().join("hidden");
-        if hidden.is_dir() && crate_name != "submission" && !crate_name.ends_with("_hidden") {
+        if hidden.is_dir() && !contains_hidden_tests {
             command.arg("--tmpfs").arg(hidden);
         }
     }
-
-    let dir = env::current_dir().unwrap_or_else(|_| "/".into());
-    command.arg("--dir").arg(&dir);
-    command.args(["--remount-ro", "/", "--chdir"]).arg(dir);
-    command.arg("--").arg(sandbox.sysroot.join("bin/rustc"));
-    command.args(compiler.get_args());
-    forward_env(&mut command, env::vars_os(), &COMPILER_ENV_PREFIXES);
-    Ok(command)
+    Ok(())
 }
 
 /// Works out how the program inside the sandbox ended. Like a shell, bubblewrap reports signal N as

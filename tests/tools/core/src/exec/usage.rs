@@ -48,14 +48,19 @@ struct Process {
 
 impl Process {
     fn read(id: u32) -> Option<Process> {
+        // These indexes count from the field after the name.
+        const PARENT: usize = 1;
+        const UTIME: usize = 11;
+        const STIME: usize = 12;
+
         let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
         // The second field is the name, which may contain anything but ends at the last `)`.
         let fields: Vec<&str> = stat.rsplit(") ").next()?.split(' ').collect();
         let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
         Some(Process {
             id,
-            parent: u32::try_from(number(1)?).ok()?,
-            ticks: number(11)? + number(12)?,
+            parent: u32::try_from(number(PARENT)?).ok()?,
+            ticks: number(UTIME)? + number(STIME)?,
         })
     }
 

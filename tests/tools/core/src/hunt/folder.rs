@@ -58,7 +58,8 @@ pub fn reset(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
 
     let code_dir = root.join(hunt.code_dir());
     backup::create_and_report(workbook, &hunt.name, &code_dir)?;
-    learner_sources::write(&code_dir, &files, true)?;
+    let remove_others = true;
+    learner_sources::write(&code_dir, &files, remove_others)?;
     generated::write(&hunt.runs_dir(root), &stamp)
 }
 

@@ -4,8 +4,8 @@
 //! tests, because cargo would print their names. The other is the one that the runner builds.
 
 use super::{CODE, Hunt};
+use crate::workbook::generated;
 use crate::workbook::generated::lock_file::{self, copy_lock};
-use crate::workbook::generated::{self};
 use crate::workbook::tables::{read_table, set, table, with_paths};
 use crate::workbook::{Workbook, manifest};
 use lab::error::Error;
@@ -46,21 +46,29 @@ pub fn write(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let mut lab_manifest: Table = manifest::parse(Path::new(&path), &text)?;
     set(&mut lab_manifest, &["package", "name"], hunt.package_name());
 
+    write_editor_package(root, hunt, &lab_manifest)?;
+    write_runner_package(root, hunt, &lab_manifest)
+}
+
+fn write_editor_package(root: &Path, hunt: &Hunt, lab_manifest: &Table) -> Result<(), Error> {
     let code_dir = root.join(hunt.code_dir());
-    let package_dir = hunt.package_dir(root);
     write_with_header(
         &code_dir,
         "Cargo.toml",
-        &for_editor(&lab_manifest).to_string(),
+        &for_editor(lab_manifest).to_string(),
     )?;
     copy_lock(root, &code_dir)?;
     write_with_header(&code_dir.join(ALIAS_DIR), "Cargo.toml", ALIAS_MANIFEST)?;
     generated::write(&code_dir, &(NOTE_FILE.into(), NOTE_SOURCE.into()))?;
-    write_with_header(&root.join(CODE), ".cargo/config.toml", CARGO_CONFIG)?;
+    write_with_header(&root.join(CODE), ".cargo/config.toml", CARGO_CONFIG)
+}
 
-    let mut manifest = for_runner(&lab_manifest, hunt);
+fn write_runner_package(root: &Path, hunt: &Hunt, lab_manifest: &Table) -> Result<(), Error> {
+    let package_dir = hunt.package_dir(root);
+    let mut manifest = for_runner(lab_manifest, hunt);
     fs::create_dir_all(&package_dir).map_err(Error::file("create", &package_dir))?;
     copy_lock(root, &package_dir)?;
+
     // The profiles depend on which packages the lock file lists, so resolve it first.
     if !lock_file::names(&package_dir).contains(&hunt.package_name()) {
         write_with_header(&package_dir, "Cargo.toml", &manifest.to_string())?;

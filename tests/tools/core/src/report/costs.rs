@@ -35,7 +35,11 @@ pub fn table(costs: &[Cost], show_stars: bool) -> String {
         }
         rows.push(row);
     }
+    align_columns(&rows)
+}
 
+/// Formats indented rows, with the first column aligned left and the others right.
+fn align_columns(rows: &[Vec<String>]) -> String {
     let width = |column: usize| {
         rows.iter()
             .filter_map(|row| row.get(column))

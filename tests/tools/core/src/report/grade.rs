@@ -255,17 +255,17 @@ fn build(
     no_cancel: &AtomicBool,
 ) -> Result<(Package, Built), Error> {
     if let Ok(target) = std::env::var(ALL_STAGES_VAR) {
-        let together = Package {
+        let combined = Package {
             single_program: true,
             quiet: true,
             ..package.clone()
         };
         // We can ignore an `Err`, because the second build will hit the same problem.
-        if let Ok(built) = testing::build_together(&together, &target, stages, no_cancel)
+        if let Ok(built) = testing::build_together(&combined, &target, stages, no_cancel)
             && !built.programs.is_empty()
         {
             eprint!("{}", built.output);
-            return Ok((together, built));
+            return Ok((combined, built));
         }
     }
 
@@ -277,10 +277,9 @@ fn text_report(report: &Report) -> String {
     let mut text = String::from("\n");
     for lab in &report.labs {
         for stage in &lab.stages {
-            let hints = match stage.hints_used {
-                0 | 1 => String::new(),
-                used if percent_after_hints(used) == 100 => String::new(),
-                used => format!("   ({}% after hint H{used})", percent_after_hints(used)),
+            let hints = match percent_after_hints(stage.hints_used) {
+                100 => String::new(),
+                percent => format!("   ({percent}% after hint H{})", stage.hints_used),
             };
             text.push_str(&format!(
                 "  {} {}  {:<28} {:>7} of {}{hints}\n",
@@ -296,7 +295,13 @@ fn text_report(report: &Report) -> String {
     let total = format!("{} of {} points", report.points, report.max);
     text.push_str(&format!("  {}\n", style::paint(style::Color::Bold, &total)));
     text.push_str(&clock_notes(report));
+    text.push_str(&changed_files_note(report));
+    text.push_str(&screen::limits_note());
+    text
+}
 
+/// Returns a line about the provided files that were changed, or nothing if we know that none were.
+fn changed_files_note(report: &Report) -> String {
     if !report.changed.is_empty() {
         let shown: Vec<&str> = report
             .changed
@@ -312,18 +317,12 @@ fn text_report(report: &Report) -> String {
             Source::Upstream => "the upstream commit",
             Source::List | Source::Unknown => "the release",
         };
-        text.push_str(&format!(
-            "  changed since {since}: {}{rest}\n",
-            shown.join(", ")
-        ));
+        format!("  changed since {since}: {}{rest}\n", shown.join(", "))
     } else if report.baseline == Source::Unknown {
-        text.push_str(
-            "  can't tell whether any provided files changed: this copy has no list of them\n",
-        );
+        "  can't tell whether any provided files changed: this copy has no list of them\n".into()
+    } else {
+        String::new()
     }
-
-    text.push_str(&screen::limits_note());
-    text
 }
 
 fn clock_notes(report: &Report) -> String {

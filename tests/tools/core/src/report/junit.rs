@@ -1,168 +1,154 @@
 //! Formats a report as JUnit XML, with a `<testsuite>` per stage and a `<testcase>` per test.
 
 use crate::report::Report;
-use crate::workbook::verdict::{LabResult, StageResult, TestResult, Verdict};
-use std::fmt::Write;
+use crate::workbook::verdict::{StageResult, TestResult, Verdict};
+
+const XML_DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8"?>"#;
 
 pub fn report(report: &Report) -> String {
-    render(report, None)
+    format_document(report, None)
 }
 
 /// Formats the report for one student in a course. GitLab displays a test's `classname` and the
 /// text of a failure element, so that's where the student's name and the message go.
 pub fn student_report(report: &Report, student: &str) -> String {
-    render(report, Some(student))
+    format_document(report, Some(student))
 }
 
 /// Formats a report for a student whose tests didn't run, with a single test case that gives the
 /// `reason`. Set `is_error` if the instructor needs to take a look. Otherwise it counts as skipped.
 pub fn without_tests(lab: &str, student: &str, is_error: bool, reason: &str) -> String {
-    let errors = u8::from(is_error);
-    let skipped = u8::from(!is_error);
+    let outcome = if is_error {
+        Outcome::Error
+    } else {
+        Outcome::Skipped
+    };
+    let counts = count_attributes(&[outcome]);
     let element = if is_error { "error" } else { "skipped" };
-    let lab = escape(lab);
-    let student = escape(student);
-    let reason = escape(reason);
+    let [lab, student, reason] = [lab, student, reason].map(escape);
+    let details = format!(r#"<{element} message="{reason}">{reason}</{element}>"#);
     format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-         <testsuites name=\"workbook\" tests=\"1\" failures=\"0\" errors=\"{errors}\" \
-         skipped=\"{skipped}\">\n  \
-         <testsuite name=\"{lab}\" tests=\"1\" failures=\"0\" errors=\"{errors}\" \
-         skipped=\"{skipped}\" time=\"0\">\n    \
-         <testcase classname=\"{student}.{lab}\" name=\"submission\" time=\"0\">\
-         <{element} message=\"{reason}\">{reason}</{element}></testcase>\n  \
-         </testsuite>\n</testsuites>\n"
+        r#"{XML_DECLARATION}
+<testsuites name="workbook" {counts}>
+  <testsuite name="{lab}" {counts} time="0">
+    <testcase classname="{student}.{lab}" name="submission" time="0">{details}</testcase>
+  </testsuite>
+</testsuites>
+"#
     )
-}
-
-fn render(report: &Report, student: Option<&str>) -> String {
-    let stages = || report.labs.iter().flat_map(|lab| &lab.stages);
-    let total: usize = stages().map(|stage| stage.tests.len()).sum();
-    let total_with =
-        |wanted: Outcome| -> usize { stages().map(|stage| count(stage, wanted)).sum() };
-
-    let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-    // Writing to a `String` can't fail.
-    let _ = writeln!(
-        xml,
-        "<testsuites name=\"workbook\" tests=\"{total}\" failures=\"{}\" errors=\"{}\" \
-         skipped=\"{}\">",
-        total_with(Outcome::Failure),
-        total_with(Outcome::Error),
-        total_with(Outcome::Skipped)
-    );
-    for lab in &report.labs {
-        for stage in &lab.stages {
-            write_suite(&mut xml, student, lab, stage);
-        }
-    }
-    xml.push_str("</testsuites>\n");
-    xml
 }
 
 /// The outcomes that JUnit distinguishes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Outcome {
     Passed,
+    /// One of the test's checks failed.
     Failure,
+    /// Something else went wrong, such as a panic, a timeout or a compile error.
     Error,
     Skipped,
 }
 
-fn outcome(verdict: Verdict) -> Outcome {
-    match verdict {
-        Verdict::Passed => Outcome::Passed,
-        Verdict::Failed => Outcome::Failure,
-        Verdict::Todo => Outcome::Skipped,
-        _ => Outcome::Error,
-    }
-}
-
-fn count(stage: &StageResult, wanted: Outcome) -> usize {
-    stage
-        .tests
-        .iter()
-        .filter(|test| outcome(test.verdict) == wanted)
-        .count()
-}
-
-fn write_suite(xml: &mut String, student: Option<&str>, lab: &LabResult, stage: &StageResult) {
-    let seconds: f64 = stage.tests.iter().map(|test| test.seconds).sum();
-    let _ = writeln!(
-        xml,
-        "  <testsuite name=\"{} {}: {}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" \
-         time=\"{seconds:.3}\">",
-        escape(&lab.lab),
-        stage.stage,
-        escape(&stage.title),
-        stage.tests.len(),
-        count(stage, Outcome::Failure),
-        count(stage, Outcome::Error),
-        count(stage, Outcome::Skipped)
-    );
-    let _ = writeln!(
-        xml,
-        "    <properties><property name=\"points\" value=\"{}\"/><property name=\"max\" \
-         value=\"{}\"/><property name=\"hints_used\" value=\"{}\"/></properties>",
-        stage.points, stage.max, stage.hints_used
-    );
-
-    for test in &stage.tests {
-        write_case(xml, student, lab, stage, test);
-    }
-    xml.push_str("  </testsuite>\n");
-}
-
-fn write_case(
-    xml: &mut String,
-    student: Option<&str>,
-    lab: &LabResult,
-    stage: &StageResult,
-    test: &TestResult,
-) {
-    let student_prefix = student.map_or(String::new(), |name| format!("{}.", escape(name)));
-    let _ = write!(
-        xml,
-        "    <testcase classname=\"{student_prefix}{}.s{}\" name=\"{}\" time=\"{:.3}\"",
-        escape(&lab.lab),
-        stage.stage,
-        escape(&test.name),
-        test.seconds
-    );
-
-    let element = match outcome(test.verdict) {
-        Outcome::Passed => {
-            xml.push_str("/>\n");
-            return;
+impl Outcome {
+    fn from_test(test: &TestResult) -> Outcome {
+        match test.verdict {
+            Verdict::Passed => Outcome::Passed,
+            Verdict::Failed => Outcome::Failure,
+            Verdict::Todo => Outcome::Skipped,
+            _ => Outcome::Error,
         }
-        Outcome::Failure => "failure",
-        Outcome::Error => "error",
-        Outcome::Skipped => "skipped",
-    };
-
-    let _ = write!(xml, "><{element} ");
-    if element != "skipped" {
-        let _ = write!(xml, "type=\"{}\" ", test.verdict.name());
     }
-    let _ = write!(
-        xml,
-        "message=\"{}: {}\"",
+}
+
+fn format_document(report: &Report, student: Option<&str>) -> String {
+    let mut outcomes = Vec::new();
+    let mut suites = String::new();
+    for lab in &report.labs {
+        for stage in &lab.stages {
+            outcomes.extend(stage.tests.iter().map(Outcome::from_test));
+            suites += &format_suite(&lab.lab, stage, student);
+        }
+    }
+
+    let counts = count_attributes(&outcomes);
+    format!("{XML_DECLARATION}\n<testsuites name=\"workbook\" {counts}>\n{suites}</testsuites>\n")
+}
+
+/// Formats the totals that both `<testsuites>` and `<testsuite>` carry.
+fn count_attributes(outcomes: &[Outcome]) -> String {
+    let count = |wanted| outcomes.iter().filter(|&&other| other == wanted).count();
+    format!(
+        r#"tests="{}" failures="{}" errors="{}" skipped="{}""#,
+        outcomes.len(),
+        count(Outcome::Failure),
+        count(Outcome::Error),
+        count(Outcome::Skipped)
+    )
+}
+
+fn format_suite(lab: &str, stage: &StageResult, student: Option<&str>) -> String {
+    let name = escape(&format!("{lab} {}: {}", stage.stage, stage.title));
+    let outcomes: Vec<_> = stage.tests.iter().map(Outcome::from_test).collect();
+    let counts = count_attributes(&outcomes);
+    let seconds: f64 = stage.tests.iter().map(|test| test.seconds).sum();
+    let mut xml = format!("  <testsuite name=\"{name}\" {counts} time=\"{seconds:.3}\">\n");
+
+    let properties = [
+        ("points", stage.points.to_string()),
+        ("max", stage.max.to_string()),
+        ("hints_used", stage.hints_used.to_string()),
+    ]
+    .map(|(name, value)| format!(r#"<property name="{name}" value="{value}"/>"#));
+    xml += &format!("    <properties>{}</properties>\n", properties.concat());
+
+    let class = match student {
+        Some(student) => format!("{student}.{lab}.s{}", stage.stage),
+        None => format!("{lab}.s{}", stage.stage),
+    };
+    for test in &stage.tests {
+        let attributes = format!(
+            r#"classname="{}" name="{}" time="{:.3}""#,
+            escape(&class),
+            escape(&test.name),
+            test.seconds
+        );
+        let case = format_element("testcase", &attributes, format_details(test, student));
+        xml += &format!("    {case}\n");
+    }
+    xml + "  </testsuite>\n"
+}
+
+/// Formats the element that says why a test didn't pass, or returns `None` if it did.
+fn format_details(test: &TestResult, student: Option<&str>) -> Option<String> {
+    let message = format!(
+        r#"message="{}: {}""#,
         escape(&test.invariant),
         escape(&test.message)
     );
+    let type_and_message = format!(r#"type="{}" {message}"#, test.verdict.name());
+    let (element, attributes, replay) = match Outcome::from_test(test) {
+        Outcome::Passed => return None,
+        Outcome::Failure => ("failure", type_and_message, test.replay.as_deref()),
+        Outcome::Error => ("error", type_and_message, test.replay.as_deref()),
+        Outcome::Skipped => ("skipped", message, None),
+    };
 
-    let replay = test.replay.as_deref().filter(|_| element != "skipped");
-    match (student, replay) {
-        (None, None) => xml.push_str("/>"),
-        (None, Some(replay)) => {
-            let _ = write!(xml, ">{}</{element}>", escape(replay));
-        }
-        (Some(_), replay) => {
-            let content = format!("{}\n{}", test.message, replay.unwrap_or_default());
-            let _ = write!(xml, ">{}</{element}>", escape(content.trim_end()));
-        }
+    let content = if student.is_some() {
+        // Repeat the message where GitLab displays it.
+        let text = format!("{}\n{}", test.message, replay.unwrap_or_default());
+        Some(escape(text.trim_end()))
+    } else {
+        replay.map(escape)
+    };
+    Some(format_element(element, &attributes, content))
+}
+
+/// Formats an element from parts that are already escaped.
+fn format_element(name: &str, attributes: &str, content: Option<String>) -> String {
+    match content {
+        Some(content) => format!("<{name} {attributes}>{content}</{name}>"),
+        None => format!("<{name} {attributes}/>"),
     }
-    xml.push_str("</testcase>\n");
 }
 
 /// Escapes markup, and replaces the characters that XML 1.0 doesn't allow.

@@ -103,6 +103,7 @@ impl ProgressPrinter {
         work: impl FnOnce() -> Result<Outcome, Error>,
     ) -> Result<Outcome, Error> {
         let number = self.done.get() + 1;
+        let is_reference = number == 1;
         self.done.set(number);
         let start = Instant::now();
 
@@ -112,11 +113,11 @@ impl ProgressPrinter {
 
         let outcome = work();
         let summary = match &outcome {
-            Ok(Outcome::AllPass { tests: 1 }) if number == 1 => "1 test passes".to_string(),
-            Ok(Outcome::AllPass { tests }) if number == 1 => format!("{tests} tests pass"),
+            Ok(Outcome::AllPass { tests: 1 }) if is_reference => "1 test passes".to_string(),
+            Ok(Outcome::AllPass { tests }) if is_reference => format!("{tests} tests pass"),
             Ok(Outcome::AllPass { .. }) => "not caught".to_string(),
             Ok(Outcome::Flaky { test, .. }) => format!("`{test}` is flaky"),
-            Ok(Outcome::Fails { test, .. }) if number == 1 => format!("`{test}` fails"),
+            Ok(Outcome::Fails { test, .. }) if is_reference => format!("`{test}` fails"),
             Ok(Outcome::Fails { test, .. }) => format!("`{test}` catches it"),
             Ok(Outcome::NotBuilt(_)) => "not built".to_string(),
             Err(_) => "stopped".to_string(),
@@ -124,6 +125,13 @@ impl ProgressPrinter {
         eprintln!("{summary}, {:.1} s", start.elapsed().as_secs_f64());
         outcome
     }
+}
+
+/// Which code the learner's tests are running on.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Code {
+    Reference,
+    Buggy,
 }
 
 /// How the learner's tests did on one copy of the code.
@@ -144,6 +152,7 @@ enum Outcome {
 }
 
 struct Failure {
+    verdict: Verdict,
     message: String,
     /// The file and line, relative to the workbook's root.
     location: Option<String>,
@@ -174,7 +183,7 @@ impl<'a> Grader<'a> {
                 let patched = assigned.iter().map(|bug| scratch.patched(&bug.patch));
                 let sources = once(Ok(scratch.reference().clone())).chain(patched);
                 let prepared = Copies::new(scratch, sources, Box::new(build))?;
-                let outcome = run(prepared.program(0)?, false);
+                let outcome = run(prepared.program(0)?, Code::Reference);
                 copies = Some(prepared);
                 outcome
             })?
@@ -236,7 +245,7 @@ impl<'a> Grader<'a> {
         };
         let outcome = self
             .progress
-            .step(&bug.id, || run(copies.program(copy)?, true))?;
+            .step(&bug.id, || run(copies.program(copy)?, Code::Buggy))?;
 
         Ok(match outcome {
             Outcome::AllPass { .. } => (
@@ -266,7 +275,7 @@ fn build(package: &Package) -> Result<Built, Error> {
 }
 
 /// Runs the tests of `program` until one of them decides the outcome.
-fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outcome, Error> {
+fn run(program: Result<(Package, Built), String>, code: Code) -> Result<Outcome, Error> {
     let (package, built) = match program {
         Ok(program) => program,
         Err(reason) => return Ok(Outcome::NotBuilt(reason)),
@@ -278,11 +287,13 @@ fn run(program: Result<(Package, Built), String>, has_bug: bool) -> Result<Outco
     let names = testing::test_names(program, &package.dir, &NO_CANCEL)?;
     let mut flaky = None;
     for test in &names {
-        let run_one = || run_one(&package, program, test, has_bug);
-        match repeat(test, has_bug, run_one)? {
+        let run_one = || run_one(&package, program, test, code);
+        match repeat(test, code, run_one)? {
             Outcome::AllPass { .. } => {}
             // Another test may still catch the bug every time.
-            outcome @ Outcome::Flaky { .. } if has_bug => flaky = flaky.or(Some(outcome)),
+            outcome @ Outcome::Flaky { .. } if code == Code::Buggy => {
+                flaky = flaky.or(Some(outcome))
+            }
             outcome => return Ok(outcome),
         }
     }
@@ -296,18 +307,20 @@ const RUNS_PER_TEST: usize = 5;
 /// test doesn't catch it.
 fn repeat(
     test: &str,
-    has_bug: bool,
-    run_one: impl Fn() -> Result<Option<(Verdict, Failure)>, Error>,
+    code: Code,
+    run_one: impl Fn() -> Result<Option<Failure>, Error>,
 ) -> Result<Outcome, Error> {
     let mut passed = false;
     let mut first_failure = None;
     for _ in 0..RUNS_PER_TEST {
         match run_one()? {
-            None if has_bug && first_failure.is_none() => break,
+            None if code == Code::Buggy && first_failure.is_none() => break,
             None => passed = true,
             // A timeout uses up the whole time limit, so don't keep repeating it.
-            Some((Verdict::Timeout, _)) if first_failure.is_some() => break,
-            Some((_, failure)) => {
+            Some(failure) if failure.verdict == Verdict::Timeout && first_failure.is_some() => {
+                break;
+            }
+            Some(failure) => {
                 first_failure.get_or_insert(failure);
             }
         }
@@ -329,8 +342,8 @@ fn run_one(
     package: &Package,
     program: &Path,
     test: &str,
-    has_bug: bool,
-) -> Result<Option<(Verdict, Failure)>, Error> {
+    code: Code,
+) -> Result<Option<Failure>, Error> {
     let process = TestProcess {
         program,
         package_dir: &package.dir,
@@ -351,13 +364,14 @@ fn run_one(
             .to_string()
     };
     let failure = Failure {
+        verdict,
         message,
         location: evidence.location().map(relative_to_root),
     };
 
     // A search that ran out of budget hasn't caught the bug.
-    let is_inconclusive = has_bug && verdict == Verdict::Unknown;
-    Ok((verdict != Verdict::Passed && !is_inconclusive).then_some((verdict, failure)))
+    let is_inconclusive = code == Code::Buggy && verdict == Verdict::Unknown;
+    Ok((verdict != Verdict::Passed && !is_inconclusive).then_some(failure))
 }
 
 /// Runs `cargo lab test LAB --mine`, and returns true if every bug was caught.

@@ -7,6 +7,7 @@ use crate::console;
 use crate::limits::Enforced;
 use crate::report::costs;
 use crate::report::readable::{is_code, without_codes, wrap_to_terminal};
+use crate::run::regressions::fault_count;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
 use lab::wrap::{self, indented};
@@ -27,11 +28,17 @@ const MAX_PRINTED_CHARS: usize = 4_000;
 /// The indentation of the text below a test's name.
 pub const MARGIN: &str = "                ";
 
-/// The debugger's steps are indented less, because they need more room.
-const STEPS_MARGIN: &str = "    ";
+/// The indentation of text that needs more room, such as the debugger's steps.
+const NARROW_MARGIN: &str = "    ";
 
 /// Separates a test's name from the note next to it.
 const GAP: &str = "   ";
+
+/// The width of the column that says `ok` or `FAILED`.
+const LABEL_WIDTH: usize = 10;
+
+/// Any less of a test's name would be hard to recognize.
+const MIN_TRUNCATED_NAME_WIDTH: usize = 16;
 
 const MAX_FRAMES: usize = 10;
 
@@ -59,9 +66,9 @@ fn max_name_width(note: &str) -> usize {
 /// Formats a stage that has no failures, without anything that the learner's code printed.
 pub fn overview(result: &StageResult) -> String {
     let width = name_width(result);
-    let mut text = stars(result, width);
+    let mut text = format_star_tests(result, width);
     for test in &result.tests {
-        text += &test_row(test, width, &side_note(test));
+        text += &format_test_row(test, width, &side_note(test));
         text += &costs::table(&test.costs, result.earns_stars());
         text += &indented(MARGIN, &remarks(test));
     }
@@ -71,15 +78,9 @@ pub fn overview(result: &StageResult) -> String {
 /// Formats every test of a stage in full.
 pub fn stage(lab: &str, result: &StageResult) -> String {
     let mut text = heading(lab, result) + "\n";
-    if let [first, others @ ..] = &result.tests[..]
-        && first.verdict == Verdict::NotBuilt
-        && others
-            .iter()
-            .all(|test| test.skipped_for_same_reason(first))
-        && !first.is_own()
-    {
+    if let Some(error) = shared_build_error(&result.tests) {
         // The names of the tests would push the compiler's message off the screen.
-        return text + &wrap_to_terminal(&indented("    ", &first.message));
+        return text + &wrap_indented(NARROW_MARGIN, error);
     }
 
     let width = name_width(result);
@@ -89,7 +90,7 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     };
     let mut hidden_outputs = 0;
     for (index, test) in result.tests.iter().enumerate() {
-        text += &entry_without_repeats(&result.tests, index, width);
+        text += &format_entry(&result.tests, index, width);
         text += &costs::table(&test.costs, result.earns_stars());
         if has_failed(test) {
             continue;
@@ -99,12 +100,12 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
         if !test.output.printed.is_empty() {
             let max_lines = lines_per_test.min(lines_left);
             hidden_outputs += usize::from(lines_left == 0);
-            text += &last_lines(test, max_lines);
+            text += &format_output_tail(test, max_lines);
             lines_left -= test.output.printed.lines().count().min(max_lines);
         }
     }
 
-    text += &stars(result, width);
+    text += &format_star_tests(result, width);
     let command = format!("cargo lab test {lab} {}", result.stage);
     if hidden_outputs > 0 {
         let tests = style::count(hidden_outputs, "more test");
@@ -115,15 +116,25 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
     text
 }
 
+/// Returns the build error, if the same one kept all of these graded tests from running.
+fn shared_build_error(tests: &[TestResult]) -> Option<&str> {
+    let (first, others) = tests.split_first()?;
+    let is_build_error = first.verdict == Verdict::NotBuilt && !first.is_own();
+    let is_shared = others
+        .iter()
+        .all(|test| test.skipped_for_same_reason(first));
+    (is_build_error && is_shared).then_some(&first.message)
+}
+
 /// Formats the test at `index`, leaving out its details if another test shows the same ones.
-fn entry_without_repeats(tests: &[TestResult], index: usize, width: usize) -> String {
+fn format_entry(tests: &[TestResult], index: usize, width: usize) -> String {
     let test = &tests[index];
     // If consecutive tests didn't run for the same reason, it's shown below the last of them.
     if tests
         .get(index + 1)
         .is_some_and(|next| test.skipped_for_same_reason(next))
     {
-        return test_row(test, width, &side_note(test));
+        return format_test_row(test, width, &side_note(test));
     }
 
     let same_failure = tests[..index].iter().find(|earlier| {
@@ -133,9 +144,9 @@ fn entry_without_repeats(tests: &[TestResult], index: usize, width: usize) -> St
     });
     match same_failure {
         Some(first) if test.explanation.is_none() => {
-            test_row(test, width, &format!("like {}", first.display_name()))
+            format_test_row(test, width, &format!("like {}", first.display_name()))
         }
-        _ => row_with_details(test, width),
+        _ => format_row_with_details(test, width),
     }
 }
 
@@ -146,22 +157,22 @@ fn is_same_failure(a: &TestResult, b: &TestResult) -> bool {
     a.verdict == b.verdict && (is_same_panic || a.message == b.message)
 }
 
-/// Formats the stage's star tests.
-fn stars(result: &StageResult, width: usize) -> String {
+/// Formats the stage's bonus tests, which earn a star instead of points.
+fn format_star_tests(result: &StageResult, width: usize) -> String {
     let mut text = String::new();
     for test in &result.stars {
-        let word = if test.verdict == Verdict::Passed {
+        let label = if test.verdict == Verdict::Passed {
             "★"
         } else {
             "no star"
         };
-        text += &format_row(test, (Color::Yellow, word), width, &side_note(test));
-        text += &failure_details(test);
+        text += &format_row(test, Color::Yellow, label, width, &side_note(test));
+        text += &format_failure_details(test);
     }
     if result.stars.iter().any(has_failed) {
         text += &wrap_to_terminal(
             "    Star tests go beyond what the chapter promises. Failing one doesn't cost \
-                      any points.\n",
+             any points.\n",
         );
     }
     text
@@ -192,7 +203,7 @@ pub fn summary(result: &StageResult) -> String {
     let failed = total - passed - todo - not_built - untried;
 
     let mut parts = Vec::new();
-    for (count, word) in [
+    for (count, label) in [
         (passed, "passed"),
         (failed, "failed"),
         (todo, "to do"),
@@ -200,7 +211,7 @@ pub fn summary(result: &StageResult) -> String {
         (untried, "not tried"),
     ] {
         if count > 0 {
-            parts.push(format!("{count} {word}"));
+            parts.push(format!("{count} {label}"));
         }
     }
     let noun = if total == 1 { "test" } else { "tests" };
@@ -209,29 +220,32 @@ pub fn summary(result: &StageResult) -> String {
 
 /// Formats a single test, without its stage.
 pub fn single_test(result: &TestResult) -> String {
-    row_with_details(result, 0) + &costs::table(&result.costs, false)
+    format_row_with_details(result, 0) + &costs::table(&result.costs, false)
 }
 
-fn test_row(test: &TestResult, width: usize, note: &str) -> String {
+fn format_test_row(test: &TestResult, width: usize, note: &str) -> String {
     let color = match test.verdict {
         _ if test.untried => Color::Yellow,
         Verdict::Passed => Color::Green,
         Verdict::Todo | Verdict::NotBuilt => Color::Yellow,
         _ => Color::Red,
     };
-    format_row(test, (color, test.label()), width, note)
+    format_row(test, color, test.label(), width, note)
 }
 
-fn format_row(test: &TestResult, (color, word): (Color, &str), width: usize, note: &str) -> String {
-    let word = paint(color, &format!("{word:<10}"));
+/// Formats the label, the test's name padded to `width`, and the note.
+fn format_row(test: &TestResult, color: Color, label: &str, width: usize, note: &str) -> String {
+    let label = paint(color, &format!("{label:<LABEL_WIDTH$}"));
     let room = max_name_width(note);
     let name = match test.verdict {
-        // Keep a to-do on one line, unless too little of the name would be left to recognize it.
-        Verdict::Todo if room >= MARGIN.len() => console::truncate(&test.display_name(), room),
+        // Try to keep a to-do on one line.
+        Verdict::Todo if room >= MIN_TRUNCATED_NAME_WIDTH => {
+            console::truncate(&test.display_name(), room)
+        }
         _ => test.display_name(),
     };
     let width = width.min(room);
-    let line = format!("    {word}  {name:<width$}{GAP}{note}");
+    let line = format!("    {label}  {name:<width$}{GAP}{note}");
     wrap_to_terminal(&format!("{}\n", line.trim_end()))
 }
 
@@ -246,23 +260,27 @@ fn side_note(test: &TestResult) -> String {
     }
 }
 
-fn row_with_details(test: &TestResult, width: usize) -> String {
-    test_row(test, width, &side_note(test)) + &failure_details(test)
+fn format_row_with_details(test: &TestResult, width: usize) -> String {
+    format_test_row(test, width, &side_note(test)) + &format_failure_details(test)
 }
 
-fn failure_details(test: &TestResult) -> String {
-    let mut text = String::new();
-    if has_failed(test) {
-        text += &wrap_to_terminal(&indented(MARGIN, &verdict(test)));
-        text += &wrap_to_terminal(&indented(MARGIN, &backtrace(test)));
-        if let Some(explanation) = &test.explanation {
-            text += &wrap_to_terminal(&indented(STEPS_MARGIN, &explanation.look_at));
-            text += &wrap_to_terminal(&indented(STEPS_MARGIN, &explanation.context));
-        }
-        text += &wrap_to_terminal(&indented(MARGIN, &how_to_replay(test).unwrap_or_default()));
-        text.push_str(&printed(test));
+fn format_failure_details(test: &TestResult) -> String {
+    if !has_failed(test) {
+        return String::new();
     }
-    text
+
+    let mut text = wrap_indented(MARGIN, &verdict(test));
+    text += &wrap_indented(MARGIN, &backtrace(test));
+    if let Some(explanation) = &test.explanation {
+        text += &wrap_indented(NARROW_MARGIN, &explanation.look_at);
+        text += &wrap_indented(NARROW_MARGIN, &explanation.context);
+    }
+    text += &wrap_indented(MARGIN, &how_to_replay(test));
+    text + &printed(test)
+}
+
+fn wrap_indented(margin: &str, text: &str) -> String {
+    wrap_to_terminal(&indented(margin, text))
 }
 
 /// Returns the name of the violated invariant, or an empty string if we only know its code.
@@ -287,9 +305,11 @@ pub fn failure_message(test: &TestResult) -> String {
         Some((_, message)) => without_codes(message),
         None => without_codes(&test.message),
     };
-    match invariant(test) {
-        name if message.starts_with(&name) => message,
-        name => format!("{name}: {message}"),
+    let name = invariant(test);
+    if message.starts_with(&name) {
+        message
+    } else {
+        format!("{name}: {message}")
     }
 }
 
@@ -315,16 +335,14 @@ pub fn verdict(test: &TestResult) -> String {
     message
 }
 
-fn how_to_replay(test: &TestResult) -> Option<String> {
+/// Returns a line such as `seed 7, reduced to 1 fault from 9 · cargo lab replay …`. Either half may
+/// be missing.
+fn how_to_replay(test: &TestResult) -> String {
     let mut parts = Vec::new();
     // A multiline message already lists its faults, and they don't matter for nondeterminism.
     let omit_seed = test.message.contains('\n') || test.invariant.ends_with("determinism");
-    if let Some(seed) = test.seed.filter(|_| !omit_seed) {
-        // These keys only say what the clients request, and when.
-        let is_fault =
-            |key: &&String| !matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));
-        let remaining = test.kept.iter().filter(is_fault);
-        parts.push(match (test.faults, remaining.count()) {
+    if !omit_seed && let Some(seed) = test.seed {
+        parts.push(match (test.faults, fault_count(test)) {
             (Some(_), 0) => format!("seed {seed}, fails even without faults"),
             (Some(original), remaining) => {
                 format!(
@@ -340,7 +358,7 @@ fn how_to_replay(test: &TestResult) -> Option<String> {
     if let Some(command) = &test.replay {
         parts.push(command.replace(&test.name, &test.display_name()));
     }
-    (!parts.is_empty()).then(|| parts.join(" · "))
+    parts.join(" · ")
 }
 
 /// Returns the extra output from the test itself. It's omitted for a to-do, because the steps that
@@ -374,10 +392,10 @@ pub fn printed(test: &TestResult) -> String {
         Verdict::Resource | Verdict::Timeout => MAX_BRIEF_LINES_PER_TEST,
         _ => MAX_OUTPUT_LINES,
     };
-    indented(MARGIN, &remarks(test)) + &last_lines(test, max_lines)
+    indented(MARGIN, &remarks(test)) + &format_output_tail(test, max_lines)
 }
 
-fn last_lines(test: &TestResult, max_lines: usize) -> String {
+fn format_output_tail(test: &TestResult, max_lines: usize) -> String {
     let lines: Vec<&str> = test.output.printed.lines().collect();
     if lines.is_empty() || max_lines == 0 {
         return String::new();

@@ -8,6 +8,10 @@ use lab::style;
 use std::fs;
 use std::path::Path;
 
+const MIN_KEY_BYTES: usize = 8;
+const ID_HEX_DIGITS: usize = 12;
+const KEY_HEX_DIGITS: usize = 16;
+
 pub struct SeedKey {
     id: String,
     value: Option<String>,
@@ -26,9 +30,10 @@ impl SeedKey {
     pub fn read(path: &Path) -> Result<SeedKey, Error> {
         let bytes = fs::read(path).map_err(Error::file("read", path))?;
         let content = normalize(&bytes);
-        if content.len() < 8 {
+        if content.len() < MIN_KEY_BYTES {
             return Err(Error::Usage(format!(
-                "{} contains {}, but a seed key needs at least 8 (ideally 32 random bytes)",
+                "{} contains {}, but a seed key needs at least {MIN_KEY_BYTES} (ideally 32 random \
+                 bytes)",
                 path.display(),
                 style::count(content.len(), "byte")
             )));
@@ -39,8 +44,8 @@ impl SeedKey {
     fn from_content(content: &[u8]) -> SeedKey {
         // The hashes are separate, so that nobody can derive the key from the ID.
         SeedKey {
-            id: digest(b"id", content)[..12].to_string(),
-            value: Some(digest(b"key", content)[..16].to_string()),
+            id: digest(b"id", content)[..ID_HEX_DIGITS].to_string(),
+            value: Some(digest(b"key", content)[..KEY_HEX_DIGITS].to_string()),
         }
     }
 
@@ -58,7 +63,8 @@ impl SeedKey {
 /// byte order mark, UTF-16, carriage returns, blank lines and trailing spaces.
 fn normalize(bytes: &[u8]) -> Vec<u8> {
     let decode_utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units: Vec<u16> = rest.as_chunks().0.iter().copied().map(unit).collect();
+        let (pairs, _) = rest.as_chunks();
+        let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
         // Random bytes can happen to start with a byte order mark.
         String::from_utf16(&units)
             .ok()

@@ -6,7 +6,7 @@
 //! process ended.
 
 use crate::exec::capture::ProcessOutput;
-use crate::exec::process::{self, End};
+use crate::exec::process::{self, End, PANIC_EXIT_CODE, SIGKILL};
 use crate::protocol::{self, Record};
 use crate::workbook::verdict::{Verdict, machine};
 use lab::error::Error;
@@ -68,11 +68,11 @@ pub fn judge(process: &ProcessOutput, record: Option<&Record>) -> (Verdict, Stri
         ),
         (End::MemoryLimit, _) => (Verdict::Resource, "used too much memory".into()),
         (End::Cancelled, _) => (Verdict::Unknown, "stopped before it finished".into()),
-        (End::Signalled(9), _) => (Verdict::Crashed, machine::KILLED.into()),
+        (End::Signalled(SIGKILL), _) => (Verdict::Crashed, machine::KILLED.into()),
         (End::Signalled(signal), _) => judge_signal(signal, &process.output),
         (End::Exited(code), Some(record)) => judge_record(record, code),
         // Rust's test harness prints this after a panic, but not if the code calls `exit(101)`.
-        (End::Exited(101), None) if process.output.contains("test result: FAILED") => {
+        (End::Exited(PANIC_EXIT_CODE), None) if process.output.contains("test result: FAILED") => {
             (Verdict::Panicked, panic_message(&process.output))
         }
         (End::Exited(code), None) => (

@@ -102,7 +102,7 @@ impl TestProcess<'_> {
         let nonce = temporary::random_hex();
         channel::prepare(&report, &nonce)?;
 
-        let ran = capture::run(self.program, limits, cancel, |command| {
+        let process = capture::run(self.program, limits, cancel, |command| {
             test_dir.configure(command, self.package_dir);
             command
                 .args(["--exact", &name, "--nocapture", "--test-threads=1"])
@@ -121,7 +121,7 @@ impl TestProcess<'_> {
 
         let record = channel::read(&report, &nonce, self.test);
         Ok(Evidence {
-            process: ran,
+            process,
             record,
             name,
             lab: self.lab.to_string(),

@@ -117,18 +117,29 @@ pub fn best_failure(results: &[StageResult]) -> Option<(u32, &TestResult)> {
         })
 }
 
-/// Returns a sort key that puts simpler failures first.
-///
-/// An exceeded budget comes last, because it's often caused by a broken invariant. Runs that are
-/// too long to explain come just before that. A script lists no faults or events, so it's first.
-fn complexity(test: &TestResult) -> (bool, bool, usize, Option<usize>) {
-    let is_long = test.events.is_some_and(|events| events > MAX_EVENTS);
-    // Let runs without faults tie, so that the first test wins. A later test's title would suggest
-    // that faults are to blame.
-    let events = test
-        .events
-        .map(|events| if fault_count(test) == 0 { 0 } else { events });
-    (!test.costs.is_empty(), is_long, fault_count(test), events)
+/// A sort key that puts simpler failures first, by comparing these fields in order. A scripted test
+/// lists no faults or events, so it comes before a random run.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Complexity {
+    /// A test with a budget comes last, because a broken invariant often makes it fail too.
+    has_costs: bool,
+    is_too_long_to_explain: bool,
+    faults: usize,
+    events: Option<usize>,
+}
+
+fn complexity(test: &TestResult) -> Complexity {
+    let faults = fault_count(test);
+    Complexity {
+        has_costs: !test.costs.is_empty(),
+        is_too_long_to_explain: test.events.is_some_and(|events| events > MAX_EVENTS),
+        faults,
+        // Let runs without faults tie, so that the first test wins. A later test's title would
+        // suggest that faults are to blame.
+        events: test
+            .events
+            .map(|events| if faults == 0 { 0 } else { events }),
+    }
 }
 
 /// Counts the faults that a failure needs, ignoring the keys that only select operations.
@@ -163,7 +174,11 @@ pub fn record(
         code,
     };
     write(&last_failure_path(workbook), &failure)?;
+    save_seeds(workbook, lab, results)
+}
 
+/// Saves the seed of each test that found a bug. The caller must hold the lock.
+fn save_seeds(workbook: &Workbook, lab: &str, results: &[StageResult]) -> Result<(), Error> {
     let seeded: Vec<&TestResult> = results
         .iter()
         .flat_map(StageResult::all)
@@ -317,7 +332,7 @@ mod tests {
             test("open", Verdict::Todo),
             test("typo", Verdict::NotBuilt),
         ];
-        let last = |tests: &[TestResult]| {
+        let best = |tests: &[TestResult]| {
             let stage = StageResult {
                 stars: Vec::new(),
                 stage: 2,
@@ -329,10 +344,10 @@ mod tests {
             };
             best_failure(&[stage]).map(|(stage, test)| (stage, test.name.clone()))
         };
-        assert_eq!(last(&tests), None);
+        assert_eq!(best(&tests), None);
         for (name, verdict) in [("endless", Verdict::Timeout), ("wrong", Verdict::Failed)] {
             tests.push(test(name, verdict));
-            assert_eq!(last(&tests), Some((2, name.to_string())));
+            assert_eq!(best(&tests), Some((2, name.to_string())));
         }
         for (name, kept) in [
             ("seeded", "drop:a drop:b"),
@@ -343,7 +358,7 @@ mod tests {
                 kept: kept.split(' ').map(String::from).collect(),
                 ..replayed.clone()
             });
-            assert_eq!(last(&tests), Some((2, name.to_string())));
+            assert_eq!(best(&tests), Some((2, name.to_string())));
         }
     }
 }

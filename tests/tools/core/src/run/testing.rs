@@ -132,14 +132,7 @@ pub fn run_own(
         settings,
         cancel: &no_cancel,
     };
-    runner
-        .run_one(
-            program,
-            "",
-            (&test, Points::default()),
-            Evidence::own_verdict,
-        )
-        .map(Some)
+    runner.run_ungraded(program, &test).map(Some)
 }
 
 /// Runs the unit tests in `program`, the library's test executable, except those with `#[ignore]`.
@@ -159,8 +152,7 @@ pub fn run_unit_tests(
     let ignored = list_tests(program, &["--ignored"], &package.dir, cancel)?;
     let mut results = Vec::new();
     for name in test_names(program, &package.dir, cancel)?.difference(&ignored) {
-        let test = (&Test::own(name), Points::default());
-        let mut result = runner.run_one(program, "", test, Evidence::own_verdict)?;
+        let mut result = runner.run_ungraded(program, &Test::own(name))?;
         // `cargo lab replay` can't find a library's unit tests.
         result.replay = None;
         results.push(result);
@@ -176,13 +168,19 @@ struct StageRunner<'a> {
 }
 
 impl StageRunner<'_> {
+    /// Runs a test that no manifest lists. Its name is its full path in `program`.
+    fn run_ungraded(&self, program: &Path, test: &Test) -> Result<TestResult, Error> {
+        self.run_one(program, "", test, Points::default(), Evidence::own_verdict)
+    }
+
     /// Runs `test` once, and awards `max` points if `judge` says that it passed. `module` is the
     /// prefix of its path in `program`, which is either empty or ends in `::`.
     fn run_one(
         &self,
         program: &Path,
         module: &str,
-        (test, max): (&Test, Points),
+        test: &Test,
+        max: Points,
         judge: fn(&Evidence) -> (Verdict, String),
     ) -> Result<TestResult, Error> {
         let limits = match self.settings.seeds {

@@ -94,7 +94,7 @@ pub fn lend(sources: &Sources, originals: &Originals<'_>, own: &[String]) -> Sou
         let mut updated = text.clone();
         // Work backward, so that the offsets of the earlier tasks stay valid.
         for task in skeleton::tasks(text).unwrap_or_default().iter().rev() {
-            let range = task.body.0..task.body.1;
+            let range = body_range(task);
             let body = &text[range.clone()];
             if own.contains(&task.label) {
                 if let Some(mark) = marks(body).next() {
@@ -176,11 +176,16 @@ pub fn take_back(sources: &Sources, originals: &Originals<'_>) -> Result<TakenBa
     Ok(taken)
 }
 
+fn body_range(task: &Task) -> Range<usize> {
+    let (start, end) = task.body;
+    start..end
+}
+
 /// Finds the function in `other` that corresponds to `task` in `text`, and returns its body. The
 /// signatures have to match, because our body uses our parameter names.
 fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str> {
     fn signature<'t>(text: &'t str, task: &Task) -> Vec<&'t str> {
-        let before = &text[..task.body.0];
+        let before = &text[..body_range(task).start];
         let mut words = words(&before[before.rfind("fn ").unwrap_or_default()..]);
         words.retain(|word| *word != ",");
         words
@@ -190,7 +195,7 @@ fn matching_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str>
     let matching = tasks.iter().find(|candidate| {
         candidate.label == task.label && signature(other, candidate) == signature(text, task)
     })?;
-    Some(&other[matching.body.0..matching.body.1])
+    Some(&other[body_range(matching)])
 }
 
 /// Returns the body of each function that belongs to `task`.
@@ -202,7 +207,7 @@ fn bodies<'s>(sources: &'s Sources, task: &str) -> Vec<&'s str> {
                 .unwrap_or_default()
                 .into_iter()
                 .filter(|function| function.label == task)
-                .map(|function| &text[function.body.0..function.body.1]),
+                .map(|function| &text[body_range(&function)]),
         );
     }
     bodies

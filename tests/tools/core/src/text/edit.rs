@@ -31,6 +31,13 @@ impl Mark {
     }
 }
 
+/// Splits a diff's lines into runs, each of which is either all context or one change.
+pub(super) fn split_into_runs<'a, 'l>(
+    lines: &'a [(Mark, &'l str)],
+) -> impl Iterator<Item = &'a [(Mark, &'l str)]> {
+    lines.chunk_by(|(a, _), (b, _)| (*a == Mark::Kept) == (*b == Mark::Kept))
+}
+
 /// A run of consecutive lines from a diff.
 #[derive(Debug, Default)]
 pub struct Edit {
@@ -60,8 +67,7 @@ impl Edit {
         let lines: Vec<(Mark, &str)> = lines.into_iter().collect();
         let mut edit = Edit::default();
         let mut start = 0;
-        // Each run is either all context, or one change.
-        for run in lines.chunk_by(|a, b| (a.0 == Mark::Kept) == (b.0 == Mark::Kept)) {
+        for run in split_into_runs(&lines) {
             let marked = |mark: Mark| -> Vec<&str> {
                 run.iter()
                     .filter(|(kind, _)| *kind == mark)
@@ -70,11 +76,11 @@ impl Edit {
             };
 
             let first = edit.old.len();
-            if run[0].0 == Mark::Kept {
+            if let [(Mark::Kept, _), ..] = run {
                 edit.push_old_lines(&marked(Mark::Kept));
             } else {
                 edit.push_old_lines(&marked(Mark::Removed));
-                let is_old = |line: &&(Mark, &str)| line.0 != Mark::Added;
+                let is_old = |(mark, _): &&(Mark, &str)| *mark != Mark::Added;
                 let (before, rest) = lines.split_at(start);
                 let gap_above = before
                     .iter()
@@ -212,11 +218,16 @@ impl<'s> Tokens<'s> {
             .saturating_sub(1)
     }
 
+    /// Returns the offset at which the token before `token` ends, or 0 if there isn't one.
+    fn end_of_previous(&self, token: usize) -> usize {
+        token
+            .checked_sub(1)
+            .map_or(0, |before| self.ranges[before].end)
+    }
+
     /// Returns the first line after the end of the token before `token`.
     fn line_after_previous(&self, token: usize) -> usize {
-        let end = token
-            .checked_sub(1)
-            .map_or(0, |before| self.ranges[before].end);
+        let end = self.end_of_previous(token);
         self.line_starts.partition_point(|line| *line < end)
     }
 
@@ -227,9 +238,7 @@ impl<'s> Tokens<'s> {
             Some([only]) => only.clone(),
             Some([from, .., to]) => from.start..to.end,
             _ => {
-                let end = first
-                    .checked_sub(1)
-                    .map_or(0, |before| self.ranges[before].end);
+                let end = self.end_of_previous(first);
                 end..end
             }
         }

@@ -5,7 +5,7 @@
 //! we ignore comments and formatting, and then the code has to match exactly once.
 //! [`Patch::matches_exactly`] tells whether a diff still matches without that fallback.
 
-use crate::text::edit::{Edit, Mark, Tokens};
+use crate::text::edit::{Edit, Mark, Tokens, split_into_runs};
 use lab::skeleton::Sources;
 use std::path::{Path, PathBuf};
 
@@ -160,12 +160,10 @@ fn parse_hunk(lines: &[&str], header: usize) -> Result<(Hunk, usize), (usize, St
             .map(|(_, code)| code.to_string())
             .collect()
     };
-    let changed_lines = marked
-        .chunk_by(|a, b| (a.0 == Mark::Kept) == (b.0 == Mark::Kept))
-        .map(|run| {
-            let count = |mark| run.iter().filter(|line| line.0 == mark).count();
-            std::cmp::max(count(Mark::Removed), count(Mark::Added))
-        });
+    let changed_lines = split_into_runs(&marked).map(|run| {
+        let count = |wanted| run.iter().filter(|(mark, _)| *mark == wanted).count();
+        std::cmp::max(count(Mark::Removed), count(Mark::Added))
+    });
     let hunk = Hunk {
         line: line.saturating_sub(1),
         old: without(Mark::Added),
@@ -265,14 +263,14 @@ mod tests {
             apply(&patch, text).unwrap(),
             "one\ntwo // 2\n// 2.5\nTHREE\nfour\n"
         );
-        let is_true = |text: &str| {
+        let matches_exactly = |text: &str| {
             let sources = Sources::from([(PathBuf::from("src/lib.rs"), text.to_string())]);
             Patch::parse(DIFF, "solutions/toy")
                 .unwrap()
                 .matches_exactly(&sources)
         };
-        assert!(is_true("0\n1\ntwo\nthree\nfour\n"));
-        assert!(!is_true(text));
+        assert!(matches_exactly("0\n1\ntwo\nthree\nfour\n"));
+        assert!(!matches_exactly(text));
     }
 
     #[test]

@@ -54,8 +54,12 @@ impl File {
         while let Some((_, word)) = words.next_if(|(_, next)| next != ";") {
             match word.as_str() {
                 "{" => open_braces.push(std::mem::take(&mut prefix)),
-                "}" => drop(open_braces.pop()),
-                "*" => drop(self.globs.insert(open_braces.concat() + &prefix)),
+                "}" => {
+                    open_braces.pop();
+                }
+                "*" => {
+                    self.globs.insert(open_braces.concat() + &prefix);
+                }
                 "," => prefix.clear(),
                 _ if word.ends_with("::") => prefix = word,
                 _ => {

@@ -39,11 +39,10 @@ impl Assignments {
     }
 
     fn add_earlier(&mut self, lab: &str, stages: StageSet) {
-        let merged = self
-            .earlier
-            .remove(lab)
-            .into_iter()
-            .fold(stages, StageSet::union);
+        let merged = match self.earlier.remove(lab) {
+            Some(earlier) => stages.union(earlier),
+            None => stages,
+        };
         self.earlier.insert(lab.to_string(), merged);
     }
 
@@ -61,11 +60,8 @@ impl Assignments {
     /// Returns the label to show next to a stage in the list of stages, if it needs one.
     pub fn label(&self, lab: &str, stage: u32) -> Option<&'static str> {
         if self.current.get(lab)?.contains(stage) {
-            return self
-                .due
-                .as_ref()
-                .filter(|due| due.lab == lab)
-                .map(|_| "due now");
+            let is_due = self.due.as_ref().is_some_and(|due| due.lab == lab);
+            return is_due.then_some("due now");
         }
 
         let was_assigned = self

@@ -80,11 +80,17 @@ impl Variant {
 struct Page<'t> {
     file: &'t Path,
     text: &'t str,
-    /// The line number, key and value of each entry.
-    front_matter: Vec<(usize, &'t str, &'t str)>,
+    front_matter: Vec<Field<'t>>,
     diff: String,
     /// The line number of the diff's opening fence.
     diff_line: usize,
+}
+
+/// A `key: value` line in a page's front matter.
+struct Field<'t> {
+    line: usize,
+    key: &'t str,
+    value: &'t str,
 }
 
 /// Reads all of a lab's bugs in natural order. `graded` is the directory of its graded tests.
@@ -217,14 +223,14 @@ impl<'t> Page<'t> {
         };
 
         let mut lines = text.lines().enumerate().peekable();
-        if lines.peek().is_some_and(|(_, line)| *line == "---") {
-            let _ = lines.next();
+        if lines.next_if(|(_, line)| *line == "---").is_some() {
             for (index, line) in lines.by_ref().take_while(|(_, line)| *line != "---") {
                 match line.split_once(':') {
-                    Some((key, value)) => {
-                        page.front_matter
-                            .push((index + 1, key.trim(), value.trim()))
-                    }
+                    Some((key, value)) => page.front_matter.push(Field {
+                        line: index + 1,
+                        key: key.trim(),
+                        value: value.trim(),
+                    }),
                     None if line.trim().is_empty() => {}
                     None => return Err(page.error(index + 1, "expected `key: value`")),
                 }
@@ -260,21 +266,22 @@ impl<'t> Page<'t> {
             return Err(self.error(self.diff_line, &message));
         }
 
-        let (line, stage) = self.stage("stage", lab)?;
+        let stage = self.stage("stage", lab)?;
         let mine = match self.value("mine") {
             None | Some("false") => false,
             Some("true") => true,
             Some(other) => {
+                let line = self.required("stage")?.line;
                 return Err(self.error(line, &format!("mine: `{other}` is neither true nor false")));
             }
         };
 
         Ok(Bug {
-            id: self.required("id")?.1.to_string(),
+            id: self.required("id")?.value.to_string(),
             name: self.value("name").map(str::to_string),
             stage,
-            invariant: self.required("invariant")?.1.to_string(),
-            title: self.required("title")?.1.to_string(),
+            invariant: self.required("invariant")?.value.to_string(),
+            title: self.required("title")?.value.to_string(),
             story: self.story(),
             mine,
             test: self.value("test").map(str::to_string),
@@ -292,18 +299,18 @@ impl<'t> Page<'t> {
         lines.join("\n").trim().to_string()
     }
 
-    /// Parses the value of `key` as a stage. Returns its line number and the stage's number.
-    fn stage(&self, key: &str, lab: &Lab) -> Result<(usize, u32), Error> {
-        let (line, stage) = self.required(key)?;
-        match stage.parse() {
-            Ok(number) if lab.stage(number).is_some() => Ok((line, number)),
-            _ => Err(self.error(line, &format!("the lab has no stage `{stage}`"))),
+    /// Parses the value of `key` as the number of one of the lab's stages.
+    fn stage(&self, key: &str, lab: &Lab) -> Result<u32, Error> {
+        let Field { line, value, .. } = *self.required(key)?;
+        match value.parse() {
+            Ok(number) if lab.stage(number).is_some() => Ok(number),
+            _ => Err(self.error(line, &format!("the lab has no stage `{value}`"))),
         }
     }
 
     fn last_stage(&self, lab: &Lab) -> Result<Option<u32>, Error> {
         match self.value("last_stage") {
-            Some(_) => Ok(Some(self.stage("last_stage", lab)?.1)),
+            Some(_) => self.stage("last_stage", lab).map(Some),
             None => Ok(None),
         }
     }
@@ -314,18 +321,18 @@ impl<'t> Page<'t> {
     }
 
     fn value(&self, key: &str) -> Option<&'t str> {
-        self.front_matter
-            .iter()
-            .find(|(_, name, _)| *name == key)
-            .map(|(_, _, value)| *value)
+        self.field(key).map(|field| field.value)
     }
 
-    /// Returns the line number and value of `key`, which must be present and not empty.
-    fn required(&self, key: &str) -> Result<(usize, &'t str), Error> {
+    fn field(&self, key: &str) -> Option<&Field<'t>> {
+        self.front_matter.iter().find(|field| field.key == key)
+    }
+
+    /// Like [`Self::field`], but fails if the field is missing or empty.
+    fn required(&self, key: &str) -> Result<&Field<'t>, Error> {
         self.front_matter
             .iter()
-            .find(|(_, name, value)| *name == key && !value.is_empty())
-            .map(|(line, _, value)| (*line, *value))
+            .find(|field| field.key == key && !field.value.is_empty())
             .ok_or_else(|| self.error(1, &format!("the front matter needs `{key}: …`")))
     }
 

@@ -50,7 +50,9 @@ const UNLISTED_LEGACY_FILE: &str = "tests/proofs/labs/recorded.toml";
 /// can tell whether the learner changed them.
 fn affects_results(path: &str) -> bool {
     let in_labs = path.strip_prefix("labs/");
-    let in_lab = in_labs.and_then(|path| Some(path.split_once('/')?.1));
+    let in_lab = in_labs
+        .and_then(|path| path.split_once('/'))
+        .map(|(_lab, file)| file);
     let mut names = [Some(path), in_labs, in_lab].into_iter().flatten();
     is_provided(path) || names.any(|name| CARGO_CONFIG_FILES.contains(&name))
 }
@@ -197,7 +199,7 @@ fn hashes_affecting_results(root: &Path) -> Result<Hashes, Error> {
         let parts: Vec<_> = relative.iter().map(|part| part.to_string_lossy()).collect();
         let name = parts.join("/");
         if name != LIST && name != UNLISTED_LEGACY_FILE && !archive::is_hidden_test(relative) {
-            hashes.insert(name, hash(&file));
+            hashes.insert(name, hash_file(&file));
         }
     }
     Ok(hashes)
@@ -245,7 +247,7 @@ fn collect_files(dir: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
 }
 
 /// Hashes a file. If it's unreadable, returns a placeholder that can't match any hash.
-fn hash(file: &Path) -> String {
+fn hash_file(file: &Path) -> String {
     read_regular_file(file)
         .map_or_else(|| "unreadable".to_string(), |bytes| file_list::hash(&bytes))
 }

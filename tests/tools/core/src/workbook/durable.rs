@@ -108,11 +108,13 @@ pub fn has_locks(dir: &Path) -> bool {
 
 /// Tries to lock the file at `path`, without waiting.
 pub fn claim(path: &Path) -> Claim {
-    let claimed = File::create(path).map(|file| (file.try_lock(), file));
-    match claimed {
-        Ok((Ok(()), file)) => Claim::Mine(file),
-        Ok((Err(TryLockError::WouldBlock), _)) => Claim::Taken,
-        _ => Claim::Unknown,
+    let Ok(file) = File::create(path) else {
+        return Claim::Unknown;
+    };
+    match file.try_lock() {
+        Ok(()) => Claim::Mine(file),
+        Err(TryLockError::WouldBlock) => Claim::Taken,
+        Err(TryLockError::Error(_)) => Claim::Unknown,
     }
 }
 

@@ -31,5 +31,9 @@ pub fn set_rules(rules: HintRules) {
 
 /// Returns the rules from [`set_rules`], or a handout's defaults if it hasn't been called.
 pub fn rules() -> HintRules {
-    RULES.get().copied().unwrap_or(HintRules::defaults(true))
+    let is_handout = true;
+    RULES
+        .get()
+        .copied()
+        .unwrap_or(HintRules::defaults(is_handout))
 }

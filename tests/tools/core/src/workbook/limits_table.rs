@@ -4,6 +4,10 @@ use crate::limits::Limits;
 use serde::Deserialize;
 use std::time::Duration;
 
+const DEFAULT_COMPILER_SECONDS: u64 = 180;
+const DEFAULT_COMPILER_MIB: u64 = 4096;
+const MAX_COMPILER_FILE_BYTES: u64 = 1 << 30;
+
 #[derive(Debug, Default, Deserialize)]
 pub struct LimitsTable {
     wall_seconds: Option<u64>,
@@ -30,12 +34,12 @@ impl LimitsTable {
     /// Returns the limits for compiling one target. For comparison, the largest target (a stage of
     /// Raft) was measured at 20 s of CPU time and 0.9 GiB of memory.
     pub fn for_compiler(&self) -> Limits {
-        let seconds = self.compiler_seconds.unwrap_or(180);
+        let seconds = self.compiler_seconds.unwrap_or(DEFAULT_COMPILER_SECONDS);
         Limits {
             wall: Duration::from_secs(seconds),
             cpu_seconds: seconds,
-            memory_bytes: self.compiler_mib.unwrap_or(4096) << 20,
-            output_bytes: 1 << 30,
+            memory_bytes: self.compiler_mib.unwrap_or(DEFAULT_COMPILER_MIB) << 20,
+            output_bytes: MAX_COMPILER_FILE_BYTES,
         }
     }
 }

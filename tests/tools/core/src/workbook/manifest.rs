@@ -400,11 +400,7 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
                 .into(),
         });
     }
-    validate(&lab).map_err(|(span, message)| Error::Manifest {
-        file: file.to_path_buf(),
-        line: line_of(&text, span.start),
-        message,
-    })?;
+    validate(&lab).map_err(|error| error.in_file(file, &text))?;
     Ok(lab)
 }
 
@@ -413,11 +409,7 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
 pub fn check_points(file: &Path) -> Result<(), Error> {
     let text = read(file)?;
     let lab: Lab = parse(file, &text)?;
-    validate_points(&lab).map_err(|(span, message)| Error::Manifest {
-        file: file.to_path_buf(),
-        line: line_of(&text, span.start),
-        message,
-    })
+    validate_points(&lab).map_err(|error| error.in_file(file, &text))
 }
 
 fn read(file: &Path) -> Result<String, Error> {

@@ -66,6 +66,12 @@ pub struct StageProgress {
     pub taken: bool,
 }
 
+impl StageProgress {
+    fn has_ever_passed(&self, test: &str) -> bool {
+        self.tests.get(test) == Some(&true)
+    }
+}
+
 fn is_zero(points: &Points) -> bool {
     *points == Points::default()
 }
@@ -153,6 +159,12 @@ impl Progress {
             .unwrap_or_default()
     }
 
+    /// Returns the stage's record, creating it if necessary.
+    fn stage_mut(&mut self, lab: &str, stage: u32) -> &mut StageProgress {
+        let stages = self.labs.entry(lab.to_string()).or_default();
+        stages.entry(stage).or_default()
+    }
+
     /// Returns true if the stage has a record, for example from a test run or a hint.
     pub fn has_record(&self, lab: &str, stage: u32) -> bool {
         self.labs
@@ -161,10 +173,9 @@ impl Progress {
     }
 
     pub fn record(&mut self, lab: &str, result: &StageResult) {
-        let stages = self.labs.entry(lab.to_string()).or_default();
-        let stage = stages.entry(result.stage).or_default();
+        let stage = self.stage_mut(lab, result.stage);
         for test in &result.tests {
-            let earned = stage.tests.get(&test.name) == Some(&true);
+            let earned = stage.has_ever_passed(&test.name);
             match test.verdict {
                 // The learner is in the middle of an edit, which says nothing about the test.
                 Verdict::NotBuilt => {}
@@ -202,8 +213,7 @@ impl Progress {
     /// Preserves the earned `points` when an update changes the stage's tests. If the stage was
     /// done, a new test counts as passed until it runs.
     pub fn keep(&mut self, lab: &str, stage: &Stage, points: Points, is_done: bool) {
-        let stages = self.labs.entry(lab.to_string()).or_default();
-        let record = stages.entry(stage.number()).or_default();
+        let record = self.stage_mut(lab, stage.number());
         record.kept = record.kept.max(points);
         if is_done {
             // An extra test has to stay unrecorded until it runs: see `is_unchecked`.
@@ -216,14 +226,12 @@ impl Progress {
     /// Records whether the stage has our solution.
     pub fn set_taken(&mut self, lab: &str, stage: u32, taken: bool) {
         if taken || self.has_record(lab, stage) {
-            let stages = self.labs.entry(lab.to_string()).or_default();
-            stages.entry(stage).or_default().taken = taken;
+            self.stage_mut(lab, stage).taken = taken;
         }
     }
 
     pub fn take_hint(&mut self, lab: &str, stage: u32, level: u8) {
-        let stages = self.labs.entry(lab.to_string()).or_default();
-        let stage = stages.entry(stage).or_default();
+        let stage = self.stage_mut(lab, stage);
         stage.hints_used = stage.hints_used.max(level);
     }
 
@@ -266,17 +274,17 @@ impl Progress {
     /// under which the stage's bugs appear in the results.
     pub fn remaining_own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let hints_used = self.stage(lab, stage.number()).hints_used;
-        self.own_points(lab, stage, bug_tests, false)
+        let available: Points = stage.bug_points(bug_tests.len()).into_iter().sum();
+        (available - self.caught_bug_points(lab, stage, bug_tests))
             .percent(percent_after_hints(hints_used))
     }
 
-    /// Sums the points for the bugs that were `caught`, or for those that weren't.
-    fn own_points(&self, lab: &str, stage: &Stage, bug_tests: &[String], caught: bool) -> Points {
+    fn caught_bug_points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let record = self.stage(lab, stage.number());
         bug_tests
             .iter()
             .zip(stage.bug_points(bug_tests.len()))
-            .filter(|(name, _)| (record.tests.get(*name) == Some(&true)) == caught)
+            .filter(|(name, _)| record.has_ever_passed(name))
             .map(|(_, points)| points)
             .sum()
     }
@@ -284,14 +292,13 @@ impl Progress {
     /// Returns the points earned in the stage, after deducting for hints.
     pub fn points(&self, lab: &str, stage: &Stage, bug_tests: &[String]) -> Points {
         let record = self.stage(lab, stage.number());
-        let passed = |name: &String| record.tests.get(name) == Some(&true);
         let graded = stage
             .tests()
             .iter()
             .zip(stage.test_points())
-            .filter(|(test, _)| passed(&test.name))
+            .filter(|(test, _)| record.has_ever_passed(&test.name))
             .map(|(_, points)| points);
-        let own = self.own_points(lab, stage, bug_tests, true);
+        let own = self.caught_bug_points(lab, stage, bug_tests);
         (graded.sum::<Points>() + own)
             .max(record.kept.min(stage.points()))
             .percent(percent_after_hints(record.hints_used))

@@ -17,6 +17,8 @@ use serde::{Deserialize, Serialize};
 use std::fs;
 use std::path::Path;
 
+const FILE: &str = "results.json";
+
 #[derive(Serialize, Deserialize)]
 struct Results {
     version: u32,
@@ -57,7 +59,11 @@ pub fn record(
 }
 
 fn load(workbook: &Workbook) -> Option<Results> {
-    let text = fs::read_to_string(workbook.own_folder().join("results.json")).ok()?;
+    load_from(&workbook.own_folder())
+}
+
+fn load_from(state_dir: &Path) -> Option<Results> {
+    let text = fs::read_to_string(state_dir.join(FILE)).ok()?;
     serde_json::from_str(&text).ok()
 }
 
@@ -89,10 +95,12 @@ pub fn publish(
 ) -> Result<(), Error> {
     let dir = workbook.own_folder();
     let _lock = durable::lock(&dir)?;
-    let path = dir.join("results.json");
+    let path = dir.join(FILE);
 
-    let (previous, labs) = load(workbook).map(|old| (old.current, old.labs)).unzip();
-    let mut labs: Vec<LabResult> = labs.unwrap_or_default();
+    let (previous, mut labs) = match load(workbook) {
+        Some(old) => (Some(old.current), old.labs),
+        None => (None, Vec::new()),
+    };
     labs.retain(|result| workbook.labs.iter().any(|lab| lab.name == result.lab));
     if !labs.iter().any(|result| result.lab == lab.name) {
         labs.push(LabResult {
@@ -104,7 +112,8 @@ pub fn publish(
         });
     }
     for result in labs.iter_mut().filter(|result| result.lab == lab.name) {
-        merge(workbook, result, lab, fresh, progress);
+        merge(result, fresh);
+        refresh(workbook, result, lab, progress);
     }
 
     let results = Results {
@@ -136,7 +145,7 @@ pub fn reset(
     stage: &Stage,
     progress: &Progress,
 ) -> Result<(), Error> {
-    let path = workbook.own_folder().join("results.json");
+    let path = workbook.own_folder().join(FILE);
     if path.exists() {
         fs::remove_file(&path).map_err(Error::file("remove", &path))?;
     }
@@ -160,14 +169,10 @@ fn done_stages(workbook: &Workbook, progress: &Progress) -> Vec<StageId> {
 
 /// Reconstructs lost progress from the results in `state_dir`, the `.lab` directory.
 pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
-    let text = fs::read_to_string(state_dir.join("results.json")).ok()?;
-    let results: Results = serde_json::from_str(&text).ok()?;
+    let results = load_from(state_dir)?;
 
     let mut progress = Progress::fresh();
-    progress.current = Some(StageId {
-        lab: results.current.lab,
-        stage: results.current.stage,
-    });
+    progress.current = Some(results.current);
     for lab in &results.labs {
         // A stage with lent tasks is worth no points, and must not gain any this way.
         for stage in lab
@@ -182,15 +187,7 @@ pub fn rebuild_progress(state_dir: &Path) -> Option<Progress> {
     Some(progress)
 }
 
-/// Adds `fresh` results to a lab's `stored` ones, and brings those in line with the current
-/// manifest and progress.
-fn merge(
-    workbook: &Workbook,
-    stored: &mut LabResult,
-    lab: &Lab,
-    fresh: &[StageResult],
-    progress: &Progress,
-) {
+fn merge(stored: &mut LabResult, fresh: &[StageResult]) {
     for result in fresh {
         let existing = stored
             .stages
@@ -201,7 +198,10 @@ fn merge(
             None => stored.stages.push(result.clone()),
         }
     }
+}
 
+/// Brings a lab's `stored` results in line with its current manifest and the learner's progress.
+fn refresh(workbook: &Workbook, stored: &mut LabResult, lab: &Lab, progress: &Progress) {
     // A page has to know what the next hint costs, even in a stage that was never tested.
     for stage in &lab.stages {
         let number = stage.number();

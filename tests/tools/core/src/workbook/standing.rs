@@ -190,7 +190,10 @@ pub fn following<'w>(
             .iter()
             .rposition(|(other_lab, other)| other_lab.name == *name && other.before.is_none())
     };
-    let is_early = stage.before.is_some() && stages[..index].last().filter(is_unfinished).is_some();
+    let previous_is_unfinished = stages[..index]
+        .last()
+        .is_some_and(|previous| is_unfinished(&previous));
+    let is_early = stage.before.is_some() && previous_is_unfinished;
     let return_to = if !progress.is_done(&lab.name, stage) {
         None
     } else if is_early {

@@ -288,8 +288,10 @@ impl StageResult {
 /// Returns the percentage of a stage's points that's left after using hints. Hints are free outside
 /// a course, and in a course that chooses so.
 pub fn percent_after_hints(hints_used: u8) -> u64 {
+    if rules().free {
+        return 100;
+    }
     match hints_used {
-        _ if rules().free => 100,
         0 | 1 => 100,
         2 => 90,
         _ => 70,

@@ -46,22 +46,26 @@ impl StageRunner<'_> {
         let file = &dir.join("handler");
         let stop = &AtomicBool::new(false);
         let (sender, rerun) = mpsc::channel();
-        let last = thread::scope(|scope| {
+        let breadcrumb = thread::scope(|scope| {
             scope.spawn(move || {
                 let evidence = test.run(limits, stop, |command| {
                     self.set_environment(command);
                     command.env("LAB_BREADCRUMB", file);
                 });
+                let verdict = evidence.map(|evidence| {
+                    let (verdict, _) = evidence.verdict();
+                    verdict
+                });
                 sender
-                    .send(evidence.map(|evidence| evidence.verdict().0))
+                    .send(verdict)
                     .expect("the receiver outlives this thread");
             });
-            let last = self.watch_breadcrumb(file, &rerun, verdict);
+            let breadcrumb = self.watch_breadcrumb(file, &rerun, verdict);
             stop.store(true, Ordering::Relaxed);
-            last
+            breadcrumb
         })?;
 
-        let handler = last.as_deref().and_then(|text| text.lines().next());
+        let handler = breadcrumb.as_deref().and_then(|text| text.lines().next());
         Ok(handler
             .filter(|line| !line.is_empty())
             .map(channel::sanitize_message))

@@ -22,9 +22,10 @@ impl StageRunner<'_> {
         &self,
         program: &Path,
         module: &str,
-        (test, max): (&Test, Points),
+        test: &Test,
+        max: Points,
     ) -> Result<TestResult, Error> {
-        let mut result = self.run_one(program, module, (test, max), Evidence::verdict)?;
+        let mut result = self.run_one(program, module, test, max, Evidence::verdict)?;
 
         let is_random = matches!(test.kind, Kind::Swarm | Kind::Judged) || !result.costs.is_empty();
         let needs_public = self.settings.seed_key.is_some() && !self.settings.skips_public_seeds;
@@ -35,15 +36,13 @@ impl StageRunner<'_> {
             };
             let public = StageRunner { settings, ..*self };
             let secret = result;
-            result = public.run_one(program, module, (test, max), Evidence::verdict)?;
+            result = public.run_one(program, module, test, max, Evidence::verdict)?;
 
             result.seconds += secret.seconds;
             result.checks += secret.checks;
-            result.runs = result
-                .runs
-                .into_iter()
-                .chain(secret.runs)
-                .reduce(|a, b| a + b);
+            if let Some(secret_runs) = secret.runs {
+                *result.runs.get_or_insert(0) += secret_runs;
+            }
         }
 
         self.lab.costs.add_to(&test.name, &mut result.costs);

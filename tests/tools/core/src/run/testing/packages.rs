@@ -18,18 +18,18 @@ pub enum Side {
 
 /// Returns the package that tests one `side` of `lab`. In a hunt, that's the hunt's package.
 pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
-    let (suffix, folder) = match side {
+    let (suffix, dir) = match side {
         Side::Learner => ("lab", workbook.lab_folder(&lab.name)),
         Side::Reference => ("solution", workbook.solution_folder(&lab.name)),
     };
 
     let name = format!("{}-{suffix}", lab.name);
     let package = Package {
-        parts: Part::for_lab(&workbook.root, &lab.name, &name, &folder),
+        parts: Part::for_lab(&workbook.root, &lab.name, &name, &dir),
         name,
         compiler_limits: lab.compiler_limits(),
         root: workbook.root.clone(),
-        dir: folder,
+        dir,
         workspace: workbook.root.join("Cargo.toml"),
         // The reference uses the same directory as a plain `cargo test`, and shares its crates.
         build_dir: (side == Side::Learner).then(|| build_folder::for_workbook(&workbook.root)),
@@ -50,14 +50,14 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
 /// Adapts the learner's package for a hunt, which is built the same way but in its own workspace.
 fn for_hunt(hunt: &Hunt, base: Package) -> Package {
     let name = hunt.package_name();
-    let folder = hunt.package_dir(&base.root);
+    let dir = hunt.package_dir(&base.root);
     let mut parts = Part::for_lab(&base.root, &hunt.lab, &name, &base.dir);
     parts.retain(|part| !part.is_own_tests);
     Package {
         name,
         parts,
-        workspace: folder.join("Cargo.toml"),
-        dir: folder,
+        workspace: dir.join("Cargo.toml"),
+        dir,
         ..base
     }
 }

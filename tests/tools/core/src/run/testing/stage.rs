@@ -13,20 +13,31 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc;
 use std::{slice, thread};
 
-/// A test and the points that it's worth, or `None` for a star test.
-type Row<'t> = (&'t Test, Option<Points>);
+/// A test to run, and what it's worth.
+struct Job<'t> {
+    test: &'t Test,
+    max: Points,
+    /// Whether it's a bonus test, which earns a star instead of points.
+    is_star: bool,
+}
 
 impl StageRunner<'_> {
     /// Runs the stage's tests that match the filter. Star tests are only reported if all the others
     /// pass.
     pub(super) fn run_stage(&self, stage: &Stage, built: &Built) -> Result<StageResult, Error> {
-        let points = stage.test_points().into_iter().map(Some);
-        let rows = stage.all_tests().zip(points.chain(std::iter::repeat(None)));
-        let (extra, rows): (Vec<Row<'_>>, Vec<Row<'_>>) = rows
-            .filter(|(test, _)| self.settings.filter.matches(test))
-            .partition(|(test, _)| test.extra.is_some());
+        let points = stage.test_points();
+        let (extra, jobs): (Vec<_>, Vec<_>) = stage
+            .all_tests()
+            .enumerate()
+            .map(|(index, test)| Job {
+                test,
+                max: points.get(index).copied().unwrap_or_default(),
+                is_star: index >= points.len(),
+            })
+            .filter(|job| self.settings.filter.matches(job.test))
+            .partition(|job| job.test.extra.is_some());
 
-        let mut tests = self.run_rows(&stage.target(), built, &rows)?;
+        let mut tests = self.run_jobs(&stage.target(), built, &jobs)?;
         let is_star = |test: &mut TestResult| stage.stars.iter().any(|star| star.name == test.name);
         let mut stars: Vec<TestResult> = tests.extract_if(.., is_star).collect();
 
@@ -51,7 +62,7 @@ impl StageRunner<'_> {
     }
 
     /// Runs the extra tests of a short course step, building any program that `built` doesn't have.
-    fn run_extra(&self, built: &Built, rows: &[Row<'_>]) -> Result<Vec<TestResult>, Error> {
+    fn run_extra(&self, built: &Built, jobs: &[Job<'_>]) -> Result<Vec<TestResult>, Error> {
         // `#[ignore]` keeps a step's own tests out of a plain `cargo test`.
         let settings = &Settings {
             includes_ignored: true,
@@ -61,15 +72,15 @@ impl StageRunner<'_> {
 
         let mut built = Cow::Borrowed(built);
         let mut results = Vec::new();
-        for row in rows {
-            let Some(Extra { target, note }) = &row.0.extra else {
+        for job in jobs {
+            let Some(Extra { target, note }) = &job.test.extra else {
                 continue;
             };
             if built.program(target).is_none() {
                 let targets = slice::from_ref(target);
                 built = Cow::Owned(cargo::build_tests(self.package, targets, self.cancel)?);
             }
-            for mut result in runner.run_rows(target, &built, slice::from_ref(row))? {
+            for mut result in runner.run_jobs(target, &built, slice::from_ref(job))? {
                 if !matches!(result.verdict, Verdict::Passed | Verdict::NotBuilt)
                     && let Some(note) = note
                 {
@@ -82,60 +93,51 @@ impl StageRunner<'_> {
     }
 
     /// Runs tests that all belong to `target`, or marks them as not built if it didn't compile.
-    fn run_rows(
+    fn run_jobs(
         &self,
         target: &str,
         built: &Built,
-        rows: &[Row<'_>],
+        jobs: &[Job<'_>],
     ) -> Result<Vec<TestResult>, Error> {
         if let Some(program) = built.program(target) {
-            return self.run_in_parallel(target, program, rows);
+            return self.run_in_parallel(target, program, jobs);
         }
 
         let reason = built.error_for(target);
-        let not_built = |(test, max): &Row<'_>| {
-            blank_result(
-                test,
-                max.unwrap_or_default(),
-                Verdict::NotBuilt,
-                reason.clone(),
-            )
-        };
-        Ok(rows.iter().map(not_built).collect())
+        let not_built =
+            |job: &Job<'_>| blank_result(job.test, job.max, Verdict::NotBuilt, reason.clone());
+        Ok(jobs.iter().map(not_built).collect())
     }
 
-    /// Returns the results in the order of `rows`. Once a regular test hasn't passed, we don't
+    /// Returns the results in the order of `jobs`. Once a regular test hasn't passed, we don't
     /// start any more star tests, or any tests at all with [`Settings::fail_fast`].
     fn run_in_parallel(
         &self,
         target: &str,
         program: &Path,
-        rows: &[Row<'_>],
+        jobs: &[Job<'_>],
     ) -> Result<Vec<TestResult>, Error> {
         let present = test_names(program, &self.package.dir, self.cancel)?;
-        let run = |test: &Test, max: Points| match module_prefix(&present, target, test.function())
-        {
-            Some(module) => self.run_graded(program, module, (test, max)),
-            None => Ok(blank_result(
-                test,
-                max,
-                Verdict::NotBuilt,
-                missing_test_message(&test.name),
-            )),
+        let run = |&Job { test, max, .. }: &Job<'_>| {
+            let Some(module) = module_prefix(&present, target, test.function()) else {
+                let reason = missing_test_message(&test.name);
+                return Ok(blank_result(test, max, Verdict::NotBuilt, reason));
+            };
+            self.run_graded(program, module, test, max)
         };
 
         let next_index = AtomicUsize::new(0);
         let failed = AtomicBool::new(false);
         let run_next = || {
             let index = next_index.fetch_add(1, Ordering::Relaxed);
-            let (test, max) = rows.get(index)?;
-            let skip_after_failure = self.settings.fail_fast || max.is_none();
+            let job = jobs.get(index)?;
+            let skip_after_failure = self.settings.fail_fast || job.is_star;
             if skip_after_failure && failed.load(Ordering::Relaxed) {
                 return None;
             }
-            let result = run(test, max.unwrap_or_default());
+            let result = run(job);
             let has_passed = matches!(&result, Ok(test) if test.verdict == Verdict::Passed);
-            failed.fetch_or(max.is_some() && !has_passed, Ordering::Relaxed);
+            failed.fetch_or(!job.is_star && !has_passed, Ordering::Relaxed);
             Some((index, result))
         };
 
@@ -155,12 +157,12 @@ impl StageRunner<'_> {
             }
 
             for (index, result) in results {
-                let (test, max) = rows[index];
-                let others_pending = done.len() + 1 < rows.len();
+                let job = &jobs[index];
+                let others_pending = done.len() + 1 < jobs.len();
                 if let Ok(result) = &result
                     && result.verdict == Verdict::Failed
-                    && test.kind == Kind::Judged
-                    && max.is_some()
+                    && job.test.kind == Kind::Judged
+                    && !job.is_star
                     && others_pending
                     && let Some(announce) = announce.take()
                 {

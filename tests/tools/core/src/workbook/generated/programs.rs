@@ -28,7 +28,7 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
     let mut files = Vec::new();
     for stage in lab.stages.iter().filter(|stage| stage.support.is_some()) {
         let header = format!("//! Stage {} as a program of its own.", stage.number());
-        let modules = stage_module(stage, false) + &support_module(&[stage], graded);
+        let modules = stage_module(stage) + &support_module(&[stage], graded);
         files.push((
             root_of(stage),
             format!("{header}\n{GENERATED_NOTICE}\n\n{modules}"),
@@ -75,18 +75,16 @@ pub fn combined_program(mut stages: Vec<&Stage>, graded: &Path, others: &str) ->
         text += "#![allow(clippy::duplicate_mod)]\n\n";
     }
     text += others;
-    text.extend(stages.iter().map(|stage| stage_module(stage, true)));
+    for stage in &stages {
+        text.extend(stage.features.iter().map(|feature| feature_gate(feature)));
+        text += &stage_module(stage);
+    }
     text + &support_module(&stages, graded)
 }
 
-fn stage_module(stage: &Stage, is_combined: bool) -> String {
-    let gates: String = stage
-        .features
-        .iter()
-        .filter(|_| is_combined)
-        .map(|feature| feature_gate(feature))
-        .collect();
-    gates + &declare_module(&stage.target(), stage.support.is_none())
+fn stage_module(stage: &Stage) -> String {
+    let is_program = stage.support.is_none();
+    declare_module(&stage.target(), is_program)
 }
 
 fn feature_gate(feature: &str) -> String {

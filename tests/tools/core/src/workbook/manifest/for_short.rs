@@ -37,11 +37,11 @@ impl Lab {
             let is_started = |task: &String| {
                 own.as_ref().is_some_and(|own| !own.contains(task)) && !lent.contains(task)
             };
-            if !self
+            let has_started_later_task = self
                 .stages_after(step)
                 .flat_map(|stage| &stage.tasks)
-                .any(is_started)
-            {
+                .any(is_started);
+            if !has_started_later_task {
                 self.add_extra_tests(step);
             }
         }
@@ -132,7 +132,11 @@ impl Stage {
         self.groundwork.clear();
         self.own_tests = false;
         *self.points.get_mut() = Points::default();
+        self.adapt_hints(lent, step);
+    }
 
+    /// Rewrites the stage's three hints so that they're about the learner's own tasks.
+    fn adapt_hints(&mut self, lent: &BTreeSet<String>, step: &Step) {
         let hints = self.hints.get_mut();
         for (hint, replacement) in hints.iter_mut().zip([&step.question, &step.idea]) {
             if let Some(replacement) = replacement {

@@ -21,11 +21,7 @@ fn parse_and_validate(text: &str) -> Result<Lab, Error> {
     let lab: Lab = parse(Path::new("lab.toml"), text)?;
     validate(&lab)
         .and_then(|()| validate_points(&lab))
-        .map_err(|(span, message)| Error::Manifest {
-            file: "lab.toml".into(),
-            line: line_of(text, span.start),
-            message,
-        })?;
+        .map_err(|error| error.in_file(Path::new("lab.toml"), text))?;
     Ok(lab)
 }
 

@@ -1,11 +1,36 @@
 //! Checks the rules for a `lab.toml` that deserializing it doesn't enforce.
 
-use super::{Lab, Stage};
+use super::{Lab, Stage, line_of};
 use crate::workbook::points::Points;
-use std::ops::Range;
+use lab::error::Error;
+use std::path::Path;
+use toml::Spanned;
 
-/// The byte range of the offending value, and a message.
-type ValidationError = (Range<usize>, String);
+const HINTS_PER_STAGE: usize = 3;
+
+pub(super) struct ValidationError {
+    /// The byte offset of the offending value.
+    offset: usize,
+    message: String,
+}
+
+impl ValidationError {
+    fn at<T>(value: &Spanned<T>, message: String) -> Self {
+        ValidationError {
+            offset: value.span().start,
+            message,
+        }
+    }
+
+    /// Converts this to an error that names a line of `file`, whose contents are `text`.
+    pub(super) fn in_file(self, file: &Path, text: &str) -> Error {
+        Error::Manifest {
+            file: file.to_path_buf(),
+            line: line_of(text, self.offset),
+            message: self.message,
+        }
+    }
+}
 
 /// Checks the stages' numbers, hints and tests.
 pub(super) fn validate(lab: &Lab) -> Result<(), ValidationError> {
@@ -28,7 +53,7 @@ pub(super) fn validate_points(lab: &Lab) -> Result<(), ValidationError> {
                 stage.number(),
                 stage.points()
             );
-            return Err((stage.points.span(), message));
+            return Err(ValidationError::at(&stage.points, message));
         }
     }
 
@@ -38,7 +63,7 @@ pub(super) fn validate_points(lab: &Lab) -> Result<(), ValidationError> {
         let message = format!(
             "the stages add up to {total} points, but the lab says {stated}: make them equal"
         );
-        return Err((lab.stated_points.span(), message));
+        return Err(ValidationError::at(&lab.stated_points, message));
     }
     Ok(())
 }
@@ -49,16 +74,16 @@ fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ValidationError> {
             "found stage {} where stage {expected} should be: number them 1, 2, 3, …",
             stage.number()
         );
-        return Err((stage.number.span(), message));
+        return Err(ValidationError::at(&stage.number, message));
     }
 
-    if stage.hints().len() != 3 {
+    if stage.hints().len() != HINTS_PER_STAGE {
         let message = format!(
             "stage {expected} has {} hints, but it needs three, going from the idea to a sketch of \
              the code",
             stage.hints().len()
         );
-        return Err((stage.hints.span(), message));
+        return Err(ValidationError::at(&stage.hints, message));
     }
 
     for (index, test) in stage.all_tests().enumerate() {
@@ -77,7 +102,7 @@ fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ValidationError> {
         } else {
             continue;
         };
-        return Err((stage.tests.span(), message));
+        return Err(ValidationError::at(&stage.tests, message));
     }
     Ok(())
 }
