@@ -1,4 +1,4 @@
-//! Starts other programs with resource limits, and makes sure that they don't outlive the runner.
+//! Starts other programs with resource limits, and stops them if the runner goes away.
 //!
 //! [`capture::run`] is the usual entry point. It starts the program through the [`launcher`], which
 //! supervises it as its [`guard`]. When a course is graded, the program can also run in a

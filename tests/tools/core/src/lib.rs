@@ -1,9 +1,9 @@
 //! The library behind `cargo lab`. It builds a lab, runs its tests, and stores the results. We call
 //! the programs that share it *the runner*.
 //!
-//! A test only passes on positive evidence. It has to finish in its own process, stay within its
-//! limits, and report its checks through a [`run::channel`] that printing can't reach. Every other
-//! outcome has its own [`workbook::verdict::Verdict`].
+//! A graded test only passes on positive evidence. It has to finish in its own process, stay within
+//! its limits, and report its checks through a [`run::channel`] that printing can't reach. Every
+//! other outcome has its own [`workbook::verdict::Verdict`].
 //!
 //! A process per test costs a few milliseconds, but it means that an exit, an abort or a hang only
 //! affects one test. The learner's code still shares a process with its test, so this protects

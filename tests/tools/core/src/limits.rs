@@ -30,7 +30,7 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// Raises the time limits, for a run in which the user chose the number of seeds.
+    /// Sets both time limits to 15 minutes, for a run in which the user chose the number of seeds.
     pub fn for_many_seeds(self) -> Limits {
         Limits {
             wall: Duration::from_secs(900),

@@ -216,8 +216,8 @@ impl Workbook {
             .collect()
     }
 
-    /// Returns the `.lab` directory, which has the learner's progress, backups and traces. It's
-    /// never in git.
+    /// Returns the `.lab` directory, which has the learner's progress, backups and traces, and
+    /// which git ignores. A hunt has its own.
     pub fn own_folder(&self) -> PathBuf {
         match &self.hunt {
             Some(hunt) => hunt.runs_dir(&self.root).join(".lab"),

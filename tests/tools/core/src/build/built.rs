@@ -10,9 +10,10 @@ use std::sync::Arc;
 pub struct Built {
     /// The executable of each test target that compiled.
     pub programs: BTreeMap<String, PathBuf>,
-    /// Hard links to those executables, which the next build won't overwrite.
+    /// Hard links to those executables, which the next build won't overwrite. Empty for a build in
+    /// cargo's default directory.
     pub(super) pinned: BTreeMap<String, Arc<PinnedProgram>>,
-    /// All the output of the compiler and cargo, without colors.
+    /// The output of the compiler (up to a limit) and cargo, without colors.
     pub output: String,
     pub(super) errors: Vec<CompileError>,
     /// The error of each independent stage that doesn't compile, by test target. The other programs
@@ -55,7 +56,8 @@ impl Built {
         }
     }
 
-    /// Returns the compiler's first error and its location. A second line may hold a hint.
+    /// Returns the compiler's first error and its location, possibly with a hint on a second line.
+    /// If there was no such error, describes how cargo ended.
     pub fn first_error(&self) -> String {
         let Some(error) = self.errors.first() else {
             let last = self.output.lines().last().unwrap_or("nothing").trim();

@@ -34,8 +34,8 @@ pub fn allowing_warnings() -> Command {
     command
 }
 
-/// Builds the test `targets`, and keeps going if one of them doesn't compile. Returns an error only
-/// if the machine is at fault, rather than the code.
+/// Builds the test `targets`, and keeps going if one of them doesn't compile. An `Err` means that
+/// something other than the code is at fault, such as the disk or a manifest.
 pub fn build_tests(
     package: &Package,
     targets: &[String],
@@ -43,7 +43,7 @@ pub fn build_tests(
 ) -> Result<Built, Error> {
     temporary::check_free_space(temporary::MIN_FREE_BYTES_FOR_BUILD)?;
     let Some(dir) = &package.build_dir else {
-        // This is the reference solution, which is built in cargo's default directory.
+        // This is our own code, such as the reference, which builds in cargo's default directory.
         return build(package, targets, None, cancel);
     };
 

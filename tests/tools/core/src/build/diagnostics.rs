@@ -96,7 +96,7 @@ struct Expansion {
 /// We drop any further diagnostics once we have this much output.
 const MAX_OUTPUT_BYTES: usize = 1 << 20;
 
-/// Everything that cargo wrote to standard output.
+/// The executables and diagnostics that cargo reported on standard output.
 #[derive(Default)]
 pub struct Messages {
     programs: Vec<(Target, PathBuf)>,
@@ -161,7 +161,7 @@ impl Messages {
         self.programs.is_empty() && self.output.is_empty()
     }
 
-    /// Returns the executables of one `kind` (`bin` or `test`), by target name.
+    /// Returns the executables of one `kind` (such as `bin` or `test`), by target name.
     pub fn programs(&self, kind: &str) -> BTreeMap<String, PathBuf> {
         self.programs
             .iter()
@@ -220,7 +220,8 @@ impl CargoStderr {
 }
 
 /// Reads cargo's standard error to the end. Unless `quiet` is set, status lines (`Compiling …`) are
-/// shown immediately. The other lines wait for [`CargoStderr::print_deferred`].
+/// shown immediately, except for redundant ones. Errors and warnings wait for
+/// [`CargoStderr::print_deferred`].
 pub fn forward_stderr(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
     let mut stderr = CargoStderr::default();
     let Some(pipe) = pipe else {

@@ -9,7 +9,7 @@
 //! `src/vouchers/ledger.rs` and `src/given/vouchers.rs`. An error in one of them marks the stage as
 //! not built. The copy gets the skeleton's version of those files, so that a program that uses
 //! every stage, such as `explore`, still compiles. In any other module, we only remove the item
-//! that has the error.
+//! that has the error. A faulty item in `lib.rs` itself still costs every stage.
 
 use crate::build::built::Built;
 use crate::build::diagnostics::CompileError;

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// A package whose tests we can build: the learner's lab, the reference solution, or a modified
-/// copy of the reference.
+/// A package whose tests we can build, such as the learner's lab, a bug hunt, the reference
+/// solution or a modified copy of it.
 #[derive(Clone, Debug)]
 pub struct Package {
-    /// The lab's name plus a suffix, such as `lock-lab` or `lock-solution`.
+    /// Usually the lab's name plus a suffix, such as `lock-lab` or `lock-solution`.
     pub name: String,
     /// The root of the workbook.
     pub root: PathBuf,
@@ -43,7 +43,7 @@ pub struct Package {
 }
 
 impl Package {
-    /// Returns the name of the lab.
+    /// Returns the package's name without its suffix, which for a lab's package is the lab.
     pub fn lab(&self) -> &str {
         self.name
             .rsplit_once('-')

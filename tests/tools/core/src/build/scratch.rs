@@ -19,6 +19,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use toml::Value;
 
+/// One lab's scratch workspace. Call [`Scratch::write_sources`] before each build.
 pub struct Scratch {
     workspace: PathBuf,
     /// The directory of the copied package.

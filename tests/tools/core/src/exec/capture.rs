@@ -63,7 +63,7 @@ pub fn run(
         return Err(Error::Environment(output.trim().to_string()));
     }
     let ended = serde_json::from_str(&report).unwrap_or(Ended {
-        // Without a report, the program must have killed its own guard.
+        // The guard died before it could report, perhaps because the program killed it.
         end: classify_exit(status),
         seconds: 0.0,
     });

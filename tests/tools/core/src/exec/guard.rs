@@ -1,9 +1,9 @@
 //! Supervises a program that the runner started: enforces its limits, and cleans up after it.
 //!
-//! The guard runs in a separate process, because a runner that gets killed can't clean up. When the
-//! runner disappears, the guard kills the program and its descendants, and removes the temporary
-//! files. On Linux that includes processes that started a new session, because orphans are
-//! reparented to the guard.
+//! The guard runs in a separate process, because a runner that gets killed can't clean up. If it's
+//! listening to the runner ([`Guard::stops_on_request`]) and the runner disappears, it kills the
+//! program and its descendants, and removes the temporary files. On Linux that includes processes
+//! that started a new session, because orphans are reparented to the guard.
 
 use crate::exec::process::{self, End, classify_exit, kill_group_by_id, own_group};
 use crate::exec::usage;
@@ -227,8 +227,9 @@ fn children() -> Vec<i32> {
         .collect()
 }
 
-/// A wall-clock deadline that's extended as long as the process keeps using CPU time, which has a
-/// limit of its own. That way a blocked process times out, but one on a busy machine doesn't.
+/// A wall-clock deadline that's extended, up to a point, while the process keeps using CPU time.
+/// That way a blocked process times out, but one on a busy machine gets longer. We can only measure
+/// CPU time on Linux, so there are no extensions elsewhere.
 struct Deadline {
     /// The wall-clock limit, which is also the length of each extension.
     wall: Duration,

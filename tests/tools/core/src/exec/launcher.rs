@@ -1,4 +1,4 @@
-//! The hidden subcommand `__launch`, through which the runner starts other programs.
+//! The hidden subcommand `__launch`, through which the runner starts tests and builds.
 //!
 //! Resource limits have to be set between fork and exec. To do that without `unsafe`, the runner
 //! starts a second copy of itself, which sets its own limits and then runs the program. In the
@@ -27,7 +27,8 @@ use std::time::Duration;
 
 pub const SUBCOMMAND: &str = "__launch";
 
-/// The launcher's exit code if the program can't be started. Shells use it for a missing command.
+/// The launcher's exit code if the program can't be started, as in a shell. The `child` mode also
+/// uses it after it has stopped its program.
 pub const NOT_STARTED: u8 = 127;
 
 /// Returns a command that runs `program` under `limits`, and prints how it ended as JSON. All of
@@ -205,7 +206,8 @@ pub fn exec_or_report(program: &mut Command) -> u8 {
     NOT_STARTED
 }
 
-/// Returns the exit code as a shell would report it, which is 128 + N for signal N.
+/// Returns the exit code as a shell would report it, which is 128 + N for signal N. The signals for
+/// an exceeded limit give 1 instead.
 pub fn exit_code(status: ExitStatus) -> u8 {
     let code = match process::classify_exit(status) {
         process::End::Exited(code) => code,

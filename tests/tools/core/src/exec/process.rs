@@ -20,7 +20,7 @@ pub enum End {
     CpuLimit,
     MemoryLimit,
     OutputLimit,
-    /// The caller canceled the run.
+    /// The runner canceled the run, or went away.
     Cancelled,
 }
 

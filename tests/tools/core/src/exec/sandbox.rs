@@ -122,7 +122,7 @@ impl Sandbox {
             .map_err(|error| format!("{VARIABLE} cannot be read: {error}"))
     }
 
-    /// Returns a bubblewrap command that exposes the [`SYSTEM_PATHS`] paths, but no network, other
+    /// Returns a bubblewrap command that exposes the [`SYSTEM_PATHS`], but no network, other
     /// processes or environment variables.
     fn command(&self) -> Command {
         let mut command = Command::new(&self.bubblewrap);
@@ -188,8 +188,9 @@ fn forward_env(
     }
 }
 
-/// Wraps a test program in the sandbox, if there is one. The program sees the system paths, itself
-/// and its own directory, which is the only place that it can write to.
+/// Wraps a test program in the sandbox, if there is one. The program can read the system paths,
+/// itself and the lab's recorded failures. Of the host's files, it can only write to its own
+/// directory.
 pub fn wrap_test(program: Command) -> Result<Command, String> {
     let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(program);
@@ -228,7 +229,8 @@ pub fn wrap_test(program: Command) -> Result<Command, String> {
 }
 
 /// Wraps the compiler in the sandbox, if there is one. The compiler can read the toolchain and the
-/// workbook, except for the reference solution, and can write to the build directory.
+/// workbook, except for what [`hide_secrets`] covers. It can write to the build directory and the
+/// temporary directory.
 pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     let Some(sandbox) = Sandbox::from_env()? else {
         return Ok(compiler);

@@ -1,7 +1,8 @@
 //! Writes a hunt's files to disk.
 //!
-//! `src` and the README belong to the learner, so they're only created if they're missing. The
-//! other files are regenerated every time, which keeps them current after an update.
+//! `src` and the README belong to the learner, so entering a hunt only creates them if they're
+//! missing. The manifests and recorded failures are regenerated every time, which keeps them
+//! current after an update.
 
 use super::{Hunt, manifests, sources};
 use crate::protocol::Regressions;

@@ -49,7 +49,7 @@ fn strip_advice(literal: &str) -> String {
     let clause_ends = [". ", ": ", "; "].map(|end| before.rfind(end));
     match clause_ends.into_iter().flatten().max() {
         Some(end) => format!("{}\"", &before[..end]),
-        // This is the `todo!` of a later stage.
+        // There's no symptom to keep, as in the `todo!` of a later stage.
         None => literal.to_string(),
     }
 }

@@ -9,8 +9,8 @@
 use crate::protocol::Cost;
 use lab::style::visible;
 
-/// Returns a table with one row per cost. With `show_stars`, a cost that beats all of our designs
-/// gets a star.
+/// Returns a table with one row per cost. With `show_stars`, a cost that clearly beats all of our
+/// designs ([`Cost::beats_all`]) gets a star.
 pub fn table(costs: &[Cost], show_stars: bool) -> String {
     let Some(first) = costs.first() else {
         return String::new();

@@ -1,5 +1,5 @@
 //! Implements `cargo lab grade`, which runs all the tests of the chosen stages and prints a
-//! [`Report`]. Its points come from this run, not from the learner's saved progress.
+//! [`Report`]. The points come from this run. Saved progress only supplies the hints to deduct for.
 
 use crate::build::cargo::{Built, Package};
 use crate::limits::Enforced;
@@ -25,7 +25,8 @@ use std::sync::atomic::AtomicBool;
 /// The environment variable in which `cargo lab course` names a test target that has all stages.
 pub const ALL_STAGES_VAR: &str = "LAB_TOGETHER";
 
-/// The reason that we give for not grading a stage.
+/// Why we don't grade a stage that has *lent* tasks, which the short course filled in with our
+/// code.
 const LENT_MESSAGE: &str =
     "the short course filled in some tasks. To remove our code, run `cargo lab short --leave`";
 

@@ -1,10 +1,22 @@
-//! Formats a report as JUnit XML, with a `<testsuite>` per stage and a `<testcase>` per test.
+//! Formats a report as JUnit XML, with a `<testsuite>` per stage and a `<testcase>` per test:
+//!
+//! ```xml
+//! <testsuites name="workbook" tests="1" failures="1" errors="0" skipped="0">
+//!   <testsuite name="lock 3: Fencing" tests="1" failures="1" errors="0" skipped="0" time="0.120">
+//!     <properties><property name="points" value="0"/>…</properties>
+//!     <testcase classname="lock.s3" name="late_write" time="0.120"><failure …/></testcase>
+//!   </testsuite>
+//! </testsuites>
+//! ```
+//!
+//! Bonus tests, which earn a star instead of points, are left out.
 
 use crate::report::Report;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 
 const XML_DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8"?>"#;
 
+/// Formats the output of `cargo lab grade --format junit`.
 pub fn report(report: &Report) -> String {
     format_document(report, None)
 }

@@ -337,7 +337,7 @@ fn repeat(
     })
 }
 
-/// Runs a test once, and returns `None` unless it failed.
+/// Runs a test once. Returns `None` if it passed, or if it was inconclusive on buggy code.
 fn run_one(
     package: &Package,
     program: &Path,

@@ -1,7 +1,8 @@
 //! Formats test results for the terminal.
 //!
-//! A stage gets a [`heading`], followed by one row per test with its verdict, its name and a short
-//! note. Below a failed test come the message, the command that replays it, and what it printed.
+//! [`stage`] is the main entry point. It formats a [`heading`], followed by one row per test with
+//! its verdict, its name and a short note. Below a failed test come the message, the command that
+//! replays it, and what it printed. A "to-do" is a test that ran into a `todo!`.
 
 use crate::console;
 use crate::limits::Enforced;
@@ -12,7 +13,7 @@ use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
 use lab::wrap::{self, indented};
 
-/// How much of a failed test's output we show.
+/// How much output we show for a test that failed, or that ran by itself.
 const MAX_OUTPUT_LINES: usize = 200;
 
 /// How much output we show for a test that didn't fail, and for all such tests in a stage. Any more
@@ -75,7 +76,7 @@ pub fn overview(result: &StageResult) -> String {
     text
 }
 
-/// Formats every test of a stage in full.
+/// Formats a stage's results, with the details of each distinct failure.
 pub fn stage(lab: &str, result: &StageResult) -> String {
     let mut text = heading(lab, result) + "\n";
     if let Some(error) = shared_build_error(&result.tests) {
@@ -185,6 +186,7 @@ pub fn print_first_failure(test: &TestResult) {
     style::put(&wrap_to_terminal(&format!("  found: {line}\n")));
 }
 
+/// Returns true for any verdict but a pass or a to-do, even if the test wasn't built.
 pub fn has_failed(test: &TestResult) -> bool {
     !matches!(test.verdict, Verdict::Passed | Verdict::Todo)
 }
@@ -249,6 +251,7 @@ fn format_row(test: &TestResult, color: Color, label: &str, width: usize, note: 
     wrap_to_terminal(&format!("{}\n", line.trim_end()))
 }
 
+/// Returns the note next to a test's name, such as the location of its failure. It may be empty.
 fn side_note(test: &TestResult) -> String {
     match (test.verdict, &test.location) {
         (Verdict::Passed, _) => test.runs.map_or_else(String::new, |runs| {
@@ -283,7 +286,8 @@ fn wrap_indented(margin: &str, text: &str) -> String {
     wrap_to_terminal(&indented(margin, text))
 }
 
-/// Returns the name of the violated invariant, or an empty string if we only know its code.
+/// Returns the name of the violated invariant (`Fencing`), or an empty string if we only know its
+/// code (`D-I2`).
 pub fn invariant(test: &TestResult) -> String {
     let stated = test
         .message
@@ -294,7 +298,8 @@ pub fn invariant(test: &TestResult) -> String {
     if is_code(&name) { String::new() } else { name }
 }
 
-/// Returns a failure's message, prefixed with the name of its invariant.
+/// Returns a test's message without invariant codes. If a check failed, the message starts with the
+/// name of its invariant, provided that we know it.
 pub fn failure_message(test: &TestResult) -> String {
     if test.verdict != Verdict::Failed || test.untried {
         return without_codes(&test.message);
@@ -313,7 +318,8 @@ pub fn failure_message(test: &TestResult) -> String {
     }
 }
 
-/// Like [`failure_message`], but without the lines that the debugger's explanation replaces.
+/// Like [`failure_message`], but without the lines that the debugger's explanation replaces, and
+/// with a hint if a node blamed its disk.
 pub fn verdict(test: &TestResult) -> String {
     let message = failure_message(test);
     let message = match &test.explanation {

@@ -15,8 +15,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
-/// The environment variables that control the test harness. We clear them all, so that a test only
-/// sees the ones that the runner sets.
+/// The environment variables that select what a test runs and records. We clear them, so that a
+/// test doesn't inherit them from the user's shell.
 const HARNESS_VARS: [&str; 16] = [
     "LAB_SEEDS",
     "LAB_SEED",
@@ -157,7 +157,8 @@ impl Evidence {
         }
     }
 
-    /// Returns the file and line of the failure, from the record or else from the panic message.
+    /// Returns the file and line of the failure, from the record or, if there's no record, from the
+    /// panic message.
     pub fn location(&self) -> Option<&str> {
         if let Some(record) = &self.record {
             return record.location.as_deref();

@@ -58,7 +58,7 @@ fn is_runtime_noise(line: &str) -> bool {
 }
 
 /// Picks the learner's frames out of a backtrace, in which each function's line is followed by
-/// `at FILE:LINE:COLUMN`. Repeated frames from a recursion are listed once.
+/// `at FILE:LINE:COLUMN`. Identical consecutive frames, as in a recursion, are listed once.
 fn learners_frames<'t>(backtrace: impl Iterator<Item = &'t str>, lab: &str) -> Vec<String> {
     let mut frames = Vec::new();
     let mut function = String::new();

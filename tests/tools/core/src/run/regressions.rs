@@ -142,7 +142,8 @@ fn complexity(test: &TestResult) -> Complexity {
     }
 }
 
-/// Counts the faults that a failure needs, ignoring the keys that only select operations.
+/// Counts the faults that a failure needs. A key such as `drop:1>2#3` starts with its kind, and
+/// three kinds only say what the clients request, and when.
 pub fn fault_count(test: &TestResult) -> usize {
     test.kept
         .iter()

@@ -31,7 +31,7 @@ pub struct Settings {
     pub count: bool,
     /// Record every event in the trace, along with the nodes' fields and source lines.
     pub detailed: bool,
-    /// Which of the test's scripts and swarms to record, starting at 1.
+    /// Which of the test's scripts and swarms (batches of random runs) to record, starting at 1.
     pub part: Option<usize>,
     /// The number of events after which the user takes over, followed by the user's choices.
     pub takeover: Vec<usize>,
@@ -42,8 +42,8 @@ pub struct Settings {
     pub fail_fast: bool,
     /// Run a test even if it has `#[ignore]`.
     pub includes_ignored: bool,
-    /// Called right away with a judge's first failure, if other tests in the stage haven't
-    /// finished.
+    /// Called right away with a stage's first failed [`Kind::Judged`] test, unless it's a star test
+    /// or the last one to finish.
     pub on_first_failure: Option<fn(&TestResult)>,
     pub filter: Filter,
 }
@@ -67,8 +67,8 @@ pub enum Filter {
     Among(BTreeSet<String>),
     /// The tests without faults, which have to pass even with a bug applied.
     FaultFree,
-    /// The simulated tests that count as catching a bug: scripts, explorations and a judge's runs.
-    /// A swarm might only catch it by luck.
+    /// The simulated tests that count as catching ("killing") one of our bugs. A swarm of random
+    /// runs might only catch it by luck, so it isn't among them.
     CountsAsKill,
     Unit,
     Swarm,

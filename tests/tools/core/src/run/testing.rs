@@ -160,6 +160,7 @@ pub fn run_unit_tests(
     Ok(results)
 }
 
+/// What the tests of one run share. The submodules add the methods that run a whole stage.
 struct StageRunner<'a> {
     package: &'a Package,
     lab: &'a Lab,

@@ -1,7 +1,7 @@
 //! Manages the files that tests write their traces to.
 //!
-//! A running test writes the trace of its failure to `TEST.part.json`. Once it has finished, we
-//! rename that to `TEST.json`.
+//! A running test writes the trace of its failure to `TEST.part.json`. If it ends without passing,
+//! we rename that to `TEST.json`.
 
 use crate::workbook::Workbook;
 use lab::error::Error;

@@ -1,9 +1,10 @@
 //! Fills in a learner's unstarted tasks with our code, and takes that code out again. Neither
 //! direction loses a line that the learner wrote.
 //!
-//! A lent body starts with a mark such as `// Lent for the short course: task 1.1 (3fa9c1)`. The
-//! hash covers our code, so it tells us whether the learner has edited the body since. We strip our
-//! own comments, which means that any other comment in the body is the learner's.
+//! A body that we filled in is *lent*, and starts with a mark such as `// Lent for the short
+//! course: task 1.1 (3fa9c1)`. The hash covers our code, so it tells us whether the learner has
+//! edited the body since. We strip our own comments, which means that any other comment in the body
+//! is the learner's.
 
 use crate::text::remarks::without_remarks;
 use lab::portable::slashed;

@@ -9,8 +9,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Backs up the lab's `src`, and then writes `files` to it. With `remove_others`, every other file
-/// in `src` is deleted.
+/// Backs up the lab's `src`, and then writes `files` to it. With `remove_others`, the other files
+/// in `src` are deleted, except for hidden ones.
 pub fn replace(
     workbook: &Workbook,
     lab: &str,

@@ -1,4 +1,7 @@
 //! Cuts a reference solution back to one of its stages, so that it doesn't reveal the later ones.
+//!
+//! In most files, each later task gets its `todo!` back. A file that uses [`markers`] to derive its
+//! starter code can only be kept or reset as a whole.
 
 use crate::workbook::manifest::Lab;
 use lab::markers;

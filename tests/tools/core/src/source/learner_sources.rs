@@ -1,8 +1,8 @@
 //! Reads, copies and overwrites a learner's `labs/<lab>/src`.
 //!
-//! Files are copied as bytes, whatever their encoding. Symlinks are copied as links, and their
-//! targets are never modified. Hidden files belong to editors and version control, so we leave them
-//! alone.
+//! Files are copied as bytes, whatever their encoding. Symlinks are copied as links (except for
+//! links to files on Windows), and overwriting a linked file replaces the link. Hidden files belong
+//! to editors and version control, so we leave them alone.
 
 use crate::workbook::durable;
 use lab::error::Error;
@@ -24,7 +24,7 @@ pub fn to_files(sources: &Sources) -> Files {
         .collect()
 }
 
-/// Lists everything under `src`, with each directory before its contents.
+/// Lists what's under `src`, except for hidden files, with each directory before its contents.
 fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
     let mut found = Vec::new();
     let mut unvisited = vec![PathBuf::from("src")];
@@ -82,6 +82,8 @@ pub fn try_texts(package: &Path) -> Result<Sources, Error> {
     error.map_or(Ok(sources), Err)
 }
 
+/// Reads each file under `src`. The outer error is from listing them, and an inner one from
+/// reading.
 fn read(package: &Path) -> Result<BTreeMap<PathBuf, Result<String, Error>>, Error> {
     let mut texts = BTreeMap::new();
     for (path, _) in entries(package)? {
@@ -137,8 +139,8 @@ fn copy_link(from: &Path, to: &Path) -> io::Result<()> {
     }
 }
 
-/// Writes `files` to the package. With `remove_others`, every other file in `src` is deleted.
-/// Unchanged files aren't touched, so that cargo doesn't recompile them.
+/// Writes `files` to the package. With `remove_others`, the other files in `src` are deleted,
+/// except for hidden ones. Unchanged files aren't touched, so that cargo doesn't recompile them.
 pub fn write(package: &Path, files: &Files, remove_others: bool) -> Result<(), Error> {
     let src = package.join("src");
     ensure_real_dir(&src)?;

@@ -10,6 +10,7 @@ use std::iter::Peekable;
 /// How many imports and aliases we follow from one path.
 pub const MAX_ALIAS_DEPTH: usize = 4;
 
+/// The paths that one source file uses, and the imports that give them their meaning.
 #[derive(Default)]
 pub struct File {
     /// The line and text of each multi-segment path outside an import. A method counts as a

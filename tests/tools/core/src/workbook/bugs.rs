@@ -24,7 +24,7 @@ pub struct Bug {
     pub stage: u32,
     pub invariant: String,
     pub title: String,
-    /// The Markdown between the front matter and the diff.
+    /// The Markdown after the front matter, up to the first `<details>` or the diff.
     pub story: String,
     /// Whether the learner's own tests are supposed to catch it.
     pub mine: bool,

@@ -46,8 +46,8 @@ pub const LAST_RELEASE: &str = "tests/last-release.sha256";
 /// Releases up to 0.2.0 include this file, but don't list it.
 const UNLISTED_LEGACY_FILE: &str = "tests/proofs/labs/recorded.toml";
 
-/// Returns true if the file can affect a test result. Other files are only listed so that an update
-/// can tell whether the learner changed them.
+/// Returns true if the file can affect a test result and isn't the learner's to edit. Other files
+/// are listed so that an update can tell whether the learner changed them.
 fn affects_results(path: &str) -> bool {
     let in_labs = path.strip_prefix("labs/");
     let in_lab = in_labs
@@ -89,8 +89,8 @@ pub fn read_or_empty(path: &Path) -> Result<String, Error> {
     }
 }
 
-/// Returns the sorted paths that can affect a test result, and that we know the user has changed,
-/// added or removed.
+/// Returns the sorted paths of the provided files and cargo settings that we know the user has
+/// changed, added or removed.
 pub fn changed(workbook: &Workbook) -> Result<Vec<String>, Error> {
     changed_since(workbook, Baseline::find(&workbook.root)?)
 }

@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Atomically replaces the contents of `path`, by writing a temporary file, syncing it and renaming
-/// it. Whatever happens, the file ends up with either its old contents or all of `bytes`.
+/// it. Even after a crash, the file has either its old contents or all of `bytes`. Concurrent
+/// writers share the temporary file, so they need a [`lock`].
 pub fn replace(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let temp = temp_path(path);
     let written = write_and_sync(&temp, bytes)
@@ -51,7 +52,8 @@ fn sync_parent(path: &Path) {
     }
 }
 
-/// Locks `dir` against other processes, until the returned file is dropped or the process exits.
+/// Locks `dir` against other processes, until the returned file is dropped or the process exits. If
+/// the file system doesn't support locks, this succeeds without one.
 pub fn lock(dir: &Path) -> Result<File, Error> {
     lock_with_notice(dir, || ())
 }

@@ -36,7 +36,7 @@ pub struct Catalogue {
     pub assignments: Assignments,
 }
 
-/// The contents of a `lab.toml`, which is the only source for titles, points and hints.
+/// The contents of a `lab.toml`. A bug hunt and the short course adapt them after they're read.
 #[derive(Debug, Deserialize)]
 pub struct Lab {
     #[serde(rename = "lab")]
@@ -162,7 +162,8 @@ pub struct Stage {
 
 #[derive(Debug, Deserialize)]
 pub struct Test {
-    /// The test's ID in saved progress, reports and commands. It never changes.
+    /// The test's ID in saved progress, reports and commands. It stays the same across releases,
+    /// but a hunt replaces it with a numbered name.
     pub name: String,
     /// What to display instead, if the name reads badly.
     #[serde(default)]
@@ -178,6 +179,7 @@ pub struct Test {
     /// The test's weight in its stage. [`Stage::test_points`] says what it's actually worth.
     points: Option<Points>,
     pub kind: Kind,
+    /// Whether the test injects no faults, and so has to pass even with one of our bugs applied.
     #[serde(default)]
     pub fault_free: bool,
     /// The name of its function, if a hunt has replaced `name`.
@@ -210,7 +212,7 @@ impl Test {
         self.points == Some(Points::default())
     }
 
-    /// Creates an entry for one of the learner's own tests, which no manifest lists.
+    /// Creates an entry for a test that no `lab.toml` lists, such as one of the learner's own.
     pub fn own(name: &str) -> Test {
         Test {
             name: name.to_string(),
@@ -231,9 +233,13 @@ impl Test {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
+    /// Calls the code directly.
     Unit,
+    /// Follows a schedule that the author wrote.
     Scripted,
+    /// Searches the possible schedules systematically.
     Explored,
+    /// Tries many random schedules, one per seed.
     Swarm,
     /// Random runs with a black-box checker. A script can't know the learner's design, so the
     /// default runs have to catch the bugs.

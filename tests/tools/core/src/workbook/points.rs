@@ -35,7 +35,8 @@ impl Points {
     }
 
     /// Splits the points into shares proportional to `weights`. The remainder of the rounding goes
-    /// to the first shares, one thousandth each.
+    /// to the first shares that have a weight, one thousandth each. If no share has one, they're
+    /// all zero.
     pub fn split(self, weights: &[Points]) -> Vec<Points> {
         let total: u64 = weights.iter().map(|weight| weight.0).sum();
         if total == 0 {

@@ -26,8 +26,9 @@ pub struct Progress {
     pub in_lab_order: bool,
     #[serde(default)]
     pub labs: ProgressByLab,
-    /// Progress that was made with lent code on the short course. It's separate so that it never
-    /// counts for points (see [`Progress::swap_short_course`]).
+    /// Progress in stages where the short course filled in (*lent*) some of our code. It's separate
+    /// so that it doesn't count for points. While a stage has lent tasks, its two records trade
+    /// places in memory (see [`Progress::swap_short_course`]).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     short: ProgressByLab,
 }
@@ -46,7 +47,8 @@ pub struct StageProgress {
     /// The highest hint that was shown. [`percent_after_hints`] says what that costs.
     #[serde(default)]
     pub hints_used: u8,
-    /// For each test, whether it has ever passed. Once points are earned, they stay.
+    /// For each test, whether it has ever passed or was credited by [`Progress::keep`]. A later
+    /// failure doesn't change that.
     #[serde(default)]
     pub tests: BTreeMap<String, bool>,
     /// The tests that have passed before, but didn't in their last run.
@@ -211,7 +213,7 @@ impl Progress {
     }
 
     /// Preserves the earned `points` when an update changes the stage's tests. If the stage was
-    /// done, a new test counts as passed until it runs.
+    /// done, its new tests count as having passed.
     pub fn keep(&mut self, lab: &str, stage: &Stage, points: Points, is_done: bool) {
         let record = self.stage_mut(lab, stage.number());
         record.kept = record.kept.max(points);

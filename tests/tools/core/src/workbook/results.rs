@@ -22,7 +22,7 @@ const FILE: &str = "results.json";
 #[derive(Serialize, Deserialize)]
 struct Results {
     version: u32,
-    /// The stage that was tested last.
+    /// The stage that the pages treat as current, which is usually the one that was tested last.
     current: StageId,
     /// The stages that are done, whatever their latest results say. Their hints are free.
     #[serde(default)]
@@ -78,7 +78,8 @@ pub fn latest(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageResu
         .find(|result| result.stage == stage.number())
 }
 
-/// Returns the lab and stage that were tested last.
+/// Returns the file's current stage (see [`publish`]), which is usually the one that was tested
+/// last.
 pub fn last_tested(workbook: &Workbook) -> Option<(&Lab, &Stage)> {
     let StageId { lab, stage } = load(workbook)?.current;
     let lab = workbook.labs.iter().find(|other| other.name == lab)?;

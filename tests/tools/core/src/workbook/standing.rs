@@ -18,7 +18,7 @@ pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: 
 }
 
 /// Returns a summary such as "3 of 44 stages done · 45/1000 points", followed by any finished
-/// stages that are failing now.
+/// stages that are failing now. On the short course, it reports steps instead.
 pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     if !workbook.steps.is_empty() {
         return short_course_summary(workbook, progress);
@@ -91,7 +91,8 @@ pub fn short_course_step<'w>(
         .find(|(_, step)| step.is(lab, stage))
 }
 
-/// The lab that the book offers as a second way into the course, besides the first lab.
+/// The lab in which the learner builds a shop. The book offers it as a second way into the course,
+/// besides the first lab.
 pub const SHOP: &str = "capstone";
 
 /// The order of the labs before `lab.toml` specified it. A learner who started in this order, and
@@ -161,8 +162,8 @@ fn recommended_order<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w L
 /// postponed stage that was finished early, we continue from the end of its own lab, so that the
 /// learner doesn't skip the labs in between.
 ///
-/// Someone who has only done the shop goes from its last stage to the first lab, because the labs
-/// after the shop assume the ones before it.
+/// Someone who has only done the [`SHOP`] goes from its last stage to the first lab, because the
+/// labs after the shop assume the ones before it.
 pub fn following<'w>(
     workbook: &'w Workbook,
     progress: &Progress,

@@ -7,14 +7,15 @@ use crate::workbook::hint_rules::rules;
 use crate::workbook::points::Points;
 use serde::{Deserialize, Serialize};
 
-/// How a test ended. It only passes on positive evidence, and every other outcome has a variant.
+/// How a test ended. A graded test only passes if it reports that it checked something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
     Passed,
     /// A check failed.
     Failed,
-    /// The code under test is still `todo!()`.
+    /// The code under test is still `todo!()`. Also used if the learner has no tests of their own
+    /// yet, and for a stage that we don't grade because the short course filled it in.
     Todo,
     Panicked,
     /// The process exited before the test reported a result, or with an error after it passed.
@@ -23,10 +24,10 @@ pub enum Verdict {
     Crashed,
     /// It exceeded the limit on wall-clock time or CPU time.
     Timeout,
-    /// It exceeded the limit on memory or output.
+    /// It exceeded the limit on memory, output or file size.
     Resource,
     NotBuilt,
-    /// The test was inconclusive.
+    /// The test was inconclusive or canceled, or only the instructor can grade it.
     Unknown,
 }
 
@@ -91,7 +92,7 @@ pub struct TestResult {
     pub faults: Option<u64>,
     #[serde(default)]
     pub location: Option<String>,
-    /// Whether the test wasn't run at all. The message says why.
+    /// Whether we skipped this bug because the learner's own tests fail on the reference solution.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub untried: bool,
     /// How many runs a black-box judge searched for a failure.
@@ -271,8 +272,8 @@ impl StageResult {
             .all(|test| test.verdict == Verdict::Passed)
     }
 
-    /// Returns true if low costs can earn stars. An incorrect solution can be cheap, so it isn't
-    /// enough to run only the budget's test.
+    /// Returns true if the run can earn stars, which takes at least two tests that all pass. An
+    /// incorrect solution can be cheap, so it isn't enough to run only the budget's test.
     pub fn earns_stars(&self) -> bool {
         self.all_passed() && self.tests.len() > 1
     }

@@ -1,8 +1,9 @@
 //! Finds the handler that was running when a test timed out, hit a limit or crashed.
 //!
 //! We rerun the test with `LAB_BREADCRUMB` set, which makes it write the name of each handler to a
-//! file as the handler starts. If the file stops changing, or the test dies the same way again, the
-//! file names the culprit. This only improves the message, and never changes a verdict.
+//! file as the handler starts. If the file stops changing, or the test crashes or runs out of a
+//! resource again, the file names the culprit. This improves the message, but doesn't change the
+//! verdict.
 
 use super::StageRunner;
 use crate::exec::temporary::PrivateDir;
@@ -71,8 +72,8 @@ impl StageRunner<'_> {
             .map(channel::sanitize_message))
     }
 
-    /// Polls `file`, and returns its contents if the test gets stuck or dies with the `original`
-    /// verdict. `rerun` delivers the new verdict when the test ends.
+    /// Polls `file`, and returns its contents if the test gets stuck, or ends with the `original`
+    /// verdict and that isn't a timeout. `rerun` delivers the new verdict when the test ends.
     fn watch_breadcrumb(
         &self,
         file: &Path,

@@ -15,9 +15,9 @@ const PUBLIC_SEED_KEY: &str = "0";
 impl StageRunner<'_> {
     /// Runs `test`, and adds the costs of our designs to its result.
     ///
-    /// A random test that passes with secret seeds has to pass with the public ones too. That way a
-    /// lucky key can't hide a bug that the public seeds find, and the reported costs are the ones
-    /// that the student saw.
+    /// A random test that passes with secret seeds has to pass with the public ones too, unless the
+    /// settings skip those. That way a lucky key can't hide a bug that the public seeds find, and
+    /// the reported costs are the ones that the student saw.
     pub(super) fn run_graded(
         &self,
         program: &Path,

@@ -91,7 +91,7 @@ impl Earlier {
         }
     }
 
-    /// Returns true if an earlier release had a file with this hash at this path.
+    /// Returns true if this list has the hash for this path.
     pub fn contains(&self, path: &str, hash: &str) -> bool {
         self.0.contains(&entry(path, hash))
     }

@@ -1,4 +1,4 @@
-//! Generates the root files of a lab's test programs, which only contain `mod` declarations.
+//! Generates the root files of a lab's test programs, which declare modules but contain no tests.
 //!
 //! A learner has one program per stage, so a save has little to build, and a stage compiles without
 //! the tests of later stages. The reference solution has one program for all stages, so the

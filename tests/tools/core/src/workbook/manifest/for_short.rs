@@ -91,8 +91,8 @@ impl Lab {
             .filter(|stage| stage.number() > step.stage)
     }
 
-    /// Returns an explanation to append to a message about a missing stage or task. It's empty in
-    /// the full course.
+    /// Returns an explanation to append to a message about a missing stage or task. It's empty
+    /// unless the lab has lent tasks.
     pub fn why_missing(&self) -> String {
         if self.lent.is_empty() {
             String::new()

@@ -14,13 +14,15 @@ pub struct Step {
     pub stage: u32,
     /// The tasks that the learner writes.
     pub tasks: Vec<String>,
-    /// By task, how to write the tempting version that the learner tries first, in Markdown.
+    /// By task, how to write the "obvious version", in Markdown. That's the tempting but wrong
+    /// solution that the learner tries first.
     #[serde(default)]
     pub obvious: BTreeMap<String, String>,
-    /// By test, why the tempting version fails. It continues the words "In the obvious version,".
+    /// By test, why that solution fails. It continues the words "In the obvious version,".
     #[serde(default)]
     pub why: BTreeMap<String, String>,
-    /// By task, the provided and lent code that a correct solution needs.
+    /// By task, the existing code that a correct solution needs. It's either provided with the lab,
+    /// or *lent*, which means that the short course filled it in.
     #[serde(default)]
     pub given: BTreeMap<String, String>,
     /// Tests from later stages that this step also runs.

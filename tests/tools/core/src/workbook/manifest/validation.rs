@@ -1,4 +1,6 @@
-//! Checks the rules for a `lab.toml` that deserializing it doesn't enforce.
+//! Checks the stages and points in a `lab.toml`, and reports the line of the first mistake.
+//!
+//! The lab's name and title are checked by [`super::read_lab`].
 
 use super::{Lab, Stage, line_of};
 use crate::workbook::points::Points;
