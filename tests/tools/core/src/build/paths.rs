@@ -63,7 +63,7 @@ mod tests {
     use super::{tidy, with_short_dbg};
 
     #[test]
-    fn a_learners_file_is_named_as_the_learner_knows_it() {
+    fn paths_to_a_learners_files_are_shortened() {
         let text = "  --> tests/graded/lock/../../../labs/lock/src/lib.rs:1:2\n ::: \
                     tests/graded/lock/../../../labs/lock/src/a.rs:3\n";
         let tidied = "  --> labs/lock/src/lib.rs:1:2\n ::: labs/lock/src/a.rs:3\n";

@@ -169,7 +169,7 @@ mod tests {
     use std::ffi::OsString;
 
     #[test]
-    fn warnings_stay_warnings_and_unsafe_code_an_error() {
+    fn deny_flags_are_removed_except_for_unsafe_code() {
         let line = "--crate-name a --forbid=unsafe_code --deny=unused_mut -Wmissing_docs -D \
                     warnings -Dunused -F x -C opt-level=1 --deny y";
         let arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();

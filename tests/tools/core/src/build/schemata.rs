@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changes_more_than_bodies_that_can_ask_is_built_alone() {
+    fn only_changes_to_switchable_bodies_are_combined() {
         let alone = |from: &str, to: &str| {
             let copy = REFERENCE.replacen(from, to, 1);
             assert_ne!(copy, REFERENCE);

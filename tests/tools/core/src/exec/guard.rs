@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_that_does_not_compute_has_had_its_time_at_the_limit() {
+    fn an_idle_process_gets_no_extension() {
         let mut deadline = deadline();
         assert!(!deadline.has_expired(Duration::from_millis(1), u32::MAX));
         assert!(deadline.has_expired(Duration::from_millis(2), u32::MAX));
@@ -286,7 +286,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_process_that_computes_gets_more_but_not_for_ever() {
+    fn a_busy_process_gets_a_limited_extension() {
         let our_pid = std::process::id();
         let busy = Instant::now();
         while usage::cpu_time(our_pid).unwrap() < Duration::from_millis(20) {

@@ -325,7 +325,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_network_and_no_secret_of_the_environment() {
+    fn the_sandbox_blocks_the_network_and_unlisted_variables() {
         let sandbox = Sandbox {
             bubblewrap: "bwrap".into(),
             sysroot: "/rust".into(),

@@ -175,7 +175,7 @@ fn escape(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_student_without_tests_is_there_with_the_reason() {
+    fn a_report_without_tests_names_the_student_and_the_reason() {
         let xml = super::without_tests("lock", "Ann <1>", true, "needs a look: no archive");
         assert!(xml.contains("errors=\"1\" skipped=\"0\""), "{xml}");
         assert!(

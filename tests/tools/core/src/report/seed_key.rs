@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_its_content_and_its_id_is_something_else() {
+    fn the_key_and_its_id_are_different_hashes_of_the_content() {
         let key = SeedKey::from_content(b"correct horse battery staple");
         let other = SeedKey::from_content(b"correct horse battery stapler");
         assert_eq!(key.value().map(str::len), Some(16));

@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn an_exit_with_the_code_of_a_panic_is_no_panic() {
+    fn exit_code_101_alone_does_not_count_as_a_panic() {
         let judged = |output: &str| judge(&process_output(End::Exited(101), output), None).0;
         let panicked = "thread 't' panicked at src/lib.rs:1:1:\nno\n";
         assert_eq!(judged("hello\n"), Verdict::EarlyExit);
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_of_a_failure_stands_whatever_the_exit_code() {
+    fn a_recorded_failure_overrides_the_exit_code() {
         for code in [0, 101] {
             let end = End::Exited(code);
             assert_eq!(verdict(end, Some(&record("failed", 1))), Verdict::Failed);

@@ -104,14 +104,14 @@ mod tests {
     }
 
     #[test]
-    fn the_learner_may_print_the_words_of_the_harness() {
+    fn output_that_looks_like_the_harness_is_kept() {
         let printed = "ok\nFAILED\nt\ntest result: 7\n";
         assert_eq!(parse_failed_test(printed).printed, printed);
         assert_eq!(parse_failed_test(""), Output::default());
     }
 
     #[test]
-    fn a_remark_is_not_printed_by_the_learner() {
+    fn remarks_are_separated_from_the_learners_output() {
         let output = parse_failed_test(&format!("mine{REMARK}a chart\nmore"));
         assert_eq!(output.printed, "mine\nmore\n");
         assert_eq!(output.remarks, "a chart\n");

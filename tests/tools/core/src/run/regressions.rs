@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_red_can_be_played_again_and_a_run_with_a_seed_comes_first() {
+    fn best_failure_prefers_a_replayable_run_with_few_faults() {
         let test = |name: &str, verdict| {
             TestResult::blank(name, "T-I1", Points::default(), verdict, String::new())
         };

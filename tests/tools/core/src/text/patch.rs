@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_tell_places_of_the_same_code_apart() {
+    fn comments_distinguish_between_matches_with_the_same_code() {
         let patch = DIFF.replace(" two\n-three\n+THREE\n four\n", " }\n+new\n // b\n");
         let text = "x\n}\n// a\n}\n// b\n";
         assert_eq!(apply(&patch, text).unwrap(), "x\n}\n// a\n}\nnew\n// b\n");
@@ -284,13 +284,13 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_match_is_named() {
+    fn the_error_names_the_missing_line() {
         let error = apply(DIFF, "one\ntwo\nfour\n").unwrap_err();
         assert_eq!(error, "src/lib.rs has no line `three`");
     }
 
     #[test]
-    fn two_places_need_the_line_number() {
+    fn the_line_number_decides_between_two_matches() {
         let twice = "x\ntwo\nthree\nfour\ntwo\nthree\nfour\n";
         assert_eq!(
             apply(DIFF, twice).unwrap(),
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn another_folder_is_refused() {
+    fn a_path_outside_the_prefix_is_rejected() {
         assert!(
             apply(&DIFF.replace("toy", "raft"), "")
                 .unwrap_err()

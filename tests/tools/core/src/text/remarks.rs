@@ -63,7 +63,7 @@ mod tests {
     use super::without_remarks;
 
     #[test]
-    fn comments_and_assertions_leave_no_gap_and_contracts_stay() {
+    fn comments_and_debug_assertions_are_removed_without_leaving_blank_lines() {
         let text = r#"/// Grants.
 fn grant() {
     // The disk comes first,

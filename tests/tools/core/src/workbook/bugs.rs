@@ -363,14 +363,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bugs_come_in_the_order_of_people() {
+    fn ids_are_sorted_by_their_number() {
         let mut ids = ["D10", "D2", "G8b", "G8a"];
         ids.sort_by(|a, b| natural_order(a, b));
         assert_eq!(ids, ["D2", "G8a", "G8b", "D10"]);
     }
 
     #[test]
-    fn what_a_page_lacks_is_told_with_its_line() {
+    fn malformed_front_matter_and_a_missing_diff_are_errors() {
         let error = Page::parse(Path::new("D1.md"), "---\nid: D1\nstage\n---\n")
             .err()
             .unwrap();

@@ -256,7 +256,7 @@ mod tests {
 
     /// The `lab` package has no TOML parser, but still has to find the same chapters as we do.
     #[test]
-    fn the_front_door_finds_the_same_chapters() {
+    fn the_lab_package_finds_the_same_chapters() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
         let workbook = Workbook::at(root.clone()).unwrap();
         let (lab, stage) = current(&workbook, &Progress::fresh()).unwrap();

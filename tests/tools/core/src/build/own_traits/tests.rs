@@ -16,7 +16,7 @@ pub struct LeaseView { pub token: u64 }
 ";
 
 #[test]
-fn an_own_comparison_gives_way_to_the_derived_one() {
+fn a_handwritten_impl_is_replaced_with_the_derive() {
     let learner = "#[derive(Clone, Eq, Hash, Serialize)]
 pub struct LeaseView { pub token: u64 }
 // impl PartialEq for LeaseView
@@ -32,7 +32,7 @@ pub struct LeaseView { pub token: u64 }
 }
 
 #[test]
-fn a_type_that_a_macro_names_is_one_too() {
+fn a_derive_is_restored_inside_a_macro() {
     let provided = "macro_rules! bytes { ($name:ident) => {
             #[derive(PartialEq, Ord)] pub struct $name(Arc<[u8]>);
             impl fmt::Debug for $name { }
@@ -49,7 +49,7 @@ fn a_type_that_a_macro_names_is_one_too() {
 }
 
 #[test]
-fn types_of_one_name_in_two_modules_are_two_types() {
+fn types_with_the_same_name_are_handled_separately() {
     let both =
         |text: &str| Sources::from(["src/a.rs", "src/b.rs"].map(|path| (path.into(), text.into())));
     let learner = both("enum Op {} impl Ord for Op {}");
@@ -61,7 +61,7 @@ fn types_of_one_name_in_two_modules_are_two_types() {
 }
 
 #[test]
-fn what_no_test_compares_is_the_learners() {
+fn impls_that_cannot_affect_a_test_are_kept() {
     // This covers a node's state, a comparison with another type, the learner's own type, and
     // `Debug`.
     let state =
@@ -74,7 +74,7 @@ fn what_no_test_compares_is_the_learners() {
 }
 
 #[test]
-fn a_comparison_is_found_under_any_name() {
+fn an_impl_is_found_through_aliases() {
     for head in [
         "use std::cmp::PartialEq as Same; impl Same for LeaseView",
         "use std::{cmp::{PartialEq as A}}; use A as B; impl B<Self> for LeaseView",

@@ -89,7 +89,7 @@ fn with_other_steps(learner: &str) -> String {
 }
 
 #[test]
-fn a_lent_task_that_joins_a_step_opens_again() {
+fn a_lent_task_that_becomes_the_learners_gets_its_todo_back() {
     let new = with_other_steps(&lent().replace("let sum", "// Mine.\n    let sum"));
     assert!(new.contains("{\n    // Mine.\n    todo!(\"task 1.1\")\n}"));
     assert_eq!(tasks(&file(&new)), BTreeSet::from(["1.2".to_string()]));
@@ -97,7 +97,7 @@ fn a_lent_task_that_joins_a_step_opens_again() {
 }
 
 #[test]
-fn an_edited_task_that_joins_a_step_only_loses_its_mark() {
+fn an_edited_task_that_becomes_the_learners_only_loses_its_mark() {
     for line_end in ["\n", "\r\n"] {
         let edited = lent().replace("left + right", "right + left");
         let new = with_other_steps(&edited.replace('\n', line_end));
@@ -124,7 +124,7 @@ fn a_task_that_the_learner_has_begun_is_not_lent() {
 }
 
 #[test]
-fn a_changed_line_stays_as_a_comment_and_ours_go() {
+fn take_back_keeps_the_learners_lines_as_comments() {
     let learner = lent().replace("left + right;", "left.wrapping_add(right); // Why?");
     let kept = "// let sum = left.wrapping_add(right); // Why?\n    todo!(\"task 1.1\")";
     let open = taken_back(&learner).unwrap();
@@ -143,7 +143,7 @@ fn new_code_replaces_lent_code_unless_the_learner_has_changed_that() {
 }
 
 #[test]
-fn line_ends_stay() {
+fn crlf_line_endings_are_preserved() {
     let windows = skeleton().replace('\n', "\r\n");
     let lent_there = lent_from(REFERENCE, &windows);
     assert_eq!(lent_there, lent().replace('\n', "\r\n"));
@@ -151,13 +151,13 @@ fn line_ends_stay() {
 }
 
 #[test]
-fn a_brace_without_a_partner_stops_the_taking_back() {
+fn take_back_rejects_unbalanced_braces() {
     let broken = lent().replace("    sum\n", "    if true { sum\n");
     assert!(taken_back(&broken).unwrap_err().contains("task 1.1"));
 }
 
 #[test]
-fn each_lab_gets_all_other_tasks_and_then_its_exact_skeleton_again() {
+fn lending_and_taking_back_restores_each_labs_skeleton() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let steps = short::steps(&root).unwrap();
     let workbook = Workbook::at(root).unwrap();

@@ -36,7 +36,7 @@ fn own_tests_take_fifteen_percent_and_the_rest_is_shared() {
 }
 
 #[test]
-fn a_missing_field_is_told_with_its_line() {
+fn a_missing_field_is_reported_with_its_line() {
     let error = parse_and_validate(&VALID_LAB.replace(", kind = \"swarm\"", "")).unwrap_err();
     assert!(
         error
@@ -47,7 +47,7 @@ fn a_missing_field_is_told_with_its_line() {
 }
 
 #[test]
-fn points_that_do_not_add_up_are_told_with_their_line() {
+fn a_wrong_total_is_reported_with_its_line() {
     let error = parse_and_validate(&VALID_LAB.replace("points = 5", "points = 6")).unwrap_err();
     assert!(
         error
@@ -58,7 +58,7 @@ fn points_that_do_not_add_up_are_told_with_their_line() {
 }
 
 #[test]
-fn a_broken_line_is_told_with_its_number() {
+fn a_syntax_error_is_reported_with_its_line() {
     let error = parse_and_validate(&VALID_LAB.replace("slug = ", "slug ")).unwrap_err();
     assert!(error.to_string().starts_with("lab.toml:7: "), "{error}");
 }
