@@ -267,14 +267,7 @@ impl<'t> Page<'t> {
         }
 
         let stage = self.stage("stage", lab)?;
-        let mine = match self.value("mine") {
-            None | Some("false") => false,
-            Some("true") => true,
-            Some(other) => {
-                let line = self.required("stage")?.line;
-                return Err(self.error(line, &format!("mine: `{other}` is neither true nor false")));
-            }
-        };
+        let mine = self.flag("mine")?;
 
         Ok(Bug {
             id: self.required("id")?.value.to_string(),
@@ -288,6 +281,16 @@ impl<'t> Page<'t> {
             file: self.file.to_path_buf(),
             patch,
         })
+    }
+
+    /// Parses the value of `key` as a boolean, which is false if the key is missing.
+    fn flag(&self, key: &str) -> Result<bool, Error> {
+        let Some(&Field { line, value, .. }) = self.field(key) else {
+            return Ok(false);
+        };
+        value
+            .parse()
+            .map_err(|_| self.error(line, &format!("{key}: `{value}` is neither true nor false")))
     }
 
     fn story(&self) -> String {
@@ -379,5 +382,13 @@ mod tests {
             .err()
             .unwrap();
         assert!(error.to_string().contains("no ```diff block"), "{error}");
+    }
+
+    #[test]
+    fn an_invalid_flag_is_reported_with_its_own_line() {
+        let text = "---\nstage: 1\nmine: yes\n---\n";
+        let page = Page::parse_front_matter(Path::new("D1.md"), text).unwrap();
+        let error = page.flag("mine").unwrap_err().to_string();
+        assert!(error.starts_with("D1.md:3: mine: `yes`"), "{error}");
     }
 }
