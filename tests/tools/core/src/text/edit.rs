@@ -24,8 +24,8 @@ impl Mark {
             Some(("-", code)) => (Mark::Removed, code),
             Some(("+", code)) => (Mark::Added, code),
             // Editors strip the single space from an empty context line.
-            None => (Mark::Kept, ""),
-            Some(_) => return None,
+            None if line.is_empty() => (Mark::Kept, ""),
+            _ => return None,
         };
         Some((mark, code))
     }

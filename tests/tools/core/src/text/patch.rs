@@ -314,4 +314,10 @@ mod tests {
                 .starts_with("1: ")
         );
     }
+
+    #[test]
+    fn a_line_that_starts_with_a_typographic_dash_is_rejected() {
+        let error = apply(&DIFF.replace("-three", "–three"), "").unwrap_err();
+        assert!(error.starts_with("5: each line of a hunk"), "{error}");
+    }
 }
