@@ -229,7 +229,7 @@ pub fn wrap_test(program: Command) -> Result<Command, String> {
 }
 
 /// Wraps the compiler in the sandbox, if there is one. The compiler can read the toolchain and the
-/// workbook, except for what [`hide_secrets`] covers. It can write to the build directory and the
+/// workbook, except for what `hide_secrets` covers. It can write to the build directory and the
 /// temporary directory.
 pub fn wrap_compiler(compiler: Command) -> Result<Command, String> {
     let Some(sandbox) = Sandbox::from_env()? else {
