@@ -14,7 +14,7 @@ mod head;
 mod terminal;
 mod writes;
 
-pub(crate) use terminal::{MARGIN, MAX_COLUMNS};
+pub(crate) use terminal::{MARGIN, MAX_COLUMNS, TimerLines};
 
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
@@ -160,14 +160,7 @@ impl<'r> Describer<'r> {
             texts.push(format!("a torn record is still at the end of {file:?}"));
         }
 
-        if !run.is_fault_or_start(step)
-            && !run.has(step, Kind::Write)
-            && let Some(change) = run
-                .changes(step)
-                .iter()
-                .find(|change| run.is_ever_saved(change))
-            && run.is_complete(step)
-        {
+        if let Some(change) = self.unsaved_change(step) {
             texts.push(format!(
                 "{} is not saved in this step",
                 self.with_names(&change.path)
@@ -186,6 +179,20 @@ impl<'r> Describer<'r> {
             }
         }
         texts
+    }
+
+    /// If the step's handler writes nothing, finds a change to a field that other steps do save.
+    fn unsaved_change(&self, step: usize) -> Option<&Change> {
+        let run = self.run;
+        if run.is_fault_or_start(step) || run.has(step, Kind::Write) {
+            return None;
+        }
+        let change = run
+            .changes(step)
+            .iter()
+            .find(|change| run.is_ever_saved(change))?;
+        // Otherwise, the write may only have been held back.
+        run.is_complete(step).then_some(change)
     }
 
     /// Describes the changes to the node's fields, or to its view if the trace has no fields.

@@ -95,14 +95,8 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
     let mut findings = apply_rules(&case);
     findings.extend(violation::history(&case));
 
-    for finding in &mut findings {
-        if finding.rank == Rank::Support && case.is_about_other_key(finding.step) {
-            finding.rank = Rank::Context;
-        }
-    }
-    findings.retain(|finding| {
-        finding.note.is_some() || finding.is_decision || !run.is_idle_timer(finding.step)
-    });
+    demote_other_keys(&case, &mut findings);
+    drop_idle_timers(run, &mut findings);
 
     findings.sort_by_key(|finding| finding.rank);
     let mut findings = merge_by_step(findings);
@@ -126,6 +120,24 @@ fn apply_rules(case: &Case<'_>) -> Vec<Finding> {
     let mut findings = RULES.iter().flat_map(|rule| rule(case)).collect();
     named_key::prioritize(case, &mut findings);
     findings
+}
+
+/// Demotes supporting steps that handle, for example, `key: 6` when the failure is about `key: 5`,
+/// so that they don't take up room under "Look at". Leads keep their rank.
+fn demote_other_keys(case: &Case<'_>, findings: &mut [Finding]) {
+    for finding in findings {
+        if finding.rank == Rank::Support && case.is_about_other_key(finding.step) {
+            finding.rank = Rank::Context;
+        }
+    }
+}
+
+/// Drops timers that fired without doing anything. A rule can keep one by adding a note or marking
+/// it as a decision, because doing nothing can be the mistake, as with a missing resend.
+fn drop_idle_timers(run: &Run, findings: &mut Vec<Finding>) {
+    findings.retain(|finding| {
+        finding.note.is_some() || finding.is_decision || !run.is_idle_timer(finding.step)
+    });
 }
 
 /// Merges each finding into the first one for the same step.

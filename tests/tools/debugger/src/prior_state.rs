@@ -46,6 +46,10 @@ impl Part {
         keys_of(&self.path).next().is_some()
     }
 
+    fn is_map_or_set(&self) -> bool {
+        self.value.starts_with('{')
+    }
+
     fn is_generation(&self) -> bool {
         GENERATION_NAMES.contains(&self.name()) || GENERATION_NAMES.contains(&self.path.as_str())
     }
@@ -76,7 +80,9 @@ impl Part {
         if self.ordinal().is_some() {
             numbers.push(self.clone());
         }
-        if parts(&self.value).is_some_and(|value| value.open == b'(' || !value.name.is_empty()) {
+        let is_tuple_or_struct =
+            parts(&self.value).is_some_and(|value| value.open == b'(' || !value.name.is_empty());
+        if is_tuple_or_struct {
             numbers.extend(self.children().iter().flat_map(Part::numbers));
         }
         numbers
@@ -164,7 +170,7 @@ impl<'r> PriorState<'r> {
         let is_plain_struct =
             || part.value.ends_with('}') && part.ordinal().is_none() && !self.is_role(&part);
 
-        if part.value.starts_with('{') {
+        if part.is_map_or_set() {
             let entry = part.children().into_iter().find(has_key);
             self.fields.push(entry.unwrap_or(part));
         } else if part.path.is_empty() || is_plain_struct() {
@@ -284,10 +290,10 @@ impl<'r> PriorState<'r> {
             .iter()
             .any(|number| number.value == *value && field.corresponds_to(number));
         let counts_requests = field.name().ends_with("request") && field.ordinal().is_some();
+        let has_other_keys = || self.has_key && value[1..].starts_with(char::is_numeric);
         let is_unrelated_map = !field.is_entry()
-            && value.starts_with('{')
-            && (value.len() > MAX_MAP_BYTES
-                || (self.has_key && value[1..].starts_with(char::is_numeric)));
+            && field.is_map_or_set()
+            && (value.len() > MAX_MAP_BYTES || has_other_keys());
         let tracks_clients = last_change.is_some_and(Change::is_about_calls)
             && !value.starts_with(char::is_uppercase);
 

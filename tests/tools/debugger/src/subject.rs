@@ -21,6 +21,8 @@ use std::collections::{HashMap, HashSet};
 const LEARNING_ROUNDS: usize = 2;
 /// A word is only learned if at least one in this many of its steps also has a known word.
 const MAX_STEPS_PER_CONFIRMATION: usize = 4;
+/// A changed value that's no longer than this is assumed to be a counter.
+const MAX_COUNTER_DIGITS: usize = 2;
 
 /// The IDs and small numbers that a failure is about.
 #[derive(Default)]
@@ -197,8 +199,9 @@ impl Subject {
     /// about the subject.
     pub(crate) fn is_changed_by(&self, change: &Change) -> bool {
         // A counter passes through every small number, so matching one means nothing.
-        let is_small_counter =
-            |item: &str| item.len() <= 2 && change.values().any(|value| value == item);
+        let is_small_counter = |item: &str| {
+            item.len() <= MAX_COUNTER_DIGITS && change.values().any(|value| value == item)
+        };
         change.keys().any(|key| self.may_be_in(key))
             || change
                 .differing_items()

@@ -59,14 +59,7 @@ impl<'r> Task<'r> {
         calls.reverse();
 
         if !is_request {
-            let words = violation_words(run);
-            if !calls.last()?.mentions_any(&words) {
-                return None;
-            }
-            for i in 1..calls.len() {
-                calls[i].follows_gap = !calls[i - 1].mentions_any(&words);
-            }
-            calls.retain(|call| call.mentions_any(&words));
+            calls = related_calls(run, calls)?;
         }
         Some(Task {
             name,
@@ -111,6 +104,21 @@ impl<'r> ServiceCall<'r> {
             .filter_map(|(_, token)| token.rsplit('/').next())
             .any(|name| words.contains(name))
     }
+}
+
+/// Keeps the calls that share a key or an ID with the violation, and marks the gaps between them.
+/// Returns `None` unless the last call is one of those.
+fn related_calls<'r>(run: &Run, mut calls: Vec<ServiceCall<'r>>) -> Option<Vec<ServiceCall<'r>>> {
+    let words = violation_words(run);
+    if !calls.last()?.mentions_any(&words) {
+        return None;
+    }
+
+    for i in 1..calls.len() {
+        calls[i].follows_gap = !calls[i - 1].mentions_any(&words);
+    }
+    calls.retain(|call| call.mentions_any(&words));
+    Some(calls)
 }
 
 /// Reads the task's name from a call that `step` makes, or else from the call it gets a reply to.

@@ -4,7 +4,7 @@
 //! final state. If the reader has taken over the run, it ends with their choices.
 
 use crate::chart::Chart;
-use crate::describe::{Description, MARGIN, MAX_COLUMNS};
+use crate::describe::{Description, MARGIN, MAX_COLUMNS, TimerLines};
 use crate::format::Offer;
 use crate::run::Run;
 use crate::state::{NodeState, Status};
@@ -37,9 +37,13 @@ impl Story {
         for row in &self.rows {
             match row {
                 Row::Step(step) => {
-                    let with_timers = !self.is_brief || self.is_pointed_to(step);
+                    let timers = if self.is_brief && !self.is_pointed_to(step) {
+                        TimerLines::Hidden
+                    } else {
+                        TimerLines::Shown
+                    };
                     text += &self.parting_text(step.number);
-                    text += &step.terminal_text(with_timers);
+                    text += &step.terminal_text(timers);
                 }
                 Row::Fold { text: summary, .. } => text += &format!("{MARGIN}⋮ {summary}\n"),
             }
@@ -143,7 +147,7 @@ impl Story {
             Some(other) => format!(
                 "  ── The two runs diverge here. The earlier run continued with:\n\
                  {}  ── This run continues with:\n",
-                other.terminal_text(true)
+                other.terminal_text(TimerLines::Shown)
             ),
             None => "  ── The earlier run failed here. This run continues with:\n".to_string(),
         }
@@ -152,7 +156,8 @@ impl Story {
 
 /// Formats step `number` with full values. Returns an empty string if there's no such step.
 pub fn step_text(run: &Run, number: usize) -> String {
-    Description::whole(run, number).map_or(String::new(), |step| step.terminal_text(true))
+    Description::whole(run, number)
+        .map_or(String::new(), |step| step.terminal_text(TimerLines::Shown))
 }
 
 /// Formats each node's fields and timers. A `*` marks the fields that the step changed.

@@ -14,6 +14,8 @@ pub const SCRIPT: &str = "text/javascript; charset=utf-8";
 pub const STYLE: &str = "text/css; charset=utf-8";
 pub const JSON: &str = "application/json";
 
+/// The blank line between the headers and the body.
+const END_OF_HEAD: &[u8] = b"\r\n\r\n";
 /// The size limit for the request line and the headers.
 const MAX_HEAD_BYTES: usize = 16 * 1024;
 /// The size limit for a body. A path in the explorer can have a few hundred steps.
@@ -51,7 +53,10 @@ impl Request {
 
         let mut buffer = Vec::new();
         let head_len = loop {
-            if let Some(offset) = buffer.windows(4).position(|bytes| bytes == b"\r\n\r\n") {
+            if let Some(offset) = buffer
+                .windows(END_OF_HEAD.len())
+                .position(|bytes| bytes == END_OF_HEAD)
+            {
                 break offset;
             }
             if !read_more(stream, &mut buffer) {
@@ -74,7 +79,7 @@ impl Request {
         }
 
         // Part of the body may have arrived together with the headers.
-        request.body = buffer[head_len + 4..].to_vec();
+        request.body = buffer[head_len + END_OF_HEAD.len()..].to_vec();
         while request.body.len() < body_len {
             if !read_more(stream, &mut request.body) {
                 return Err(bad_request("the body was cut off"));
@@ -154,10 +159,10 @@ fn percent_decode(text: &str) -> Option<String> {
 }
 
 impl Response {
-    pub fn new(status: u16, kind: &'static str, body: impl Into<Vec<u8>>) -> Self {
+    pub fn new(status: u16, content_type: &'static str, body: impl Into<Vec<u8>>) -> Self {
         Self {
             status,
-            content_type: kind,
+            content_type,
             body: body.into(),
             head_only: false,
         }
@@ -184,7 +189,7 @@ impl Response {
 
 /// Formats a response's status line and headers. Each line in `extra_headers` must end in `\r\n`.
 /// The content security policy keeps pages from loading anything from another host.
-pub fn head(status: u16, kind: &str, extra_headers: &str) -> String {
+pub fn head(status: u16, content_type: &str, extra_headers: &str) -> String {
     let reason = match status {
         200 => "OK",
         400 => "Bad Request",
@@ -199,7 +204,7 @@ pub fn head(status: u16, kind: &str, extra_headers: &str) -> String {
     };
     format!(
         "HTTP/1.1 {status} {reason}\r\n\
-         Content-Type: {kind}\r\n\
+         Content-Type: {content_type}\r\n\
          {extra_headers}\
          Cache-Control: no-cache\r\n\
          X-Content-Type-Options: nosniff\r\n\

@@ -97,6 +97,8 @@ pub struct TaskResult {
 }
 
 struct Runs {
+    /// Identifies the version of the trace file that `current` was read from.
+    stamp: Stamp,
     current: Run,
     /// The run that `current` is compared with.
     earlier: Option<Run>,
@@ -121,13 +123,15 @@ impl Runs {
 /// Handles the page's requests. It caches the parsed runs until the trace file changes, because a
 /// large trace takes a second to read.
 #[derive(Default)]
-pub struct ReplayPage(Mutex<Option<(Stamp, Arc<Runs>)>>);
+pub struct ReplayPage {
+    cache: Mutex<Option<Arc<Runs>>>,
+}
 
 impl ReplayPage {
     /// Returns the lab of the run that was loaded last, if any.
     pub fn lab(&self) -> Option<String> {
-        let cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let (_, runs) = cache.as_ref()?;
+        let cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let runs = cache.as_ref()?;
         Some(runs.current.trace().lab.clone())
     }
 
@@ -181,10 +185,10 @@ impl ReplayPage {
     }
 
     fn load_runs(&self, path: &Path) -> Result<Arc<Runs>, String> {
-        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
         let stamp = stamp::file(path);
-        if let Some((cached_stamp, runs)) = &*cache
-            && *cached_stamp == stamp
+        if let Some(runs) = &*cache
+            && runs.stamp == stamp
         {
             return Ok(runs.clone());
         }
@@ -193,8 +197,12 @@ impl ReplayPage {
             "No failure has been recorded yet. After a test fails, press p in `cargo lab`.",
         )?;
         let earlier = read_run(&path.with_file_name("beside.json"))?;
-        let runs = Arc::new(Runs { current, earlier });
-        *cache = Some((stamp, runs.clone()));
+        let runs = Arc::new(Runs {
+            stamp,
+            current,
+            earlier,
+        });
+        *cache = Some(runs.clone());
         Ok(runs)
     }
 }

@@ -9,10 +9,16 @@ pub(crate) const MARGIN: &str = "          ";
 /// The width at which a brief story is wrapped, unless the terminal is narrower.
 pub(crate) const MAX_COLUMNS: usize = 120;
 
+/// Whether a step's text includes the lines that set a timer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TimerLines {
+    Shown,
+    Hidden,
+}
+
 impl Description {
-    /// Formats the step, without wrapping it. Lines that set a timer are only included if
-    /// `with_timers` is true.
-    pub(crate) fn terminal_text(&self, with_timers: bool) -> String {
+    /// Formats the step, without wrapping it.
+    pub(crate) fn terminal_text(&self, timers: TimerLines) -> String {
         let head = line_text(&self.head);
         let mut text = format!("  #{:<4} {}  {head}\n", self.number, format_time(self.t));
         for change in &self.changes {
@@ -20,7 +26,7 @@ impl Description {
         }
         for line in &self.lines {
             // Most steps set a timer. Canceling one is always shown, since it can end all retries.
-            if with_timers || line.kind != Kind::Set {
+            if timers == TimerLines::Shown || line.kind != Kind::Set {
                 text += &format!("{MARGIN}{}\n", line_text(line));
             }
         }
@@ -29,7 +35,7 @@ impl Description {
 
     /// Returns how many lines the step takes up in a brief story.
     pub(crate) fn height(&self) -> usize {
-        wrap(&self.terminal_text(false), MAX_COLUMNS)
+        wrap(&self.terminal_text(TimerLines::Hidden), MAX_COLUMNS)
             .lines()
             .count()
     }

@@ -6,6 +6,10 @@ use super::{Case, Finding};
 use crate::duration::duration_text;
 use std::collections::BTreeMap;
 
+/// How many kinds of message [`most_frequent_messages`] reports.
+const MAX_KINDS: usize = 2;
+
+/// Explains a failure that's about latency or load. Finds nothing for other failures.
 pub(super) fn over_budget(case: &Case<'_>) -> Vec<Finding> {
     if case.run.file().facts.is_about_latency {
         slow_operation(case)
@@ -75,7 +79,7 @@ fn most_frequent_messages(case: &Case<'_>) -> Vec<Finding> {
     groups.sort_by_key(Vec::len);
 
     let mut findings = Vec::new();
-    for deliveries in groups.iter().rev().take(2) {
+    for deliveries in groups.iter().rev().take(MAX_KINDS) {
         let total = deliveries.len();
         let is_fully_recorded =
             run.trace().folded == 0 && deliveries.iter().all(|&step| run.has_fields(step));

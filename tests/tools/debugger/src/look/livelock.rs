@@ -13,6 +13,9 @@ use std::collections::BTreeMap;
 /// How many times a field has to be undone before we call it a livelock.
 const MIN_UNDOS: usize = 10;
 
+/// A change, and the step that made it.
+type StepChange<'r> = (usize, &'r Change);
+
 /// Reports the last round of a livelock, or returns `None` if the run doesn't look like one.
 pub(super) fn livelock(case: &Case<'_>) -> Option<Vec<Finding>> {
     let run = case.run;
@@ -34,7 +37,7 @@ pub(super) fn livelock(case: &Case<'_>) -> Option<Vec<Finding>> {
 
 /// Finds the field that was undone most often from step `since` on, and returns those changes with
 /// their steps. A field is *undone* when a message replaces a value that had a request's ID.
-fn most_undone_field<'r>(case: &Case<'r>, since: usize) -> Option<Vec<(usize, &'r Change)>> {
+fn most_undone_field<'r>(case: &Case<'r>, since: usize) -> Option<Vec<StepChange<'r>>> {
     let run = case.run;
     let recent = |kind| (since..run.length()).filter(move |&step| run.kind(step) == kind);
 
@@ -42,7 +45,7 @@ fn most_undone_field<'r>(case: &Case<'r>, since: usize) -> Option<Vec<(usize, &'
     for step in recent(Kind::Op).chain([case.end]) {
         requests.add_value(run.head(step).full_text());
     }
-    let is_undo = |&(_, change): &(usize, &Change)| {
+    let is_undo = |&(_, change): &StepChange<'_>| {
         let had_id = change.was.iter().any(|old| requests.has_id_in_text(old));
         had_id && !change.is_bookkeeping()
     };

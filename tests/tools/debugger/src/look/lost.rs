@@ -123,12 +123,7 @@ fn find_losses<'r>(case: &Case<'r>) -> Vec<Loss<'r>> {
 /// sender had recorded when it sent the message, and the sender's next timer.
 fn explain_stall(case: &Case<'_>, loss: &Loss<'_>, rank: Rank) -> Vec<Finding> {
     let run = case.run;
-    let is_resend = |send: &Event| send.to == loss.send.to && send.label() == loss.send.label();
-    let last_attempt = case
-        .after(loss.step)
-        .filter(|&step| run.sends(step).any(is_resend))
-        .last()
-        .unwrap_or(loss.step);
+    let last_attempt = last_attempt(case, loss);
     let later_steps = || {
         case.after(last_attempt)
             .filter(|&step| !case.is_about_other_key(step))
@@ -140,8 +135,9 @@ fn explain_stall(case: &Case<'_>, loss: &Loss<'_>, rank: Rank) -> Vec<Finding> {
         .filter(|change| !change.is_about_calls() && !change.goes_back())
         .collect();
     let is_undo = |change: &&Change| {
-        recorded.iter().any(|record| change.touches(&record.path))
-            && (change.goes_back() || change.switches_variant() || change.keys().any(is_address))
+        let is_same_field = recorded.iter().any(|record| change.touches(&record.path));
+        let is_peer_entry = change.keys().any(is_address);
+        is_same_field && (change.goes_back() || change.switches_variant() || is_peer_entry)
     };
     let undo = later_steps().find_map(|step| {
         let change = run.changes(step).iter().find(is_undo)?;
@@ -158,4 +154,13 @@ fn explain_stall(case: &Case<'_>, loss: &Loss<'_>, rank: Rank) -> Vec<Finding> {
         });
     }
     findings
+}
+
+/// Returns the last step in which the sender sent the lost message, counting resends.
+fn last_attempt(case: &Case<'_>, loss: &Loss<'_>) -> usize {
+    let is_resend = |send: &Event| send.to == loss.send.to && send.label() == loss.send.label();
+    case.after(loss.step)
+        .filter(|&step| case.run.sends(step).any(is_resend))
+        .last()
+        .unwrap_or(loss.step)
 }

@@ -12,6 +12,9 @@ use crate::run::{Claim, Run};
 use crate::words::{address, format_millis, has_phrase};
 use std::collections::BTreeSet;
 
+/// How many of the observer's updates are reported in addition to its last one.
+const MAX_EARLIER_UPDATES: usize = 2;
+
 /// Reports the observer's last updates about the target, either node's last outage, and news of the
 /// target that the observer ignored.
 pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
@@ -29,7 +32,7 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
     findings.extend(start_of_silence(case, claim, last_update));
     findings.extend(outages(case, claim));
     findings.extend(ignored_news(case, claim, since));
-    for (step, change) in updates.take(2) {
+    for (step, change) in updates.take(MAX_EARLIER_UPDATES) {
         let rank = if change.goes_back() { Lead } else { Support };
         findings.push(rank.at(step).about(change));
     }

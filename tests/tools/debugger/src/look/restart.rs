@@ -12,6 +12,12 @@ use super::{Case, Finding, Rank};
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 
+/// How many restarts are reported as background. A single fault can cause hundreds.
+const MAX_RESTARTS: usize = 2;
+/// How many writes [`last_writes`] reports.
+const MAX_WRITES: usize = 2;
+
+/// Reports what went wrong on a restarted node's disk, if anything, and then what its fields lost.
 pub(super) fn lost_in_restart(case: &Case<'_>) -> Vec<Finding> {
     let mut findings = restarts(case)
         .find_map(|restart| write_after_torn_record(case, restart))
@@ -100,19 +106,23 @@ fn destroyed_writes(case: &Case<'_>, restart: usize) -> Vec<usize> {
         steps.extend(writes.take(damage.lost_writes));
     }
 
-    // The crash may also have interrupted a handler before it could save a field.
-    if let Some(crash) = run.crash_before(restart)
-        && let Some(last) = case.before(crash).next()
-        && run.is_interrupted_by_crash(last)
-        && !run.has(last, Kind::Write)
-        && run
-            .changes(restart)
-            .iter()
-            .any(|change| run.touches(last, &change.path) && run.is_ever_saved(change))
-    {
-        steps.push(last);
-    }
+    steps.extend(interrupted_save(case, restart));
     steps
+}
+
+/// Finds the step that changed a durable field, if the crash before `restart` kept it from writing.
+fn interrupted_save(case: &Case<'_>, restart: usize) -> Option<usize> {
+    let run = case.run;
+    let crash = run.crash_before(restart)?;
+    let last = case.before(crash).next()?;
+    if !run.is_interrupted_by_crash(last) || run.has(last, Kind::Write) {
+        return None;
+    }
+
+    run.changes(restart)
+        .iter()
+        .any(|change| run.touches(last, &change.path) && run.is_ever_saved(change))
+        .then_some(last)
 }
 
 /// Returns true if `step` didn't ask for a sync, or has already sent a message or a response.
@@ -140,7 +150,7 @@ fn last_writes(case: &Case<'_>) -> Vec<Finding> {
 
     writes
         .into_iter()
-        .take(2)
+        .take(MAX_WRITES)
         .map(|(step, file, _)| Finding {
             file: Some(file.into()),
             ..Lead.at(step)
@@ -181,13 +191,9 @@ fn lost_field(case: &Case<'_>, limit: Rank) -> Vec<Finding> {
         let rank = if is_suspect { Support } else { Context };
         findings.push(rank.at(last).mark_decision());
     }
-    // A single fault can cause hundreds of restarts, so don't list them all.
-    findings.extend(
-        learner_restarts
-            .iter()
-            .take(2)
-            .map(|&step| Context.at(step)),
-    );
+    for &restart in learner_restarts.iter().take(MAX_RESTARTS) {
+        findings.push(Context.at(restart));
+    }
     findings
 }
 
@@ -216,15 +222,13 @@ fn explain_setter(
     let finding = rank.at_best(limit).at(setter).about(change);
 
     let mut until_crash = case.before(restart).take_while(|&step| step >= setter);
-    Some(
-        if run.is_complete(setter) && !run.has(setter, Kind::Write) {
-            finding.with_note("It writes nothing to its disk")
-        } else if until_crash.all(|step| !run.has(step, Kind::Write)) {
-            finding.with_note("No write begins before the crash")
-        } else {
-            finding
-        },
-    )
+    if run.is_complete(setter) && !run.has(setter, Kind::Write) {
+        Some(finding.with_note("It writes nothing to its disk"))
+    } else if until_crash.all(|step| !run.has(step, Kind::Write)) {
+        Some(finding.with_note("No write begins before the crash"))
+    } else {
+        Some(finding)
+    }
 }
 
 /// Returns true if correct nodes lose such a field too: a role, a peer that the node will learn

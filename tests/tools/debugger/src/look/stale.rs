@@ -181,14 +181,13 @@ fn find_outdated(case: &Case<'_>) -> Vec<usize> {
         return Vec::new();
     }
 
+    let has_relevant_change = |step| {
+        case.makes_progress(step) || (run.changes_state(step) && case.mentions_subject(step))
+    };
     let mut steps: Vec<usize> = case
         .backwards()
-        .filter(|&step| {
-            run.is_delivery(step)
-                && (case.makes_progress(step)
-                    || (run.changes_state(step) && case.mentions_subject(step)))
-                && !case.is_about_other_key(step)
-        })
+        .filter(|&step| run.is_delivery(step) && has_relevant_change(step))
+        .filter(|&step| !case.is_about_other_key(step))
         .collect();
 
     // Each comparison has to reconstruct the node's state, so only try the most promising steps.

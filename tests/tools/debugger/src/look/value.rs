@@ -52,12 +52,7 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     }
 
     // Where the value first appeared on any node, and who sent it here.
-    let steps = case
-        .forwards()
-        .filter(|&step| !case.is_about_other_key(step));
-    let origin = find_change(run, steps, |change| {
-        introduces(case, change, &returned) || case.has_id(change)
-    });
+    let origin = find_origin(case, &returned);
     findings.extend(origin.map(|(step, change)| Support.at(step).about(change)));
     let delivery = handover.map_or(step, |(step, _)| step);
     findings.extend(run.cause(delivery).map(|sent| Support.at(sent)));
@@ -71,6 +66,17 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
         findings.push(rank.at(report).mark_decision());
     }
     findings
+}
+
+/// Finds the first change on any node that introduces the `returned` values or has one of the
+/// violation's IDs.
+fn find_origin<'r>(case: &Case<'r>, returned: &[String]) -> Option<StepChange<'r>> {
+    let steps = case
+        .forwards()
+        .filter(|&step| !case.is_about_other_key(step));
+    find_change(case.run, steps, |change| {
+        introduces(case, change, returned) || case.has_id(change)
+    })
 }
 
 /// Returns the numbers and strings in the wrong response.
@@ -142,22 +148,7 @@ fn last_report(case: &Case<'_>) -> Option<usize> {
 /// it. This reports the step in which S3 voted for S2, and the one in which S2 counted that vote.
 pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let steps = case
-        .backwards()
-        .filter(|&step| (step < case.end || case.is_stuck) && run.kind(step) != Kind::Up)
-        .filter(|&step| {
-            if case.is_waiting {
-                // Skip a node that steps down, which sends one reply at most.
-                run.sends(step).count() > 1
-            } else {
-                case.is_on_failing_node(step)
-            }
-        });
-    let is_decision = |change: &Change| {
-        change.switches_role()
-            || (change.switches_variant() && case.focus.subject.is_changed_by(change))
-    };
-    let Some((step, change)) = find_change(run, steps, is_decision) else {
+    let Some((step, change)) = find_decision(case) else {
         return Vec::new();
     };
 
@@ -186,6 +177,26 @@ pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
     }
     findings.push(receiver_rank.at(step).about(change));
     findings
+}
+
+/// Finds the last change of a role, or of an enum that's about the subject, outside a node's start.
+fn find_decision<'r>(case: &Case<'r>) -> Option<StepChange<'r>> {
+    let run = case.run;
+    let steps = case
+        .backwards()
+        .filter(|&step| (step < case.end || case.is_stuck) && run.kind(step) != Kind::Up)
+        .filter(|&step| {
+            if case.is_waiting {
+                // Skip a node that steps down, which sends one reply at most.
+                run.sends(step).count() > 1
+            } else {
+                case.is_on_failing_node(step)
+            }
+        });
+    find_change(run, steps, |change| {
+        change.switches_role()
+            || (change.switches_variant() && case.focus.subject.is_changed_by(change))
+    })
 }
 
 /// Reports the first message that changed the responding node after another node's response, and

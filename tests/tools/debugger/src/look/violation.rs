@@ -7,6 +7,8 @@ use crate::format::Kind;
 use crate::words::{format_time, has_phrase, is_ident_char, with_names};
 use std::collections::HashMap;
 
+/// How many messages [`explain_without_operation`] follows backward from the failure.
+const MAX_SUPPORTING_CAUSES: usize = 2;
 /// How many messages [`history`] follows backward from a response.
 const MAX_CAUSES: usize = 3;
 /// How many steps [`history`] adds only because they're recent or mention the subject.
@@ -70,20 +72,30 @@ pub(super) fn responses(case: &Case<'_>) -> Vec<Finding> {
     findings.extend(explain_response(case, case.end, Lead));
 
     if case.responses.is_empty() {
-        let run = case.run;
-        findings.extend(run.causes(case.end).take(2).map(|step| Support.at(step)));
+        findings.extend(explain_without_operation(case));
+    }
+    findings
+}
 
-        // A scripted test doesn't name any operations, but it usually checked the last responses.
-        let blamed = run
-            .violation()
-            .map_or(&[][..], |violation| &violation.nodes);
-        let is_blamed = |step| blamed.is_empty() || blamed.contains(&run.head(step).node());
-        let last_responses = case
-            .backwards()
-            .filter(|&step| run.responds(step) && is_blamed(step));
-        for (step, rank) in last_responses.zip([Lead, Support]) {
-            findings.push(rank.at(step));
-        }
+/// Reports the messages that led to the failure, and the blamed nodes' last two responses. A
+/// scripted test may not name any operations, but those are usually the responses that it checked.
+fn explain_without_operation(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let mut findings: Vec<Finding> = run
+        .causes(case.end)
+        .take(MAX_SUPPORTING_CAUSES)
+        .map(|step| Support.at(step))
+        .collect();
+
+    let blamed = run
+        .violation()
+        .map_or(&[][..], |violation| &violation.nodes);
+    let is_blamed = |step| blamed.is_empty() || blamed.contains(&run.head(step).node());
+    let last_responses = case
+        .backwards()
+        .filter(|&step| run.responds(step) && is_blamed(step));
+    for (step, rank) in last_responses.zip([Lead, Support]) {
+        findings.push(rank.at(step));
     }
     findings
 }

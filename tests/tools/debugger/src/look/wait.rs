@@ -13,6 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A node that handles the same input this many times is going in circles.
 const MIN_REPEATS: usize = 3;
+/// How many different messages [`ignored_without_operation`] reports.
+const MAX_IGNORED_MESSAGES: usize = 2;
 /// How many times in a row a timer has to be set, without firing, before we report it.
 const MIN_POSTPONEMENTS: usize = 5;
 
@@ -50,7 +52,7 @@ fn ignored_without_operation(case: &Case<'_>) -> Vec<Finding> {
     group_by_input(case.run, ignored)
         .into_iter()
         .filter(|group| group.len() >= MIN_REPEATS)
-        .take(2)
+        .take(MAX_IGNORED_MESSAGES)
         .map(|group| Finding {
             times: group.len(),
             ..Lead.at(group[0])
@@ -62,6 +64,7 @@ fn ignored_without_operation(case: &Case<'_>) -> Vec<Finding> {
 /// Also reports the last operation to finish before that, which presumably allowed it.
 fn retired_key_holder(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
+    // The entry has to hold data, like `Shard { sum: 3 }`, and not only a number or a unit variant.
     let holds_key = |step| {
         case.prior_state(step)
             .entries()
@@ -136,6 +139,31 @@ fn stopped_timer(case: &Case<'_>) -> Option<Finding> {
 /// its last delivery and the step that sent it.
 fn ignored_since(case: &Case<'_>, request: usize) -> Vec<Finding> {
     let run = case.run;
+    let groups = ignored_groups(case, request);
+
+    let mut findings = Vec::new();
+    for (group, limit) in groups.iter().zip([Lead, Support, Context]) {
+        let latest = group[0];
+        let is_suspect = group.len() >= MIN_REPEATS && !case.is_about_other_key(latest);
+        let lower_rank = Support.at_best(limit);
+        let rank = if is_suspect { limit } else { lower_rank };
+        let times = group
+            .iter()
+            .filter(|&&step| run.first_output(step) == run.first_output(latest))
+            .count();
+        findings.push(Finding {
+            times,
+            ..rank.at(latest)
+        });
+        findings.extend(run.cause(latest).map(|sent| lower_rank.at(sent)));
+    }
+    findings
+}
+
+/// Groups the ignored deliveries since step `request` by message. The most suspicious group comes
+/// first, and each group starts with its latest step.
+fn ignored_groups(case: &Case<'_>, request: usize) -> Vec<Vec<usize>> {
+    let run = case.run;
     let ignored = case
         .backwards()
         .take_while(|&step| step >= request)
@@ -169,24 +197,7 @@ fn ignored_since(case: &Case<'_>, request: usize) -> Vec<Finding> {
         covered_kinds.extend(run.cause(group[0]).map(|sent| run.input_kind(sent)));
         is_new
     });
-
-    let mut findings = Vec::new();
-    for (group, limit) in groups.iter().zip([Lead, Support, Context]) {
-        let latest = group[0];
-        let is_suspect = group.len() >= MIN_REPEATS && !case.is_about_other_key(latest);
-        let lower_rank = Support.at_best(limit);
-        let rank = if is_suspect { limit } else { lower_rank };
-        let times = group
-            .iter()
-            .filter(|&&step| run.first_output(step) == run.first_output(latest))
-            .count();
-        findings.push(Finding {
-            times,
-            ..rank.at(latest)
-        });
-        findings.extend(run.cause(latest).map(|sent| lower_rank.at(sent)));
-    }
-    findings
+    groups
 }
 
 /// For each kind of message that receivers usually act on, reports the first one that was ignored
@@ -207,9 +218,8 @@ fn never_accepted(case: &Case<'_>) -> Vec<Finding> {
             .filter(|group| group.iter().all(|&step| case.is_ignored(step)))
             .map(|group| group[0])
             .collect();
-        if 2 * ignored.len() < groups.len()
-            && let Some(&first) = ignored.iter().min()
-        {
+        let is_usually_accepted = 2 * ignored.len() < groups.len();
+        if is_usually_accepted && let Some(&first) = ignored.iter().min() {
             let is_overtaken = run.overtaker(first).is_some();
             let rank = if is_overtaken { Lead } else { Support };
             findings.push(rank.at(first));

@@ -9,62 +9,90 @@ use crate::look::Finding;
 use crate::prior_state::{Part, PriorState};
 use crate::run::Run;
 
-/// Returns the field that best explains the finding's step, or `None` if the step is routine.
+/// Returns the field that best explains the finding's step, or `None` if no field would help.
 pub(super) fn prior_field(describer: Describer<'_>, finding: &Finding) -> Option<Part> {
     let run = describer.run;
-    let step = finding.step;
-    if !run.has_fields(step) || finding.is_plain_response || run.is_provided_node(run.node(step)?) {
+    if !may_show_field(run, finding) {
         return None;
     }
-    let is_resend = run.kind(step) == Kind::Timer && run.has(step, Kind::Send);
-    if is_resend && !finding.is_decision {
-        return None;
-    }
+    let state = PriorState::before(run, finding.step, describer.subject.key());
 
-    // The best field is one that proves the message outdated, and then the one the rule asked for.
-    let state = PriorState::before(run, step, describer.subject.key());
     if !run.is_about_news()
-        && let Some(field) = state.newer_than_message()
+        && let Some(newer) = state.newer_than_message()
     {
-        return Some(field);
+        return Some(newer);
     }
-    if is_idle(run, step)
-        && let Some(field) = finding.path.as_ref().and_then(|path| state.at(path))
+    if changes_nothing(run, finding.step)
+        && let Some(path) = &finding.path
+        && let Some(requested) = state.at(path)
     {
-        return Some(field);
+        return Some(requested);
+    }
+    guess_field(run, finding, &state)
+}
+
+/// Returns false if the trace lacks the node's fields, the learner didn't write the node, or the
+/// step is only listed for its response or for a routine resend.
+fn may_show_field(run: &Run, finding: &Finding) -> bool {
+    let step = finding.step;
+    if !run.has_fields(step) || finding.is_plain_response {
+        return false;
     }
 
-    // A vote depends on the voter's log, so prefer a list there. Elsewhere, lists come last, and a
-    // list of records isn't worth showing at all.
-    let may_be_vote = !is_idle(run, step) && run.cause(step).is_some();
-    candidates(run, finding, &state)
-        .into_iter()
-        .filter(|field| is_worth_showing(run, step, field))
-        .filter(|field| may_be_vote || !field.value.ends_with("}]"))
-        .min_by_key(|field| may_be_log(&field.value) != may_be_vote)
+    let is_learner_node = run
+        .node(step)
+        .is_some_and(|node| !run.is_provided_node(node));
+    let is_routine_resend =
+        run.kind(step) == Kind::Timer && run.has(step, Kind::Send) && !finding.is_decision;
+    is_learner_node && !is_routine_resend
+}
+
+/// Picks the first of the [`candidates`] that suits the step.
+fn guess_field(run: &Run, finding: &Finding, state: &PriorState<'_>) -> Option<Part> {
+    let step = finding.step;
+    let mut fields = candidates(run, finding, state);
+    fields.retain(|field| is_worth_showing(run, step, field));
+
+    let acts_on_message = run.cause(step).is_some() && !changes_nothing(run, step);
+    let preferred = if acts_on_message {
+        // The step may be a vote, which depends on the voter's log.
+        fields.iter().find(|field| may_be_log(&field.value))
+    } else {
+        fields.retain(|field| !is_list_of_structs(&field.value));
+        fields.iter().find(|field| !may_be_log(&field.value))
+    };
+    preferred.or(fields.first()).cloned()
 }
 
 /// Returns the fields to consider for this kind of step, best first.
 fn candidates(run: &Run, finding: &Finding, state: &PriorState<'_>) -> Vec<Part> {
     let step = finding.step;
-    let answers_retry = run.head(step).is_retry() && run.responds(step);
+
+    // A response like "S2 is dead" rests on the node's map entry for S2.
     if run.is_about_news() {
-        if run.responds(step) {
+        return if run.responds(step) {
             state.entries()
         } else {
             Vec::new()
-        }
-    } else if run.is_fault_or_start(step) && finding.is_decision {
-        state.entries()
-    } else if is_idle(run, step) || finding.is_decision || answers_retry {
-        state.relevant_fields()
-    } else {
-        Vec::new()
+        };
     }
+
+    // For a shutdown or a restart, show what the node held for the failure's key.
+    if run.is_fault_or_start(step) && finding.is_decision {
+        return state.entries();
+    }
+
+    // The changes of these steps don't show why the node acted as it did.
+    let answers_retry = run.head(step).is_retry() && run.responds(step);
+    if changes_nothing(run, step) || finding.is_decision || answers_retry {
+        return state.relevant_fields();
+    }
+    Vec::new()
 }
 
 fn is_worth_showing(run: &Run, step: usize, field: &Part) -> bool {
-    if field.value == "{}" && run.responds(step) {
+    let is_empty_map = field.value == "{}";
+    if is_empty_map && run.responds(step) {
         return false;
     }
     // A restart's prior state is from before the crash, so the node may have lost this value.
@@ -77,8 +105,14 @@ fn is_worth_showing(run: &Run, step: usize, field: &Part) -> bool {
         .all(|change| change.path != field.path)
 }
 
-fn is_idle(run: &Run, step: usize) -> bool {
+/// Returns true for a step that leaves its node's state alone. Faults and starts don't count.
+fn changes_nothing(run: &Run, step: usize) -> bool {
     !run.is_fault_or_start(step) && !run.changes_state(step)
+}
+
+/// Returns true for `Debug` text like `[Entry { term: 1 }]`.
+fn is_list_of_structs(value: &str) -> bool {
+    value.ends_with("}]")
 }
 
 /// Returns true for a non-empty list, unless it looks like a list of addresses (`[n1, n2]`).

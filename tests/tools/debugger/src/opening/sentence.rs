@@ -34,30 +34,37 @@ pub(super) struct Brevity {
     pub(super) has_context: bool,
 }
 
-const fn brevity(input_columns: usize, value_columns: usize, has_context: bool) -> Brevity {
-    Brevity {
-        input_columns,
-        value_columns,
-        has_context,
+impl Brevity {
+    const fn new(input_columns: usize, value_columns: usize) -> Brevity {
+        Brevity {
+            input_columns,
+            value_columns,
+            has_context: false,
+        }
+    }
+
+    const fn with_context(mut self) -> Brevity {
+        self.has_context = true;
+        self
     }
 }
 
 /// The versions to try, most detailed first.
 const BREVITIES: [Brevity; 14] = [
-    brevity(54, 54, true),
-    brevity(54, 36, true),
-    brevity(54, 54, false),
-    brevity(54, 36, false),
-    brevity(54, 24, true),
-    brevity(54, 24, false),
-    brevity(42, 36, false),
-    brevity(42, 24, false),
-    brevity(30, 36, false),
-    brevity(30, 24, false),
-    brevity(24, 24, false),
-    brevity(24, NAME_ONLY, false),
-    brevity(NAME_ONLY, 24, false),
-    brevity(NAME_ONLY, NAME_ONLY, false),
+    Brevity::new(54, 54).with_context(),
+    Brevity::new(54, 36).with_context(),
+    Brevity::new(54, 54),
+    Brevity::new(54, 36),
+    Brevity::new(54, 24).with_context(),
+    Brevity::new(54, 24),
+    Brevity::new(42, 36),
+    Brevity::new(42, 24),
+    Brevity::new(30, 36),
+    Brevity::new(30, 24),
+    Brevity::new(24, 24),
+    Brevity::new(24, NAME_ONLY),
+    Brevity::new(NAME_ONLY, 24),
+    Brevity::new(NAME_ONLY, NAME_ONLY),
 ];
 /// We'd rather drop an optional remark than shorten the input to less than this.
 const MIN_INPUT_COLUMNS_WITH_REMARK: usize = 30;
@@ -122,10 +129,12 @@ impl Sentence<'_> {
         if self.brevity.input_columns < MIN_INPUT_COLUMNS_WITH_REMARK {
             return None;
         }
+        // A sentence only has one remark.
         let remark = self.optional_remark()?;
-        self.essential_remark()
-            .is_none()
-            .then(|| self.assemble(self.outcome(), Some(remark)))
+        if self.essential_remark().is_some() {
+            return None;
+        }
+        Some(self.assemble(self.outcome(), Some(remark)))
     }
 
     fn with_outcome(&self) -> String {
@@ -165,7 +174,10 @@ impl Sentence<'_> {
         let Some(output) = self.best_output() else {
             return false;
         };
-        let Some(change) = self.best_change().filter(|_| !finding.is_plain_response) else {
+        if finding.is_plain_response {
+            return true;
+        }
+        let Some(change) = self.best_change() else {
             return true;
         };
 

@@ -5,12 +5,12 @@
 //! shop-1 for ann-1: …; void payment/ann-1 → Paid(25); it answers Failed
 //! ```
 
-use super::sentence::Sentence;
+use super::sentence::{NAME_ONLY, Sentence};
 use crate::format::Kind;
 use crate::task::{ServiceCall, Task};
 
 /// The versions to try, as `(number of calls, columns per label or result)`.
-const VERSIONS: [(usize, usize); 6] = [(3, 50), (3, 30), (2, 50), (2, 30), (1, 40), (1, 0)];
+const VERSIONS: [(usize, usize); 6] = [(3, 50), (3, 30), (2, 50), (2, 30), (1, 40), (1, NAME_ONLY)];
 
 impl Sentence<'_> {
     /// Returns every version of the task's transcript, most detailed first.

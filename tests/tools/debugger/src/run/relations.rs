@@ -35,18 +35,25 @@ impl Run {
                 return head.changes().iter().flat_map(Change::split).collect();
             }
 
-            // The trace only has a view's new values, so look for the old ones in earlier steps.
-            let changes = head.view_changes().iter().filter_map(|(field, new)| {
-                let old = self
-                    .earlier_steps(step)
-                    .find_map(|earlier| self.head(earlier).view_changes().get(field))?;
-                (old != new).then(|| Change {
-                    path: field.clone(),
-                    was: Some(old.to_string()),
-                    now: Some(new.to_string()),
-                })
-            });
-            changes.flat_map(|change| change.split()).collect()
+            self.view_changes(step)
+                .flat_map(|change| change.split())
+                .collect()
+        })
+    }
+
+    /// Iterates over the step's changes to its node's `View`. The trace only has the new values, so
+    /// this looks for the old ones in earlier steps, and skips a field that has none.
+    fn view_changes(&self, step: usize) -> impl Iterator<Item = Change> {
+        let new_values = self.head(step).view_changes();
+        new_values.iter().filter_map(move |(field, new)| {
+            let old = self
+                .earlier_steps(step)
+                .find_map(|earlier| self.head(earlier).view_changes().get(field))?;
+            (old != new).then(|| Change {
+                path: field.clone(),
+                was: Some(old.to_string()),
+                now: Some(new.to_string()),
+            })
         })
     }
 

@@ -19,6 +19,13 @@ use std::{env, io};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
+struct TestRun {
+    passed: bool,
+    /// Standard output and standard error, interleaved.
+    output: String,
+}
+
+/// The tests of a learner's own crate.
 pub struct CargoTests {
     /// The directory of the crate under test.
     pub package: PathBuf,
@@ -84,12 +91,12 @@ impl CargoTests {
             .collect())
     }
 
-    /// Runs one test. Returns whether it passed, and its output.
+    /// Runs the test with exactly this name. `configure` can add arguments and variables.
     fn run_test(
         &self,
         name: &str,
         configure: impl FnOnce(&mut Command) -> &mut Command,
-    ) -> Result<(bool, String)> {
+    ) -> Result<TestRun> {
         // The simulator reads the test's output back, so it has to go to a file.
         let path = self.fresh_path("output.txt")?;
         let file = File::create_new(&path)?;
@@ -105,7 +112,10 @@ impl CargoTests {
             .status()?;
 
         let output = String::from_utf8_lossy(&fs::read(path)?).into();
-        Ok((status.success(), output))
+        Ok(TestRun {
+            passed: status.success(),
+            output,
+        })
     }
 
     /// Runs the tests that match `filter` until one fails, and saves its trace for
@@ -128,20 +138,18 @@ impl CargoTests {
             // Failure reports print a test's name without its module, so accept that form too.
             let is_named = is_exact || name.ends_with(&format!("::{filter}"));
             let include_ignored = is_named.then_some("--include-ignored");
-            let (passed, output) = self.run_test(name, |command| {
+            let TestRun { passed, output } = self.run_test(name, |command| {
                 command.args(include_ignored).env("LAB_FAILURE", &failure)
             })?;
             if passed {
                 continue;
             }
-            return if failure.exists() {
-                Ok(true)
-            } else {
-                Err(
-                    format!("{name} fails, but not in a run that can be replayed:\n{output}")
-                        .into(),
-                )
-            };
+            if failure.exists() {
+                return Ok(true);
+            }
+            return Err(
+                format!("{name} fails, but not in a run that can be replayed:\n{output}").into(),
+            );
         }
         Ok(false)
     }
@@ -167,7 +175,7 @@ impl CargoTests {
             vars.push(("LAB_TAKEOVER", numbers.join(",")));
         }
 
-        let (_, output) = self.run_test(&failed.test, |command| {
+        let TestRun { output, .. } = self.run_test(&failed.test, |command| {
             command
                 .arg("--include-ignored")
                 .envs(vars)
@@ -185,11 +193,8 @@ impl CargoTests {
         Ok(file)
     }
 
-    /// Reruns `earlier` with `change`, and makes the result the run that the page shows. If
-    /// `compare` is true, the page also shows where the two diverge. Returns true if the rerun
-    /// fails.
-    fn replay(&self, earlier: &TraceFile, change: Change, compare: bool) -> Result<bool> {
-        let failed = &earlier.trace;
+    /// Reruns `failed` with `change`, and returns a detailed trace that records the change.
+    fn rerun(&self, failed: &Trace, change: Change) -> Result<TraceFile> {
         let kept = match change.without {
             Some(fault) => failed.kept_without(fault)?,
             None => failed.kept.clone(),
@@ -209,24 +214,37 @@ impl CargoTests {
         replay.without = change.without;
         replay.from = change.from;
         replay.choices = change.choices;
+        Ok(file)
+    }
 
+    /// Makes `file` the run that the page shows, and compares it with `earlier` if they differ.
+    fn show(&self, file: &TraceFile, earlier: Option<&TraceFile>) -> Result<()> {
         let earlier_path = self.fresh_path("beside.json")?;
         let temp_path = self.fresh_path("new.json")?;
-        if compare && file.trace != *failed {
+        if let Some(earlier) = earlier
+            && file.trace != earlier.trace
+        {
             fs::write(earlier_path, earlier.to_json())?;
         }
         sim::files::replace(&self.trace, &temp_path, &file.to_json())?;
-        Ok(file.trace.violation.is_some())
+        Ok(())
     }
 
     /// Carries out `task`, and returns true if a test failed.
     fn run_task(&self, task: Task<'_>) -> Result<bool> {
         match task {
-            Task::Again(failed, change) => self.replay(failed, change, true),
+            Task::Again(failed, change) => {
+                let file = self.rerun(&failed.trace, change)?;
+                self.show(&file, Some(failed))?;
+                Ok(file.trace.violation.is_some())
+            }
             Task::All(_) => self.find_failure(""),
             Task::Newest => {
                 let json = fs::read_to_string(self.trace.with_file_name("failure.json"))?;
-                self.replay(&TraceFile::from_json(&json)?, Change::default(), false)
+                let failed = TraceFile::from_json(&json)?;
+                let file = self.rerun(&failed.trace, Change::default())?;
+                self.show(&file, None)?;
+                Ok(file.trace.violation.is_some())
             }
         }
     }
