@@ -227,6 +227,8 @@ macro_rules! cast {
             }
         }
     };
+    // Internal rules. `@type` and `@value` pick an optional field or its default, and `@config`
+    // extracts a role's configuration.
     (@type $held:ty) => { $held };
     (@type $held:ty, $node:ty) => { $node };
     (@value $default:expr) => { $default };

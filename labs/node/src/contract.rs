@@ -115,7 +115,8 @@ pub trait Node: Clone + Eq + Hash + Send + 'static {
     /// Handles a client's operation. Respond with [`Ctx::ret`], either now or in a later handler.
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Self::Op);
 
-    /// Called when the client that requested an operation stops waiting for the response.
+    /// Called when the client that requested an operation stops waiting for the response. That can
+    /// happen after you responded, if the client never read the response.
     fn on_cancel(&mut self, _cx: &mut Ctx<'_, Self>, _id: OpId) {}
 
     /// Decides what happens when the disk fails to sync a file. The tokio driver doesn't call this,

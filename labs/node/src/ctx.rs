@@ -146,8 +146,8 @@ impl<'a, N: Node> Ctx<'a, N> {
 
     /// Runs a handler of an embedded node, and returns the responses that it produced.
     ///
-    /// The inner node's other effects become this node's, in order. Whatever you do with the
-    /// responses therefore happens after those effects.
+    /// The inner node's other effects become this node's, in order. Any effects that you add for
+    /// the responses therefore happen after those.
     #[must_use = "an inner node's responses are lost unless you handle them"]
     pub fn scope<I: Node>(
         &mut self,

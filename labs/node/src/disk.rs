@@ -36,7 +36,8 @@ impl<N: Node> DiskRef<'_, N> {
         }
     }
 
-    /// Returns the names of all files, sorted.
+    /// Returns the names of all files, sorted. An embedded node only sees those under its own
+    /// prefix.
     pub fn list(&self) -> Vec<String> {
         let prefix_len = self.dir.len();
         let files = self.env.list(self.dir);
@@ -77,6 +78,8 @@ impl<N: Node> DiskRef<'_, N> {
     }
 
     /// Like [`DiskRef::append`], but returns an error on a full disk instead of stopping the node.
+    /// A real server only checks its configured capacity, and still stops if the disk itself fills
+    /// up.
     #[track_caller]
     pub fn try_append(&mut self, file: &str, bytes: impl AsRef<[u8]>) -> Result<(), DiskFull> {
         if bytes.as_ref().len() as u64 > self.env.free_bytes() {
@@ -87,7 +90,7 @@ impl<N: Node> DiskRef<'_, N> {
     }
 
     /// Atomically replaces a file's contents. Until you sync the file, a crash may leave either the
-    /// old or the new contents, but never a mixture.
+    /// old or the new contents, but never a mixture. If the disk is full, the node stops.
     #[track_caller]
     pub fn replace(&mut self, file: &str, bytes: impl AsRef<[u8]>) {
         self.write(file, DiskOp::Replace(bytes.as_ref().into()));

@@ -23,7 +23,8 @@ pub enum Deed {
 }
 
 /// The source location of an effect or a timer change. Origins of the same kind are recorded in the
-/// same order as their effects or timer changes.
+/// order that the code asked for them. An embedded node's response has one too, even if it never
+/// becomes an effect.
 #[derive(Clone, Debug)]
 pub struct Origin {
     /// The kind of action.

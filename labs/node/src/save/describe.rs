@@ -55,6 +55,7 @@ impl Printer {
         self.write(close)
     }
 
+    /// Writes `name(value)`, for a newtype or a `Some`.
     fn wrapped<T: Serialize + ?Sized>(&mut self, name: &str, value: &T) -> Result<(), Error> {
         if name == "Addr" {
             // Match the `Debug` of `Addr`, which prints `n2` instead of `Addr(2)`.
@@ -161,6 +162,7 @@ macro_rules! compounds {
                 $($field: Name,)?
                 value: &T,
             ) -> Result<(), Error> {
+                // The array's first item is the field's name if there is one, and otherwise "".
                 value.serialize(self.item([$($field,)? ""][0]))
             }
 

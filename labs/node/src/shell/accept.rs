@@ -1,5 +1,5 @@
-//! Listens for TCP connections and accepts them, without letting clients use up all of the
-//! process's file descriptors.
+//! Listens for TCP connections and accepts them. A server can use [`SpareFiles`] to keep clients
+//! from using up all of the process's file descriptors.
 
 use std::io;
 use std::net::SocketAddr;

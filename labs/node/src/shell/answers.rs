@@ -11,8 +11,8 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 
-/// An operation is canceled if its client falls further behind than this. Otherwise one stalled
-/// watcher could use up all memory.
+/// An operation fails if its client falls further behind than this. Otherwise one stalled watcher
+/// could use up all memory.
 const MAX_UNREAD_RESPONSES: usize = 4096;
 /// Only applies if the responses' sizes are known. See [`Answers::sized_by`].
 const MAX_UNREAD_BYTES: usize = 16 << 20;
@@ -21,7 +21,7 @@ const MAX_UNREAD_BYTES: usize = 16 << 20;
 pub enum Asked<N: Node> {
     /// The operation is complete, and this is its only response.
     Answered(N::Ret),
-    /// The operation is pending, or it has several responses.
+    /// The operation is pending, has several responses, or made the node fail.
     Waits(Answers<N>),
 }
 
@@ -32,6 +32,7 @@ pub(super) struct Slot<R> {
     /// The total size of `answers`.
     bytes: usize,
     pub end: Option<End>,
+    /// Wakes the client, if it's waiting in [`Answers::next`].
     pub waker: Option<Waker>,
 }
 

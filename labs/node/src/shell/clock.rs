@@ -11,6 +11,7 @@ const MAX_INPUTS_PER_TURN: usize = 256;
 
 /// A node's pending timers, indexed both by deadline and by value. Each value appears at most once.
 pub(super) struct Timers<T> {
+    /// Keyed by deadline and sequence number.
     due: BTreeMap<(Instant, u64), T>,
     by_value: BTreeMap<T, (Instant, u64)>,
     /// The next sequence number. Timers with equal deadlines fire in the order they were set.

@@ -23,7 +23,8 @@ pub struct ShellConfig {
     /// How many messages can be queued for one peer. Any more are dropped, as they could be by a
     /// network. Long messages are also dropped once they add up to 32 MiB.
     pub peer_queue: usize,
-    /// The largest frame to accept from a peer, in bytes.
+    /// The largest frame to accept from a peer, in bytes. It only applies if you pass it to
+    /// [`Shell::listen`](super::Shell::listen).
     pub max_frame: usize,
 }
 

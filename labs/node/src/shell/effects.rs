@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use tokio::time::Instant;
 
-/// Buffered writes go to the disk once they exceed this size, even without a `sync`.
+/// Buffered writes are handed to the disk task once they exceed this size, even without a `sync`.
 const MAX_UNSYNCED_BYTES: usize = 1 << 20;
 
 /// Steps for the disk, and the effects that wait for them.
@@ -54,6 +54,8 @@ impl<N: Node> Machine<N> {
                 self.wakeups.disk |= self.unsynced_bytes > MAX_UNSYNCED_BYTES;
             }
             Effect::Sync { .. } if self.durable => self.queue.push_back(effect),
+            // Without a data directory, files only live in memory, where the change was already
+            // made.
             Effect::Disk { .. } | Effect::Sync { .. } => {}
         }
     }
@@ -61,6 +63,8 @@ impl<N: Node> Machine<N> {
     /// Hands a response to the operation's client, or fails the operation if the client is too far
     /// behind.
     fn respond(&mut self, id: OpId, ret: N::Ret, last: bool) {
+        // This is the first response, and `Machine::ask` is still running. It only needs a slot if
+        // more may follow.
         if self.current_op == Some(id) && self.current_slot.is_none() {
             if last {
                 self.immediate = Some(ret);

@@ -6,12 +6,13 @@ use std::path::PathBuf;
 /// The reason why a node stopped or didn't start, or why an operation failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ShellError {
-    /// The data directory, or a file in it, couldn't be opened or read.
+    /// The data directory, or a file in it, couldn't be opened or read, or has the wrong contents,
+    /// such as another cluster's data.
     Open(PathBuf, String),
     /// Another process has locked the data directory.
     InUse(PathBuf),
-    /// The disk filled up while writing this file. On a thinly provisioned volume, that can mean a
-    /// failed fsync.
+    /// The disk, or the configured capacity, filled up while writing this file. On a thinly
+    /// provisioned volume, that can mean a failed fsync.
     DiskFull(PathBuf),
     /// A write or an fsync failed, so anything written since the last sync may be lost.
     Disk(PathBuf, String),

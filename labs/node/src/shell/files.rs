@@ -22,6 +22,7 @@ pub(super) enum Step {
 }
 
 impl Step {
+    /// Returns the number of bytes that this step writes.
     pub fn len(&self) -> usize {
         match self {
             Step::Write(_, DiskOp::Append(bytes) | DiskOp::Replace(bytes)) => bytes.len(),

@@ -173,7 +173,7 @@ fn remove_temporary(path: &Path) -> Result<(), ShellError> {
 }
 
 /// Opens a data directory, and returns the contents of its files and the writer for them. If the
-/// node has `declared` its files, no other file is touched.
+/// node has `declared` its files, this only touches those, their temporary files and the lock file.
 ///
 /// Everything that it returns is durable, unless an fsync of that data failed since the machine
 /// booted. The [shell's documentation](super) explains that exception.

@@ -26,7 +26,7 @@ pub(super) type InputOf<N> = Input<<N as Node>::Msg, <N as Node>::Timer, <N as N
 /// [`Shell::route`](super::Shell::route).
 pub type Route<N> = Box<dyn Fn(<N as Node>::Msg)>;
 
-/// See [`Shell::room`](super::Shell::room).
+/// The limit on appends that are queued behind the disk. See [`Shell::room`](super::Shell::room).
 const MAX_APPENDED_BYTES: usize = 64 << 20;
 
 /// A disk that takes this long for one batch counts as hung.
@@ -74,6 +74,7 @@ pub(super) struct Machine<N: Node> {
     /// Inputs that resulted from the node's own effects, such as its messages to itself. The clock
     /// task delivers them, because handlers must not nest.
     pub(super) deferred: VecDeque<InputOf<N>>,
+    /// Where to put the responses to each pending operation.
     pub(super) waiters: HashMap<OpId, SharedSlot<N::Ret>>,
     pub(super) next_op: u64,
     /// The operation that [`Machine::ask`] is running right now.
@@ -84,6 +85,7 @@ pub(super) struct Machine<N: Node> {
     pub(super) current_slot: Option<SharedSlot<N::Ret>>,
 
     pub(super) peers: Peers,
+    /// The checks that keep out members of other clusters, if the server turned them on.
     pub(super) guard: Option<Guard<N>>,
     pub(super) routes: BTreeMap<Addr, Route<N>>,
     pub(super) timers: Timers<N::Timer>,
@@ -145,6 +147,8 @@ impl<N: Node> Machine<N> {
         machine.failed.clone().map_or(Ok(machine), Err)
     }
 
+    /// Runs the `on_op` handler for a new operation. Fails if the node has stopped or is shutting
+    /// down.
     pub fn ask(&mut self, op: N::Op) -> Result<Outcome<N>, ShellError> {
         if let Some(err) = &self.failed {
             return Err(err.clone());
@@ -208,6 +212,8 @@ impl<N: Node> Machine<N> {
         }
     }
 
+    /// Applies the last handler's timer changes, and executes its effects or queues them behind the
+    /// disk.
     fn apply_output(&mut self, now: Instant) {
         if let Some(guard) = &self.guard {
             self.peers.announce((guard.cluster)(&self.node));
@@ -236,8 +242,9 @@ impl<N: Node> Machine<N> {
         self.wakeups.disk |= !self.queue.is_empty() && !self.in_batch;
     }
 
-    /// Timers keep firing while the disk hangs, so heartbeats and retries would pile up behind it
-    /// without a limit. We drop them, as the network might have.
+    /// Returns true for a message to a peer while the disk hangs. Timers keep firing then, so
+    /// heartbeats and retries would pile up without a limit. We drop them, as the network might
+    /// have.
     fn is_dropped(&self, effect: &Effect<N::Msg, N::Ret>, now: Instant) -> bool {
         let is_hung = self.in_batch && now >= self.batch_started + HUNG_AFTER;
         let is_peer = |to: &Addr| *to != self.me && !self.routes.contains_key(to);
@@ -263,6 +270,7 @@ impl<N: Node> Machine<N> {
         self.wakeups.settled = true;
     }
 
+    /// Discards any further responses to the operation `id`.
     pub fn forget(&mut self, id: OpId) {
         self.waiters.remove(&id);
     }

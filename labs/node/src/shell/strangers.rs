@@ -109,7 +109,8 @@ impl<N: Node> Shell<N> {
         })
     }
 
-    /// Delivers a message from a peer that isn't known to be a stranger.
+    /// Delivers a message from a peer that isn't known to be a stranger, unless it tries to lead
+    /// without our committed number. Stops the node if the peer then turns out to be a stranger.
     pub(super) fn deliver_checked(&self, from: Addr, theirs: ClusterNumber, msg: N::Msg) {
         if self.may_not_lead(theirs, &msg) {
             return;
@@ -122,8 +123,9 @@ impl<N: Node> Shell<N> {
         }
     }
 
-    /// Once the number is committed, every rightful leader has it in its log. Any other peer may
-    /// be a member that's catching up, so it can still follow and vote.
+    /// Returns true if `msg` is an attempt to lead by a peer that lacks our committed number, which
+    /// every rightful leader has in its log. Such a peer may be a member that's catching up, so it
+    /// can still follow and vote.
     fn may_not_lead(&self, theirs: ClusterNumber, msg: &N::Msg) -> bool {
         use ClusterNumber::{Committed, Proposed};
         let machine = self.inner.machine.borrow();

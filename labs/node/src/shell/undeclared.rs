@@ -46,7 +46,7 @@ impl Undeclared {
     }
 
     /// Returns the file names that start with `prefix`, in no particular order, without reading the
-    /// files.
+    /// files. It leaves out the ones that were declared or [taken](Self::take).
     pub fn list(&self, prefix: &str) -> Vec<String> {
         let (subdir, _) = prefix.rsplit_once('/').unwrap_or_default();
         let start = self.dir.join(subdir);

@@ -66,7 +66,7 @@ async fn serve<N: Node>(
 struct Incoming<N: Node> {
     shell: Shell<N>,
     from: Addr,
-    /// Whether it started with [`OLD_MAGIC`].
+    /// Whether it started with [`OLD_MAGIC`], so that it has neither statuses nor acks.
     is_old: bool,
     max_frame: usize,
     /// Whether any bytes have arrived since the last ack.
@@ -76,7 +76,8 @@ struct Incoming<N: Node> {
 }
 
 impl<N: Node> Incoming<N> {
-    /// Never returns, because the peer's last frames may still be unread when it hangs up.
+    /// Sends an ack on each tick while bytes arrive or our disk holds us up. Never returns, because
+    /// the peer's last frames may still be unread when it hangs up.
     async fn send_acks(&self, mut writer: WriteHalf<'_>) -> io::Result<()> {
         loop {
             let is_due = self.has_read.take() || self.is_waiting.get();
@@ -87,6 +88,8 @@ impl<N: Node> Incoming<N> {
         }
     }
 
+    /// Delivers messages until the connection ends. Those from a *stranger*, a member of another
+    /// cluster, are dropped.
     async fn read_frames(&self, mut reader: BufReader<ReadHalf<'_>>) -> io::Result<()> {
         let shell = &self.shell;
         let from = self.from;

@@ -26,7 +26,7 @@ const ACK_TIMEOUT: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a peer may take to respond to the hello.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(4);
-/// A peer that doesn't send acks gets a new connection if a write takes this long.
+/// A peer on the old protocol, which has no acks, gets a new connection if a write takes this long.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The sending side of the protocol for one peer, across reconnections.
@@ -38,7 +38,7 @@ pub(super) struct Link {
 
 struct Connection {
     stream: TcpStream,
-    /// Whether it started with [`OLD_MAGIC`].
+    /// Whether it started with [`OLD_MAGIC`], so that it has neither statuses nor acks.
     is_old: bool,
 }
 
@@ -75,7 +75,8 @@ impl Link {
         }))
     }
 
-    /// Returns `None` if the peer hangs up, which it does if it only knows [`OLD_MAGIC`].
+    /// Connects with the current protocol, and waits for the first ack. Returns `None` if the peer
+    /// hangs up, which it does if it only knows [`OLD_MAGIC`].
     async fn greet(&self) -> io::Result<Option<Connection>> {
         let mut stream = self.open(MAGIC).await?;
         match timeout(HELLO_TIMEOUT, stream.read_u8()).await? {
@@ -119,6 +120,8 @@ impl Link {
         }
     }
 
+    /// Writes queued frames in batches. Unless the peer `is_old`, it also writes a status on a
+    /// tick, and before the next frame once our cluster number changes.
     async fn write_frames(
         &self,
         mut writer: WriteHalf<'_>,
