@@ -57,6 +57,8 @@ impl Change {
         self.values().any(has_local_time)
     }
 
+    /// Returns true if this involves a waiting client or a timestamp, which we don't count as
+    /// progress.
     pub(crate) fn is_bookkeeping(&self) -> bool {
         self.is_about_calls() || self.is_about_time()
     }
@@ -94,7 +96,7 @@ impl Change {
         matches!(pairs, [Some(old), Some(new)] if new < old)
     }
 
-    /// Returns true if the value gets smaller, is emptied, or is removed.
+    /// Returns true if a number or a pair decreases, or if the value is emptied or removed.
     pub(crate) fn goes_back(&self) -> bool {
         self.decrease().is_some()
             || self.lowers_pair()
@@ -120,6 +122,7 @@ impl Change {
         self.try_split().unwrap_or_else(|| vec![self.clone()])
     }
 
+    /// Returns `None` if the change should stay in one piece.
     fn try_split(&self) -> Option<Vec<Change>> {
         let old = parts(self.was.as_ref()?)?;
         let new = parts(self.now.as_ref()?)?;

@@ -1,7 +1,7 @@
 //! Chooses the steps that a replay shows by default. The rest are folded away.
 //!
-//! Faults, the violation's operations and the last steps that print are always shown. The
-//! [findings](crate::look) are then added, best first, until the replay is long enough.
+//! The trace's listed faults, the violation's operations and the last steps that print are always
+//! shown. The [findings](crate::look) are then added, best first, until the replay is long enough.
 
 use crate::describe::Describer;
 use crate::focus::Focus;

@@ -34,7 +34,7 @@ const MAX_CHANGES: usize = 5;
 const MAX_LINES: usize = 15;
 const FIRST_LINES: usize = 7;
 const LAST_LINES: usize = 3;
-/// In a step with at least this many lines, even the ones about the subject are dropped.
+/// In a step with at least this many lines, being about the subject no longer keeps a line.
 const HARD_LINE_LIMIT: usize = 50;
 
 /// A step, described for a reader.
@@ -78,7 +78,8 @@ pub struct Line {
     pub lead: String,
     /// A part of `text` that the page leaves out of its list of steps.
     pub aside: String,
-    /// The full text of the message, request, response or saved changes.
+    /// The full text of the message, request, response or saved changes, as far as the trace has
+    /// it.
     pub whole: String,
     /// The `file:line` that requested the effect, or that set the timer that's firing.
     pub at: String,
@@ -191,7 +192,7 @@ impl<'r> Describer<'r> {
             .changes(step)
             .iter()
             .find(|change| run.is_ever_saved(change))?;
-        // Otherwise, the write may only have been held back.
+        // In an incomplete step, the write may only have been held back.
         run.is_complete(step).then_some(change)
     }
 

@@ -2,6 +2,9 @@
 //!
 //! An event's fields have the short names that are stored in trace files, and several of them mean
 //! different things for different kinds of event. These methods give each meaning a name.
+//!
+//! A *plain* trace has little more than each event's kind, time and label. A *detailed* one, which
+//! a replay records, adds the [`Event::details`]. The debugger has to cope with both.
 
 use crate::format::{Change, Class, Detail, Event, Kind, Splice};
 use serde_json::Value;
@@ -19,11 +22,14 @@ impl Event {
     }
 
     /// For the first event of a handler, returns the time on the node's clock, in microseconds.
+    /// Only a detailed trace has it.
     pub(crate) fn local_time(&self) -> Option<u64> {
         self.details().time
     }
 
-    /// For the first event of a step, returns true if it ran a handler and the trace is detailed.
+    /// For the first event of a step, returns true if the trace shows that a handler ran. In a
+    /// plain trace, this is false even for real handlers, so use [`Event::kind`] to classify a
+    /// step.
     pub(crate) fn calls_handler(&self) -> bool {
         self.local_time().is_some()
     }
@@ -37,12 +43,15 @@ impl Event {
         self.n
     }
 
-    /// Returns the text to display: a message, a timer, a file name or a note.
+    /// Returns the text to display, such as a message, a timer, a file name or a note. For a
+    /// delivery, use the label of its [send](crate::Run::source).
     pub(crate) fn label(&self) -> &str {
         &self.m
     }
 
-    /// Returns the complete message, request, response or timer. The label may only be a summary.
+    /// Returns the `Debug` text of the message, request, response or timer if the trace has it, and
+    /// otherwise the label. A plain trace only has the label, which may be a summary, so different
+    /// values can have the same text there.
     pub(crate) fn full_text(&self) -> &str {
         non_empty(&self.details().whole).unwrap_or(self.label())
     }
@@ -101,7 +110,8 @@ impl Event {
         }
     }
 
-    /// Returns the file that this event writes, syncs, damages or finds after a restart.
+    /// Returns the file that this event writes, syncs, damages or finds after a restart. In a plain
+    /// trace, only a sync has one.
     pub(crate) fn file(&self) -> Option<&str> {
         match self.kind() {
             Kind::Sync => Some(self.label()),

@@ -17,11 +17,13 @@ pub(crate) struct Focus {
     pub(crate) subject: Subject,
     /// The call IDs of every try of those operations, in ascending order.
     call_ids: Vec<u64>,
-    /// What each step mentions, indexed by step.
+    /// What each step mentions, indexed by step. The entries are empty if the failure is a wrong
+    /// claim about a node or the lab picked the steps itself, until [`Focus::follow`] fills them.
     pub(crate) contents: Vec<Content>,
 }
 
-/// A client's operation, given by the first and the last try that a node handled.
+/// A client's operation, given by the first and the last try that a node handled. `first` can also
+/// be a retry, as [`Focus::operations`] explains.
 pub(crate) struct Operation<'r> {
     pub(crate) first: &'r Call,
     pub(crate) last: &'r Call,
@@ -90,8 +92,8 @@ impl Focus {
             }
         }
 
-        // Gossip and the contents of services are large, and the rules for those runs don't ask
-        // what a step mentions.
+        // Gossip and the contents of services are large, and the rules that are meant for those
+        // runs don't ask what a step mentions.
         let contents = if run.is_about_news() || run.has_chosen_steps() {
             run.all_steps().map(|_| Content::default()).collect()
         } else {

@@ -19,6 +19,9 @@
 //! | [`tasks`] | the service calls that led up to a response or a write in async code |
 //! | [`livelock`] | a field that's set and undone over and over |
 //!
+//! [`own_step`] isn't a rule. It reorders the findings, so that a learner isn't only pointed to
+//! steps in code that they aren't working on.
+//!
 //! # Adding a rule
 //!
 //! 1. Write a failing test in this crate's `src/tests/rules.rs`. Its `Sketch` builds a run step by
@@ -37,10 +40,26 @@
 //!    }
 //!    ```
 //!
-//! 3. Add it to [`RULES`], to the table above, and to the reference in `book/src/debugging.md`.
-//!    "Look at" only has room for four steps, so a new finding often pushes out another one.
-//! 4. Run `cargo test -p lab-debugger`. The jobs `proofs-sim`, `released-runs` and `screens` (see
+//! 3. Choose each finding's [`Rank`]. Use `Lead` if the step probably shows the mistake, `Support`
+//!    if it explains a lead or is common in correct runs too, and `Context` for background.
+//! 4. Add the rule to [`RULES`], to the table above, and to `book/src/debugging.md`. "Look at" only
+//!    has room for four steps, and earlier rules win ties, so put a narrow rule above the broad
+//!    ones that also match its runs. [`RULES`] is skipped if [`tasks`] or [`livelock`] finds
+//!    something, so for async code or a livelock, extend those modules instead.
+//! 5. Run `cargo test -p lab-debugger`. The jobs `proofs-sim`, `released-runs` and `screens` (see
 //!    `cargo jobs`) then check the reports of real simulated runs.
+//!
+//! # If a stored report changes
+//!
+//! A new finding often pushes out another one, so read the diff first. If the report got worse,
+//! narrow the rule or lower its rank. If it got better, update the stored copy:
+//!
+//! - `released-runs` prints the path of the new `*.story.txt`, to copy over the fixture. Never
+//!   change the stored traces (see `tests/proofs/sim/released/main.rs`).
+//! - `screens` updates its snapshots if you run its test with `INSTA_UPDATE=always`.
+//!
+//! To measure a rule on many mistakes, see "How useful the reports are" in
+//! `tests/proofs/docs/measurements.md`.
 
 mod budget;
 mod case;
@@ -93,21 +112,24 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
         return Vec::new();
     };
     let mut findings = apply_rules(&case);
+    // Add background, so that the replay has something to show even if the rules found little.
     findings.extend(violation::history(&case));
 
     demote_other_keys(&case, &mut findings);
     drop_idle_timers(run, &mut findings);
 
+    // The sort is stable, so the rules' order breaks ties. Merging then keeps a step's best rank.
     findings.sort_by_key(|finding| finding.rank);
     let mut findings = merge_by_step(findings);
 
+    // Whatever the ranks say, try to list the wrong response and a step in the learner's own code.
     violation::promote_wrong_response(&case, &mut findings);
     own_step::promote(&case, &mut findings);
     findings
 }
 
-/// Applies the general rules, unless the run has async code or a livelock. The general rules look
-/// at fields and at ignored messages, which explain neither.
+/// Applies the general rules, unless the rule for async code or for a livelock finds something. The
+/// general rules look at fields and at ignored messages, which explain neither.
 fn apply_rules(case: &Case<'_>) -> Vec<Finding> {
     let findings = tasks::tasks(case);
     if !findings.is_empty() {

@@ -37,13 +37,15 @@ const VALUE_COLUMNS: usize = 50;
 /// A summary that tells a reader where to start with a failed run.
 #[derive(Serialize)]
 pub struct Opening {
-    /// At most four steps, in chronological order. Empty if the run passed.
+    /// At most four steps, in chronological order. Empty if the run passed, or if the violation
+    /// comes from comparing several runs.
     pub look_at: Vec<Pointer>,
-    /// The operations that the verdict names, each with its first and its last step.
+    /// The last six operations that the failure is about, each with the steps of its request and
+    /// its response.
     pub operations: Vec<String>,
     /// The trace's faults, starting with fault 1.
     pub faults: Vec<ListedFault>,
-    /// A tip on how to see the nodes' fields, if the trace doesn't have them.
+    /// A tip on how to see the nodes' fields, if a detailed trace has neither fields nor views.
     pub advice: Option<&'static str>,
 }
 
@@ -55,7 +57,7 @@ pub struct Pointer {
     /// What happens in the step, in one or two sentences.
     pub text: String,
     /// The `file:line` of its most relevant effect, or else the name of its handler. Empty if the
-    /// step runs no code.
+    /// step runs no code, or if the trace isn't detailed.
     pub place: String,
 }
 

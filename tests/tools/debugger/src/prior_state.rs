@@ -42,6 +42,7 @@ impl Part {
         self.path.rsplit('.').next().unwrap_or_default()
     }
 
+    /// Returns true if this is, or lies inside, a map's entry, like `slots[4].promised`.
     fn is_entry(&self) -> bool {
         keys_of(&self.path).next().is_some()
     }
@@ -145,6 +146,8 @@ impl<'r> PriorState<'r> {
         state
     }
 
+    /// Returns true if the node's entry for `key` is relevant, which usually means that the step's
+    /// input has that key.
     fn is_about_key(&self, key: &str) -> bool {
         if self.run.is_fault_or_start(self.step) || self.run.is_about_news() {
             return true;

@@ -43,6 +43,7 @@ pub struct Run {
 }
 
 /// One handler call with its effects, one machine fault, or one change to the network's links.
+/// Effects that had to wait for a sync or a pause belong to a later step.
 #[derive(Default)]
 pub(crate) struct Step {
     /// Indices into the trace's events, starting with the head. Never empty.
@@ -252,8 +253,9 @@ impl Run {
         !self.steps[step].faults.is_empty()
     }
 
-    /// Returns true if the step changes its node's fields, its view or a file. Saving the same
-    /// value again doesn't count.
+    /// Returns true if the trace shows a change to the node's fields, its view or a file. Saving
+    /// the same value again doesn't count. To be sure that nothing changed, use
+    /// [`Run::is_unchanged`].
     pub(crate) fn changes_state(&self, step: usize) -> bool {
         let head = self.head(step);
         let changes_file = |write: &Event| !write.details().is_save || !write.changes().is_empty();

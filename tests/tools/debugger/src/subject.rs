@@ -93,7 +93,7 @@ impl Subject {
     }
 
     /// Adds the values in a violation's message or a reader's filter. If the text starts with
-    /// something like `trip 2082`, that becomes the key.
+    /// something like `trip 2082`, that becomes the key. Otherwise, the key is cleared.
     pub(crate) fn add_sentence(&mut self, run: &Run, text: &str) {
         // The 2 in `cache 2` isn't a value, so remove the nodes' names. Start with the longest,
         // because another node could be named `cache`.

@@ -26,8 +26,8 @@ pub(crate) struct ServiceCall<'r> {
     pub(crate) sent_in: usize,
     /// The step in which the service handled the call.
     pub(crate) served_in: Option<usize>,
-    /// The reply's label, `no reply` or `no reply yet`. `None` if the call was just made and the
-    /// run has no reply to it.
+    /// The reply's label, `no reply` if either message was lost, or `no reply yet`. `None` if the
+    /// call was just made and the run has no reply to it.
     pub(crate) result: Option<&'r str>,
     /// The previous call was left out of [`Task::calls`].
     pub(crate) follows_gap: bool,

@@ -26,7 +26,8 @@ impl Story {
         self.text_within(MAX_COLUMNS)
     }
 
-    /// Formats the story for a terminal that's `columns` wide. Only a brief story is wrapped.
+    /// Formats the story for a terminal that's `columns` wide. Only a [brief](Story::is_brief)
+    /// story is wrapped, at 120 columns at most.
     pub fn text_within(&self, columns: usize) -> String {
         let mut text = self.opening_text();
         if let Some(chart) = &self.chart {
@@ -109,8 +110,9 @@ impl Story {
         text
     }
 
-    /// Returns the nodes that the violation or "Look at" mentions. Nodes that have a step under
-    /// "Look at" come first, latest first, followed by the ones that are mentioned most.
+    /// Returns the nodes that have fields, and that the violation or "Look at" mentions. Nodes that
+    /// have a step under "Look at" come first, latest first, followed by the ones that are
+    /// mentioned most.
     fn relevant_nodes(&self) -> Vec<&NodeState> {
         let mention_count = |node: &NodeState| {
             let sentences = self.opening.look_at.iter().map(|pointer| &pointer.text);

@@ -11,6 +11,7 @@ impl TraceFile {
     pub fn has_keys(&self, keep: &str) -> bool {
         let wanted: BTreeSet<&str> = keep.split(',').filter(|key| *key != "none").collect();
         let matches = |keys: &[String]| wanted == keys.iter().map(String::as_str).collect();
+        // A run that replayed whole phases of a search has two equivalent sets of keys.
         self.facts.phase_keys.as_deref().is_some_and(matches) || matches(&self.trace.kept)
     }
 }

@@ -102,6 +102,7 @@ fn run() -> Result<ExitCode, Box<dyn Error>> {
     }
 }
 
+/// Prints the failed run. A closed pipe, as with `| head`, isn't an error.
 fn print_story(tests: &CargoTests, selection: &Selection) -> Result<ExitCode, Box<dyn Error>> {
     let run = page::read_run(tests.trace())?.ok_or("the run's file is gone")?;
     let text = Story::of(&run, None, selection)

@@ -65,6 +65,7 @@ pub trait Tests {
     fn run(&self, task: Task<'_>) -> Result<TaskResult, String>;
 }
 
+/// A request from the page to run tests.
 pub enum Task<'t> {
     /// Repeat this failed run on the current code, and show the result.
     Again(&'t TraceFile, Change),
@@ -84,7 +85,7 @@ pub struct Change {
     pub from: Option<usize>,
     /// What the reader chose at each point since then, as numbers that count from 1.
     pub choices: Vec<usize>,
-    /// Save the run as a test with this name.
+    /// Save the run as a test with this name. `cargo replay` doesn't support this.
     pub save: Option<String>,
 }
 

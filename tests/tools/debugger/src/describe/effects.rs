@@ -10,8 +10,8 @@ use crate::words::{abridge, format_time};
 const CRASH_VALUE_BYTES: usize = 2 * VALUE_BYTES;
 
 impl Describer<'_> {
-    /// Returns the lines for a step's effects. If the lab chose some of the step's events, only a
-    /// verbose describer shows the others.
+    /// Returns the lines for a step's effects. If the lab marked some of the step's events as
+    /// relevant, as the capstone does, only a verbose describer shows the others.
     pub(super) fn effects(&self, step: usize) -> Vec<Line> {
         let run = self.run;
         let only_chosen = !self.is_verbose && run.is_chosen_by_lab(step);

@@ -150,8 +150,8 @@ impl Describer<'_> {
         }
     }
 
-    /// Returns the time on the node's own clock if it differs from the true time, and the node
-    /// works with timestamps.
+    /// Returns the time on the node's own clock if it differs from the true time, and either the
+    /// step changes a timestamp, or the node stores timestamps and has a faulty clock.
     fn relevant_local_time(&self, head: &Event) -> Option<u64> {
         let local = head.local_time()?;
         if !head.begins_step() || local == head.time() {

@@ -20,7 +20,7 @@ pub(super) fn over_budget(case: &Case<'_>) -> Vec<Finding> {
     }
 }
 
-/// Follows the slowest operation back from its response to whatever it was waiting for.
+/// Follows a slow operation back from its response to whatever it was waiting for.
 ///
 /// For example, a backup ignores update 2 because it arrives before update 1, so the write only
 /// finishes after the primary's retry timer fires, 40 ms later. This reports the request, the

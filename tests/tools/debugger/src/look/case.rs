@@ -1,4 +1,7 @@
 //! The input to every rule: a failed run, and ways to ask how a step relates to the failure.
+//!
+//! The *violation* is the check that failed, and the *subject* is the set of values that it's
+//! about, such as trip 2082. A step is an index into the run.
 
 use crate::focus::{Focus, Operation, violation_subject};
 use crate::format::Change;
@@ -12,11 +15,11 @@ pub(super) struct Case<'r> {
     pub(super) focus: &'r Focus,
     /// The values in the violation's message. `focus.subject` has its operations' values as well.
     pub(super) violation_subject: Subject,
-    /// The steps to search, in order: the ones that the lab chose or, if it chose none, all of
-    /// them.
+    /// The steps to search, in order: the ones that the lab marked as relevant or, if it marked
+    /// none, all of them.
     steps: Vec<usize>,
-    /// The step that answered each of the violation's operations, in ascending order. An unanswered
-    /// operation has the step of its last try.
+    /// The step that answered the last try of each of the violation's operations, in ascending
+    /// order. If that try has no response, it's the step that received it.
     pub(super) responses: Vec<usize>,
     /// The step in which the failure shows, normally the last of `responses`. Without those, it's
     /// the blamed node's most relevant step if the run is stuck, and otherwise the last step that
@@ -157,7 +160,7 @@ impl<'r> Case<'r> {
     }
 
     /// Returns true if `step` receives a message, changes nothing, and answers no client. It may
-    /// still send a reply.
+    /// still send a reply. Always false if the trace doesn't have the node's fields.
     pub(super) fn is_ignored(&self, step: usize) -> bool {
         let run = self.run;
         run.is_delivery(step) && run.is_unchanged(step) && !run.responds(step)

@@ -1,6 +1,10 @@
 //! The output of a rule: a step, how important it is, and what its sentence should emphasize.
 //!
 //! Rules build findings like this: `Lead.at(step).about(change).with_note("It has no timer left")`.
+//!
+//! A finding only steers its sentence. In particular, the sentence picks for itself which of the
+//! step's messages or responses to mention (`best_output` in `opening/effects.rs`), unless
+//! [`Finding::lost_message`] is set. A note about a message should therefore name that message.
 
 use crate::format::Change;
 
@@ -51,12 +55,15 @@ pub(crate) struct Finding {
     pub(crate) path: Option<String>,
     /// The file whose write the sentence should mention.
     pub(crate) file: Option<String>,
-    /// A fact that the step alone doesn't show, as a short sentence without its period. A remark
-    /// about the disk takes precedence.
+    /// A fact that the step alone doesn't show, as a short sentence without its period.
+    ///
+    /// Keep it short: if the entry can't fit on two lines with the note, the note is silently
+    /// dropped. It's also left out in favor of a remark about the disk, or of an async task's
+    /// calls.
     pub(crate) note: Option<String>,
-    /// How many times the node received the same message.
+    /// How many times the node received the same message. For 3, the sentence adds "(3 times)".
     pub(crate) times: usize,
-    /// The ID of a lost message that the step sent.
+    /// The ID of a lost message that the step sent, which the sentence then prefers to its others.
     pub(crate) lost_message: Option<u64>,
     /// The step made a decision, such as a vote, so the sentence should show the state that the
     /// node had at the time ("It had term = 3").
@@ -84,7 +91,7 @@ impl Finding {
         self
     }
 
-    /// Fills in missing details from a weaker finding for the same step.
+    /// Fills in missing details from a weaker finding for the same step. Its `file` isn't copied.
     pub(super) fn absorb(&mut self, weaker: Finding) {
         self.path = self.path.take().or(weaker.path);
         self.note = self.note.take().or(weaker.note);

@@ -12,6 +12,7 @@ use std::collections::{HashMap, HashSet};
 
 /// Reports the lost message that's most likely to matter.
 pub(super) fn lost_message(case: &Case<'_>) -> Vec<Finding> {
+    // The `news` rule covers a node that's wrong about another one.
     if case.run.is_about_news() {
         return Vec::new();
     }
@@ -40,7 +41,7 @@ struct Loss<'r> {
     send: &'r Event,
     /// The step has one of the trace's listed faults, or the run is scripted.
     is_injected: bool,
-    /// No identical message ever arrives over this link.
+    /// No message with the same label ever arrives over this link.
     never_arrives: bool,
     /// In addition, no later message of the same kind arrives that could replace it.
     is_final: bool,
@@ -72,6 +73,7 @@ impl Loss<'_> {
     }
 }
 
+/// Returns the lost messages that could matter, newest step first.
 fn find_losses<'r>(case: &Case<'r>) -> Vec<Loss<'r>> {
     let run = case.run;
     let mut delivered = HashSet::new();

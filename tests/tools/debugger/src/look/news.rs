@@ -15,8 +15,8 @@ use std::collections::BTreeSet;
 /// How many of the observer's updates are reported in addition to its last one.
 const MAX_EARLIER_UPDATES: usize = 2;
 
-/// Reports the observer's last updates about the target, either node's last outage, and news of the
-/// target that the observer ignored.
+/// Reports the observer's last updates about the target, either node's last outage, and the last
+/// *news* (a message from or about the target) that the observer ignored.
 pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let Some(claim) = run.claim() else {

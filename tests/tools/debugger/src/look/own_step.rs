@@ -6,8 +6,9 @@
 
 use super::{Case, Finding, MAX_POINTERS, Rank, shown_count};
 
-/// Moves the most relevant finding that ran the learner's task to the end of "Look at", unless the
-/// list already has such a step. `findings` must be ordered best first.
+/// Moves the most relevant finding that ran the learner's task to the end of "Look at". Does
+/// nothing if the list already has such a step, or if the lab picked the steps itself. `findings`
+/// must be ordered best first.
 pub(super) fn promote(case: &Case<'_>, findings: &mut [Finding]) {
     let run = case.run;
     let shown = &findings[..shown_count(findings)];
@@ -35,9 +36,10 @@ pub(super) fn promote(case: &Case<'_>, findings: &mut [Finding]) {
         findings[weakest..slot].rotate_left(1);
         slot -= 1;
     }
+    // Move the candidate into the slot, and shift the findings in between back by one.
     findings[slot..=index].rotate_right(1);
 
-    // `shown_count` stops at the first `Context` finding.
+    // `shown_count` normally stops at the first `Context` finding, so raise those up to the slot.
     for finding in &mut findings[..=slot] {
         finding.rank = finding.rank.min(Rank::Support);
     }

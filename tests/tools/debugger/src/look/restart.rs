@@ -27,7 +27,8 @@ pub(super) fn lost_in_restart(case: &Case<'_>) -> Vec<Finding> {
         findings = last_writes(case);
     }
 
-    // A lost write already explains why fields are missing.
+    // Rank missing fields as background if the disk or the `news` rule already explains the
+    // failure.
     let is_explained = !findings.is_empty() || case.run.is_about_news();
     findings.extend(lost_field(case, if is_explained { Context } else { Lead }));
     findings
@@ -125,7 +126,7 @@ fn interrupted_save(case: &Case<'_>, restart: usize) -> Option<usize> {
         .then_some(last)
 }
 
-/// Returns true if `step` didn't ask for a sync, or has already sent a message or a response.
+/// Returns true if `step` wrote without asking for a sync, or sent a message or a response.
 fn may_be_relied_on(run: &Run, step: usize) -> bool {
     run.events(step)
         // A node that truncates a file while booting can do that again, so only saves count there.
@@ -158,8 +159,8 @@ fn last_writes(case: &Case<'_>) -> Vec<Finding> {
         .collect()
 }
 
-/// Reports the most important field that any restart changed, ranked no higher than `limit`,
-/// followed by the last two restarts.
+/// Reports the most important field that a restart of a learner's node changed, unless correct
+/// nodes lose it too. Those findings rank no higher than `limit`. The last restarts follow them.
 fn lost_field(case: &Case<'_>, limit: Rank) -> Vec<Finding> {
     let run = case.run;
     // What a provided node forgets is part of the exercise, not the learner's mistake.

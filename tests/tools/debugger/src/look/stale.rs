@@ -1,5 +1,5 @@
-//! The rule that blames a stale message: one that arrived late, twice, out of order or after a
-//! restart, and that its receiver acted on anyway.
+//! The rule that blames a stale message: one that arrived late, twice, out of order, after a
+//! restart, or with an old term or version. It prefers one that its receiver acted on anyway.
 //!
 //! For example, a backup applies update 2, and then update 1 arrives and overwrites it. This rule
 //! reports the step that received update 1, the step that had applied update 2, and the step that

@@ -52,7 +52,7 @@ impl Suspect<'_> {
 }
 
 /// Reports one step of each suspicious task, followed by its calls. Finds nothing if the run has no
-/// async code.
+/// async code, or if none of the steps that we search has a [`Task`].
 pub(super) fn tasks(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let message = run.violation_message().lines().next().unwrap_or_default();
@@ -94,11 +94,13 @@ fn find_suspects<'r>(case: &Case<'r>, message: &str, remover: Option<usize>) -> 
         let Some(task) = Task::at(run, step) else {
             continue;
         };
+        // Tasks can share a name, so tell them apart by their first call as well.
         if !seen.insert((task.name, task.calls[0].sent_in)) {
             continue;
         }
 
         let is_remover = Some(step) == remover;
+        // This is the `ann-1` in `for ann-1`.
         let task_id = task.name.rsplit(' ').next().unwrap_or_default();
         let has_written = task
             .calls

@@ -100,7 +100,7 @@ fn explain_without_operation(case: &Case<'_>) -> Vec<Finding> {
     findings
 }
 
-/// Reports the response in `step`, and the earlier step on its node that led to it, if we find one.
+/// Reports the response in `step`, and up to two earlier steps on its node that led to it.
 fn explain_response(case: &Case<'_>, step: usize, rank: Rank) -> Vec<Finding> {
     let run = case.run;
     let is_contradicted = step != case.end;
@@ -117,6 +117,7 @@ fn explain_response(case: &Case<'_>, step: usize, rank: Rank) -> Vec<Finding> {
         findings.extend(setter);
     }
 
+    // If a timer triggered the response, show where it was set.
     if let Some((set_in, _)) = run.timer_origin(step) {
         let faults = &run.trace().faults;
         let has_message_fault = faults.iter().any(|fault| !fault.messages.is_empty());
@@ -161,7 +162,8 @@ pub(super) fn shortcut(case: &Case<'_>) -> Vec<Finding> {
         .collect()
 }
 
-/// Moves the wrong response far enough up in `findings` to be listed under "Look at".
+/// Moves the step in which the failure shows far enough up in `findings` to be listed under "Look
+/// at", unless the run is stuck or the lab picked the steps itself.
 pub(super) fn promote_wrong_response(case: &Case<'_>, findings: &mut Vec<Finding>) {
     let run = case.run;
     if case.is_stuck || run.has_chosen_steps() {
@@ -172,6 +174,7 @@ pub(super) fn promote_wrong_response(case: &Case<'_>, findings: &mut Vec<Finding
     };
 
     let mut response = findings.remove(index);
+    // Decide whether its sentence should only report the response, and not the node's state.
     let is_ordinary_delivery = run
         .message(run.head(case.end))
         .is_some_and(|message| !message.is_late_or_copy());

@@ -83,7 +83,8 @@ impl Sentence<'_> {
         }
     }
 
-    /// Returns a remark like `Its Append to S3 is lost`, if the best output didn't reach everyone.
+    /// Returns a remark like `Its Append to S3 is lost`, if the best output is a message that was
+    /// lost or held up on its way to some receiver.
     pub(super) fn loss_remark(&self) -> Option<String> {
         let run = self.run;
         let (arrived, mut missing): (Vec<_>, Vec<_>) = self

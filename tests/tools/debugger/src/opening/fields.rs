@@ -2,6 +2,11 @@
 //! a decision.
 //!
 //! For example, "backup gets Update{version: 1}" only looks wrong once we add "It had version = 2".
+//! In order of preference, we show:
+//!
+//! 1. a field that's newer than the step's message, as in that example;
+//! 2. the field that the [`Finding`] names, if the step changed nothing;
+//! 3. a guess, such as the map entry for the message's sender, or a recently changed field.
 
 use crate::describe::Describer;
 use crate::format::Kind;

@@ -82,7 +82,8 @@ impl Sentence<'_> {
         }
     }
 
-    /// Returns a prefix like `at 120 ms, ` if the violation or the step involves times.
+    /// Returns a prefix like `at 120 ms, ` if the violation or the step involves times, and this
+    /// version of the sentence has room for it.
     fn time_prefix(&self) -> String {
         let time_matters = self.shows_times || self.mentions_local_time();
         if !time_matters || !self.brevity.has_context {

@@ -30,7 +30,7 @@ pub(super) struct Brevity {
     pub(super) input_columns: usize,
     /// The width of every other value.
     pub(super) value_columns: usize,
-    /// Whether to include the sender and the time.
+    /// Whether to include the sender, the time, a reply's receiver and a remark about a timer.
     pub(super) has_context: bool,
 }
 
@@ -86,7 +86,9 @@ pub(super) struct Sentence<'r> {
     pub(super) prior_field: Option<&'r Part>,
 }
 
-/// Returns the most detailed entry for `finding` that fits `layout`.
+/// Returns the most detailed entry for `finding` that fits `layout`. It gives up the optional
+/// remark first, and then the outcome. If the essential remark still doesn't fit, only the input is
+/// left.
 pub(super) fn pointer(
     describer: Describer<'_>,
     finding: &Finding,
@@ -108,6 +110,7 @@ pub(super) fn pointer(
     let [longest, .., shortest] = &versions;
     let location = longest.location();
 
+    // For async code, a list of the task's service calls takes the sentence's place.
     let task = Task::at(describer.run, finding.step);
     let transcripts = task.iter().flat_map(|task| longest.transcripts(task));
     let text = transcripts

@@ -1,4 +1,5 @@
-//! Tells the learner's code from the code that we provide, so that reports can point at theirs.
+//! Tells the learner's code from the code that we provide, so that reports can point at theirs. A
+//! *task* here is code that the current stage asks the learner to write.
 //!
 //! A trace only records the source lines that requested an effect or changed a timer, so a function
 //! that does neither is invisible here.

@@ -218,8 +218,8 @@ impl Run {
         })
     }
 
-    /// If `step` is a restart, returns a file that ends in a torn record and that the restart
-    /// doesn't write to.
+    /// If `step` is a restart, returns a file that ends in a torn record and that we know the
+    /// restart doesn't write to.
     pub(crate) fn torn_file(&self, step: usize) -> Option<&str> {
         let is_written = |file| {
             self.events_of_kind(step, Kind::Write)
@@ -281,9 +281,9 @@ impl Run {
             .is_some_and(|next| self.events(next).any(Event::is_prevented_effect))
     }
 
-    /// Returns true if the step contains every effect that its handler requested. A pause, a crash
-    /// or a slow sync can hold effects back, so check this before saying that a handler didn't do
-    /// something.
+    /// Returns true if we know that the step contains every effect that its handler requested,
+    /// which takes a detailed trace. A pause, a crash or a slow sync can hold effects back, so
+    /// check this before saying that a handler didn't do something.
     pub(crate) fn is_complete(&self, step: usize) -> bool {
         let time = self.time(step);
         let is_paused = |next| self.kind(next) == Kind::Pause && self.time(next) == time;
@@ -293,6 +293,7 @@ impl Run {
         }
 
         // A node's effects happen in order, so one from a later handler proves that none is left.
+        // An effect that was held back has the time of its handler in `asked`.
         for event in self.later_steps(step).flat_map(|later| self.events(later)) {
             match (event.kind(), event.details().asked) {
                 (_, Some(requested_at)) if requested_at < time => {}

@@ -1,4 +1,5 @@
-//! What kind of failure a run ended in.
+//! Classifies a run's *violation*, the check that it failed. The rules use this to decide whether
+//! they apply. For example, an overload isn't explained by a single wrong value.
 
 use super::Run;
 use crate::format::Violation;
@@ -33,19 +34,20 @@ impl Run {
             .is_some_and(|violation| violation.is_about_load)
     }
 
-    /// Returns true if the run failed because one node was wrong about another.
+    /// Returns true if the run failed because one node was wrong about another. See [`Claim`].
     pub(crate) fn is_about_news(&self) -> bool {
         self.violation()
             .is_some_and(|violation| violation.is_about_news)
     }
 
-    /// Returns true if timing matters: the violation is about news, or its message has a time unit.
+    /// Returns true if timing matters: the violation is a wrong claim, or its message has a time
+    /// unit.
     pub(crate) fn is_about_time(&self) -> bool {
         let mut words = self.violation_message().split([' ', ',']);
         self.is_about_news() || words.any(|word| matches!(word, "ms" | "s"))
     }
 
-    /// Returns who was wrong about whom, if the violation is about news.
+    /// Returns who was wrong about whom, if the violation is a wrong claim that names both nodes.
     pub(crate) fn claim(&self) -> Option<Claim> {
         match self.violation()?.nodes[..] {
             [observer, target] if self.is_about_news() => Some(Claim { observer, target }),

@@ -39,7 +39,7 @@ fn first_difference(run: &Run, other: &Run) -> Option<usize> {
         return Some(step);
     }
 
-    // One run is a prefix of the other. That's only a difference if this run really ended, and
+    // The runs agree as far as both go. Different lengths only count if this run really ended, and
     // isn't waiting for the reader's next choice.
     let has_ended = run.trace().offers.is_empty();
     (has_ended && run.length() != other.length()).then_some(common)

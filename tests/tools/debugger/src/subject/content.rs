@@ -83,8 +83,8 @@ impl Content {
     }
 }
 
-/// Returns false for text that would cause false matches. The numbers in the simulator's own text
-/// are sizes and rates, and the contents of a whole file mention everything.
+/// Returns false for text that would cause false matches. The numbers in the simulator's notes and
+/// its disk and clock events are sizes and rates, and a whole file's contents mention everything.
 fn has_searchable_text(event: &Event) -> bool {
     match event.kind() {
         Kind::Write | Kind::Sync | Kind::Clock | Kind::Found => false,

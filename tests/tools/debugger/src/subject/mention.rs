@@ -37,7 +37,7 @@ impl Mention {
     }
 }
 
-/// Returns the values in `text`, except for times and durations.
+/// Returns the values in `text`, except for times like `40 ms` and call IDs like `call#8`.
 pub(super) fn mentions(text: &str) -> Vec<Mention> {
     mentions_after("", text)
 }

@@ -54,6 +54,8 @@ impl Sketch {
         self.set("id", id)
     }
 
+    /// Sends a message from the current step. `message` is its label, which also serves as its full
+    /// text unless you follow this with `.detail("whole", …)`.
     pub(super) fn send(&mut self, to: u32, message: &str) -> &mut Self {
         self.effect("send", message).set("to", to)
     }
@@ -87,13 +89,14 @@ impl Sketch {
         self
     }
 
-    /// Sets a field of the last event.
+    /// Sets a field of the last [`Event`](crate::format::Event), by its name in the JSON.
     pub(super) fn set(&mut self, name: &str, value: impl Into<Value>) -> &mut Self {
         self.events.last_mut().unwrap()[name] = value.into();
         self
     }
 
-    /// Sets a detail of the last event.
+    /// Sets a field of the last event's [`Detail`](crate::format::Detail), such as `at` for its
+    /// source line, or `name` for its file.
     pub(super) fn detail(&mut self, name: &str, value: impl Into<Value>) -> &mut Self {
         self.events.last_mut().unwrap()["d"][name] = value.into();
         self

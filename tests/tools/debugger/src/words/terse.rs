@@ -26,8 +26,8 @@ const MAX_ITEMS: usize = 12;
 /// Returns true for the fields and items that should be kept first.
 type Matters<'f> = &'f dyn Fn(&str) -> bool;
 
-/// Returns as much of `value` as fits in `width` columns. If nothing fits, returns its name, which
-/// can be wider than that.
+/// Returns as much of `value` as fits in `width` columns. If nothing fits, returns its name, its
+/// brackets or its first words, which can be wider than that.
 pub(crate) fn terse(value: &str, width: usize, matters: Matters<'_>) -> String {
     if let Some(text) = fit(value, width, matters) {
         return text;
