@@ -94,7 +94,7 @@ impl Focus {
 
         // Gossip and the contents of services are large, and the rules that are meant for those
         // runs don't ask what a step mentions.
-        let contents = if run.is_about_news() || run.has_chosen_steps() {
+        let contents = if run.is_about_wrong_claim() || run.has_steps_chosen_by_lab() {
             run.all_steps().map(|_| Content::default()).collect()
         } else {
             contents_of(run)

@@ -102,7 +102,7 @@ const RULES: &[Rule] = &[
     wait::unanswered_operation,
     wait::missing_value,
     violation::responses,
-    value::first_news,
+    value::first_update,
     value::last_change,
 ];
 

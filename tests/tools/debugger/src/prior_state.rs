@@ -149,7 +149,7 @@ impl<'r> PriorState<'r> {
     /// Returns true if the node's entry for `key` is relevant, which usually means that the step's
     /// input has that key.
     fn is_about_key(&self, key: &str) -> bool {
-        if self.run.is_fault_or_start(self.step) || self.run.is_about_news() {
+        if self.run.is_fault_or_start(self.step) || self.run.is_about_wrong_claim() {
             return true;
         }
         match self.received.first() {

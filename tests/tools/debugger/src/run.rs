@@ -269,7 +269,7 @@ impl Run {
         self.events(step).any(|event| event.details().chosen)
     }
 
-    pub(crate) fn has_chosen_steps(&self) -> bool {
+    pub(crate) fn has_steps_chosen_by_lab(&self) -> bool {
         self.all_steps().any(|step| self.is_chosen_by_lab(step))
     }
 

@@ -37,7 +37,7 @@ impl<'r> Task<'r> {
     /// Returns the task that runs in `step`. Returns `None` if that isn't async code that has
     /// called a service, or if it's background work whose last call is unrelated to the violation.
     pub(crate) fn at(run: &'r Run, step: usize) -> Option<Task<'r>> {
-        if run.has_fields(step) || !run.has_chosen_steps() {
+        if run.has_fields(step) || !run.has_steps_chosen_by_lab() {
             return None;
         }
         let name = task_name(run, step)?;

@@ -36,7 +36,7 @@ fn first_lines(file: &Value, only: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_filter_server_12_does_not_follow_the_value_2() {
+fn filtering_by_a_node_name_ignores_the_digits_in_it() {
     let events = json!([
         {"k": "timer", "t": 0, "n": 1, "m": "2"},
         {"k": "timer", "t": 0, "n": 12, "m": "Tick"},
@@ -68,7 +68,7 @@ fn a_fault_of_server_12_is_not_marked_on_server_1() {
 }
 
 #[test]
-fn facts_of_a_later_release_are_ignored_and_damaged_facts_are_refused() {
+fn ignores_unknown_facts_but_rejects_malformed_ones() {
     let mut file = file(json!([]), json!([{"k": "up", "t": 0, "n": 1}]));
     file["facts"] = json!({"later": [1], "faults": [{"later": true}]});
     assert_eq!(first_lines(&file, ""), ["server 1 starts"]);
@@ -85,7 +85,7 @@ fn failed_run(faults: Value, events: Value) -> Run {
 }
 
 #[test]
-fn a_fault_has_its_step() {
+fn lists_a_fault_with_its_step_number() {
     let crash = ["crash", "up"].map(|kind| json!({"k": kind, "t": 5, "n": 1}));
     let faults = json!([{"key": "crash:1@0", "t": 5, "text": "server 1 crashes"}]);
     let opening = Opening::of(&failed_run(faults, json!(crash)));
@@ -93,7 +93,7 @@ fn a_fault_has_its_step() {
 }
 
 #[test]
-fn async_code_is_told_by_the_calls_of_one_request() {
+fn describes_async_code_by_one_requests_service_calls() {
     let mut events = [
         json!({"k": "op", "n": 1, "id": 0, "m": "buy"}),
         json!({"k": "send", "n": 1, "to": 12, "id": 1, "m": "void pay/1 (for ann-1)"}),
@@ -116,7 +116,7 @@ fn async_code_is_told_by_the_calls_of_one_request() {
 }
 
 #[test]
-fn a_shortened_value_loses_wrappers_and_whole_parts() {
+fn terse_drops_wrappers_and_whole_items() {
     for (value, short) in [
         (
             "Peer(Vote(Ballot { round: 2, node: 1 }))",
@@ -134,7 +134,7 @@ fn a_shortened_value_loses_wrappers_and_whole_parts() {
 }
 
 #[test]
-fn a_copy_of_a_message_that_a_cut_has_lost_takes_a_detour_only_while_the_cut_lasts() {
+fn explains_how_a_duplicate_got_past_a_cut_link() {
     let cut = json!({"k": "part", "t": 0, "n": 1, "to": 12});
     let send = json!({"k": "send", "t": 0, "n": 1, "to": 12, "id": 1, "m": "Vote"});
     let heal = json!({"k": "heal", "t": 1, "n": 1, "to": 12});

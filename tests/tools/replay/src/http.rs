@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_name_of_this_machine_is_served() {
+    fn accepts_only_local_host_names() {
         for (host, is_local) in [
             ("127.0.0.1:4173", true),
             ("localhost:8080", true),
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn a_post_of_another_site_is_not_own() {
+    fn rejects_a_post_from_another_origin() {
         let own = parse_request(
             "POST /.lab/hint HTTP/1.1\r\nHost: localhost:1\r\nOrigin: http://localhost:1",
         );

@@ -13,7 +13,7 @@ use std::collections::{HashMap, HashSet};
 /// Reports the lost message that's most likely to matter.
 pub(super) fn lost_message(case: &Case<'_>) -> Vec<Finding> {
     // The `news` rule covers a node that's wrong about another one.
-    if case.run.is_about_news() {
+    if case.run.is_about_wrong_claim() {
         return Vec::new();
     }
     let losses = find_losses(case);

@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_speakers_last_news_of_the_other_node_count() {
+    fn reports_only_the_observers_updates_about_the_target() {
         let changes = [(1, 2), (1, 2), (1, 2), (1, 20), (3, 2)];
         let events = changes.map(|(node, about)| {
             let change = json!({"path": format!("heard[n{about}]"), "was": "1", "now": "2"});
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn no_silence_is_claimed_after_changes_that_were_cut_off() {
+    fn omits_the_note_if_the_trace_left_out_later_changes() {
         for (later, has_note) in [("heard[n3]", true), ("…", false)] {
             let events = ["heard[n2]", later].map(|path| {
                 let change = json!({"path": path, "now": "2"});
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ignored_message_is_shown_with_the_entry_of_its_sender() {
+    fn reports_the_last_ignored_message_from_the_target() {
         let events = [(1, 2), (2, 2), (3, 3)].map(|(id, from)| {
             [
                 json!({"k": "timer", "t": 0, "n": from, "m": "Tick"}),

@@ -12,12 +12,17 @@ use super::{Case, Finding, MAX_POINTERS, Rank, shown_count};
 pub(super) fn promote(case: &Case<'_>, findings: &mut [Finding]) {
     let run = case.run;
     let shown = &findings[..shown_count(findings)];
-    if run.has_chosen_steps() || shown.iter().any(|finding| run.runs_task(finding.step)) {
+    if run.has_steps_chosen_by_lab()
+        || shown
+            .iter()
+            .any(|finding| run.runs_learner_task(finding.step))
+    {
         return;
     }
 
-    let is_relevant =
-        |step| run.runs_task(step) && case.makes_progress(step) && !case.is_about_other_key(step);
+    let is_relevant = |step| {
+        run.runs_learner_task(step) && case.makes_progress(step) && !case.is_about_other_key(step)
+    };
     let candidate = findings
         .iter()
         .enumerate()

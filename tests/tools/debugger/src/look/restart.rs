@@ -29,7 +29,7 @@ pub(super) fn lost_in_restart(case: &Case<'_>) -> Vec<Finding> {
 
     // Rank missing fields as background if the disk or the `news` rule already explains the
     // failure.
-    let is_explained = !findings.is_empty() || case.run.is_about_news();
+    let is_explained = !findings.is_empty() || case.run.is_about_wrong_claim();
     findings.extend(lost_field(case, if is_explained { Context } else { Lead }));
     findings
 }

@@ -177,7 +177,7 @@ fn overwritten_step(case: &Case<'_>, step: usize, rank: Rank) -> Option<Finding>
 /// This catches messages that are stale by their content, even if the network was on time.
 fn find_outdated(case: &Case<'_>) -> Vec<usize> {
     let run = case.run;
-    if run.is_about_load() || run.is_about_news() {
+    if run.is_about_load() || run.is_about_wrong_claim() {
         return Vec::new();
     }
 

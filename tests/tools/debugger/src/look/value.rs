@@ -1,5 +1,5 @@
 //! Four rules that work backward from a wrong response. [`last_change`] and [`rollback`] ask where
-//! the value came from. [`last_decision`] and [`first_news`] ask why the node thought that it was
+//! the value came from. [`last_decision`] and [`first_update`] ask why the node thought that it was
 //! allowed to respond.
 
 use super::Rank::{Context, Lead, Support};
@@ -26,7 +26,7 @@ type StepChange<'r> = (usize, &'r Change);
 /// changed `values[5]` from 0 to 700, and the step that sent it.
 pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    if case.is_waiting || run.is_about_load() || run.is_about_news() {
+    if case.is_waiting || run.is_about_load() || run.is_about_wrong_claim() {
         return Vec::new();
     }
     let returned = returned_values(case);
@@ -137,7 +137,7 @@ fn find_handover<'r>(case: &Case<'r>, step: usize, change: &Change) -> Option<St
 fn last_report(case: &Case<'_>) -> Option<usize> {
     let delivery = once(case.end)
         .chain(case.before(case.end))
-        .find(|&step| receives_news(case, step))?;
+        .find(|&step| learns_from_message(case, step))?;
     case.run.cause(delivery)
 }
 
@@ -204,7 +204,7 @@ fn find_decision<'r>(case: &Case<'r>) -> Option<StepChange<'r>> {
 ///
 /// For example, S1 acknowledges a write. S2 then receives `View(2)`, replies `Ready(2)`, and
 /// answers a read without the write. This reports the steps with `View(2)` and `Ready(2)`.
-pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
+pub(super) fn first_update(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let source = response_source(case);
     let is_on_other_node = |step: &&usize| run.node(**step) != run.node(source);
@@ -214,12 +214,16 @@ pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
     let between = case
         .before(source)
         .take_while(|&step| step > other_response);
-    let Some(news) = between.filter(|&step| receives_news(case, step)).last() else {
+    let Some(update) = between
+        .filter(|&step| learns_from_message(case, step))
+        .last()
+    else {
         return Vec::new();
     };
 
-    // News from a node that has no clients, such as a new view, may be why this node responded.
-    let sender = run.input(news).sender;
+    // An update from a node that has no clients, such as a new view, may be why this node
+    // responded.
+    let sender = run.input(update).sender;
     let sender_has_clients = run
         .calls
         .values()
@@ -230,11 +234,11 @@ pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
         Lead
     };
 
-    let reply = once(news)
-        .chain(case.after(news))
+    let reply = once(update)
+        .chain(case.after(update))
         .find(|&step| run.sends(step).any(|send| send.to == Some(sender)))
         .map(|step| rank.at(step).mark_decision());
-    reply.into_iter().chain([Support.at(news)]).collect()
+    reply.into_iter().chain([Support.at(update)]).collect()
 }
 
 /// Reports a running node that lowers a number that normally rises, or shrinks a collection that
@@ -243,7 +247,7 @@ pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
 /// For example, if `commit` counts up from 0 to 4 and then drops to 2, this reports the drop.
 pub(super) fn rollback(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    if run.is_about_load() || run.is_about_news() {
+    if run.is_about_load() || run.is_about_wrong_claim() {
         return Vec::new();
     }
 
@@ -315,7 +319,7 @@ fn response_source(case: &Case<'_>) -> usize {
     }
 }
 
-fn receives_news(case: &Case<'_>, step: usize) -> bool {
+fn learns_from_message(case: &Case<'_>, step: usize) -> bool {
     case.run.is_delivery(step) && case.makes_progress(step) && !case.is_about_other_key(step)
 }
 

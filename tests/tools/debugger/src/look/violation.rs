@@ -166,7 +166,7 @@ pub(super) fn shortcut(case: &Case<'_>) -> Vec<Finding> {
 /// at", unless the run is stuck or the lab picked the steps itself.
 pub(super) fn promote_wrong_response(case: &Case<'_>, findings: &mut Vec<Finding>) {
     let run = case.run;
-    if case.is_stuck || run.has_chosen_steps() {
+    if case.is_stuck || run.has_steps_chosen_by_lab() {
         return;
     }
     let Some(index) = findings.iter().position(|finding| finding.step == case.end) else {

@@ -15,7 +15,7 @@ impl Sentence<'_> {
         let changes = self.run.changes(self.step);
         let switches_role = changes.iter().any(Change::switches_role);
         // A gossip message changes the entries for all nodes, but only one of them matters.
-        let is_gossip = self.run.is_about_news() && self.run.cause(self.step).is_some();
+        let is_gossip = self.run.is_about_wrong_claim() && self.run.cause(self.step).is_some();
         changes
             .iter()
             .filter(|change| !is_gossip || self.describer.subject.is_changed_by(change))

@@ -22,7 +22,7 @@ pub(super) fn prior_field(describer: Describer<'_>, finding: &Finding) -> Option
     }
     let state = PriorState::before(run, finding.step, describer.subject.key());
 
-    if !run.is_about_news()
+    if !run.is_about_wrong_claim()
         && let Some(newer) = state.newer_than_message()
     {
         return Some(newer);
@@ -74,7 +74,7 @@ fn candidates(run: &Run, finding: &Finding, state: &PriorState<'_>) -> Vec<Part>
     let step = finding.step;
 
     // A response like "S2 is dead" rests on the node's map entry for S2.
-    if run.is_about_news() {
+    if run.is_about_wrong_claim() {
         return if run.responds(step) {
             state.entries()
         } else {

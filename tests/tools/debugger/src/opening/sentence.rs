@@ -256,7 +256,7 @@ impl Sentence<'_> {
         let unsynced = run.events(step).filter(|event| event.details().is_unsynced);
         let non_timers = run.events(step).filter(|event| !event.changes_timer());
         let others = self.best_output().into_iter().chain(non_timers);
-        let in_task = others.clone().filter(|event| run.is_in_task(event));
+        let in_task = others.clone().filter(|event| run.is_in_learner_task(event));
 
         // Truncating a file is routine during a restart.
         let is_routine = |event: &Event| {
@@ -276,7 +276,7 @@ impl Sentence<'_> {
     fn is_in_helper(&self, effect: &Event) -> bool {
         let run = self.run;
         // Async code has no handler that we could name instead.
-        if run.has_chosen_steps() {
+        if run.has_steps_chosen_by_lab() {
             return false;
         }
 

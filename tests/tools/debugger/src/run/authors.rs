@@ -9,13 +9,14 @@ use crate::format::Event;
 
 impl Run {
     /// Returns true if `effect` comes from a file that has one of the current stage's tasks.
-    pub(crate) fn is_in_task(&self, effect: &Event) -> bool {
+    pub(crate) fn is_in_learner_task(&self, effect: &Event) -> bool {
         comes_from(effect, &self.file.facts.task_files) && !self.is_provided(effect)
     }
 
     /// Returns true if any of the step's effects comes from one of the current stage's task files.
-    pub(crate) fn runs_task(&self, step: usize) -> bool {
-        self.events(step).any(|event| self.is_in_task(event))
+    pub(crate) fn runs_learner_task(&self, step: usize) -> bool {
+        self.events(step)
+            .any(|event| self.is_in_learner_task(event))
     }
 
     /// Returns true if `effect` definitely comes from our code: a `given` module, a graded test,

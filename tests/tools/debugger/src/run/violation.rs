@@ -35,7 +35,7 @@ impl Run {
     }
 
     /// Returns true if the run failed because one node was wrong about another. See [`Claim`].
-    pub(crate) fn is_about_news(&self) -> bool {
+    pub(crate) fn is_about_wrong_claim(&self) -> bool {
         self.violation()
             .is_some_and(|violation| violation.is_about_news)
     }
@@ -44,13 +44,13 @@ impl Run {
     /// unit.
     pub(crate) fn is_about_time(&self) -> bool {
         let mut words = self.violation_message().split([' ', ',']);
-        self.is_about_news() || words.any(|word| matches!(word, "ms" | "s"))
+        self.is_about_wrong_claim() || words.any(|word| matches!(word, "ms" | "s"))
     }
 
     /// Returns who was wrong about whom, if the violation is a wrong claim that names both nodes.
     pub(crate) fn claim(&self) -> Option<Claim> {
         match self.violation()?.nodes[..] {
-            [observer, target] if self.is_about_news() => Some(Claim { observer, target }),
+            [observer, target] if self.is_about_wrong_claim() => Some(Claim { observer, target }),
             _ => None,
         }
     }

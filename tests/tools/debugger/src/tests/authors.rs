@@ -14,7 +14,7 @@ fn sketch_with_task() -> Sketch {
 }
 
 #[test]
-fn the_last_step_in_a_task_is_added_or_replaces_the_weakest() {
+fn lists_the_learners_last_step_even_if_the_list_is_full() {
     for earlier_responses in [0, 3] {
         let mut run = sketch_with_task();
         for (was, now) in [("0", "1"), ("1", "2")] {
@@ -40,7 +40,7 @@ fn the_last_step_in_a_task_is_added_or_replaces_the_weakest() {
 }
 
 #[test]
-fn a_line_in_a_task_comes_first_and_a_provided_one_never_shows() {
+fn prefers_source_lines_in_the_task_and_hides_provided_ones() {
     let look_at = |send_line: &str, response_line: &str| {
         let mut run = sketch_with_task();
         run.step(1, "op", "Read").send(2, "Note");
@@ -66,7 +66,7 @@ fn a_line_in_a_task_comes_first_and_a_provided_one_never_shows() {
 }
 
 #[test]
-fn an_idle_timer_is_not_shown_for_firing_as_the_script_ends() {
+fn omits_an_idle_timer_at_the_end_of_a_script() {
     let mut run = sketch_with_task();
     run.step(1, "timer", "Work").change("count", "0", "1");
     run.step(3, "timer", "Repeat").effect("set", "Repeat");
@@ -77,7 +77,7 @@ fn an_idle_timer_is_not_shown_for_firing_as_the_script_ends() {
 }
 
 #[test]
-fn a_new_role_says_more_than_the_entries_that_come_with_it() {
+fn prefers_a_role_change_to_new_map_entries() {
     let mut run = sketch_with_task();
     let entry = json!({"path": "progress[2]", "now": "Progress { next: 1 }"});
     run.step(1, "timer", "Count")
@@ -88,7 +88,7 @@ fn a_new_role_says_more_than_the_entries_that_come_with_it() {
 }
 
 #[test]
-fn a_lost_message_is_named_by_more_than_its_wrapper() {
+fn names_the_inner_variant_of_a_lost_message() {
     let mut run = sketch_with_task();
     run.step(2, "timer", "Tick")
         .send(1, "Raft(Vote { term: 1 })");

@@ -19,7 +19,7 @@ fn stale_read(fields: &str, between: impl FnOnce(&mut Sketch)) -> String {
 }
 
 #[test]
-fn the_vote_for_the_answering_node_is_shown() {
+fn shows_the_vote_that_elected_the_stale_leader() {
     let text = stale_read("Node { role: Candidate }", |run| {
         run.step(2, "timer", "Election").send(3, "Elect");
         run.deliver().send(2, "Vote");
@@ -29,7 +29,7 @@ fn the_vote_for_the_answering_node_is_shown() {
 }
 
 #[test]
-fn the_reply_to_the_first_view_after_the_other_answer_is_shown() {
+fn shows_the_reply_to_the_first_view_change_after_the_write() {
     let text = stale_read("Node { view: 1 }", |run| {
         run.step(3, "timer", "Check").send(2, "View(2)");
         run.deliver().change("view", "1", "2");
@@ -39,7 +39,7 @@ fn the_reply_to_the_first_view_after_the_other_answer_is_shown() {
 }
 
 #[test]
-fn a_node_that_confirms_another_state_and_keeps_its_own_is_shown() {
+fn shows_a_state_transfer_that_was_not_installed() {
     for (applied, is_shown) in [(3, true), (6, false)] {
         let text = stale_read("Server(Node { store: Store { applied: 6 } })", |run| {
             let state = format!("State(Store {{ applied: {applied} }})");
@@ -52,7 +52,7 @@ fn a_node_that_confirms_another_state_and_keeps_its_own_is_shown() {
 }
 
 #[test]
-fn a_switch_off_is_shown_if_its_node_holds_the_key_that_a_client_waits_for() {
+fn shows_the_shutdown_of_a_node_that_holds_the_requested_key() {
     for (key, is_shown) in [(5, true), (6, false)] {
         let mut run = Sketch::with_fields("Node { shards: {5: Shard { sum: 3 }} }");
         run.step(3, "crash", "");
@@ -67,7 +67,7 @@ fn a_switch_off_is_shown_if_its_node_holds_the_key_that_a_client_waits_for() {
 }
 
 #[test]
-fn the_steps_for_another_key_than_the_operations_are_left_out() {
+fn omits_steps_for_unrelated_keys() {
     let mut run = Sketch::with_fields("Node { sum: 0 }");
     for key in [5, 6] {
         run.step(2, "timer", "Tick")
@@ -81,7 +81,7 @@ fn the_steps_for_another_key_than_the_operations_are_left_out() {
 }
 
 #[test]
-fn a_key_that_the_verdict_names_by_a_word_is_followed() {
+fn follows_a_key_that_the_violation_names_in_plain_words() {
     let mut run = Sketch::with_fields("Node { copies: {} }");
     run.step(1, "timer", "Fill")
         .change("copies[price]", "None", "v0");
@@ -97,7 +97,7 @@ fn a_key_that_the_verdict_names_by_a_word_is_followed() {
 }
 
 #[test]
-fn the_task_that_removes_the_verdicts_order_is_shown_with_its_calls_in_order() {
+fn shows_the_calls_of_the_task_that_removed_the_missing_id() {
     let mut run = Sketch::default();
     run.step(3, "up", "")
         .detail("splices", json!([[0, 0, "{}"]]));
@@ -123,7 +123,7 @@ fn the_task_that_removes_the_verdicts_order_is_shown_with_its_calls_in_order() {
 }
 
 #[test]
-fn a_step_that_the_verdict_names_is_told_from_others_at_its_time() {
+fn picks_the_named_step_among_simultaneous_ones() {
     let mut run = Sketch::with_fields("Node { sum: 0 }");
     for message in ["Ping", "Unlock", "Pong"] {
         run.now = 3_000;
@@ -166,7 +166,7 @@ fn a_lock_that_is_undone_more_often_than_clients_ask_is_a_livelock() {
 }
 
 #[test]
-fn the_timer_that_stops_is_that_of_the_waiting_key() {
+fn shows_the_stopped_timer_for_the_requested_key() {
     let mut run = Sketch::with_fields("Node { sum: 0 }");
     run.step(1, "op", "Get { key: 5 }");
     for timer in ["Retry { key: 5 }", "Retry { key: 6 }"] {
@@ -181,7 +181,7 @@ fn the_timer_that_stops_is_that_of_the_waiting_key() {
 }
 
 #[test]
-fn a_given_node_is_not_blamed_for_what_it_forgets() {
+fn ignores_what_a_provided_node_loses_in_a_restart() {
     for (location, is_shown) in [("src/desk.rs:1", true), ("src/given/desk.rs:1", false)] {
         let text = stale_read("Node { holds: 1 }", |run| {
             run.step(3, "timer", "Tick")
@@ -210,7 +210,7 @@ fn the_default_replay_folds_repeated_restarts_and_shows_a_cancelled_timer() {
 }
 
 #[test]
-fn a_drop_is_only_shown_in_a_number_that_normally_rises() {
+fn shows_a_decrease_only_if_the_number_normally_rises() {
     for (peak, is_shown) in [(4, true), (3, false)] {
         let text = stale_read("Node { commit: 0 }", |run| {
             for old in 0..peak {

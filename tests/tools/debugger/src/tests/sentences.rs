@@ -27,7 +27,7 @@ fn a_later_message_of_the_same_kind_may_be_a_resend() {
 }
 
 #[test]
-fn a_message_whose_copy_arrives_is_not_lost_and_its_age_is_rounded_as_in_its_fault() {
+fn a_message_whose_copy_arrives_is_reported_as_old_instead_of_lost() {
     let mut run = counter_nodes();
     let original = run.step(1, "op", "Add").send(2, "Add").lose().last("send");
     let copy = run.effect("dup", "").set("of", original).last("dup");
@@ -54,7 +54,7 @@ fn no_printed_line_is_left_out_of_a_long_step() {
 }
 
 #[test]
-fn a_message_is_lost_only_after_its_receiver_has_crashed() {
+fn names_the_crash_that_lost_a_message_in_flight() {
     let mut run = counter_nodes();
     run.step(1, "timer", "Tick").send(2, "Ping");
     run.step(2, "crash", "")
@@ -75,7 +75,7 @@ fn a_call_that_arrives_at_the_end_of_a_pause_waits_in_that_pause() {
 }
 
 #[test]
-fn a_handler_behind_a_slow_sync_is_not_said_to_write_or_send_nothing() {
+fn does_not_call_a_handler_idle_while_its_effects_may_be_pending() {
     let mut run = counter_nodes();
     // This write's sync never finishes, so the next handler's effects could still be pending.
     run.step(1, "timer", "Save")
@@ -109,7 +109,7 @@ fn a_truncation_among_the_lost_writes_is_named() {
 }
 
 #[test]
-fn a_node_does_not_restart_with_a_value_that_it_has_lost() {
+fn a_restart_shows_the_change_to_a_lost_value() {
     let mut run = Sketch::with_fields("Node { trips: {7: Booked} }");
     run.step(1, "crash", "");
     run.step(1, "up", "")
@@ -123,14 +123,14 @@ fn a_node_does_not_restart_with_a_value_that_it_has_lost() {
 }
 
 #[test]
-fn a_handler_that_cancels_a_timer_changes_something() {
+fn canceling_a_timer_is_not_reported_as_doing_nothing() {
     let mut run = counter_nodes();
     run.step(1, "op", "Stop").effect("unset", "Retry");
     assert_contains(&run.look_at(""), "Stop; it changes only timers");
 }
 
 #[test]
-fn the_truncation_of_a_start_is_no_lost_write() {
+fn a_truncation_during_boot_is_not_reported_as_a_lost_write() {
     let mut run = counter_nodes();
     run.effect("write", "").detail("name", "log");
     run.facts = json!({"truncations": [{"event": {"time": run.now, "node": 3}}]});
@@ -142,7 +142,7 @@ fn the_truncation_of_a_start_is_no_lost_write() {
 }
 
 #[test]
-fn long_values_and_a_long_verdict_displace_no_step() {
+fn lists_every_step_despite_long_values_and_a_long_violation() {
     let mut run = counter_nodes();
     let message = format!("Put {{ text: {:?}, key: 7 }}", "a; b. ".repeat(40));
     run.step(1, "op", &message);
