@@ -32,7 +32,7 @@ const FILES: [(&str, &str, &str); 10] = [
 ];
 
 /// Names that a lab can't have, because `cargo lab check NAME` would run the check with that name.
-const CHECKS: [&str; 11] = [
+const CHECKS: [&str; 12] = [
     "files",
     "foreign",
     "further",
@@ -41,6 +41,7 @@ const CHECKS: [&str; 11] = [
     "links",
     "mutants",
     "release",
+    "short",
     "stages",
     "tasks",
     "variants",
@@ -132,4 +133,20 @@ fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
     }
     lock_file::write(&workbook, name)?;
     generated::write(root, &contents)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CHECKS;
+
+    /// Reads the parser's source, because this crate doesn't depend on `check`.
+    #[test]
+    fn every_subcommand_of_check_is_reserved() {
+        let mut subcommands: Vec<&str> = include_str!("../../check/src/args.rs")
+            .lines()
+            .filter_map(|line| line.trim().strip_prefix("Some(\"")?.split('"').next())
+            .collect();
+        subcommands.sort_unstable();
+        assert_eq!(subcommands, CHECKS);
+    }
 }
