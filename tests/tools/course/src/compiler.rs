@@ -21,6 +21,13 @@ use std::path::Path;
 
 const HOW_TO_RECORD: &str = "`cargo lab course rust VERSION`";
 
+/// A version of Rust that the course should use.
+struct Choice {
+    version: Version,
+    /// How we know, as a clause that "Rust 1.95.0" can follow, such as "this clone used to pin".
+    reason: String,
+}
+
 /// Runs `cargo lab course rust VERSION`.
 pub fn command(root: &Path, text: &str) -> Result<(), Error> {
     let version = exact_version(text).ok_or_else(|| {
@@ -45,8 +52,13 @@ pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
     }
 
     let running = grade::toolchain();
-    let (version, reason) = earlier_version(root, None)
-        .or_else(|| Some((stable_version(&running)?, "you're running".into())))
+    let Choice { version, reason } = earlier_version(root, None)
+        .or_else(|| {
+            Some(Choice {
+                version: stable_version(&running)?,
+                reason: "you're running".into(),
+            })
+        })
         .ok_or_else(|| {
             Error::Usage(format!(
                 "a course needs a stable version of Rust, but the compiler here is {running}. \
@@ -78,7 +90,7 @@ pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(
             format!("{} names", pin.file),
             override_advice().into(),
         )
-    } else if let Some((version, reason)) = earlier_version(root, earlier) {
+    } else if let Some(Choice { version, reason }) = earlier_version(root, earlier) {
         let fix = format!("Run `cargo lab course rust {version}` to record that version");
         (version, reason, fix)
     } else {
@@ -163,11 +175,13 @@ profile = "minimal"
     )
 }
 
-/// Returns the version that a workbook without a pin used before, and a clause that says how we
-/// know.
-fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, String)> {
+/// Looks in git's reflog and in stored results for the version that the course used before.
+fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<Choice> {
     if let Some(version) = pin::version_in_reflog(root) {
-        return Some((version, "this clone used to pin".into()));
+        return Some(Choice {
+            version,
+            reason: "this clone used to pin".into(),
+        });
     }
 
     // If the results disagree, we assume that the course moved to the newer version.
@@ -178,7 +192,10 @@ fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, St
         .filter(|course| !course.students.is_empty())
         .filter_map(|course| stable_version(course.conditions.compiler()?))
         .max()?;
-    Some((version, "your earlier results were graded with".into()))
+    Some(Choice {
+        version,
+        reason: "your earlier results were graded with".into(),
+    })
 }
 
 /// Parses the output of `rustc --version`. Returns `None` for a beta or a nightly compiler.

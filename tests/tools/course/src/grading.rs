@@ -234,6 +234,7 @@ fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Gra
         return all;
     }
 
+    // Start with the stages that even an empty submission implies.
     let mut found = StageSet::handed_out(lab, "", |_| false);
     // A submission of a few files doesn't show what else the student was given.
     let mut has_complete_copy = false;

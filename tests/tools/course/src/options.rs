@@ -115,6 +115,10 @@ handout records one.
 exit     0 done   2 usage   3 environment
 ";
 
+/// The default and the upper limit of `--minutes`.
+const DEFAULT_MINUTES: u64 = 30;
+const MAX_MINUTES: u64 = 24 * 60;
+
 const COMMANDS: [&str; 6] = ["handout", "grade", "merge", "new-lab", "rust", "help"];
 
 /// The options of all subcommands that take a value.
@@ -265,23 +269,21 @@ impl Command {
         let usage = |error| usage_error(&name, error);
         result.map_err(usage)?;
 
-        if matches!(name.as_str(), "grade" | "handout") && !args.wants_help {
+        if args.wants_help {
+            return Ok(Command::Help(help_for(&name)));
+        }
+        if matches!(name.as_str(), "grade" | "handout") {
             let workbook = Workbook::open()?;
             args.expand_assignment(&workbook)?;
             args.resolve_lab_names(&workbook)?;
         }
 
-        let command = match (name.as_str(), args.wants_help) {
-            ("grade", true) => return Ok(Command::Help(GRADE_HELP)),
-            ("merge", true) => return Ok(Command::Help(MERGE_HELP)),
-            ("handout", true) => return Ok(Command::Help(HANDOUT_HELP)),
-            ("new-lab", true) => return Ok(Command::Help(NEW_LAB_HELP)),
-            ("rust", true) => return Ok(Command::Help(RUST_HELP)),
-            ("rust", _) => args.rust().map(Command::Rust),
-            ("new-lab", _) => args.new_lab().map(Command::NewLab),
-            ("grade", _) => args.grade().map(Box::new).map(Command::Grade),
-            ("merge", _) => args.merge().map(Command::Merge),
-            ("handout", _) => args.handout().map(Box::new).map(Command::Handout),
+        let command = match name.as_str() {
+            "rust" => args.rust().map(Command::Rust),
+            "new-lab" => args.new_lab().map(Command::NewLab),
+            "grade" => args.grade().map(Box::new).map(Command::Grade),
+            "merge" => args.merge().map(Command::Merge),
+            "handout" => args.handout().map(Box::new).map(Command::Handout),
             _ => return Ok(Command::Help(HELP)),
         }
         .map_err(usage)?;
@@ -290,6 +292,17 @@ impl Command {
             notes::say(&format!("`cargo lab course {name}` ignores --{option}"));
         }
         Ok(command)
+    }
+}
+
+fn help_for(command: &str) -> &'static str {
+    match command {
+        "grade" => GRADE_HELP,
+        "merge" => MERGE_HELP,
+        "handout" => HANDOUT_HELP,
+        "new-lab" => NEW_LAB_HELP,
+        "rust" => RUST_HELP,
+        _ => HELP,
     }
 }
 
@@ -476,7 +489,9 @@ impl Args {
             shard: self
                 .take_parsed("shard", Shard::parse)?
                 .unwrap_or(Shard::WHOLE),
-            time_limit: Duration::from_secs(60 * minutes.unwrap_or(30).clamp(1, 24 * 60)),
+            time_limit: Duration::from_secs(
+                60 * minutes.unwrap_or(DEFAULT_MINUTES).clamp(1, MAX_MINUTES),
+            ),
             no_sandbox: self.take("no-sandbox").is_some(),
             dry_run: self.take("dry-run").is_some(),
             in_handout: self.take("in-handout").is_some(),

@@ -242,13 +242,16 @@ impl Course {
         let has_same_stages = self.stages.as_ref() == stages
             || (stages.is_some() && self.counted_stages(results).as_ref() == stages);
 
-        let contents = match (&self.assignment, &self.stages) {
-            (Some(stored_name), _) if name.is_some_and(|name| name != stored_name) => {
-                format!("the assignment `{stored_name}`")
-            }
-            _ if self.lab == lab && has_same_stages => return Ok(()),
-            (_, Some(stages)) => format!("{} of the lab `{}`", stages.describe(), self.lab),
-            (_, None) => format!("the lab `{}`", self.lab),
+        let contents = if let Some(stored_name) = &self.assignment
+            && name.is_some_and(|name| name != stored_name)
+        {
+            format!("the assignment `{stored_name}`")
+        } else if self.lab == lab && has_same_stages {
+            return Ok(());
+        } else if let Some(stages) = &self.stages {
+            format!("{} of the lab `{}`", stages.describe(), self.lab)
+        } else {
+            format!("the lab `{}`", self.lab)
         };
         Err(Error::Usage(format!(
             "{} has the results of {contents}: choose another directory with --out",

@@ -58,7 +58,7 @@ impl Roster {
         let is_plain = self.worksheet.is_none() && self.assignments.is_empty();
         let worksheet = earlier.worksheet.as_ref().filter(|_| is_plain);
 
-        let index = Index::new(&earlier.students, "", "");
+        let index = Index::for_rosters(&earlier.students);
         for student in &mut self.students {
             let Some(row) = index.find(student).student() else {
                 continue;
@@ -93,7 +93,7 @@ impl Roster {
     /// Replaces each student's entry with the one in `newer`, and drops the students who aren't in
     /// it.
     pub fn refresh(&mut self, newer: &Roster) {
-        let index = Index::new(&newer.students, "", "");
+        let index = Index::for_rosters(&newer.students);
         let rows: BTreeSet<usize> = self
             .students
             .iter()
@@ -111,7 +111,7 @@ impl Roster {
     /// Adds the students who are only in `other`. If the rosters have no student in common, they're
     /// two sections, and this fails if both use the same group name.
     pub fn add(&mut self, other: &Roster) -> Result<(), Error> {
-        let index = Index::new(&self.students, "", "");
+        let index = Index::for_rosters(&self.students);
         let mut new = other.students.clone();
         new.retain(|student| index.find(student).rows.is_empty());
 
@@ -136,7 +136,7 @@ impl Roster {
 
     /// Returns a student whose group or excuses differ between the two rosters.
     pub fn find_conflict<'a>(&self, other: &'a Roster) -> Option<&'a Identity> {
-        let index = Index::new(&self.students, "", "");
+        let index = Index::for_rosters(&self.students);
         let group_and_excuses = |student: &Identity| {
             let mut excuses = student.grades.clone();
             excuses.retain(|_, cell| is_excuse(cell));

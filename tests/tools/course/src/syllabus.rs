@@ -133,27 +133,29 @@ impl Syllabus {
             .map_err(|error| invalid(format!("{error}{DEFAULT_FILE} is an example")))?;
         syllabus.file = file.to_path_buf();
 
-        let mut names = BTreeSet::new();
-        for Entry { name, .. } in &syllabus.entries {
-            if normalized(name).is_empty() || name.contains(['/', '\\', ':']) {
-                return Err(invalid(format!(
+        syllabus.validate_names(workbook).map_err(invalid)?;
+        Ok(syllabus)
+    }
+
+    fn validate_names(&self, workbook: &Workbook) -> Result<(), String> {
+        let mut seen = BTreeSet::new();
+        for Entry { name, .. } in &self.entries {
+            let key = normalized(name);
+            if key.is_empty() || name.contains(['/', '\\', ':']) {
+                return Err(format!(
                     "`{name}` can't be used as a directory name: choose something like `week-1`"
-                )));
+                ));
             }
-            if workbook
-                .labs
-                .iter()
-                .any(|lab| normalized(&lab.name) == normalized(name))
-            {
-                return Err(invalid(format!(
+            if workbook.labs.iter().any(|lab| normalized(&lab.name) == key) {
+                return Err(format!(
                     "`{name}` is the name of a lab: give the assignment a different name"
-                )));
+                ));
             }
-            if !names.insert(normalized(name)) {
-                return Err(invalid(format!("two assignments have the name `{name}`")));
+            if !seen.insert(key) {
+                return Err(format!("two assignments have the name `{name}`"));
             }
         }
-        Ok(syllabus)
+        Ok(())
     }
 
     /// Returns the assignments in order. An item is an error if its lab or its stages can't be

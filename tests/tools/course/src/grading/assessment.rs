@@ -23,8 +23,10 @@ const STOPPED: [(Verdict, &str); 3] = [
 
 /// Fills in the record's points, status and note.
 pub fn assess(record: &mut Record, mut report: Report) {
-    let mut notes = Vec::new();
-    record.status = status(&report, &mut notes);
+    let stages: Vec<&StageResult> = report.labs.iter().flat_map(|lab| &lab.stages).collect();
+    record.status = status(&stages);
+
+    let mut notes = explain(record.status, &stages);
     notes.extend(
         report
             .labs
@@ -44,66 +46,92 @@ pub fn assess(record: &mut Record, mut report: Report) {
     record.set_report(report);
 }
 
-/// Returns the student's status, and adds the explanations for it to `notes`.
-fn status(report: &Report, notes: &mut Vec<String>) -> Status {
-    let stages: Vec<&StageResult> = report.labs.iter().flat_map(|lab| &lab.stages).collect();
-    let all_tests = || stages.iter().flat_map(|stage| &stage.tests);
-    let graded_tests: Vec<&TestResult> = all_tests().filter(|test| !test.is_own()).collect();
-    let undecided =
-        all_tests().find(|test| test.verdict == Verdict::Unknown || test.may_be_machine_fault());
-
-    if undecided.is_none() && graded_tests.iter().all(|test| !is_built(test)) {
-        notes.extend(graded_tests.first().map(|test| test.message.clone()));
-        return Status::DoesNotCompile;
-    }
-
-    let mut hidden_failed_to_build = false;
-    for stage in &stages {
-        if compiles(stage) {
-            hidden_failed_to_build |= stage
-                .tests
-                .iter()
-                .any(|test| is_hidden(test) && !is_built(test));
-        } else {
-            notes.push(format!("stage {} does not compile", stage.stage));
-        }
-    }
-    if hidden_failed_to_build {
-        notes.push("the hidden tests do not compile with this code".into());
-    }
-
-    for (verdict, description) in STOPPED {
-        let count = graded_tests
-            .iter()
-            .filter(|test| test.verdict == verdict)
-            .count();
-        if count > 0 {
-            let tests = style::count(count, "test");
-            let numbers: Vec<String> = stages
-                .iter()
-                .filter(|stage| stage.count(verdict) > 0)
-                .map(|stage| stage.stage.to_string())
-                .collect();
-            notes.push(format!(
-                "{tests} {description} (stage {})",
-                numbers.join(", ")
-            ));
-        }
-    }
-
-    if let Some(test) = undecided {
-        notes.push(format!(
-            "the test {} ended without a result: {}",
-            test.name,
-            shortened(&test.message, MAX_OWN_MESSAGE_CHARS)
-        ));
+fn status(stages: &[&StageResult]) -> Status {
+    // A fault of the machine comes first, because it may also have stopped the compiler.
+    if first_undecided(stages).is_some() {
         Status::NeedsALook
-    } else if hidden_failed_to_build {
+    } else if !graded_tests(stages).any(is_built) {
+        Status::DoesNotCompile
+    } else if hidden_tests_fail_to_compile(stages) {
         // The hidden tests are compiled together, so one error blocks tests that might pass.
         Status::NeedsALook
     } else {
         Status::Graded
     }
+}
+
+/// Returns a note for each problem that the points alone don't show.
+fn explain(status: Status, stages: &[&StageResult]) -> Vec<String> {
+    if status == Status::DoesNotCompile {
+        let compiler_error = graded_tests(stages).next().map(|test| test.message.clone());
+        return compiler_error.into_iter().collect();
+    }
+
+    let mut notes = Vec::new();
+    for stage in stages.iter().filter(|stage| !compiles(stage)) {
+        notes.push(format!("stage {} does not compile", stage.stage));
+    }
+    if hidden_tests_fail_to_compile(stages) {
+        notes.push("the hidden tests do not compile with this code".into());
+    }
+    notes.extend(describe_stopped_tests(stages));
+    if let Some(test) = first_undecided(stages) {
+        notes.push(format!(
+            "the test {} ended without a result: {}",
+            test.name,
+            shortened(&test.message, MAX_OWN_MESSAGE_CHARS)
+        ));
+    }
+    notes
+}
+
+/// Returns notes such as "2 tests timed out (stage 1, 3)".
+fn describe_stopped_tests(stages: &[&StageResult]) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (verdict, description) in STOPPED {
+        let count = graded_tests(stages)
+            .filter(|test| test.verdict == verdict)
+            .count();
+        if count == 0 {
+            continue;
+        }
+
+        let tests = style::count(count, "test");
+        let numbers: Vec<String> = stages
+            .iter()
+            .filter(|stage| stage.count(verdict) > 0)
+            .map(|stage| stage.stage.to_string())
+            .collect();
+        notes.push(format!(
+            "{tests} {description} (stage {})",
+            numbers.join(", ")
+        ));
+    }
+    notes
+}
+
+/// Returns the course's public and hidden tests, as opposed to the student's own.
+fn graded_tests<'a>(stages: &[&'a StageResult]) -> impl Iterator<Item = &'a TestResult> {
+    stages
+        .iter()
+        .flat_map(|stage| &stage.tests)
+        .filter(|test| !test.is_own())
+}
+
+fn first_undecided<'a>(stages: &[&'a StageResult]) -> Option<&'a TestResult> {
+    stages
+        .iter()
+        .flat_map(|stage| &stage.tests)
+        .find(|test| test.verdict == Verdict::Unknown || test.may_be_machine_fault())
+}
+
+/// Returns true if a hidden test didn't compile, even though its stage did.
+fn hidden_tests_fail_to_compile(stages: &[&StageResult]) -> bool {
+    stages
+        .iter()
+        .filter(|stage| compiles(stage))
+        .flat_map(|stage| &stage.tests)
+        .any(|test| is_hidden(test) && !is_built(test))
 }
 
 /// Returns true if any of the stage's public graded tests compiled.

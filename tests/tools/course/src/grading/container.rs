@@ -21,6 +21,8 @@ pub struct Engine {
 }
 
 const IMAGE: &str = "localhost/workbook-sandbox";
+/// A tar archive ends with two blocks of zeros, which is all that an empty one has.
+const EMPTY_TAR: [u8; 1024] = [0; 1024];
 
 impl Engine {
     /// Returns the first engine that works. If none does, the inner error says what's wrong with
@@ -53,8 +55,7 @@ impl Engine {
     fn probe(&self) -> Result<(), String> {
         let mut import = Command::new(&self.program);
         import.args(["import", "-", IMAGE]);
-        // An empty tar archive.
-        run(import, &[0; 1024])?;
+        run(import, &EMPTY_TAR)?;
 
         let mut probe = self.base_command();
         probe.args([IMAGE, "/bin/sh", "-c", "exit 0"]);

@@ -27,6 +27,8 @@ const MIN_SHINGLES: usize = 30;
 
 /// The files among the graded tests that hold the book's examples.
 const EXAMPLES: [&str; 2] = ["mine.rs", "own_tests.rs"];
+/// The files and directories that a student's tests may include.
+const HELPERS: [&str; 4] = ["support", "support.rs", "invariants", "own_tests.rs"];
 
 pub struct Function {
     pub name: String,
@@ -97,7 +99,9 @@ struct Fingerprint {
 }
 
 /// The graded tests of one lab.
-pub struct GradedTests(Vec<Fingerprint>);
+pub struct GradedTests {
+    fingerprints: Vec<Fingerprint>,
+}
 
 impl GradedTests {
     /// Reads the public tests under `dir`, which is `tests/graded/LAB`.
@@ -128,7 +132,9 @@ impl GradedTests {
             tokens: rust_text::words(body).concat(),
             shingles: &shingles(body) - &allowed,
         };
-        Ok(GradedTests(graded.iter().map(fingerprint).collect()))
+        Ok(GradedTests {
+            fingerprints: graded.iter().map(fingerprint).collect(),
+        })
     }
 
     /// Empties each copied function in the student's tests, so that the remaining tests still
@@ -172,7 +178,7 @@ impl GradedTests {
     fn is_copy(&self, body: &str) -> bool {
         let tokens = rust_text::words(body).concat();
         let shingles = shingles(body);
-        self.0.iter().any(|original| {
+        self.fingerprints.iter().any(|original| {
             let total = original.shingles.len();
             let shared = original.shingles.intersection(&shingles).count();
             tokens == original.tokens
@@ -186,11 +192,10 @@ impl GradedTests {
 fn includes_other_code(source: &str) -> bool {
     let is_allowed = |path: &str| {
         let path = Path::new(path.trim_matches('"'));
-        let mut from_helper = path.iter().skip_while(|part| {
-            !["support", "support.rs", "invariants", "own_tests.rs"]
-                .iter()
-                .any(|name| part == name)
-        });
+        // The path has to reach a helper, and not leave it again like `support/../s1.rs`.
+        let mut from_helper = path
+            .iter()
+            .skip_while(|part| !HELPERS.iter().any(|name| part == name));
         from_helper.next().is_some() && from_helper.all(|part| part != "..")
     };
 

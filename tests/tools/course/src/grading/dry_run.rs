@@ -68,7 +68,7 @@ fn print_rows(
     let mut kept = 0;
     for (i, record) in records.iter().enumerate() {
         let mut lines = descriptions.remove(&record.student).unwrap_or_default();
-        let own_doubt = (!record.has_points()).then(|| record.note.clone());
+        let own_doubt = record.needs_a_look().then(|| record.note.clone());
         match doubts.remove(&i).or(own_doubt) {
             Some(reason) => {
                 lines.insert(0, format!("needs a look: {reason}"));
@@ -105,13 +105,20 @@ fn predict(
     let (stored, reason) = match plan.step(course, store, student) {
         Step::Keep(stored, reason) => (stored, reason),
         Step::Reuse(stored) => (stored, "as before"),
-        Step::Write(selection, _, Some(stored))
-            if plan.may_reuse(&stored)
-                && stored.inputs == plan.inputs(course, student, &selection) =>
+        Step::Write {
+            selection,
+            stored: Some(stored),
+            ..
+        } if plan.may_reuse(&stored)
+            && stored.inputs == plan.inputs(course, student, &selection) =>
         {
             (stored, "as before")
         }
-        Step::Write(selection, arrival, stored) => {
+        Step::Write {
+            selection,
+            arrival,
+            stored,
+        } => {
             let (mut record, mut lines) = predict_new(&course.lab, selection);
             record.student.clone_from(&student.name);
             record.uploads = arrival.uploads;

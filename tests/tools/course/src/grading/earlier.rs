@@ -18,6 +18,9 @@ use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, standing};
 use std::path;
 
+/// Stands in for the key's ID in a run without a seed key.
+const NO_KEY_ID: &str = "public";
+
 /// Fills in the options that the earlier run had and this command line omits. Returns a description
 /// of each, for the instructor.
 pub fn restore_options(
@@ -100,7 +103,7 @@ pub fn build_course(
         version: 1,
         lab: options.lab.clone(),
         stages,
-        seed_key_id: key.as_ref().map_or("public", SeedKey::id).to_string(),
+        seed_key_id: key.as_ref().map_or(NO_KEY_ID, SeedKey::id).to_string(),
         seed_key_file: key_file.and_then(|file| path::absolute(file).ok()),
         chapters: chapters.collect(),
         conditions: Conditions::new(workbook, options, dependencies, has_roster)?,
@@ -190,7 +193,7 @@ pub fn check_seed_key(
     }
 
     let advice = match &earlier.seed_key_file {
-        _ if earlier.seed_key_id == "public" => "no seed key. Leave out --seed-key".into(),
+        _ if earlier.seed_key_id == NO_KEY_ID => "no seed key. Leave out --seed-key".into(),
         Some(file) => format!(
             "a different seed key, which was in {} at the time. Pass that key with --seed-key",
             file.display()

@@ -42,13 +42,19 @@ pub struct Grader<'a> {
     copy: CleanCopy,
     /// A hash of everything that is compiled for all students.
     release_hash: String,
-    /// The seed key's absolute path, and the key.
-    key: Option<(PathBuf, SeedKey)>,
+    key: Option<KeyFile>,
     isolation: Isolation,
     in_handout: bool,
     time_limit: Duration,
     /// The files that we change in the clean copy. A report shouldn't list them as modified.
     patched_files: Vec<String>,
+}
+
+/// The secret from `--seed-key`, which determines the seeds of the random tests.
+struct KeyFile {
+    /// Made absolute, because the child process runs in another directory.
+    path: PathBuf,
+    key: SeedKey,
 }
 
 /// What separates a student's code from the rest of the machine.
@@ -94,14 +100,13 @@ impl<'a> Grader<'a> {
         hidden: HiddenTests,
         options: &Grade,
     ) -> Result<Grader<'a>, Error> {
-        let key = options
-            .seed_key
-            .as_ref()
-            .map(|path| {
-                let absolute = fs::canonicalize(path).unwrap_or_else(|_| path.clone());
-                SeedKey::read(path).map(|key| (absolute, key))
-            })
-            .transpose()?;
+        let key = match &options.seed_key {
+            Some(path) => Some(KeyFile {
+                path: fs::canonicalize(path).unwrap_or_else(|_| path.clone()),
+                key: SeedKey::read(path)?,
+            }),
+            None => None,
+        };
         let isolation = if options.no_sandbox {
             Isolation::None
         } else {
@@ -266,7 +271,7 @@ impl<'a> Grader<'a> {
         let log = File::create(&log_path).map_err(Error::file("write", &log_path))?;
         let mut command = launcher::guarded(&self.command()?)?;
         if let Isolation::Container(engine) = &self.isolation {
-            let files: Vec<&Path> = self.key.iter().map(|(path, _)| path.as_path()).collect();
+            let files: Vec<&Path> = self.key.iter().map(|file| file.path.as_path()).collect();
             command = engine.wrap(&command, &self.copy.student_dir(), &files)?;
         }
         command
@@ -299,8 +304,8 @@ impl<'a> Grader<'a> {
         command.args(["grade", &self.lab.name, "--format", "json", "--plain"]);
         let stages = self.hidden.with_hidden_stage(self.lab, self.stages.clone());
         command.arg("--stages").arg(stages.to_string());
-        if let Some((path, _)) = &self.key {
-            command.arg("--seed-key").arg(path);
+        if let Some(file) = &self.key {
+            command.arg("--seed-key").arg(&file.path);
         }
 
         command.env(grade::ALL_STAGES_VAR, program::TARGET);
@@ -327,7 +332,7 @@ impl<'a> Grader<'a> {
     /// Removes the seed key from the output of a student's code, because it reveals everyone's
     /// seeds.
     fn redact_key(&self, text: &str) -> String {
-        let key = self.key.as_ref().and_then(|(_, key)| key.value());
+        let key = self.key.as_ref().and_then(|file| file.key.value());
         match key {
             Some(key) => text.replace(key, "(seed key)"),
             None => text.to_string(),

@@ -17,7 +17,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::stage_set::StageSet;
-use lab_core::workbook::verdict::{TestResult, Verdict, machine};
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict, machine};
 use serde::Deserialize;
 use std::fmt::Write;
 use std::fs;
@@ -179,14 +179,7 @@ impl HiddenTests {
             .map(|stage| stage.tests)
             .unwrap_or_default();
 
-        // A stage that doesn't compile may quote the compiler's first error, which can be in a
-        // hidden test.
-        let visible = lab.stages.iter_mut().flat_map(|stage| &mut stage.tests);
-        for test in visible.filter(|test| test.verdict == Verdict::NotBuilt) {
-            if test.message.contains("hidden/") {
-                test.message = "the tests do not compile with this code".into();
-            }
-        }
+        conceal_compiler_errors(&mut lab.stages);
 
         for (number, (row, mut result)) in (1..).zip(self.tests.iter().zip(results)) {
             // If an independent stage doesn't compile, the test ran against the skeleton's version
@@ -203,22 +196,15 @@ impl HiddenTests {
             }
 
             let name = format!("{HIDDEN_PREFIX}{number}");
-            let verdict = result.verdict;
             let _ = writeln!(
                 details,
                 "{name} {}: {} {}",
                 row.name,
-                verdict.name(),
+                result.verdict.name(),
                 result.message
             );
 
-            let message = if result.may_be_machine_fault() {
-                machine::CONCEALED
-            } else {
-                ""
-            };
-            let mut test = TestResult::blank(&name, "", result.max, verdict, message.into());
-            test.points = result.points;
+            let mut test = without_details(&result, &name);
             test.title = Some(format!("hidden test {number}"));
             if let Some(stage) = lab.stages.iter_mut().find(|stage| stage.stage == row.stage) {
                 stage.points = stage.points + test.points;
@@ -228,4 +214,27 @@ impl HiddenTests {
         }
         details
     }
+}
+
+/// Replaces the messages that quote a hidden test. A stage that doesn't compile may report the
+/// compiler's first error, wherever that is.
+fn conceal_compiler_errors(stages: &mut [StageResult]) {
+    for test in stages.iter_mut().flat_map(|stage| &mut stage.tests) {
+        if test.verdict == Verdict::NotBuilt && test.message.contains("hidden/") {
+            test.message = "the tests do not compile with this code".into();
+        }
+    }
+}
+
+/// Returns a result called `name` that only keeps the verdict, the points, and whether the machine
+/// may be at fault.
+fn without_details(result: &TestResult, name: &str) -> TestResult {
+    let message = if result.may_be_machine_fault() {
+        machine::CONCEALED
+    } else {
+        ""
+    };
+    let mut test = TestResult::blank(name, "", result.max, result.verdict, message.into());
+    test.points = result.points;
+    test
 }

@@ -30,7 +30,11 @@ pub enum Step {
     Keep(Record, &'static str),
     /// Grade the selection and replace the stored result, if any. The caller can still reuse that
     /// result if its [`Plan::inputs`] match.
-    Write(Selection, Arrival, Option<Record>),
+    Write {
+        selection: Selection,
+        arrival: Arrival,
+        stored: Option<Record>,
+    },
 }
 
 impl Plan<'_> {
@@ -73,7 +77,11 @@ impl Plan<'_> {
         if !student.has_uploads() && (self.options.replace || had_uploads) {
             course.handed_in.remove(&student.name);
         }
-        Step::Write(selection, arrival, stored)
+        Step::Write {
+            selection,
+            arrival,
+            stored,
+        }
     }
 
     /// Returns true if `stored` is reusable, still has its sources on disk, and is for exactly

@@ -116,9 +116,11 @@ impl<'a> Run<'a> {
                 self.keep(stored)?;
                 Ok(line)
             }
-            Step::Write(selection, arrival, stored) => {
-                self.replace(student, selection, &arrival, stored)
-            }
+            Step::Write {
+                selection,
+                arrival,
+                stored,
+            } => self.replace(student, selection, &arrival, stored),
         }
     }
 
@@ -203,7 +205,7 @@ impl<'a> Run<'a> {
         self.store.prepare_to_replace(stored.as_ref(), record)?;
         save_sources(record)?;
         record.code = sources::hash_of_code(&sources_dir)?;
-        let was_counted = stored.is_some_and(|old| old.has_points() && old.code == record.code);
+        let was_counted = stored.is_some_and(|old| !old.needs_a_look() && old.code == record.code);
         if !was_counted {
             self.store.note_counted(record);
         }

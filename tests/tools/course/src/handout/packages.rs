@@ -15,8 +15,11 @@ use std::path::{Component, Path, PathBuf};
 use toml::{Table, Value};
 use toml_edit::{Array, DocumentMut, Item, value};
 
-/// The manifest of each workspace member, by its directory relative to the workbook.
-pub struct Packages(BTreeMap<PathBuf, Table>);
+/// The members of the workspace.
+pub struct Packages {
+    /// Each member's manifest, by its directory relative to the workbook.
+    manifests: BTreeMap<PathBuf, Table>,
+}
 
 const DEPENDENCIES: [&str; 3] = ["dependencies", "dev-dependencies", "build-dependencies"];
 /// Each kind of target, with the key that controls whether cargo discovers it automatically.
@@ -63,7 +66,7 @@ impl Packages {
             let manifest = read_table(&root.join(&member).join("Cargo.toml"))?;
             manifests.insert(PathBuf::from(member), manifest);
         }
-        Ok(Packages(manifests))
+        Ok(Packages { manifests })
     }
 
     /// Returns the labs whose references `labs` depend on.
@@ -81,7 +84,7 @@ impl Packages {
         let mut found = BTreeSet::new();
         for lab in labs {
             let dir = join_normalized(&Path::new("tests/graded").join(lab), package);
-            let Some(manifest) = self.0.get(&dir) else {
+            let Some(manifest) = self.manifests.get(&dir) else {
                 continue;
             };
             for path in path_dependencies(&dir, manifest) {
@@ -98,7 +101,7 @@ impl Packages {
     /// duplicate dependencies.
     fn use_student_labs(&mut self, is_excluded: &dyn Fn(&Path) -> bool) {
         let names: BTreeMap<PathBuf, Value> = self
-            .0
+            .manifests
             .iter()
             .filter(|(dir, _)| !is_excluded(dir))
             .filter_map(|(dir, manifest)| {
@@ -106,7 +109,7 @@ impl Packages {
             })
             .collect();
 
-        for (dir, manifest) in &mut self.0 {
+        for (dir, manifest) in &mut self.manifests {
             let existing = path_dependencies(dir, manifest);
             let replacement_for = |path: &str| {
                 let reference = join_normalized(dir, path);
@@ -139,13 +142,13 @@ impl Packages {
 
     /// Writes the manifests into the handout at `root`. `is_excluded` takes a package's directory.
     pub fn write(&mut self, root: &Path, is_excluded: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
-        if let Some(manifest) = self.0.get_mut(Path::new(bench::TABLES_PACKAGE)) {
+        if let Some(manifest) = self.manifests.get_mut(Path::new(bench::TABLES_PACKAGE)) {
             bench::measure_own_code(manifest, is_excluded);
         }
         self.use_student_labs(is_excluded);
         let removed = self.prune_all(is_excluded);
 
-        for (dir, manifest) in &mut self.0 {
+        for (dir, manifest) in &mut self.manifests {
             let path = root.join(dir).join("Cargo.toml");
             if removed.contains(dir) {
                 // An excluded package was never copied, so the file may not exist.
@@ -163,7 +166,7 @@ impl Packages {
             }
         }
 
-        self.0.retain(|dir, _| !removed.contains(dir));
+        self.manifests.retain(|dir, _| !removed.contains(dir));
         self.write_workspace(root, &removed)
     }
 
@@ -173,7 +176,7 @@ impl Packages {
         let mut removed = BTreeSet::new();
         loop {
             let count_before = removed.len();
-            for (dir, manifest) in &mut self.0 {
+            for (dir, manifest) in &mut self.manifests {
                 if is_excluded(dir) || !prune(dir, manifest, &removed) {
                     removed.insert(dir.clone());
                 }
@@ -198,7 +201,11 @@ impl Packages {
             .parse()
             .map_err(|error| Error::Environment(format!("{}: {error}", path.display())))?;
         set_members(&mut manifest, &remaining);
-        let used = self.0.values().flat_map(inherited_dependencies).collect();
+        let used = self
+            .manifests
+            .values()
+            .flat_map(inherited_dependencies)
+            .collect();
         retain_dependencies(&mut manifest, &used);
         profiles::write_without_unused(root, manifest)
     }
@@ -281,9 +288,14 @@ fn remove_features(
 
     loop {
         let is_missing = |item: &Value| {
+            // An item has the form `feature`, `dep:name`, `name/feature` or `name?/feature`.
             let item = item.as_str().unwrap_or_default();
-            let name = item.strip_prefix("dep:").unwrap_or(item);
-            let name = name.split(['/', '?']).next().unwrap_or_default();
+            let name = item
+                .strip_prefix("dep:")
+                .unwrap_or(item)
+                .split(['/', '?'])
+                .next()
+                .unwrap_or_default();
             removed.contains(item) || dropped_dependencies.contains(name)
         };
         let broken = features.iter().find(|(name, items)| {

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 /// Returns Gradescope's `results.json`, with an entry for each test.
 pub fn gradescope(record: &Record) -> String {
-    if !record.has_points() {
+    if record.needs_a_look() {
         // The format requires a score, so we report 0 and explain that it isn't a grade.
         return json!({
             "score": 0,

@@ -17,6 +17,8 @@ use std::path::{Path, PathBuf};
 
 const RELEASE: &str = "the release";
 const COMPILER: &str = "the compiler";
+/// The value for an option that wasn't given, or for an empty set of files.
+const UNSET: &str = "none";
 
 /// The code that runs and grades the tests. Any edit to it changes the conditions.
 const GRADER_SOURCES: [&str; 6] = [
@@ -32,7 +34,9 @@ const GRADER_SOURCES: [&str; 6] = [
 /// `"--tries": "last"`. The names are both stored and shown to the instructor.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Conditions(BTreeMap<String, String>);
+pub struct Conditions {
+    values: BTreeMap<String, String>,
+}
 
 impl Conditions {
     /// Computes this run's conditions. `dependencies` are the other labs whose references the lab
@@ -62,8 +66,8 @@ impl Conditions {
             |file: &PathBuf| archive::is_hidden_test(file.strip_prefix(root).unwrap_or(file));
         let (hidden, graded) = tests.into_iter().partition(is_hidden);
 
-        let names = options.names.as_ref().map_or("none", |names| &names.text);
-        let roster = if has_roster { "a roster" } else { "none" };
+        let names = options.names.as_ref().map_or(UNSET, |names| &names.text);
+        let roster = if has_roster { "a roster" } else { UNSET };
         let entries = [
             (RELEASE, workbook.version()),
             (COMPILER, grade::toolchain()),
@@ -75,21 +79,21 @@ impl Conditions {
             ("--names", names.to_string()),
             ("--roster", roster.to_string()),
         ];
-        Ok(Conditions(
-            entries
+        Ok(Conditions {
+            values: entries
                 .map(|(name, value)| (name.to_string(), value))
                 .into(),
-        ))
+        })
     }
 
     /// Returns a short hash of the conditions and the seed key's ID, or `None` for results of
     /// release 0.1.0, which have no conditions.
     pub fn id(&self, seed_key_id: &str) -> Option<String> {
-        if self.0.is_empty() {
+        if self.values.is_empty() {
             return None;
         }
         let text: String = self
-            .0
+            .values
             .iter()
             .flat_map(|(name, value)| [name, "\n", value, "\n"])
             .chain([seed_key_id])
@@ -101,19 +105,19 @@ impl Conditions {
     pub fn id_of_tests(&self, seed_key_id: &str) -> Option<String> {
         let mut tests = self.clone();
         tests
-            .0
+            .values
             .retain(|name, _| name != "--names" && name != "--roster");
         tests.id(seed_key_id)
     }
 
     /// Returns the value of an option such as `--names`, if it was set.
     pub fn option(&self, name: &str) -> Option<&String> {
-        self.0.get(name).filter(|value| *value != "none")
+        self.values.get(name).filter(|value| *value != UNSET)
     }
 
     /// Returns the output of `rustc --version`. Results of release 0.1.0 don't have it.
     pub fn compiler(&self) -> Option<&str> {
-        self.0.get(COMPILER).map(String::as_str)
+        self.values.get(COMPILER).map(String::as_str)
     }
 
     /// Describes each condition that differs, with both values. If the release differs, most other
@@ -122,24 +126,29 @@ impl Conditions {
     pub fn differences(&self, other: &Conditions) -> Vec<String> {
         let difference = |name: &str| {
             let unknown = if name == RELEASE { "0.1.0" } else { "unknown" };
-            let ours = self.0.get(name);
-            let theirs = other.0.get(name);
+            let ours = self.values.get(name);
+            let theirs = other.values.get(name);
             let [a, b] = [ours, theirs].map(|value| value.map_or(unknown, String::as_str));
             (ours != theirs).then(|| format!("{name} ({a} and {b})"))
         };
         match difference(RELEASE) {
             Some(release) => {
                 let is_choice = |name: &&String| {
-                    (name.starts_with("--") || *name == COMPILER) && other.0.contains_key(*name)
+                    (name.starts_with("--") || *name == COMPILER)
+                        && other.values.contains_key(*name)
                 };
                 let choices = self
-                    .0
+                    .values
                     .keys()
                     .filter(is_choice)
                     .filter_map(|name| difference(name));
                 [release].into_iter().chain(choices).collect()
             }
-            None => self.0.keys().filter_map(|name| difference(name)).collect(),
+            None => self
+                .values
+                .keys()
+                .filter_map(|name| difference(name))
+                .collect(),
         }
     }
 }
@@ -158,7 +167,7 @@ fn hash(root: &Path, files: Vec<PathBuf>) -> Result<String, Error> {
     }
 
     if lines.is_empty() {
-        return Ok("none".into());
+        return Ok(UNSET.into());
     }
     lines.sort();
     Ok(short_hash(&lines.concat()))
@@ -178,11 +187,11 @@ mod tests {
             ("the tests", release),
             ("--tries", tries),
         ];
-        Conditions(
-            entries
+        Conditions {
+            values: entries
                 .map(|(name, value)| (name.into(), value.into()))
                 .into(),
-        )
+        }
     }
 
     #[test]

@@ -41,7 +41,7 @@ pub fn write(
             ReportKind::Canvas => canvas_name(record),
             _ => identity.and_then(|identity| moodle_name(record, identity)),
         };
-        if let Some(name) = name.filter(|_| record.has_points()) {
+        if let Some(name) = name.filter(|_| !record.needs_a_look()) {
             let bytes = content(&name, record).map_err(Error::file("write", &path))?;
             files.insert(name, bytes);
         } else {

@@ -16,6 +16,9 @@ use lab::error::Error;
 use lab_core::workbook::points::Points;
 use std::collections::BTreeSet;
 
+/// Gradebooks show points to two decimals.
+const PRECISION: f64 = 0.01;
+
 /// A file to import, and what the instructor should know about it.
 pub struct Gradebook {
     pub csv: Vec<u8>,
@@ -142,7 +145,7 @@ pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Er
              maximum is {max} points, or pass a fresh export as --roster"
         )),
         None => None,
-        Some(theirs) if (theirs - score(max)).abs() < 0.005 => None,
+        Some(theirs) if (theirs - score(max)).abs() < PRECISION / 2.0 => None,
         Some(theirs) if course.is_scaled => Some(format!(
             "the assignment's {max} points are scaled to the gradebook's {theirs}"
         )),
@@ -345,9 +348,8 @@ fn may_be_group(name: &str) -> bool {
         || words.iter().any(means_group)
 }
 
-/// Returns true if `cell` shows `grade`, to the two decimals that gradebooks display.
-fn has_grade(cell: &str, grade: f64) -> bool {
-    roster::parse_number(cell).is_some_and(|entry| (entry - grade).abs() < 0.01)
+fn shows_grade(cell: &str, grade: f64) -> bool {
+    roster::parse_number(cell).is_some_and(|entry| (entry - grade).abs() < PRECISION)
 }
 
 /// Builds either gradebook. `make_row` takes a student and a grade, and returns the row's cells, or
@@ -379,7 +381,7 @@ fn build(
 
         let grade = scaled(record.points, record.max, target);
         if let Some(entry) = column.entry(identity)
-            && !has_grade(entry, grade)
+            && !shows_grade(entry, grade)
         {
             replaced.push(format!("{} ({entry} -> {grade})", record.student));
         }

@@ -4,7 +4,7 @@
 //! We can't tell which submission should count for whom, so their rows need a look.
 
 use super::Course;
-use super::record::{Record, Status};
+use super::record::Record;
 use crate::roster::index::Index;
 use crate::submissions::Identity;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,16 +53,11 @@ pub fn in_doubt(course: &Course, records: &[Record]) -> BTreeSet<usize> {
 
         // Results may differ if the members worked alone, each with their own submission.
         let is_shared = |i: &usize| by_uploads[&records[*i].uploads[..]].len() > 1;
-        let result = |record: &Record| {
-            (
-                record.status,
-                record.has_points().then_some((record.points, record.max)),
-            )
-        };
-        let differs = |i: &usize| result(&records[*i]) != result(first);
-        if (course.is_group_work || with_uploads.iter().any(is_shared))
-            && with_uploads.iter().any(differs)
-        {
+        let works_together = course.is_group_work || with_uploads.iter().any(is_shared);
+        let results_differ = with_uploads
+            .iter()
+            .any(|&i| !is_same_result(&records[i], first));
+        if works_together && results_differ {
             doubts.extend(with_uploads);
         }
     }
@@ -76,6 +71,12 @@ pub fn in_doubt(course: &Course, records: &[Record]) -> BTreeSet<usize> {
         }
     }
 
-    doubts.retain(|i| records[*i].status != Status::NeedsALook);
+    doubts.retain(|&i| !records[i].needs_a_look());
     doubts
+}
+
+/// Compares the status and the points. The points of rows that need a look don't matter.
+fn is_same_result(a: &Record, b: &Record) -> bool {
+    let has_same_points = a.points == b.points && a.max == b.max;
+    a.status == b.status && (has_same_points || a.needs_a_look())
 }

@@ -28,6 +28,9 @@ const GRADESCOPE: &str = "gradescope.json";
 const CLASSROOM50: &str = "classroom50.json";
 pub const RESULT: &str = "result.json";
 
+/// How much of a student's name goes into the name of their directory.
+const MAX_NAME_CHARS: usize = 60;
+
 /// Reports call the hidden tests `hidden::1`, `hidden::2` and so on.
 pub const HIDDEN_PREFIX: &str = "hidden::";
 
@@ -185,10 +188,10 @@ impl Record {
         self.is_final && !has_more_time
     }
 
-    /// Returns false if the row needs a look. Such a row has no points in the table or the
-    /// gradebooks.
-    pub fn has_points(&self) -> bool {
-        self.status != Status::NeedsALook
+    /// Returns true if the instructor has to decide, so the points stay out of the table and the
+    /// gradebooks. Any other status is a grade, even if it's a 0 for handing nothing in.
+    pub fn needs_a_look(&self) -> bool {
+        self.status == Status::NeedsALook
     }
 
     /// Returns true if this student's work was graded, either in this record or before the row came
@@ -253,7 +256,7 @@ impl Record {
     /// Returns true if the student's files have a doubt that this run hasn't decided yet. They must
     /// stay as they are until then.
     pub fn has_open_doubt(&self) -> bool {
-        self.before_doubt.is_some() && self.has_points()
+        self.before_doubt.is_some() && !self.needs_a_look()
     }
 
     /// Sets or clears the roster's doubt about this result. Returns true if the student's files
@@ -275,9 +278,9 @@ impl Record {
         write_in(&dir, "feedback.html", &feedback::page(self))?;
 
         let junit_xml = match &self.report {
-            Some(report) if self.has_points() => junit::student_report(report, &self.student),
+            Some(report) if !self.needs_a_look() => junit::student_report(report, &self.student),
             _ => {
-                let is_error = self.status == Status::NeedsALook;
+                let is_error = self.needs_a_look();
                 let reason = format!("{}: {}", self.status.label(), self.note);
                 junit::without_tests(&self.lab, &self.student, is_error, &reason)
             }
@@ -302,7 +305,7 @@ impl Record {
                     write_in(&dir, GRADESCOPE, &autograders::gradescope(self))?
                 }
                 // Its format can't express a result without a score.
-                ReportKind::Classroom50 if !self.has_points() => {
+                ReportKind::Classroom50 if self.needs_a_look() => {
                     remove_if_exists(&dir.join(CLASSROOM50))?
                 }
                 ReportKind::Classroom50 => {
@@ -403,7 +406,7 @@ pub fn better(earlier: Graded, later: Graded) -> Graded {
 
     // A try that needs a look could turn out better, unless we already have full points.
     let record = &mut best.record;
-    if !other.has_points() && record.has_points() && record.points < record.max {
+    if other.needs_a_look() && !record.needs_a_look() && record.points < record.max {
         record.status = Status::NeedsALook;
         let name = other.counted.unwrap_or_default();
         record.add_note(&format!("{name} may be the better try: {}", other.note));
@@ -428,7 +431,7 @@ pub fn dir(results: &Path, student: &str) -> PathBuf {
 pub fn dir_in(parent: &Path, student: &str) -> PathBuf {
     let is_plain = |c: char| c.is_alphanumeric() || "-_.@+ ".contains(c);
     let sanitize = |c| if is_plain(c) { c } else { '_' };
-    let mut name: String = student.chars().map(sanitize).take(60).collect();
+    let mut name: String = student.chars().map(sanitize).take(MAX_NAME_CHARS).collect();
     if name.starts_with(['.', '-', ' ']) || name.ends_with(['.', ' ']) || name.is_empty() {
         name = format!("_{}_", name.trim());
     }

@@ -167,8 +167,10 @@ pub fn may_be_same(old: &Identity, new: &Identity) -> bool {
             || is_same(&old.login, &new.login)
             || is_same(&old.moodle_id, &new.moodle_id));
     let both_have_email = !old.email.is_empty() && !new.email.is_empty();
-    is_same(&old.canvas_id, &new.canvas_id)
+    let has_matching_id = is_same(&old.canvas_id, &new.canvas_id)
         || is_same(&old.email, &new.email)
-        || has_same_name_and_id
-        || !(both_have_email || have_different_ids(old, new))
+        || has_same_name_and_id;
+    let has_conflicting_id =
+        have_different_ids(old, new) || (both_have_email && !is_same(&old.email, &new.email));
+    has_matching_id || !has_conflicting_id
 }

@@ -15,6 +15,9 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+/// Safely below the 255 bytes that most file systems allow.
+const MAX_NAME_BYTES: usize = 200;
+
 pub fn dir(results: &Path, student: &str) -> PathBuf {
     record::dir_in(&results.join("sources"), student)
 }
@@ -74,7 +77,7 @@ fn flat_name(path: &Path) -> String {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     let name = parts.join("+");
     let is_forbidden = |c: char| c.is_control() || "\"*:<>?|\\".contains(c);
-    if name.len() > 200 || name.contains(is_forbidden) {
+    if name.len() > MAX_NAME_BYTES || name.contains(is_forbidden) {
         format!("src+{}.rs", &checksums::hash_of(name.as_bytes())[..12])
     } else {
         name

@@ -109,7 +109,7 @@ impl<'a> Store<'a> {
 
         // The instructor settles a doubt by deleting the upload that shouldn't count, even if it's
         // the newest.
-        let is_settled = !stored.has_points()
+        let is_settled = stored.needs_a_look()
             && new
                 .uploads
                 .iter()
@@ -147,16 +147,16 @@ impl<'a> Store<'a> {
         stored: Option<&Record>,
         new: &mut Record,
     ) -> Result<(), Error> {
-        new.had_work |= !new.has_points() && stored.is_some_and(Record::has_work);
+        new.had_work |= new.needs_a_look() && stored.is_some_and(Record::has_work);
 
         let before = stored.map_or("no result".into(), Record::outcome);
         let has_changed = before != new.outcome();
         if has_changed {
             self.log_change(&new.student, &before, &new.outcome())?;
         }
-        if has_changed
-            || stored.is_some_and(|old| old.inputs != new.inputs && !old.uploads.is_empty())
-        {
+        let has_new_inputs =
+            stored.is_some_and(|old| old.inputs != new.inputs && !old.uploads.is_empty());
+        if has_changed || has_new_inputs {
             self.archive(&new.student)?;
         }
         Ok(())
@@ -164,8 +164,9 @@ impl<'a> Store<'a> {
 
     /// Remembers that this record's code now counts for a student, for [`Self::is_superseded`].
     pub fn note_counted(&mut self, record: &Record) {
-        self.new_code
-            .extend(record.code.clone().filter(|_| record.has_points()));
+        if !record.needs_a_look() {
+            self.new_code.extend(record.code.clone());
+        }
     }
 
     /// Returns true if `row`, which this run has no student for, was only a placeholder. Either its

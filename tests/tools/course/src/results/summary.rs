@@ -47,7 +47,7 @@ impl Course {
 
         warn_about_stale_gradebooks(output);
         let has_all_ids = self.write_gradebooks(output, &records)?;
-        Ok(has_all_ids && records.iter().all(Record::has_points))
+        Ok(has_all_ids && !records.iter().any(Record::needs_a_look))
     }
 
     /// Writes `course.csv`.

@@ -69,10 +69,10 @@ pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> Strin
 /// Returns a row's cells from `student` to `note`. If the row needs a look, its points are blank.
 fn result_cells(record: &Record, stages: &BTreeSet<u32>) -> Vec<String> {
     let points_cell = |points: Points| {
-        if record.has_points() {
-            points.to_string()
-        } else {
+        if record.needs_a_look() {
             String::new()
+        } else {
+            points.to_string()
         }
     };
     let mut cells = vec![
@@ -87,7 +87,7 @@ fn result_cells(record: &Record, stages: &BTreeSet<u32>) -> Vec<String> {
     }
 
     let mut note = record.note.clone();
-    if !record.has_points() && record.report.is_some() {
+    if record.needs_a_look() && record.report.is_some() {
         note += &format!("; the code that was tested earned {} points", record.points);
     }
     cells.push(record.tries.len().to_string());

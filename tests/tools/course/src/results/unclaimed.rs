@@ -10,8 +10,16 @@ use crate::roster::index::Index;
 use crate::submissions::Identity;
 use std::collections::BTreeMap;
 
-/// Returns the label of a stored upload that may be the student's, by the index of each such
-/// "nothing handed in" record.
+/// The first upload of a row that was kept from an earlier run, or whose sender is unmatched.
+struct StoredUpload<'a> {
+    label: &'a str,
+    sender: &'a Identity,
+    /// The index of the sender's record, if the sender is on the roster.
+    enrolled_row: Option<usize>,
+}
+
+/// Finds the students without uploads who may own a stored one. Maps their indices in `records` to
+/// that upload's label.
 pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, String> {
     let Some(roster) = &course.roster else {
         return BTreeMap::new();
@@ -25,7 +33,7 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
     // Sort the rows into enrolled students and unknown senders. Blank entries keep the indices of
     // `enrolled` the same as in `records`.
     let mut enrolled = vec![Identity::default(); records.len()];
-    let mut stored_work = Vec::new();
+    let mut uploads = Vec::new();
     for (i, record) in records.iter().enumerate() {
         let Some(identity) = course.identities.get(&record.student) else {
             continue;
@@ -35,7 +43,11 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
             && (course.kept.contains(&record.student) || identity.is_unmatched)
         {
             is_enrolled = !is_unknown(identity);
-            stored_work.push((i, identity, is_enrolled, label));
+            uploads.push(StoredUpload {
+                label,
+                sender: identity,
+                enrolled_row: is_enrolled.then_some(i),
+            });
         }
         if is_enrolled {
             enrolled[i] = identity.clone();
@@ -45,20 +57,24 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
     // An upload may belong to anyone who is in a group with one of its possible senders.
     let index = Index::new(&enrolled, &course.lab, participant);
     let mut upload_by_group = BTreeMap::new();
-    for (i, sender, is_enrolled, label) in stored_work {
-        let owners = if is_enrolled {
-            [i].into()
-        } else {
-            index.find(sender).rows
+    for upload in uploads {
+        let owners = match upload.enrolled_row {
+            Some(row) => [row].into(),
+            None => index.find(upload.sender).rows,
         };
         for owner in owners {
-            upload_by_group.insert(index.group_of(owner), label);
+            upload_by_group.insert(index.group_of(owner), upload.label);
         }
     }
 
-    (0..records.len())
-        .filter(|i| records[*i].uploads.is_empty())
-        .filter(|i| records[*i].status == Status::NothingHandedIn)
-        .filter_map(|i| Some((i, upload_by_group.get(&index.group_of(i))?.to_string())))
-        .collect()
+    let mut labels = BTreeMap::new();
+    for (i, record) in records.iter().enumerate() {
+        if record.uploads.is_empty()
+            && record.status == Status::NothingHandedIn
+            && let Some(label) = upload_by_group.get(&index.group_of(i))
+        {
+            labels.insert(i, label.to_string());
+        }
+    }
+    labels
 }

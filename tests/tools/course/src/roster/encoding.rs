@@ -6,6 +6,9 @@ use unicode_normalization::UnicodeNormalization;
 /// The characters for the bytes 0x80 to 0x9f. All other bytes mean the same as in Latin-1.
 const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 
+/// A byte order mark, a zero-width space, DOS's end-of-file marker, and NUL.
+const INVISIBLE: [char; 4] = ['\u{feff}', '\u{200b}', '\u{1a}', '\0'];
+
 /// Returns the text in Unicode's composed form (NFC), with Unix line endings and without invisible
 /// marks. Fails for a binary spreadsheet.
 pub fn decode(bytes: &[u8]) -> Result<String, String> {
@@ -21,18 +24,12 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
     };
 
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
-    let invisible = ['\u{feff}', '\u{200b}', '\u{1a}', '\0'];
-    Ok(text.replace(invisible, "").nfc().collect())
+    Ok(text.replace(INVISIBLE, "").nfc().collect())
 }
 
 fn utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
-    let units: Vec<u16> = bytes
-        .as_chunks()
-        .0
-        .iter()
-        .copied()
-        .map(to_code_unit)
-        .collect();
+    let (pairs, _odd_byte) = bytes.as_chunks();
+    let units: Vec<u16> = pairs.iter().copied().map(to_code_unit).collect();
     String::from_utf16_lossy(&units)
 }
 

@@ -9,6 +9,9 @@ use crate::text::folded;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// A shorter word in a file name, like the `2` in `ann_lee_2`, isn't split off as an ID.
+const MIN_ID_BYTES: usize = 3;
+
 /// Indices into the roster's students.
 pub type Rows = BTreeSet<usize>;
 
@@ -71,8 +74,13 @@ impl Match {
 }
 
 impl<'a> Index<'a> {
-    /// Indexes `students`. `lab` and `participant` only help with interpreting a sender's name, and
-    /// may be empty.
+    /// Indexes `students` for looking up the entries of another roster.
+    pub fn for_rosters(students: &'a [Identity]) -> Index<'a> {
+        Index::new(students, "", "")
+    }
+
+    /// Indexes `students`. `lab` is the lab's name, and `participant` is Moodle's word for an
+    /// anonymous student. Both help with interpreting a sender's name, and may be empty.
     pub fn new(students: &'a [Identity], lab: &str, participant: &str) -> Index<'a> {
         let mut index = Index {
             students,
@@ -169,9 +177,11 @@ impl<'a> Index<'a> {
 
         // A spreadsheet may list the Canvas or Moodle ID as a student number. The two can also be
         // equal by chance, so this never causes a conflict.
-        let mut by_number = &self.with_id(&sender.canvas_id) | &self.with_id(&sender.moodle_id);
-        by_number
-            .retain(|row| rows.is_empty() && !have_different_ids(&self.students[*row], sender));
+        let mut by_number = Rows::new();
+        if rows.is_empty() {
+            by_number = &self.with_id(&sender.canvas_id) | &self.with_id(&sender.moodle_id);
+            by_number.retain(|row| !have_different_ids(&self.students[*row], sender));
+        }
 
         let confirmed: Rows = rows
             .union(&by_number)
@@ -220,7 +230,7 @@ impl<'a> Index<'a> {
         let is_free_form = !sender.has_id();
         let is_id = |word: &String| {
             is_free_form
-                && word.len() >= 3
+                && word.len() >= MIN_ID_BYTES
                 && word.contains(|c: char| c.is_ascii_digit())
                 && !self.with_id(word).is_empty()
         };

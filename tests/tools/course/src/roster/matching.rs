@@ -16,6 +16,13 @@ const SAME_GROUP_ADVICE: &str = ", because they are in the same group. If it is,
 const UNKNOWN_GROUP_ADVICE: &str =
     ", if it comes from a group. Name the groups in the roster's column `Group`";
 
+/// An upload that may be the work of a student who has none.
+struct Suspect {
+    label: String,
+    /// One of the texts above, or an empty string.
+    advice: &'static str,
+}
+
 /// Returns a row for each student on the roster, in order, followed by a row for each sender who
 /// isn't clearly one of them. With `is_group_work`, a member's upload counts for the whole group.
 pub fn assign_uploads(
@@ -39,8 +46,7 @@ pub fn assign_uploads(
         })
         .collect();
 
-    // For each group, the label of an upload that may be its members' work, and our advice.
-    let mut suspected: BTreeMap<usize, (String, &str)> = BTreeMap::new();
+    let mut suspect_by_group = BTreeMap::new();
     let mut unknown_group_upload = None;
     let has_canvas_ids = roster
         .students
@@ -52,8 +58,7 @@ pub fn assign_uploads(
             .first()
             .map(|upload| upload.label.clone())
             .unwrap_or_default();
-        let mut advice = "";
-        match found.student() {
+        let advice = match found.student() {
             Some(row) if !has_namesake => {
                 class[row].identity.fill_in_from(&sender.identity);
                 if is_group_work {
@@ -61,32 +66,38 @@ pub fn assign_uploads(
                 } else {
                     add_uploads(&mut class, &found.rows, &sender);
                 }
-                advice = SAME_GROUP_ADVICE;
+                SAME_GROUP_ADVICE
             }
             None if !has_namesake && found.evidence == Evidence::Group => {
                 add_uploads(&mut class, &found.rows, &sender);
+                ""
             }
             _ => {
                 if may_be_group(&sender.identity, &found, has_canvas_ids) {
-                    unknown_group_upload.get_or_insert((label.clone(), UNKNOWN_GROUP_ADVICE));
+                    unknown_group_upload.get_or_insert(Suspect {
+                        label: label.clone(),
+                        advice: UNKNOWN_GROUP_ADVICE,
+                    });
                 }
                 sender.doubt = Some(explain_mismatch(roster, &found));
                 sender.identity.is_unmatched = true;
                 class.push(sender);
+                ""
             }
-        }
+        };
         for row in found.rows {
-            suspected.insert(index.group_of(row), (label.clone(), advice));
+            let label = label.clone();
+            suspect_by_group.insert(index.group_of(row), Suspect { label, advice });
         }
     }
 
     for (row, student) in class[..roster.students.len()].iter_mut().enumerate() {
         if !student.has_uploads()
-            && let Some((label, advice)) = suspected
+            && let Some(suspect) = suspect_by_group
                 .get(&index.group_of(row))
                 .or(unknown_group_upload.as_ref())
         {
-            student.wait_for(label, advice);
+            student.wait_for(&suspect.label, suspect.advice);
         }
     }
     class

@@ -13,6 +13,9 @@ use super::table::{Column, Row, Table};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
+/// A shorter prefix is taken to be part of an ID, like `Student` in `Student7`.
+const MIN_PARTICIPANT_BYTES: usize = 8;
+
 /// The labels that Moodle's import expects. All but `participant` are column titles.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Worksheet {
@@ -118,12 +121,11 @@ pub(super) fn has_submitted(table: &Table, row: &Row) -> Option<bool> {
 /// Returns the word that precedes the number in each cell of `column`, such as `Participant `. IDs
 /// like `S1001` and `user7` don't count.
 fn participant_word(table: &Table, column: usize) -> Option<String> {
-    if table.columns.len() < 3
-        || !matches!(
-            table.columns[column],
-            None | Some(Column::Id | Column::Participant)
-        )
-    {
+    let may_be_identifier = matches!(
+        table.columns[column],
+        None | Some(Column::Id | Column::Participant)
+    );
+    if table.columns.len() < 3 || !may_be_identifier {
         return None;
     }
 
@@ -140,7 +142,7 @@ fn participant_word(table: &Table, column: usize) -> Option<String> {
         .map(|cell| cell.trim_end_matches(is_digit))
         .collect();
     let word = *words.first()?;
-    let is_word = word.len() > 7
+    let is_word = word.len() >= MIN_PARTICIPANT_BYTES
         && !word.contains(is_digit)
         && !word.starts_with(char::is_lowercase)
         && word.contains(|c: char| c.is_alphabetic() && !c.is_uppercase());

@@ -105,7 +105,7 @@ pub fn zip_index(archive: impl Read + Seek) -> Vec<PathParts> {
     };
     archive
         .file_names_raw()
-        .filter_map(|name| split_path(&decode_name(name), false))
+        .filter_map(|name| split_path(&decode_name(name)))
         .collect()
 }
 
@@ -140,7 +140,14 @@ fn visit_zip(archive: impl Read + Seek, visitor: &mut dyn Visitor) -> Result<(),
             Ok(name) => decode_name(name.as_bytes()),
             Err(_) => decode_name(entry.name().map_err(damaged)?.as_bytes()),
         };
-        let path = split_path(&name, entry.is_symlink()).filter(|_| !name.ends_with(['/', '\\']));
+        let is_dir = name.ends_with(['/', '\\']);
+        let path = if is_dir {
+            None
+        } else if entry.is_symlink() {
+            link_placeholder(&name)
+        } else {
+            split_path(&name)
+        };
         let Some(path) = offer(path, visitor)? else {
             continue;
         };
@@ -195,7 +202,7 @@ fn visit_gzip(
         return Err("the archive holds more than 4 GiB".into());
     }
     archive.rewind().map_err(describe_io_error)?;
-    match offer(split_path(stem(name).unwrap_or(name), false), visitor)? {
+    match offer(split_path(stem(name).unwrap_or(name)), visitor)? {
         Some(path) => visitor.file(path, size, &mut MultiGzDecoder::new(archive)),
         None => Ok(()),
     }
@@ -251,10 +258,14 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
         allowance.set(size + MAX_TAR_HEADER_BYTES);
 
         let kind = entry.header().entry_type();
-        let is_link = kind.is_symlink() || kind.is_hard_link();
-        let is_file = kind.is_file() || kind.is_contiguous() || kind.is_gnu_sparse();
-        let path =
-            split_path(&decode_name(&entry.path_bytes()), is_link).filter(|_| is_file || is_link);
+        let name = decode_name(&entry.path_bytes());
+        let path = if kind.is_symlink() || kind.is_hard_link() {
+            link_placeholder(&name)
+        } else if kind.is_file() || kind.is_contiguous() || kind.is_gnu_sparse() {
+            split_path(&name)
+        } else {
+            None
+        };
         if let Some(path) = offer(path, visitor)? {
             visitor.file(path, size, &mut entry)?;
         }
@@ -265,22 +276,30 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
     Ok(())
 }
 
-/// Splits a path into components that can't escape their directory, and marks a placeholder's name.
-/// Colons are replaced, because they could name a drive on Windows. Returns `None` if nothing is
-/// left.
-fn split_path(name: &str, is_link: bool) -> Option<PathParts> {
-    let components = || name.split(['/', '\\']);
-    let mut parts: PathParts = components()
-        .filter(|part| !["", ".", ".."].contains(part))
-        .map(|part| part.replace([':', '\0'], "_"))
-        .collect();
-    let last = parts.last_mut()?;
-    if is_link {
-        last.push_str(LINK);
-    } else if components().any(|part| part == "..") {
-        last.push_str(OUTSIDE);
+/// Returns the path of a regular file, or of its placeholder if `name` has a `..` component.
+/// Returns `None` if there's no file name.
+fn split_path(name: &str) -> Option<PathParts> {
+    let mut parts = safe_components(name);
+    let file_name = parts.last_mut()?;
+    if name.split(['/', '\\']).any(|part| part == "..") {
+        file_name.push_str(OUTSIDE);
     }
     Some(parts)
+}
+
+fn link_placeholder(name: &str) -> Option<PathParts> {
+    let mut parts = safe_components(name);
+    parts.last_mut()?.push_str(LINK);
+    Some(parts)
+}
+
+/// Splits a path into components that can't escape their directory. Colons are replaced, because
+/// they could name a drive on Windows.
+fn safe_components(name: &str) -> PathParts {
+    name.split(['/', '\\'])
+        .filter(|part| !["", ".", ".."].contains(part))
+        .map(|part| part.replace([':', '\0'], "_"))
+        .collect()
 }
 
 #[cfg(test)]
@@ -317,13 +336,13 @@ mod tests {
 
     #[test]
     fn paths_stay_in_their_folder() {
-        let joined = |name| split_path(name, false).unwrap().join("/");
+        let joined = |name| split_path(name).unwrap().join("/");
         assert_eq!(joined("./lock//src\\lib.rs"), "lock/src/lib.rs");
         assert_eq!(joined("/etc/passwd"), "etc/passwd");
         assert_eq!(joined("C:\\x"), "C_/x");
         assert_eq!(joined("a/../../x"), format!("a/x{OUTSIDE}"));
         for empty in ["..", "", "/"] {
-            assert_eq!(split_path(empty, false), None, "{empty}");
+            assert_eq!(split_path(empty), None, "{empty}");
         }
     }
 

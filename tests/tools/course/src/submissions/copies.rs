@@ -341,14 +341,15 @@ fn package_work(
 fn check_numbered_duplicates(files: &Files, skeleton: &Skeleton) -> Result<(), String> {
     for (path, bytes) in files {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let (base, counter) = loose::base_name(&name);
+        let base = loose::base_name(&name);
         let original = path.with_file_name(&base);
         let matches_original_in = |files: &Files| {
             files
                 .get(&original)
                 .is_some_and(|original| is_same_text(original, bytes))
         };
-        let is_duplicate = counter.is_some() && skeleton.files.contains_key(&original);
+        let is_duplicate =
+            loose::counter(&name).is_some() && skeleton.files.contains_key(&original);
         if is_duplicate && !matches_original_in(files) && !matches_original_in(&skeleton.files) {
             return Err(loose::conflict(&base, &name));
         }

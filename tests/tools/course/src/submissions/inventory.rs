@@ -24,6 +24,8 @@ const MAX_DOWNLOAD_BYTES: u64 = 16 << 30;
 const MAX_DOWNLOAD_FILES: usize = 1_000_000;
 /// How many levels of directories and archives may be wrapped around a download.
 const MAX_WRAPPERS: usize = 4;
+/// A directory with a lower number, such as `submission_2`, isn't evidence of a Gradescope export.
+const MIN_GRADESCOPE_ID: u64 = 1000;
 
 /// An entry that doesn't belong to any student.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -203,7 +205,10 @@ impl Scan<'_> {
         let contradicts = |parsed: &download::Name| {
             let identity = &parsed.sender.identity;
             let is_other = |name: &String| !stem.starts_with(name) && *name != identity.canvas_id;
-            parsed.is_canvas() && captures.as_ref().is_some_and(|(name, _)| is_other(name))
+            parsed.is_canvas()
+                && captures
+                    .as_ref()
+                    .is_some_and(|found| is_other(&found.student))
         };
 
         let mut sender = match parsed.filter(|parsed| !contradicts(parsed)) {
@@ -214,7 +219,9 @@ impl Scan<'_> {
                 name.sender
             }
             None => {
-                let name = captures.as_ref().map_or(stem, |(name, _)| name.clone());
+                let name = captures
+                    .as_ref()
+                    .map_or(stem, |found| found.student.clone());
                 Sender {
                     key: format!("name {name}"),
                     identity: Identity {
@@ -224,9 +231,9 @@ impl Scan<'_> {
                 }
             }
         };
-        if let Some((name, number)) = captures {
-            sender.identity.name = name;
-            upload.sequence = number.map_or(upload.sequence, Sequence::Attempt);
+        if let Some(found) = captures {
+            sender.identity.name = found.student;
+            upload.sequence = found.attempt.map_or(upload.sequence, Sequence::Attempt);
         }
         self.uploads.push((sender, upload));
     }
@@ -410,7 +417,7 @@ fn has_download_names(outer_name: &str, names: &BTreeSet<&String>) -> bool {
     let gradescope_dirs = names
         .iter()
         .filter_map(|name| gradescope::number(name))
-        .filter(|number| *number >= 1000);
+        .filter(|number| *number >= MIN_GRADESCOPE_ID);
     let is_gradescope =
         names.iter().any(|name| *name == gradescope::METADATA) || gradescope_dirs.count() > 1;
 

@@ -11,6 +11,11 @@ use lab::rust_text;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
+/// The names of files and directories that hold a program other than the lab's library.
+const PROGRAM_NAMES: [&str; 6] = [
+    "main.rs", "build.rs", "mine.rs", "bin", "examples", "benches",
+];
+
 /// A file that isn't part of any copy, or that we didn't read.
 pub struct LeftOut {
     pub name: String,
@@ -53,10 +58,9 @@ impl LeftOut {
 /// Returns true if a Rust file is a separate program, such as a build script, without any of the
 /// lab's code.
 pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> bool {
-    let names = [
-        "main.rs", "build.rs", "mine.rs", "bin", "examples", "benches",
-    ];
-    let is_program = path.iter().any(|part| names.contains(&part.as_str()))
+    let is_program = path
+        .iter()
+        .any(|part| PROGRAM_NAMES.contains(&part.as_str()))
         || String::from_utf8_lossy(bytes).contains("fn main(");
     is_program && !skeleton.may_be_work(bytes)
 }
@@ -124,13 +128,12 @@ fn declares_module(ancestor: &Path, tokens: &[&str], path: &Path) -> bool {
             .windows(3)
             .any(|window| window == ["mod", &name, next])
     };
-    module_of(path)
-        .strip_prefix(module_of(ancestor))
-        .is_ok_and(|relative| {
-            let mut names = relative.iter();
-            names.next_back().is_some_and(|last| has_mod(last, ";"))
-                && names.all(|name| has_mod(name, "{"))
-        })
+    let module = module_of(path);
+    let Ok(relative) = module.strip_prefix(module_of(ancestor)) else {
+        return false;
+    };
+    let mut names = relative.iter();
+    names.next_back().is_some_and(|last| has_mod(last, ";")) && names.all(|name| has_mod(name, "{"))
 }
 
 /// Returns `src/a` for both `src/a.rs` and `src/a/mod.rs`, and `src` for `src/lib.rs`.

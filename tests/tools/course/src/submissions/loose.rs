@@ -16,14 +16,20 @@ use std::path::{Path, PathBuf};
 /// The directory of each copy, and its files or the reason why we can't use them.
 type Copies = Vec<(PathParts, Result<Work, String>)>;
 
-/// Returns a file's original name, and the counter that was added to it. That's
-/// `("table.rs", Some(1))` for `table-1.rs`, and `("table.rs", None)` for `table.rs.txt`.
-pub fn base_name(name: &str) -> (String, Option<u64>) {
+/// Returns a file's original name, which is `table.rs` for both `table-1.rs` and `table.rs.txt`.
+pub fn base_name(name: &str) -> String {
     let name = name.strip_suffix(".txt").unwrap_or(name);
     match name.strip_suffix(".rs").and_then(split_counter) {
-        Some((base, counter)) => (format!("{base}.rs"), Some(counter)),
-        None => (name.to_string(), None),
+        Some((base, _)) => format!("{base}.rs"),
+        None => name.to_string(),
     }
+}
+
+/// Returns the counter that was added to a file's name, like the 1 in `table-1.rs`.
+pub fn counter(name: &str) -> Option<u64> {
+    let name = name.strip_suffix(".txt").unwrap_or(name);
+    let (_, counter) = split_counter(name.strip_suffix(".rs")?)?;
+    Some(counter)
 }
 
 pub fn conflict(a: &str, b: &str) -> String {
@@ -37,7 +43,7 @@ pub fn read_uploads(uploads: &[&Upload], skeleton: &Skeleton) -> Tree {
     for (i, upload) in uploads.iter().enumerate() {
         // In Canvas, a later file replaces an earlier one with the same name.
         let has_same_name =
-            |later: &&Upload| base_name(&later.file_name).0 == base_name(&upload.file_name).0;
+            |later: &&Upload| base_name(&later.file_name) == base_name(&upload.file_name);
         if matches!(upload.sequence, Sequence::FileId(_))
             && uploads[i + 1..].iter().any(has_same_name)
         {
@@ -61,14 +67,14 @@ fn without_prefix<'n>(name: &'n str, skeleton: &Skeleton) -> &'n str {
     std::iter::once(name)
         .chain(suffixes)
         .filter(|suffix| !suffix.is_empty())
-        .find(|suffix| !skeleton.files_named(&base_name(suffix).0).is_empty())
+        .find(|suffix| !skeleton.files_named(&base_name(suffix)).is_empty())
         .unwrap_or(name)
 }
 
 /// Returns a copy for each directory that has files of the lab, and the files that we couldn't
 /// place.
 pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec<&'f SourceFile>) {
-    let name = |file: &SourceFile| base_name(file.path.last().map_or("", String::as_str)).0;
+    let name = |file: &SourceFile| base_name(file.path.last().map_or("", String::as_str));
     let lib_dirs: Vec<&[String]> = files
         .iter()
         .filter(|file| name(file) == "lib.rs")
@@ -121,7 +127,7 @@ fn parent(file: &SourceFile) -> &[String] {
 fn in_src(path: &[String]) -> PathBuf {
     let path = Path::new("src").join(path.iter().collect::<PathBuf>());
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    path.with_file_name(base_name(&name).0)
+    path.with_file_name(base_name(&name))
 }
 
 /// Finds the skeleton's file that best matches `dir/name`. Returns the root directory of the copy
@@ -166,7 +172,7 @@ fn assemble(files: Vec<(PathBuf, &SourceFile)>, skeleton: &Skeleton) -> Result<W
             None => true,
             Some((_, old)) if is_same_text(old, &bytes) || is_unchanged(&bytes) => false,
             Some((_, old)) if is_unchanged(old) => true,
-            Some((old, _)) => match (base_name(old).1, base_name(name).1) {
+            Some((old, _)) => match (counter(old), counter(name)) {
                 (Some(old), Some(new)) if old != new => new > old,
                 _ => return Err(conflict(old, name)),
             },

@@ -9,6 +9,10 @@ use std::cmp::Ordering;
 
 /// A number after one of these words counts people, not versions.
 const PEOPLE: [&str; 5] = ["student", "group", "team", "user", "member"];
+/// A longer number, as in `mia_4711.zip`, isn't taken for a version.
+const MAX_VERSION_DIGITS: usize = 3;
+/// The lengths of `YYYYMMDD` on its own, followed by `hhmm`, and followed by `hhmmss`.
+const COMPACT_DATE_DIGITS: [usize; 3] = [8, 12, 14];
 
 /// Everything we know about when a copy was submitted.
 #[derive(Clone)]
@@ -101,7 +105,7 @@ fn has_twelve_hour_time(name: &str) -> bool {
 fn begins_with_date(numbers: &[&str]) -> bool {
     let is_up_to = |digits: &str, max: u8| digits.parse().is_ok_and(|number: u8| number <= max);
     match numbers {
-        [compact, ..] if [8, 12, 14].contains(&compact.len()) => {
+        [compact, ..] if COMPACT_DATE_DIGITS.contains(&compact.len()) => {
             compact.starts_with("20") && is_up_to(&compact[4..6], 12)
         }
         [year, month, day, ..] => {
@@ -130,6 +134,12 @@ fn compare_names(a: &str, b: &str) -> Option<Ordering> {
         let shorter = if a.len() < b.len() { &mut a } else { &mut b };
         shorter.push("0");
     }
+    compare_numbers(&a, &b)
+}
+
+/// Orders the numbers of two names by the first pair that differs, if that's part of a date or a
+/// version.
+fn compare_numbers(a: &[&str], b: &[&str]) -> Option<Ordering> {
     if a.len() != b.len() {
         return None;
     }
@@ -139,7 +149,7 @@ fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     let is_date = (0..=first).any(|i| {
         begins_with_date(&a[i..]) && begins_with_date(&b[i..]) && a[i].len() == b[i].len()
     });
-    let is_version = a[first].len().max(b[first].len()) <= 3;
+    let is_version = a[first].len().max(b[first].len()) <= MAX_VERSION_DIGITS;
     // If several numbers differ, the first may not be the most significant, as in `28-12` and
     // `03-01`. We only trust it in versions like `1.9` and `2.0`.
     let is_major_minor = a.len() == 2 && a[0].len() == 1 && b[0].len() == 1;

@@ -19,6 +19,14 @@ enum Part {
     Text(String),
 }
 
+/// What a pattern found in a name.
+#[derive(Default)]
+pub(super) struct Captures {
+    pub student: String,
+    /// `None` if the pattern has no `{try}`.
+    pub attempt: Option<u64>,
+}
+
 impl Pattern {
     pub fn parse(text: &str) -> Result<Pattern, Error> {
         let invalid = || {
@@ -59,17 +67,17 @@ impl Pattern {
         })
     }
 
-    /// If all of `name` matches, returns the student and the number of the attempt.
-    pub(super) fn captures(&self, name: &str) -> Option<(String, Option<u64>)> {
+    /// Returns `None` unless all of `name` matches.
+    pub(super) fn captures(&self, name: &str) -> Option<Captures> {
         match_parts(&self.parts, name)
     }
 }
 
 /// Matches by backtracking. Each placeholder takes the shortest non-empty text that lets the rest
 /// match.
-fn match_parts(parts: &[Part], name: &str) -> Option<(String, Option<u64>)> {
+fn match_parts(parts: &[Part], name: &str) -> Option<Captures> {
     let Some((part, later_parts)) = parts.split_first() else {
-        return name.is_empty().then(|| (String::new(), None));
+        return name.is_empty().then(Captures::default);
     };
     if let Part::Text(text) = part {
         return match_parts(later_parts, name.strip_prefix(text.as_str())?);
@@ -81,12 +89,13 @@ fn match_parts(parts: &[Part], name: &str) -> Option<(String, Option<u64>)> {
         if matches!(part, Part::Try) && number.is_none() {
             return None;
         }
-        if let Some((student, attempt)) = match_parts(later_parts, rest) {
-            return Some(match part {
-                Part::Student => (matched.to_string(), attempt),
-                Part::Try => (student, number),
-                _ => (student, attempt),
-            });
+        if let Some(mut captures) = match_parts(later_parts, rest) {
+            match part {
+                Part::Student => captures.student = matched.to_string(),
+                Part::Try => captures.attempt = number,
+                Part::Any | Part::Text(_) => {}
+            }
+            return Some(captures);
         }
     }
     None
@@ -97,7 +106,8 @@ mod tests {
     use super::*;
 
     fn read(pattern: &str, name: &str) -> Option<(String, Option<u64>)> {
-        Pattern::parse(pattern).unwrap().captures(name)
+        let captures = Pattern::parse(pattern).unwrap().captures(name)?;
+        Some((captures.student, captures.attempt))
     }
 
     #[test]

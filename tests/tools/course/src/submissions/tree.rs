@@ -278,21 +278,25 @@ impl Reader<'_> {
     /// `name` is separate because the upload's own path is empty.
     fn note_unread(&mut self, name: &str, path: PathParts) {
         if !self.skeleton.is_provided(&path) && self.tree.left_out.len() < MAX_OTHERS {
-            if let Some((name, reason)) = archive::parse_placeholder(name) {
-                let mut path = path.clone();
-                path.splice(path.len().saturating_sub(1).., [name.to_string()]);
-                let lab_dirs = ["src", "tests", "labs", self.skeleton.lab.as_str()];
-                if is_source(&path) || lab_dirs.contains(&name) || archive::stem(name).is_some() {
-                    self.tree.left_out.push((path, Kind::Unread(reason.into())));
-                }
-            } else if let Some(intended) = self.skeleton.intended_file(name) {
-                self.tree
-                    .left_out
-                    .push((path.clone(), Kind::InPlaceOf(intended.clone())));
-            }
+            self.note_if_left_out(name, path.clone());
         }
         if self.tree.others.len() < MAX_OTHERS {
             self.tree.others.push(path);
+        }
+    }
+
+    fn note_if_left_out(&mut self, name: &str, mut path: PathParts) {
+        if let Some((original, reason)) = archive::parse_placeholder(name) {
+            path.pop();
+            path.push(original.to_string());
+            let is_lab_dir = ["src", "tests", "labs", &self.skeleton.lab].contains(&original);
+            if is_source(&path) || is_lab_dir || archive::stem(original).is_some() {
+                self.tree.left_out.push((path, Kind::Unread(reason.into())));
+            }
+        } else if let Some(intended) = self.skeleton.intended_file(name) {
+            self.tree
+                .left_out
+                .push((path, Kind::InPlaceOf(intended.clone())));
         }
     }
 }

@@ -113,11 +113,13 @@ fn a_server_runs_the_students_lab_where_the_reference_is_gone() {
         ("tests/real", both),
     ];
     let parsed = manifests.map(|(dir, text)| (PathBuf::from(dir), text.parse().unwrap()));
-    let mut packages = Packages(BTreeMap::from(parsed));
+    let mut packages = Packages {
+        manifests: BTreeMap::from(parsed),
+    };
 
     packages.use_student_labs(&|dir| dir.starts_with("solutions"));
     let package_and_path = |dir: &str, name: &str| {
-        let dependency = &packages.0[Path::new(dir)]["dependencies"][name];
+        let dependency = &packages.manifests[Path::new(dir)]["dependencies"][name];
         (
             dependency["package"].as_str().unwrap().to_string(),
             dependency["path"].as_str().unwrap().to_string(),
