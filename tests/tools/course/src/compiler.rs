@@ -74,8 +74,9 @@ pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
     Ok(Pin::parse(PIN, &pin_text(&version)))
 }
 
-/// Fails if grading would use a different compiler than the course's. `earlier` has the results
-/// that this run adds to.
+/// Fails if grading would use a different compiler than the course's. It only prints a note for
+/// another patch release, a dry run or `--in-handout`. `earlier` has the results that this run adds
+/// to.
 pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(), Error> {
     let running = grade::toolchain();
     let pin = Pin::read(root)?;

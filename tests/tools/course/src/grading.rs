@@ -1,7 +1,9 @@
 //! `cargo lab course grade`: finds the students of a class and grades them one at a time.
 //!
-//! A run adds to the results of [`earlier`] runs. For each row, the [`plan`] decides whether the
-//! stored result is still good. [`run`] acts on that decision, while [`dry_run`] only prints it.
+//! The results have a *row* for each student, which *needs a look* if the instructor has to decide
+//! its grade. A run adds to the results of [`earlier`] runs. For each row, the [`plan`] decides
+//! whether the stored result is still good. [`run`] acts on that decision, while [`dry_run`] only
+//! prints it.
 //!
 //! The [`grader`] tests one submission, using these modules:
 //!

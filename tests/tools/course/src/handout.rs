@@ -52,7 +52,8 @@ struct Handout<'w> {
     with_reference: BTreeSet<String>,
     /// The labs that the capstone runs on. They also keep their servers, for `cargo lab shop`.
     with_server: BTreeSet<String>,
-    /// The labs whose hunts are released. Their bug pages keep their diffs.
+    /// The labs whose hunts are released. In a hunt, students look for a bug that's planted in the
+    /// reference, so these labs' bug pages keep their diffs.
     with_hunts: BTreeSet<String>,
 }
 
@@ -278,8 +279,8 @@ impl Handout<'_> {
         true
     }
 
-    /// Writes the lab's skeleton into `labs`, and into `solutions` for `cargo lab reset`. Removes
-    /// the bugs' diffs and the hints that students don't get.
+    /// Writes the lab's skeleton into `labs`, and also into `solutions` unless the reference stays.
+    /// Removes the bugs' diffs and the hints that students don't get.
     fn write_lab(&self, lab: &str, hints: u8) -> Result<(), Error> {
         let skeletons = skeleton::derive(&self.workbook.solution_folder(lab))?;
         skeleton::lay(&self.dest.join("labs").join(lab), &skeletons)?;

@@ -30,8 +30,10 @@
 //!    counts. Missing files are filled in from the *skeleton*, which is the lab's starter code.
 //! 5. `grading::grader` runs `cargo lab grade` on that copy in a sandbox, and `grading::assessment`
 //!    turns the report into a *record*.
-//! 6. `results::record` writes the record and the student's feedback. After the last student,
-//!    `results::summary` writes the table and the gradebooks.
+//! 6. `results::record` writes the record and the student's feedback, and `grading::run` prints a
+//!    progress line. After the last student, `Course::finish` in `results::summary` writes the
+//!    table and the gradebooks, and prints the closing summary. A dry run prints its own totals, in
+//!    `grading::dry_run`.
 //!
 //! We never guess at a grade. If the files leave a question open, such as who sent an upload, the
 //! row gets a *doubt*, which is a message for the instructor. Its status is then "needs a look",

@@ -110,7 +110,8 @@ fn validate_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
 
 fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
     let root = &workbook.root;
-    // The prefix keeps the name from clashing with a keyword or another crate.
+    // The prefix rules out keywords and names like `sim`. It doesn't guarantee a unique name: the
+    // workbook already has a `dist_shop`.
     let library = format!("dist_{}", name.replace('-', "_"));
     let title = name[..1].to_uppercase() + &name[1..].replace('-', " ");
     for (parent, path, template) in FILES {

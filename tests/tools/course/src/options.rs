@@ -121,7 +121,7 @@ const MAX_MINUTES: u64 = 24 * 60;
 
 const COMMANDS: [&str; 6] = ["handout", "grade", "merge", "new-lab", "rust", "help"];
 
-/// The options of all subcommands that take a value.
+/// The options that take a value, across all subcommands.
 const WITH_VALUE: [&str; 14] = [
     "course",
     "student",
@@ -307,6 +307,7 @@ fn help_for(command: &str) -> &'static str {
 }
 
 fn usage_error(command: &str, error: lexopt::Error) -> Error {
+    // Without a subcommand, there would be two spaces in a row.
     let help = format!("cargo lab course {command} --help").replace("  ", " ");
     let hint = match &error {
         lexopt::Error::UnexpectedOption(typed) => {

@@ -1,7 +1,8 @@
 //! The results directory of one assignment.
 //!
-//! `course.json` is a [`Course`], which lists the class, and each student has a [`record`]. The
-//! tables and the feedback are generated from those.
+//! `course.json` is a [`Course`], which lists the class as *rows*: one for each student, and one
+//! for each sender that we couldn't match to the roster. Each row has a [`record`]. The tables and
+//! the feedback are generated from those.
 //!
 //! | path | module |
 //! |---|---|
@@ -55,7 +56,8 @@ use std::path::{Path, PathBuf};
 pub struct Course {
     pub version: u32,
     pub lab: String,
-    /// `None` if all stages count.
+    /// `None` if neither the command nor the workbook narrowed the stages. Submissions from an
+    /// older release may still be graded on fewer: see [`Course::counted_stages`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stages: Option<StageSet>,
     pub seed_key_id: String,
@@ -97,7 +99,9 @@ pub struct Course {
     /// different.
     #[serde(default)]
     pub kept: BTreeSet<String>,
-    /// The rows for which any run found an upload, even if it was interrupted before grading it.
+    /// The rows for which a run found an upload, even if it was interrupted before grading it. A
+    /// row drops out if `--replace` confirms that it has none, or if its upload goes to another
+    /// row.
     #[serde(default)]
     pub handed_in: BTreeSet<String>,
     /// The digests of all uploads seen so far. A later run doesn't have to open those to check
@@ -115,7 +119,8 @@ impl Course {
             .transpose()
     }
 
-    /// Fills in what's missing from `other`, which is an earlier run or another part of the class.
+    /// Fills in what this course lacks, using `other`, which is an earlier run or another part of
+    /// the class.
     pub fn inherit(&mut self, other: &Course) {
         self.assignment = self.assignment.take().or(other.assignment.clone());
         self.named_title = self.named_title.take().or(other.named_title.clone());

@@ -162,7 +162,8 @@ pub fn without_assignment_id(title: &str) -> Option<&str> {
     id.parse::<u64>().is_ok().then_some(name.trim_end())
 }
 
-/// Parses a cell such as `7.50`, `7,50` or `1,000.00`.
+/// Parses a cell such as `7.50`, `7,50` or `1,000.00`. The last separator is always taken for the
+/// decimal point, so `1,000` is 1.
 pub fn parse_number(cell: &str) -> Option<f64> {
     let cell: String = cell.nfkc().filter(|c| !" '=\"".contains(*c)).collect();
     let (integer, decimals) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, ""));
@@ -220,7 +221,8 @@ fn parse(bytes: &[u8]) -> Result<Roster, String> {
     })
 }
 
-/// Reads the table's students, skipping repeated rows. Fails if two rows with the same ID disagree.
+/// Reads the table's students, skipping rows that repeat an ID. Fails if a row is malformed, or if
+/// two rows with the same ID have different names or groups.
 fn unique_students(table: &Table) -> Result<Vec<Identity>, String> {
     let mut students: Vec<(u64, Identity)> = Vec::new();
     let mut by_id: BTreeMap<String, usize> = BTreeMap::new();

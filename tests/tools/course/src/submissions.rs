@@ -4,7 +4,7 @@
 //! groups the uploads by [`Sender`]. The sender comes from the naming scheme of a course system
 //! such as Canvas ([`download`], [`gradescope`]), or from the instructor's [`pattern`].
 //!
-//! Then, for each student whose uploads have a new [`digest`]:
+//! Then, unless the uploads' [`digest`] lets us reuse a student's stored result:
 //!
 //! 1. [`tree`] reads the source files, from directories and from each [`archive`].
 //! 2. [`copies`] and [`loose`] find each copy of the lab, by comparing the files with the
@@ -48,7 +48,8 @@ pub struct Identity {
     /// into a gradebook.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub alias: String,
-    /// Whether Moodle's grading worksheet shows a submission. Other rosters don't say.
+    /// Whether the roster shows a submission, if it has a status or a submission time, as Moodle's
+    /// grading worksheet does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_submitted: Option<bool>,
     pub section: String,
@@ -103,14 +104,15 @@ impl Identity {
     }
 }
 
-/// One row of the results: a student, or a group that submits under one name.
+/// One row of the results: a student, a group that submits under one name, or a sender that we
+/// couldn't match to the roster.
 #[derive(Default)]
 pub struct Student {
     /// The name of the row. [`name_rows`] makes it unique in the class.
     pub name: String,
     pub identity: Identity,
     pub uploads: Vec<Upload>,
-    /// Why the row needs a look, whatever its points are.
+    /// Why the row needs a look from the instructor, whatever its points are.
     pub doubt: Option<String>,
     /// The label of another row's upload that may be this student's work.
     pub waits_for: Option<String>,
@@ -199,8 +201,8 @@ fn group_by_sender(uploads: Vec<(Sender, Upload)>) -> Vec<Student> {
 }
 
 /// Gives each student a unique row name, and sorts the class by it. Namesakes get their ID
-/// appended, as in `Ann Lee (4711)`. Names must differ in more than case, because they become
-/// directory names.
+/// appended, as in `Ann Lee (4711)`, or else their upload's label. Names must differ in more than
+/// case, because they become directory names.
 pub fn name_rows(students: &mut [Student]) {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for student in students.iter_mut() {

@@ -129,6 +129,7 @@ impl Syllabus {
 
         let bytes = fs::read(file).map_err(Error::file("read", file))?;
         let text = encoding::decode(&bytes).map_err(|_| invalid("it is not a text file".into()))?;
+        // TOML doesn't accept a no-break space as whitespace.
         let mut syllabus: Syllabus = toml::from_str(&text.replace('\u{a0}', " "))
             .map_err(|error| invalid(format!("{error}{DEFAULT_FILE} is an example")))?;
         syllabus.file = file.to_path_buf();

@@ -1,7 +1,8 @@
 //! Derives a student's status and note from the report of `cargo lab grade`.
 //!
-//! Failing tests only cost points. A row needs a look if its points can't be trusted: a test has no
-//! result, the machine may have caused a failure, or the hidden tests didn't compile.
+//! Failing tests only cost points. A result "needs a look" from the instructor if its points can't
+//! be trusted: a test has no result, the machine may have caused a failure, or a stage compiled but
+//! its hidden tests didn't.
 
 use crate::results::record::{Record, Status, is_hidden};
 use crate::text::shortened;

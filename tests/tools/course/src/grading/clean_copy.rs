@@ -30,8 +30,8 @@ use std::time::SystemTime;
 
 pub struct CleanCopy {
     dir: PathBuf,
-    /// Whether a student's code can write to the build output. If it can't, we hard-link large
-    /// files to the template instead of copying them.
+    /// Whether a student's code can write to the build output. If it can't, we hard-link libraries
+    /// and incremental caches to the template instead of copying them.
     pub is_writable: bool,
     lab: String,
     stages: StageSet,
@@ -113,7 +113,7 @@ impl CleanCopy {
         fs::read_to_string(self.cache_dir().join("ready")).is_ok_and(|ready| ready == release)
     }
 
-    /// Starts a new template by copying the release into `now`. The caller compiles it, and then
+    /// Starts a new template by copying the release into `now`. The caller may compile it, and then
     /// calls [`Self::save_as_template`].
     pub fn create(&self, workbook: &Workbook, hidden: &HiddenTests) -> Result<(), Error> {
         let cache = self.cache_dir();
@@ -151,8 +151,9 @@ impl CleanCopy {
         durable::replace(&self.cache_dir().join("ready"), release.as_bytes())
     }
 
-    /// Removes the compiled reference solution, which a student's code could include, and the
-    /// incremental caches of the crates that students don't change.
+    /// Removes the compiled reference solution, which a student's code could include. Also removes
+    /// the executables, and the incremental caches of `sim` and `node`, which students don't
+    /// change.
     fn remove_unneeded_output(&self) -> Result<(), Error> {
         let library_prefix = format!("lib{}-", self.library_name()?);
 

@@ -25,8 +25,8 @@ const IMAGE: &str = "localhost/workbook-sandbox";
 const EMPTY_TAR: [u8; 1024] = [0; 1024];
 
 impl Engine {
-    /// Returns the first engine that works. If none does, the inner error says what's wrong with
-    /// each.
+    /// Returns the first engine that works. If none does, the inner error says why. The outer error
+    /// means that we couldn't locate the Rust toolchain.
     pub fn find(root: &Path) -> Result<Result<Engine, String>, Error> {
         let mut problems = Vec::new();
         for name in ["podman", "docker"] {
@@ -62,8 +62,8 @@ impl Engine {
         run(probe, &[])
     }
 
-    /// Starts a `run` command that has no network and no capabilities, and mounts the host's
-    /// programs.
+    /// Builds the start of a `run` command that has no network and no capabilities, and mounts the
+    /// host's programs.
     fn base_command(&self) -> Command {
         let mut command = Command::new(&self.program);
         command.args(["run", "--rm", "--interactive", "--pull", "never"]);

@@ -1,8 +1,9 @@
 //! `grade --dry-run`: prints what a real run would do with each row, without compiling anything or
 //! changing the results.
 //!
-//! We predict each row's record with the same [`Plan`] that a real run uses, and then check the
-//! predicted records against the roster.
+//! We predict each student's record with the same [`Plan`] that a real run uses, and then check the
+//! predicted records against the roster. A *doubt* is a reason why a row needs a look from the
+//! instructor.
 
 use super::plan::{Plan, Step};
 use crate::results::Course;
@@ -14,8 +15,8 @@ use crate::text::print_escaped;
 use lab::style;
 use std::collections::BTreeMap;
 
-/// Prints the prediction, and returns true if no row would need a look. `absent` holds the rows
-/// from earlier runs that aren't in `class`.
+/// Prints the prediction, and returns true if no row needs a look so far. Running the tests may
+/// still raise doubts. `absent` holds the rows from earlier runs that aren't in `class`.
 pub fn print(
     plan: &Plan,
     mut course: Course,
@@ -74,6 +75,7 @@ fn print_rows(
                 lines.insert(0, format!("needs a look: {reason}"));
                 in_doubt += 1;
             }
+            // This run doesn't select the row.
             None if lines.is_empty() => continue,
             None if record.status == Status::NothingHandedIn => not_submitted += 1,
             None if record.stages.is_empty() => to_grade += 1,

@@ -1,8 +1,8 @@
 //! Connects a run to the results of earlier runs.
 //!
 //! An assignment is often graded several times, for example when late work arrives. A later run
-//! inherits the options that the instructor doesn't repeat. It refuses to start if it would mix two
-//! assignments, or two seed keys, in one table.
+//! inherits the roster, the seed key, `--names` and `--tries`, unless the instructor passes new
+//! ones. It refuses to mix two assignments in one table, and only mixes seed keys with `--new-key`.
 
 use crate::handout;
 use crate::options::Grade;
@@ -21,8 +21,8 @@ use std::path;
 /// Stands in for the key's ID in a run without a seed key.
 const NO_KEY_ID: &str = "public";
 
-/// Fills in the options that the earlier run had and this command line omits. Returns a description
-/// of each, for the instructor.
+/// Fills in `--seed-key`, `--names` and `--tries` from the earlier run, where this command line
+/// omits them. Returns a description of what's inherited, for the instructor.
 pub fn restore_options(
     earlier: Option<&Course>,
     options: &mut Grade,

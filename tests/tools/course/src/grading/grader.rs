@@ -84,7 +84,7 @@ impl Isolation {
 
 /// The result of one `cargo lab grade` process.
 struct ChildOutput {
-    /// `None` if the process failed or was stopped.
+    /// `None` if the process didn't print a valid report.
     report: Option<Report>,
     log: String,
     seconds: f64,

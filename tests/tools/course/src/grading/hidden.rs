@@ -167,7 +167,8 @@ impl HiddenTests {
     }
 
     /// Moves the results of the extra stage into the lab's stages, without their names and
-    /// messages. Returns those details for the instructor's log.
+    /// messages. Returns those details for the instructor's log. `is_independent` is
+    /// [`Lab::independent`].
     pub fn conceal(&self, report: &mut Report, is_independent: bool) -> String {
         let mut details = String::new();
         let Some(lab) = report.labs.first_mut().filter(|_| !self.is_empty()) else {

@@ -1,10 +1,10 @@
-//! Decides whether a row keeps its stored result. Real runs and dry runs share this code, so they
-//! agree.
+//! Decides whether a student's row in the results keeps its stored record, for both real runs and
+//! dry runs.
 //!
 //! Two hashes save us from grading the same work twice. The [stamp](Plan::stamp) covers the raw
 //! uploads, so if it matches, we don't even unpack them. The [inputs](Plan::inputs) cover the files
-//! that would be graded, so they still match if the same code was zipped again. Both are stored in
-//! the record.
+//! that would be graded, so they still match if the same code was zipped again under the same name.
+//! Both are stored in the record.
 
 use crate::options::Grade;
 use crate::results::record::Record;

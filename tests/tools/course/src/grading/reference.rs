@@ -1,7 +1,8 @@
 //! The reference solution's role in grading.
 //!
-//! We need it to show that full points are possible, and to try out students' own tests. A handout
-//! doesn't have it, so `--in-handout` grades without the points for those tests.
+//! We need it to show that full points are possible, and to try out students' own tests. A
+//! *handout*, which is the students' copy of the workbook, normally doesn't have it. `--in-handout`
+//! therefore grades without the points for those tests.
 
 use crate::options::Grade;
 use lab::error::Error;

@@ -1,6 +1,7 @@
 //! One pass over a class, which carries out the [`Plan`] for each row and prints the progress.
 //!
-//! Each result is written as soon as it's known, so an interrupted run can be resumed.
+//! Each student has a row in the results. It's written as soon as it's known, so an interrupted run
+//! can be resumed. A *doubt* is a reason why the instructor has to decide a row.
 
 use super::grader::Grader;
 use super::plan::{Plan, Step};
@@ -140,8 +141,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Stores a result for `selection`, and returns its progress line. The tests only run if
-    /// neither this student nor another member of the group has a result for the same inputs.
+    /// Stores a result for `selection`, and returns its progress line. We skip the tests if this
+    /// student, or a group member earlier in this run, has a reusable result for the same inputs.
     fn replace(
         &mut self,
         student: &Student,
@@ -165,6 +166,7 @@ impl<'a> Run<'a> {
             sources::write(&sources_dir, counted.unwrap_or(&Files::new()))
         };
 
+        // The inputs haven't changed, so at most the record's hashes need an update.
         if let Some(mut old) =
             stored.take_if(|old| old.inputs == inputs && self.plan.may_reuse(old))
         {

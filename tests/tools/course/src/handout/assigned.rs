@@ -1,4 +1,6 @@
-//! Works out what a handout assigns, and which solutions it gives away.
+//! Works out what a handout (the students' copy of the workbook) assigns, and which solutions it
+//! gives away. Releasing a lab's *hunts* gives its solution away, because students then look for
+//! bugs that are planted in it.
 //!
 //! The command line names either some labs, or an assignment from the course file. A handout for an
 //! assignment is cumulative: the one for week 3 also has the labs and hunts of weeks 1 and 2.
@@ -45,8 +47,8 @@ pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments
     Ok(assignments)
 }
 
-/// Replaces the assignments on the page "Twelve weeks" with a placeholder, unless the course has
-/// exactly those assignments.
+/// Replaces the assignments on the page "Twelve weeks" with a placeholder, unless the handout comes
+/// from a course file with exactly those assignments.
 pub fn adapt_schedule(workbook: &Workbook, options: &Options, page: &Path) -> Result<(), Error> {
     const LABEL: &str = "- **Assignment:**";
     if !page.is_file() {

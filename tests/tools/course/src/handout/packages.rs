@@ -236,8 +236,8 @@ pub fn join_normalized(dir: &Path, path: &str) -> PathBuf {
     joined
 }
 
-/// Drops the `removed` packages from the manifest of `dir`. Returns false if one of them isn't
-/// optional.
+/// Drops the `removed` packages from the manifest of `dir`. Returns false if the package can't do
+/// without one of them, in which case the manifest may be partly edited.
 fn prune(dir: &Path, manifest: &mut Table, removed: &BTreeSet<PathBuf>) -> bool {
     let mut dropped_dependencies = BTreeSet::new();
     for section in DEPENDENCIES {
@@ -389,7 +389,7 @@ fn set_members(manifest: &mut DocumentMut, remaining: &dyn Fn(&str) -> Vec<Strin
     workspace["lints"]["rust"]["unexpected_cfgs"] = value("allow");
 }
 
-/// Removes the workspace's dependencies that only a removed package used, because cargo would warn
+/// Removes the workspace's dependencies that no remaining package uses, because cargo would warn
 /// about them at every command.
 fn retain_dependencies(manifest: &mut DocumentMut, used: &BTreeSet<String>) {
     let dependencies = manifest["workspace"].get_mut("dependencies");

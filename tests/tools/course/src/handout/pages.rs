@@ -1,4 +1,5 @@
-//! Repairs the pages of a handout that refer to files we left out.
+//! Repairs the pages of a handout (the students' copy of the workbook) that refer to files we left
+//! out.
 //!
 //! If a page includes such a file, we copy the file after all, unless it's part of a solution. A
 //! link to a missing page becomes plain text.

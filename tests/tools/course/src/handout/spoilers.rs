@@ -1,8 +1,9 @@
-//! Searches a handout's pages for text that would give an answer away, and removes it.
+//! Removes text that would give an answer away from a handout, which is the students' copy of the
+//! workbook.
 //!
-//! That's any hint that students don't get, and any line of a reference solution that isn't marked
-//! `<!-- may stay -->`. On our own pages, `cargo lab check files` only allows such lines in text
-//! that's marked as a solution.
+//! We look for literal quotes of the hints and reference solutions that students don't get. A
+//! solution's line can be exempted with `<!-- may stay -->`. On our own pages,
+//! `cargo lab check files` only allows other such lines in text that's marked as a solution.
 
 use super::{read_text, write_text};
 use lab::error::Error;

@@ -20,7 +20,7 @@ const COMPILER: &str = "the compiler";
 /// The value for an option that wasn't given, or for an empty set of files.
 const UNSET: &str = "none";
 
-/// The code that runs and grades the tests. Any edit to it changes the conditions.
+/// The code that runs and grades the tests. Even editing a comment in it changes the conditions.
 const GRADER_SOURCES: [&str; 6] = [
     "labs/node",
     "labs/services",
@@ -42,8 +42,8 @@ impl Conditions {
     /// Computes this run's conditions. `dependencies` are the other labs whose references the lab
     /// is compiled with.
     ///
-    /// The time limit isn't a condition, because it can't cost points. A student who reaches it
-    /// needs a look.
+    /// The time limit isn't a condition, because it can't cost points. A student who reaches it is
+    /// left for the instructor to decide.
     pub fn new(
         workbook: &Workbook,
         options: &Grade,

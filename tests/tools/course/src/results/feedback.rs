@@ -23,7 +23,7 @@ li { margin: .5rem 0; }
 </style>
 "#;
 
-/// Longer messages are truncated. The student can see the rest by replaying the test.
+/// Longer messages and notes are truncated.
 const MAX_MESSAGE_CHARS: usize = 1_500;
 
 pub fn page(record: &Record) -> String {
@@ -216,6 +216,7 @@ pub fn score(points: Points) -> f64 {
 
 /// Renders the [`page`] as plain text, by dropping the tags and everything before the heading.
 pub fn text(record: &Record) -> String {
+    // Put each preformatted block on lines of its own.
     let page = page(record).replace("pre>", "pre>\n");
     page.split('<')
         .skip_while(|chunk| !chunk.starts_with("h1>"))

@@ -23,7 +23,8 @@ const PAGE: &str = "feedback.html";
 const EXTENSIONS: [&str; 5] = [".zip", ".gz", ".tgz", ".rs", ".txt"];
 
 /// Writes the zip file for `kind`, which is Canvas or Moodle. It covers the students who submitted
-/// something and don't need a look. If nobody is left, this removes the file of an earlier run.
+/// something and have a grade, as long as we can name a file that the system would route to them.
+/// If nobody is left, this removes the file of an earlier run.
 pub fn write(
     course: &Course,
     records: &[Record],
@@ -32,7 +33,7 @@ pub fn write(
 ) -> Result<(), Error> {
     let path = results.join(format!("{kind:?}-feedback.zip").to_lowercase());
 
-    // The members of a group share a file name, so they get a single entry.
+    // Members of a group who share a file name get a single entry.
     let mut files = BTreeMap::new();
     let mut left_out = Vec::new();
     for record in records.iter().filter(|record| !record.uploads.is_empty()) {

@@ -22,7 +22,7 @@ const PRECISION: f64 = 0.01;
 /// A file to import, and what the instructor should know about it.
 pub struct Gradebook {
     pub csv: Vec<u8>,
-    /// The students who were omitted because we don't know any of their IDs.
+    /// The students who were omitted because they have no ID that this gradebook can use.
     pub without_id: Vec<String>,
     /// The students who were omitted on purpose, as `name (reason)`.
     pub untouched: Vec<String>,
@@ -85,7 +85,7 @@ impl<'a> Column<'a> {
         self.keys.iter().filter_map(|key| identity.grades.get(*key))
     }
 
-    /// Returns the student's existing entry, unless it's empty or 0.
+    /// Returns the student's existing entry, unless it's empty, a hyphen or 0.
     fn entry(&self, identity: &'a Identity) -> Option<&'a String> {
         self.cells(identity)
             .find(|cell| !cell.chars().all(|c| "0.,-".contains(c)))
@@ -121,8 +121,8 @@ pub fn maximum(course: &Course) -> Option<f64> {
     roster::parse_number(in_moodle.or(in_canvas)?)
 }
 
-/// Compares our maximum with the gradebook's, and returns a note if they differ or can't be
-/// compared. Fails if `--scale` has nothing to scale to.
+/// Compares our maximum with the gradebook's. Returns a note if they differ, or if the roster comes
+/// from a gradebook but lacks the maximum. Fails if `--scale` has nothing to scale to.
 pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
     let title = course.column_title();
     let roster = course.roster.as_ref();
@@ -333,8 +333,8 @@ fn unchecked_participants(course: &Course) -> BTreeSet<&String> {
         .collect()
 }
 
-/// Returns true if `name` doesn't look like a person's: it's a single word, or it has a digit, a
-/// final single letter or a word for "group".
+/// Returns true if `name` doesn't look like a person's: it's a single word other than Moodle's
+/// anonymous "Participant", or it has a digit, a final single letter or a word for "group".
 fn may_be_group(name: &str) -> bool {
     let words: Vec<String> = name.split_whitespace().map(folded).collect();
     let means_group = |word: &String| {

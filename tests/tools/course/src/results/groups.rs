@@ -1,7 +1,8 @@
 //! Checks that the results kept from earlier runs still match the roster's groups.
 //!
 //! For example, Ann and Ben were graded as a group, and then a new roster moves Ben to Eve's group.
-//! We can't tell which submission should count for whom, so their rows need a look.
+//! We can't tell which submission should count for whom, so their rows need a look from the
+//! instructor, who sees [`DOUBT`].
 
 use super::Course;
 use super::record::Record;

@@ -200,7 +200,7 @@ fn check_can_extend(
         )));
     }
 
-    // The options may only change if all stored work is regraded.
+    // If all stored work is regraded, the options and the seed key are free to change.
     let is_regraded = |name: &str| {
         parts
             .iter()

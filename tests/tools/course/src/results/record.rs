@@ -3,10 +3,10 @@
 //! `result.json` is a serialized [`Record`]. The feedback page, `junit.xml` and the autograders'
 //! reports are generated from it.
 //!
-//! A row can need a look only because of the roster, which may change between runs. Such a doubt is
-//! therefore reversible. [`Record::set_doubt`] saves the status that grading gave, and
-//! [`Record::read`] restores it. The doubt is then *open* until the end of the run, which calls
-//! `set_doubt` again.
+//! A *doubt* is a reason why the instructor has to look at a result. Some doubts come from the
+//! roster or from other students' rows, which may change between runs, so they're reversible.
+//! [`Record::set_doubt`] saves the status that grading gave, and [`Record::read`] restores it. The
+//! doubt is then *open* until the end of the run, which calls `set_doubt` again.
 
 use super::{autograders, feedback};
 use crate::options::{Output, ReportKind};
@@ -75,14 +75,16 @@ pub struct Record {
     pub uploads: Vec<String>,
     /// The name of each copy of the lab that was found in the uploads.
     pub tries: Vec<String>,
-    /// The copy whose points count.
+    /// The copy whose points count. With "nothing handed in", it's the unchanged copy, if there was
+    /// one.
     pub counted: Option<String>,
     /// How long grading the counted copy took.
     pub seconds: f64,
-    /// A hash of everything that determines the result. If it's unchanged, we don't regrade.
+    /// A hash of the selected files and how they're graded. If it's unchanged, a
+    /// [settled](Record::is_settled) result can be reused.
     pub inputs: String,
-    /// A hash of the conditions and the uploads' digests. If it's unchanged, we don't even unpack
-    /// the uploads.
+    /// A hash of the conditions and the uploads' digests. If it's unchanged, we can reuse the
+    /// result without unpacking the uploads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stamp: Option<String>,
     /// The [ID](super::conditions::Conditions::id) of the conditions that the student was graded
@@ -114,7 +116,8 @@ pub struct Record {
     /// The time limit in seconds, if grading was stopped by it.
     #[serde(default)]
     pub stopped_after: Option<u64>,
-    /// The output of `cargo lab grade --format json`.
+    /// The output of `cargo lab grade --format json`, without the details that students must not
+    /// see.
     pub report: Option<Report>,
 }
 
@@ -259,7 +262,7 @@ impl Record {
         self.before_doubt.is_some() && !self.needs_a_look()
     }
 
-    /// Sets or clears the roster's doubt about this result. Returns true if the student's files
+    /// Sets or clears the reversible doubt about this result. Returns true if the student's files
     /// have to be rewritten.
     pub fn set_doubt(&mut self, reason: Option<&str>) -> bool {
         let had_doubt = self.before_doubt.take().is_some();
@@ -292,7 +295,7 @@ impl Record {
         self.write(&output.dir)
     }
 
-    /// Writes the result for the autograders that `output` asks for.
+    /// Writes the result for the autograders that `output` asks for, unless a doubt is still open.
     pub fn write_reports(&self, output: &Output) -> Result<(), Error> {
         if self.has_open_doubt() {
             return Ok(());

@@ -2,7 +2,8 @@
 //!
 //! A row keeps its name forever, because its directories are named after it. But a student can look
 //! different in a later run, for example as `Ann Lee` from a roster instead of `leeann` from a
-//! download. We therefore pair by IDs first, and by the row's name only as a last resort.
+//! download. If a student has IDs, we therefore try those first, and the row's name only as a last
+//! resort.
 
 use super::Course;
 use crate::roster::index::{Index, have_different_ids};

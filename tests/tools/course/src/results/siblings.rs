@@ -42,8 +42,8 @@ pub fn choose_dir(output: &mut Output, assignment: Option<&str>, lab: &str) -> R
     Ok(())
 }
 
-/// Returns the results at any depth under `parent`. Skips nested workbooks, which belong to
-/// students.
+/// Returns the results at any depth under `parent`. Doesn't search `target`, `.git` or nested
+/// workbooks, such as students' submissions.
 pub fn find_under(parent: &Path) -> Vec<(PathBuf, Course)> {
     let mut found = Vec::new();
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {

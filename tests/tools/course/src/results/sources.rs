@@ -72,7 +72,8 @@ pub fn write(dir: &Path, files: &Files) -> Result<(), Error> {
     Ok(())
 }
 
-/// Flattens `path` into a file name, or into a hash if some file system would reject that name.
+/// Flattens `path` into a file name. Uses a hash if that name is very long, or has characters that
+/// Windows forbids.
 fn flat_name(path: &Path) -> String {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     let name = parts.join("+");
@@ -84,8 +85,8 @@ fn flat_name(path: &Path) -> String {
     }
 }
 
-/// Returns the sets of students whose `src` is identical, ignoring comments and whitespace. A team
-/// that shares an upload doesn't count.
+/// Returns the sets of students whose Rust code in `src` is identical, ignoring comments and
+/// whitespace. A set is omitted if it's only one team that shares its uploads.
 pub fn find_identical(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Error> {
     let mut by_code: BTreeMap<String, Vec<&Record>> = BTreeMap::new();
     for record in records {

@@ -39,7 +39,8 @@ pub struct Store<'a> {
     dir: &'a Path,
     /// The labels of all uploads that this run has accounted for.
     uploads: BTreeSet<String>,
-    /// The [`Record::code`] of each result that newly earned points in this run.
+    /// The [`Record::code`] of each result that was passed to [`Store::note_counted`] and has a
+    /// grade.
     new_code: BTreeSet<String>,
     is_first_run: bool,
     _lock: Option<File>,
@@ -140,8 +141,9 @@ impl<'a> Store<'a> {
                 .all(|label| self.uploads.contains(label))
     }
 
-    /// Logs the change and archives `stored`, if `new` differs from it, and updates
-    /// [`Record::had_work`]. The caller then writes `new`.
+    /// Logs the change if the [outcome](Record::outcome) differs, and archives `stored` if the
+    /// outcome or the submission's inputs do. Also updates [`Record::had_work`]. The caller then
+    /// writes `new`.
     pub fn prepare_to_replace(
         &mut self,
         stored: Option<&Record>,
@@ -208,8 +210,8 @@ impl<'a> Store<'a> {
             .map_err(Error::file("write", &path))
     }
 
-    /// Returns true if `result` is in the student's history and differs from `stored`, which means
-    /// that a later run replaced it.
+    /// Returns true if `result` has graded work that a later run replaced: it's in the student's
+    /// history, and differs from `stored`.
     pub fn has_replaced(&self, stored: &Record, result: &Record) -> bool {
         // The timings distinguish a result from a regrade of the same files.
         let fingerprint =
@@ -241,7 +243,7 @@ impl<'a> Store<'a> {
         copy_files(&sources::dir(self.dir, student), &to.join("sources"))
     }
 
-    /// Prints whose points have changed since the last summary, and clears that list.
+    /// Prints whose points or status have changed since the last summary, and clears that list.
     pub fn print_changes(&self) -> Result<(), Error> {
         let path = self.dir.join(CHANGES);
         if path.exists() {

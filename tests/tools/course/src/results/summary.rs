@@ -13,7 +13,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 impl Course {
-    /// Ends a run. Returns true if no row needs a look and no gradebook lacks a student's ID.
+    /// Ends a run. Returns true if no row needs a look from the instructor, and no gradebook lacks
+    /// a student's ID.
     pub fn finish(
         &self,
         store: &Store,

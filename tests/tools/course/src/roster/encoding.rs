@@ -9,8 +9,8 @@ const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}
 /// A byte order mark, a zero-width space, DOS's end-of-file marker, and NUL.
 const INVISIBLE: [char; 4] = ['\u{feff}', '\u{200b}', '\u{1a}', '\0'];
 
-/// Returns the text in Unicode's composed form (NFC), with Unix line endings and without invisible
-/// marks. Fails for a binary spreadsheet.
+/// Returns the text in Unicode's composed form (NFC), with Unix line endings and without the
+/// [`INVISIBLE`] characters. Fails for a binary spreadsheet.
 pub fn decode(bytes: &[u8]) -> Result<String, String> {
     let text = match bytes {
         // The signatures of `.xlsx` (a zip archive) and `.xls`.

@@ -195,8 +195,9 @@ impl<'a> Index<'a> {
         (!rows.is_empty()).then(|| Match::new(Evidence::Conflict, &rows | &named))
     }
 
-    /// Returns true if `name` can belong to the student in `row`. It can't if it's exactly another
-    /// student's name.
+    /// Returns true if `name` can belong to the student in `row`. Anything fits if the roster has
+    /// no name for them. Otherwise, an exact match with another student beats a partial match with
+    /// this one.
     fn may_have_name(&self, row: usize, name: &str) -> bool {
         let roster_name = &self.students[row].name;
         let letters = folded(name);

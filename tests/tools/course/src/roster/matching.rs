@@ -1,8 +1,9 @@
 //! Assigns uploads to the students on the roster.
 //!
-//! Nobody gets a silent 0 while there's an upload that may be theirs. For example, if the roster
-//! has two students named Ann Lee, then `ann_lee.zip` gets a row of its own. That row needs a look,
-//! and so does each Ann Lee who has no other upload.
+//! A student shouldn't get a silent 0 if an upload's name suggests that it may be theirs. For
+//! example, if the roster has two students named Ann Lee, then `ann_lee.zip` gets a row of its own
+//! in the results. That row needs a look from the instructor, and so does each Ann Lee who has no
+//! other upload.
 
 use super::Roster;
 use super::index::{Evidence, Index, Match, Rows, have_different_ids};
@@ -59,6 +60,7 @@ pub fn assign_uploads(
             .map(|upload| upload.label.clone())
             .unwrap_or_default();
         let advice = match found.student() {
+            // The sender is one enrolled student.
             Some(row) if !has_namesake => {
                 class[row].identity.fill_in_from(&sender.identity);
                 if is_group_work {
@@ -68,10 +70,12 @@ pub fn assign_uploads(
                 }
                 SAME_GROUP_ADVICE
             }
+            // The sender is a group on the roster.
             None if !has_namesake && found.evidence == Evidence::Group => {
                 add_uploads(&mut class, &found.rows, &sender);
                 ""
             }
+            // The sender is unknown or ambiguous, and gets a separate row.
             _ => {
                 if may_be_group(&sender.identity, &found, has_canvas_ids) {
                     unknown_group_upload.get_or_insert(Suspect {
@@ -91,6 +95,7 @@ pub fn assign_uploads(
         }
     }
 
+    // Flag the students without an upload who may have a share in someone else's.
     for (row, student) in class[..roster.students.len()].iter_mut().enumerate() {
         if !student.has_uploads()
             && let Some(suspect) = suspect_by_group

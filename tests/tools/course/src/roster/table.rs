@@ -27,7 +27,8 @@ pub enum Column {
     Name,
     FirstName,
     LastName,
-    /// Canvas's user ID in an export from Canvas, and the student number anywhere else.
+    /// Canvas's user ID in an export from Canvas. Anywhere else, it stands in for a missing student
+    /// number.
     Id,
     /// Moodle's identifier, such as `Participant 4711`.
     Participant,
@@ -223,7 +224,8 @@ impl Table {
         self.is_canvas = true;
     }
 
-    /// Returns the row's grades and excuses, by column title.
+    /// Returns the row's grades and excuses, by column title. Any number in an unknown column
+    /// counts as a grade.
     fn grades(&self, row: &Row) -> BTreeMap<String, String> {
         let mut grades = BTreeMap::new();
         for ((title, column), cell) in self.titles.iter().zip(&self.columns).zip(&row.cells) {

@@ -86,6 +86,7 @@ fn guess_columns(table: &Table) -> [(Column, Option<usize>); 6] {
     let has_names = 2 * count_distinct(&names) > names.len() && table.titles[1] != "Status";
     let email = (1..width).find(|&i| has_only(i, |cell| cell.contains('@')));
 
+    // We recognize the two times by their parentheses, as in "Last modified (grade)".
     let mut times = (0..width).filter(|&i| table.titles[i].ends_with([')', '）']));
     let graded_at = times.next_back();
     let submitted_at = times.next_back();
@@ -118,7 +119,7 @@ pub(super) fn has_submitted(table: &Table, row: &Row) -> Option<bool> {
     }
 }
 
-/// Returns the word that precedes the number in each cell of `column`, such as `Participant `. IDs
+/// Returns the word that all numbered cells of `column` start with, such as `Participant `. IDs
 /// like `S1001` and `user7` don't count.
 fn participant_word(table: &Table, column: usize) -> Option<String> {
     let may_be_identifier = matches!(

@@ -1,5 +1,5 @@
-//! Streams the files of an untrusted zip, tar or gzip archive to a [`Visitor`], verifying
-//! checksums.
+//! Streams the files of an untrusted zip, tar or gzip archive to a [`Visitor`], verifying the
+//! checksums of the data that it reads.
 //!
 //! We never follow a link, or a path that leads out of the archive. So that such an entry doesn't
 //! vanish silently, the visitor gets a *placeholder* for it: an empty file with a name such as
@@ -15,7 +15,7 @@ use zip::result::ZipError;
 /// The components of a relative path.
 pub type PathParts = Vec<String>;
 
-/// Receives the regular files of an archive.
+/// Receives an archive's regular files and placeholders.
 pub trait Visitor {
     /// Returns true if [`Visitor::file`] should be called for this file.
     fn wants(&mut self, path: &[String]) -> bool;

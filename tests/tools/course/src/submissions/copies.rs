@@ -211,16 +211,18 @@ enum Likeness {
     None,
     /// It has a `lib.rs`, like any library.
     FileName,
-    /// One of its files has the name or the functions of one of the lab's.
+    /// It has another of the lab's file names, or a file that [resembles](Skeleton::may_be_work)
+    /// one of the lab's.
     Code,
-    /// It has the lab's name but none of its files, or the lab's functions among mostly other
-    /// files.
+    /// It has the lab's name but none of its files. Or it has the lab's functions, but among mostly
+    /// other files or under another lab's name.
     Likely,
+    /// It has the lab's name and one of its files, or mostly the lab's files and functions.
     Certain,
 }
 
 fn likeness(root: &[String], work: &Result<Work, String>, skeleton: &Skeleton) -> Likeness {
-    // We keep an unreadable candidate, so that its error makes the row need a look.
+    // We keep an unreadable candidate, so that the instructor sees its error if it would count.
     let Ok(work) = work else {
         return Likeness::Certain;
     };
@@ -336,8 +338,8 @@ fn package_work(
     Ok(work)
 }
 
-/// Fails if a file such as `table (1).rs` has changes that `table.rs` doesn't. The compiler would
-/// ignore it, even though it may be the newer version.
+/// Fails if a file such as `table (1).rs` differs from both the student's and the skeleton's
+/// `table.rs`. The compiler would ignore it, even though it may be the newer version.
 fn check_numbered_duplicates(files: &Files, skeleton: &Skeleton) -> Result<(), String> {
     for (path, bytes) in files {
         let name = path.file_name().unwrap_or_default().to_string_lossy();

@@ -1,8 +1,8 @@
 //! Hashes an upload, so that a later run can recognize it without unpacking it.
 //!
-//! The digest covers every byte that [`tree`] may read, and ignores modification times. It
-//! therefore survives a fresh download or clone, but catches an edit that preserves a file's time
-//! and size.
+//! The digest covers the upload's label and every byte that [`tree`] may read, but not the times of
+//! the files on disk. It therefore survives a fresh download or clone, but catches an edit that
+//! preserves a file's time and size.
 
 use super::skeleton::Skeleton;
 use super::tree::{self, EntryKind};
@@ -11,11 +11,11 @@ use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 use xxhash_rust::xxh3::Xxh3;
 
-/// Returns the digest of the file or directory at `path`, or `None` if any of it is unreadable.
-/// That error is reported later, when [`tree::read`] runs into it.
+/// Returns the digest of the file or directory at `path`, or `None` if any of it is unreadable. If
+/// that part matters, [`tree::read`] reports the error later.
 pub fn compute(path: &Path, label: &str, skeleton: &Skeleton) -> Option<String> {
     let mut hasher = Xxh3::new();
-    // The provided directories determine which files `tree` skips.
+    // `tree` skips the workbook's own directories, such as `tests/sim`, so their list matters too.
     hasher.update(format!("{label:?} {:?}", skeleton.provided_dirs).as_bytes());
 
     if path.is_file() {

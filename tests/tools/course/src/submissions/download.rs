@@ -58,7 +58,7 @@ fn moodle(name: &str) -> Option<Name> {
     })
 }
 
-/// Parses Blackboard's names: `Lab
+/// Parses Blackboard's names, such as `Lab
 /// 1_alee_attempt_2026-03-01-22-29-43_lock.zip`. A receipt has `.txt` directly after the time.
 fn blackboard(name: &str) -> Option<Name> {
     const TIME_LEN: usize = "2026-03-01-22-29-43".len();
@@ -111,6 +111,7 @@ pub fn receipt(text: &str) -> Option<(&str, &str)> {
 fn canvas(name: &str) -> Option<Name> {
     let words: Vec<&str> = name.split('_').collect();
     let is_anonymous = matches!(words[..], ["anon", ..] | ["LATE", "anon", ..]);
+    // Both names may contain `_`, so find the first ID that's followed by a file ID or a page.
     let (id_index, sequence, file_name) = (1..words.len()).find_map(|i| {
         let is_id = is_database_id(words[i]) || (is_anonymous && words[i - 1] == "anon");
         match &words[i + 1..] {

@@ -1,7 +1,8 @@
 //! Keeps track of submitted files that we don't compile.
 //!
-//! If such a file may hold part of the student's work, the row needs a look. For example, a student
-//! might put their solution in `table.txt`, or in a `src/table_final.rs` that no `mod` declares.
+//! If such a file may hold part of the student's work, we raise a *doubt*, which leaves the grade
+//! to the instructor. For example, a student might put their solution in `table.txt`, or in a
+//! `src/table_final.rs` that no `mod` declares.
 
 use super::order::Position;
 use super::skeleton::{Skeleton, Work, is_same_text};
@@ -16,7 +17,7 @@ const PROGRAM_NAMES: [&str; 6] = [
     "main.rs", "build.rs", "mine.rs", "bin", "examples", "benches",
 ];
 
-/// A file that isn't part of any copy, or that we didn't read.
+/// A submitted file or directory that we don't compile, whether or not we read it.
 pub struct LeftOut {
     pub name: String,
     pub position: Position,
@@ -24,11 +25,13 @@ pub struct LeftOut {
 }
 
 pub enum Kind {
-    /// Rust code that we can't place in the lab, with its contents if we have them.
+    /// Rust code that we can't place in the lab. The contents are `None` for a whole directory, or
+    /// for a file that's too large to read.
     Source(Option<Vec<u8>>),
     /// A file that may be meant as this file of the lab, like `table.txt` for `src/table.rs`.
     InPlaceOf(PathBuf),
-    /// An archive or a link that we didn't read, with the reason.
+    /// Something that we didn't read, with the reason: an unreadable inner archive, a link, or a
+    /// path that leads out of its archive.
     Unread(String),
 }
 
@@ -55,8 +58,8 @@ impl LeftOut {
     }
 }
 
-/// Returns true if a Rust file is a separate program, such as a build script, without any of the
-/// lab's code.
+/// Returns true if a Rust file looks like a separate program, such as a build script, and has too
+/// few of the lab's functions to [pass for one of its files](Skeleton::may_be_work).
 pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> bool {
     let is_program = path
         .iter()
@@ -65,7 +68,8 @@ pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> boo
     is_program && !skeleton.may_be_work(bytes)
 }
 
-/// Returns a doubt if `work` has new Rust code in `src` that the compiler would never read.
+/// Returns a doubt if `work` has Rust files in `src` that no other file declares. Separate programs
+/// and duplicates of the lab's files don't count.
 pub fn undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
     let is_left_out = |path: &Path, bytes: &[u8]| {
         let parts: Vec<String> = path

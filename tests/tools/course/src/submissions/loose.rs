@@ -90,8 +90,8 @@ pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec
             .max_by_key(|dir| dir.len());
         let known = locate(parent(file), &name(file), skeleton);
         let (root, path) = match (lib_dir, known) {
-            // A file of the lab goes back into its module's directory, unless another file is
-            // already there.
+            // A file of the lab goes back to its path in the skeleton, unless that's in a
+            // subdirectory of `src` and another file is already there.
             (Some(root), Some((known_root, path))) if known_root == *root => {
                 let is_at_path = |other: &&SourceFile| {
                     let relative = other.path.strip_prefix(*root).unwrap_or_default();
@@ -157,9 +157,9 @@ fn locate<'f>(
 
 /// Builds a copy from files and their paths in the lab.
 ///
-/// If two files compete for a path, an edited one beats an unchanged one, and then the higher
-/// counter wins. It's an error if either has no counter, because the student may have renamed
-/// either file.
+/// If two different files compete for a path, an edited one beats an unchanged one, and then the
+/// higher counter wins. It's an error if the counters are equal, or if one is missing, because the
+/// student may have renamed either file.
 fn assemble(files: Vec<(PathBuf, &SourceFile)>, skeleton: &Skeleton) -> Result<Work, String> {
     let mut chosen: BTreeMap<PathBuf, (&str, Vec<u8>)> = BTreeMap::new();
     for (path, file) in files {

@@ -1,8 +1,9 @@
 //! Decides which of two copies of the lab is newer, if we can tell.
 //!
-//! Between uploads, we only trust a course system's numbers. Within one upload, the student's own
-//! names can decide: `v2` comes before `v10`, but `draft` and `final` have no order. We ignore
-//! modification times, because downloading, unpacking and copying change them.
+//! Between uploads, we need a [`Sequence`] number from a course system or from `--names`. Within
+//! one upload, the student's own names can decide: `v2` comes before `v10`, but `draft` and `final`
+//! have no order. We ignore modification times, because downloading, unpacking and copying change
+//! them.
 
 use super::{Sequence, archive};
 use std::cmp::Ordering;
@@ -53,6 +54,7 @@ impl Position {
                 compare_names(&self.upload, &other.upload).filter(|order| *order == a.cmp(&b))
             }
             _ if self.download != other.download || self.upload != other.upload => None,
+            // Within one upload, the first path component that differs decides.
             _ => {
                 let (a, b) = self.path.iter().zip(&other.path).find(|(a, b)| a != b)?;
                 compare_names(a, b)

@@ -1,8 +1,9 @@
 //! Decides which of a student's copies of the lab to grade.
 //!
-//! Copies that are unchanged from the handout never count. Among the others, we pick the newest, or
-//! all of them with `--tries best`. The row needs a look if we can't tell which is newest, as with
-//! `lock` and `lock-final`, or if our choice may miss some of the student's work.
+//! We set aside the copies that are clearly still the starter code. Among the others, we pick the
+//! newest, or all of them with `--tries best`. We raise a *doubt*, which leaves the grade to the
+//! instructor, if we need the newest and can't tell which it is, as with `lock` and `lock-final`.
+//! The same goes if our choice may miss some of the student's work.
 
 use super::Student;
 use super::copies::{self, Found, LabCopy};
@@ -173,8 +174,8 @@ fn doubts_about(
     doubts
 }
 
-/// Adds a `mine.rs` that was submitted on its own to every other copy, unless one of them has its
-/// own tests.
+/// If exactly one copy is a lone `mine.rs`, merges it into all the others, unless one of them has
+/// its own tests.
 fn attach_own_tests(copies: &mut Vec<LabCopy>, skeleton: &Skeleton) {
     let own_tests = PathBuf::from(OWN_TESTS);
     let (tests_only, tries): (Vec<_>, Vec<_>) = copies

@@ -17,7 +17,8 @@ use std::path::{Path, PathBuf};
 /// The file in which students write their own tests.
 pub const OWN_TESTS: &str = "tests/mine.rs";
 
-/// Every subdirectory of these counts as provided code, except for the lab's own in `labs`.
+/// The workbook's subdirectories of these are *provided*: they come from us, so we ignore them in a
+/// submission. The exception is `labs/LAB`.
 const TOP_DIRS: [&str; 4] = ["tests", "labs", "solutions", "book"];
 
 /// Provided directories that a submission can have even if the grader's workbook doesn't: those of
@@ -36,7 +37,7 @@ pub struct Skeleton {
     /// The starter files, by their path in `labs/LAB`.
     pub files: Files,
     other_labs: Vec<String>,
-    /// The workbook's directories that can't hold work on this lab, such as `tests/sim`.
+    /// The workbook's directories in which we don't look for work on this lab, such as `tests/sim`.
     pub provided_dirs: BTreeSet<String>,
     /// The names of the functions in each file.
     functions: BTreeMap<PathBuf, BTreeSet<String>>,
@@ -47,9 +48,9 @@ pub struct Skeleton {
 /// One copy of the lab, with any files that the student didn't submit taken from the skeleton.
 pub struct Work {
     pub files: Files,
-    /// The files that come from the student.
+    /// The files that the student submitted as part of this copy.
     pub handed_in: BTreeSet<PathBuf>,
-    /// Why the row needs a look if this copy counts.
+    /// Why the instructor has to check the result if this copy counts.
     pub doubts: Vec<String>,
 }
 
@@ -115,7 +116,7 @@ impl Skeleton {
     }
 
     /// Returns the file that a misnamed one may be meant as, such as `src/table.rs` for `Table.txt`
-    /// or `table.rs.bak`. Only files that students are supposed to edit qualify.
+    /// or `table.rs.bak`. Only [`OWN_TESTS`] and the starter files with a `todo!` qualify.
     pub fn intended_file(&self, name: &str) -> Option<&PathBuf> {
         let name = name.to_lowercase();
         let (stem, extension) = name.split_once('.').unwrap_or((&name, ""));

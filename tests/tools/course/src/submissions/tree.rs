@@ -39,7 +39,7 @@ pub struct SourceFile {
 #[derive(Default)]
 pub struct Tree {
     pub sources: Vec<SourceFile>,
-    /// The archives and directories that we couldn't read, with the reason.
+    /// The inner archives that we couldn't read, or the upload itself, with the reason.
     pub unreadable: Vec<(PathParts, String)>,
     /// The files that we can't use, even though they may be part of the lab.
     pub left_out: Vec<(PathParts, Kind)>,
@@ -49,7 +49,7 @@ pub struct Tree {
     pub others: Vec<PathParts>,
 }
 
-/// Returns true if the file is hidden, or is in a directory that a tool created.
+/// Returns true if any part of `path` is hidden, or is a [`GENERATED`] directory outside `src`.
 pub fn is_generated(path: &[String]) -> bool {
     let mut outside_src = path.iter().take_while(|part| *part != "src");
     path.iter().any(|part| part.starts_with('.'))
@@ -80,7 +80,8 @@ pub enum EntryKind {
     Link,
 }
 
-/// Lists everything under `root` that isn't generated, sorted by path.
+/// Lists the files, links and provided directories under `root` that aren't generated, sorted by
+/// path.
 pub fn entries(root: &Path, skeleton: &Skeleton) -> Result<Vec<Entry>, String> {
     let mut entries = Vec::new();
     let mut pending = vec![(root.to_path_buf(), PathParts::new())];
@@ -215,7 +216,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Reads the files of an archive. If it turns out to be damaged, we discard all of its sources.
+    /// Reads the files of an archive. If it turns out to be damaged or over a limit, we discard all
+    /// of its sources.
     fn read_archive(&mut self, content: impl Read + Seek, name: &str, path: PathParts) {
         let problem_count = |tree: &Tree| tree.unreadable.len() + tree.left_out.len();
         let problems_before = problem_count(&self.tree);
@@ -301,7 +303,8 @@ impl Reader<'_> {
     }
 }
 
-/// Returns true for Rust files, and for other files in `src`, which the code may include.
+/// Returns true for Rust files, and for anything in `src` but archives, because the code may
+/// include it.
 fn is_source(path: &[String]) -> bool {
     path.split_last().is_some_and(|(name, dirs)| {
         let is_in_src = dirs.iter().any(|dir| dir == "src");
@@ -310,6 +313,8 @@ fn is_source(path: &[String]) -> bool {
 }
 
 impl Visitor for Reader<'_> {
+    /// Accepts source files and possible archives. Also records the other files, unless they're
+    /// generated.
     fn wants(&mut self, path: &[String]) -> bool {
         if is_generated(path) {
             return false;
