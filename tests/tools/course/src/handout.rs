@@ -197,7 +197,7 @@ impl Handout<'_> {
             .iter()
             .filter(|lab| self.labs.contains(&lab.name))
             .collect();
-        let readme = readme::text(&self.dest, &labs, &self.assignments);
+        let readme = readme::render(&self.dest, &labs, &self.assignments);
         write_text(&self.dest.join("README.md"), &readme)
     }
 
@@ -420,7 +420,7 @@ fn without_diff(page: &str) -> String {
     };
     let removed = markdown::collapsed_sections(&page)
         .into_iter()
-        .find(|fold| fold.contains(&diff.range.start))
+        .find(|section| section.contains(&diff.range.start))
         .unwrap_or(diff.range);
     format!(
         "{}{}",

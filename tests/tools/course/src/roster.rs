@@ -309,13 +309,13 @@ mod tests {
     }
 
     #[test]
-    fn a_student_can_have_the_name_of_a_row_of_sums() {
+    fn a_student_named_sum_is_not_mistaken_for_a_total() {
         let text = "Last name,First name,ID\nSum,Mei,7\nSum,,1\n";
         assert_eq!(students(text.as_bytes()), ["Mei Sum 7"]);
     }
 
     #[test]
-    fn what_cannot_be_read_is_refused_with_its_cause() {
+    fn an_invalid_roster_is_rejected_with_the_reason() {
         for (text, cause) in [
             ("Ann Lee,42\n", "no header row says which columns"),
             ("Name,ID\n", "no students"),

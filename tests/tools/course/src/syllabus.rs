@@ -218,7 +218,7 @@ mod tests {
     use crate::handout::references_of;
 
     #[test]
-    fn the_books_plan_has_the_shipped_assignments_and_their_limits_for_extensions() {
+    fn the_teaching_plan_matches_the_default_course_file() {
         let workbook =
             Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap();
         // A handout has neither the plan nor all labs.

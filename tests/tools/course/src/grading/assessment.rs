@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_machine_decides_nothing_for_good() {
+    fn a_possible_machine_fault_needs_a_look_and_is_regraded() {
         let late = "not done after 10 s";
         let busy = format!("{late}; or the machine was too busy (8 for 2)");
         for (verdict, message, status) in [

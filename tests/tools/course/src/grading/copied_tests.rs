@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn the_examples_and_the_tests_of_earlier_learners_are_no_copies() {
+    fn examples_and_independently_written_tests_are_not_flagged() {
         for lab in ["lock", "raft", "cache", "hash-ring"] {
             let first = read(&format!("tests/graded/{lab}/mine.rs"));
             let written = read(&format!("tests/proofs/scripts/install/{lab}.rs"));

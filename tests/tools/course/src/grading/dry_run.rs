@@ -32,7 +32,7 @@ pub fn print(
                 print_escaped(&format!(
                     "{}: would remove the row ({})\n",
                     row.name,
-                    stored.outcome()
+                    stored.describe_outcome()
                 ));
                 course.students.retain(|name| *name != row.name);
             }
@@ -104,7 +104,7 @@ fn predict(
     store: &Store,
     student: &Student,
 ) -> (Record, Vec<String>) {
-    let (stored, reason) = match plan.step(course, store, student) {
+    let (stored, reason) = match plan.decide(course, store, student) {
         Step::Keep(stored, reason) => (stored, reason),
         Step::Reuse(stored) => (stored, "as before"),
         Step::Write {
@@ -124,12 +124,14 @@ fn predict(
             let (mut record, mut lines) = predict_new(&course.lab, selection);
             record.student.clone_from(&student.name);
             record.uploads = arrival.uploads;
-            lines.extend(stored.map(|stored| format!("would replace: {}", stored.outcome())));
+            lines.extend(
+                stored.map(|stored| format!("would replace: {}", stored.describe_outcome())),
+            );
             return (record, lines);
         }
     };
 
-    let line = format!("would keep \"{}\" ({reason})", stored.outcome());
+    let line = format!("would keep \"{}\" ({reason})", stored.describe_outcome());
     (stored, vec![line])
 }
 

@@ -182,7 +182,7 @@ impl<'a> Grader<'a> {
                 "the reference could not be graded: {}",
                 log::last_line(&output.log)
             )),
-            Some(report) => reference::failure(report, self.lab),
+            Some(report) => reference::describe_failure(report, self.lab),
         };
         if let Some(reason) = failure {
             return Err(Error::Environment(format!(

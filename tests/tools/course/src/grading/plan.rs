@@ -40,7 +40,7 @@ pub enum Step {
 impl Plan<'_> {
     /// Decides what to do with the student's row, and updates [`Course::kept`] and
     /// [`Course::handed_in`] to match.
-    pub fn step(&self, course: &mut Course, store: &Store, student: &Student) -> Step {
+    pub fn decide(&self, course: &mut Course, store: &Store, student: &Student) -> Step {
         course.kept.remove(&student.name);
         let stored = match Record::read(&self.options.output.dir, &student.name) {
             Ok(old) if self.has_same_uploads(course, student, &old) => return Step::Reuse(old),

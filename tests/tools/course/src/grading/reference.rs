@@ -42,7 +42,7 @@ pub fn check_workbook(workbook: &Workbook, options: &Grade) -> Result<(), Error>
 }
 
 /// Describes the first graded test that didn't pass in the reference's `report`, if there is one.
-pub fn failure(report: &Report, lab: &Lab) -> Option<String> {
+pub fn describe_failure(report: &Report, lab: &Lab) -> Option<String> {
     let (stage, test) = report
         .labs
         .iter()

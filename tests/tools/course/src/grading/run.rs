@@ -110,7 +110,7 @@ impl<'a> Run<'a> {
 
     /// Keeps or replaces the student's result. Returns its progress line.
     fn update_row(&mut self, student: &Student) -> Result<String, Error> {
-        match self.plan.step(&mut self.course, &self.store, student) {
+        match self.plan.decide(&mut self.course, &self.store, student) {
             Step::Reuse(stored) => self.reuse(stored),
             Step::Keep(stored, reason) => {
                 let line = format!("{} (kept: {reason})", progress_line(&stored));

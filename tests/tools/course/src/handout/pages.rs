@@ -51,7 +51,7 @@ fn remove_dead_references(page: &Path, dest: &Path) -> Result<(), Error> {
         included.is_ok_and(|text| text.lines().count() >= line)
     };
 
-    let adapted = without_empty_folds(&text, &has_line);
+    let adapted = without_empty_sections(&text, &has_line);
     let adapted = without_dead_links(&adapted, &|target| dir.join(target).exists());
     if adapted != text {
         write_text(page, &adapted)?;
@@ -85,7 +85,7 @@ pub fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
 }
 
 /// Removes each `<details>` element that includes missing lines, such as a bug's diff.
-fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> String {
+fn without_empty_sections(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> String {
     // An include has the form `PATH:FIRST_LINE:LAST_LINE`.
     let shows_nothing = |include: &str| {
         let mut parts = include.split(':');
@@ -94,13 +94,17 @@ fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> St
         first.is_some_and(|line| !has_line(path, line))
     };
 
-    let mut folds = markdown::collapsed_sections(text);
-    folds.retain(|fold| includes(&text[fold.clone()]).into_iter().any(shows_nothing));
+    let mut sections = markdown::collapsed_sections(text);
+    sections.retain(|section| {
+        includes(&text[section.clone()])
+            .into_iter()
+            .any(shows_nothing)
+    });
     // Remove the blank lines after each element too.
-    for fold in &mut folds {
-        fold.end = text.len() - text[fold.end..].trim_start_matches('\n').len();
+    for section in &mut sections {
+        section.end = text.len() - text[section.end..].trim_start_matches('\n').len();
     }
-    markdown::apply_edits(text, folds.into_iter().map(|fold| (fold, "")))
+    markdown::apply_edits(text, sections.into_iter().map(|section| (section, "")))
 }
 
 /// Turns each link to a missing page into plain text, and each directive with a missing file into a
@@ -124,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_to_a_missing_page_becomes_its_words() {
+    fn a_link_to_a_missing_page_becomes_plain_text() {
         let text =
             "[one](a.md), [the `x[1]` of\ntwo](../b.md#two) and [three](https://c.org/d.md).";
         assert_eq!(
@@ -134,18 +138,18 @@ mod tests {
     }
 
     #[test]
-    fn a_fold_of_missing_lines_goes() {
+    fn a_section_that_includes_missing_lines_is_removed() {
         let text = "{{#include a.md:1:7}}\n\n<details>Lines\n\n{{#include a.md:8:}}\n\n\
                     </details>\n\n<details>More</details>\n";
         assert_eq!(
-            without_empty_folds(text, &|_, line| line <= 7),
+            without_empty_sections(text, &|_, line| line <= 7),
             "{{#include a.md:1:7}}\n\n<details>More</details>\n"
         );
-        assert_eq!(without_empty_folds(text, &|_, _| true), text);
+        assert_eq!(without_empty_sections(text, &|_, _| true), text);
     }
 
     #[test]
-    fn a_page_names_what_it_shows() {
+    fn includes_and_traces_count_as_used_files() {
         let text = "{{#include ../a/b.rs:part}}\n<figure data-trace=\"lock/hello\">";
         assert_eq!(
             files_used_by(Path::new("book/src/page.md"), text),
@@ -154,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn links_of_every_form_and_directives_need_their_file() {
+    fn dead_reference_links_and_directives_are_replaced() {
         let stays = "`[a](b.md)` [c](my%20file.md)\n\n[r]: b.md\n";
         let text = format!(
             "{{{{#signature b.rs 1.1}}}}\n[*one*][r], [r], [r][] [two](<b.md> \"B\") {stays}"

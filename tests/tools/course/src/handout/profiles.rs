@@ -38,7 +38,7 @@ mod tests {
     use lab_core::workbook::generated;
 
     #[test]
-    fn settings_go_with_the_last_package_that_needs_the_crate() {
+    fn overrides_for_unused_crates_are_removed() {
         let dir = PrivateDir::new().unwrap();
         let root = dir.join("handout");
         for (name, dependency) in [

@@ -7,7 +7,7 @@ use std::path::Path;
 
 /// Returns the README for the handout at `root`. Its examples use the lab that's due, or else the
 /// first of `labs`.
-pub fn text(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
+pub fn render(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
     let due = assignments.due.as_ref();
     let lab_name = match due {
         Some(due) => &due.lab,

@@ -24,7 +24,7 @@ pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<
         let text = read_text(&page)?;
         let mut changed = without_reference_commands(&without_marked(&text, REFERENCE, ""));
         if !keeps_designs {
-            changed = without_solution_folds(&without_marked(&changed, DESIGN, LEFT_OUT));
+            changed = without_solution_sections(&without_marked(&changed, DESIGN, LEFT_OUT));
         }
         changed = with_absent_labs_note(&changed, absent_labs);
         if changed != text {
@@ -56,10 +56,10 @@ fn without_marked(page: &str, name: &str, note: &str) -> String {
     markdown::apply_edits(page, edits)
 }
 
-fn without_solution_folds(page: &str) -> String {
+fn without_solution_sections(page: &str) -> String {
     markdown::apply_edits(
         page,
-        marks::solution_sections(page).map(|fold| (fold, LEFT_OUT)),
+        marks::solution_sections(page).map(|section| (section, LEFT_OUT)),
     )
 }
 
@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_marker_takes_words_paragraphs_or_the_rest_of_the_page() {
+    fn inline_block_and_unclosed_markers_remove_their_text() {
         let page = "A<!-- x --> b<!-- /x -->.\r\n\r\n<!-- x -->\r\nC\r\n<!-- /x -->\r\n\r\nD\n\n\
                     <!-- x -->\nE\n";
         assert_eq!(
@@ -115,21 +115,24 @@ mod tests {
     }
 
     #[test]
-    fn a_library_is_not_taken_for_the_lab_of_its_name() {
+    fn a_library_is_not_mistaken_for_a_lab_with_the_same_name() {
         let page = "# A\n`cargo lab new-system ../b --with raft`";
         assert_eq!(with_absent_labs_note(page, &["raft"]), page);
     }
 
     #[test]
-    fn a_fold_goes_by_its_summary() {
+    fn a_solution_section_is_recognized_by_its_summary() {
         let stays = "<details><summary>Is your solution fair?</summary>Our solution</details>";
         let page = format!("{stays}<details><summary>Our solution, too</summary>A map.</details>");
-        assert_eq!(without_solution_folds(&page), format!("{stays}{LEFT_OUT}"));
+        assert_eq!(
+            without_solution_sections(&page),
+            format!("{stays}{LEFT_OUT}")
+        );
     }
 
     #[test]
-    fn a_fold_goes_whole_however_it_is_written() {
-        for fold in [
+    fn a_solution_section_is_removed_despite_unusual_markup() {
+        for section in [
             "<details class=\"answer\"><summary>Our solution</summary>A</details>",
             "<DETAILS\r\n open>\r\n<Summary>Our\r\n <b>solution</b></Summary>A</DETAILS >",
             "<details><summary>Our solution</summary><details>\
@@ -142,13 +145,13 @@ mod tests {
                 "<details><summary>Hint</summary>\n\n@\n\n</details>",
             ] {
                 assert_eq!(
-                    without_solution_folds(&around.replace('@', fold)),
+                    without_solution_sections(&around.replace('@', section)),
                     around.replace('@', LEFT_OUT)
                 );
             }
         }
         assert_eq!(
-            without_solution_folds("<details><summary>Our solution</summary>\n\nA"),
+            without_solution_sections("<details><summary>Our solution</summary>\n\nA"),
             LEFT_OUT
         );
     }

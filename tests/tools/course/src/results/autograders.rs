@@ -11,7 +11,7 @@ use lab_core::workbook::verdict::{TestResult, Verdict};
 use serde_json::{Value, json};
 
 /// Returns Gradescope's `results.json`, with an entry for each test.
-pub fn gradescope(record: &Record) -> String {
+pub fn render_gradescope(record: &Record) -> String {
     if record.needs_a_look() {
         // The format requires a score, so we report 0 and explain that it isn't a grade.
         return json!({
@@ -66,7 +66,7 @@ fn failure_text(test: &TestResult) -> String {
 
 /// Returns Classroom 50's `result.json`. The platform only accepts whole points, so there's an
 /// entry for each stage instead of each test.
-pub fn classroom50(record: &Record) -> String {
+pub fn render_classroom50(record: &Record) -> String {
     let round_down = |points: Points| score(points) as u64;
     let tests: Vec<Value> = record
         .stages

@@ -12,7 +12,7 @@ const MAX_TESTS_PER_STAGE: usize = 5;
 
 /// Returns the text for the end of a run, with the most often failed tests of each stage first.
 /// It's empty if there are no such tests.
-pub fn summary(course: &Course, records: &[Record]) -> String {
+pub fn summarize(course: &Course, records: &[Record]) -> String {
     let graded: Vec<&Record> = records
         .iter()
         .filter(|record| record.status == Status::Graded && record.report.is_some())

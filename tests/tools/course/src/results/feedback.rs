@@ -26,12 +26,12 @@ li { margin: .5rem 0; }
 /// Longer messages and notes are truncated.
 const MAX_MESSAGE_CHARS: usize = 1_500;
 
-pub fn page(record: &Record) -> String {
+pub fn render_page(record: &Record) -> String {
     let mut page = String::from(HEAD);
     let title = format!("{}: {}", record.lab, record.student);
     // Writing to a String does not fail.
     let _ = write!(page, "<title>{0}</title>\n<h1>{0}</h1>\n", escape(&title));
-    page.push_str(&summary(record));
+    page.push_str(&render_summary(record));
     if record.status != Status::DoesNotCompile {
         for result in record.stage_results() {
             write_stage(&mut page, record, result);
@@ -42,7 +42,7 @@ pub fn page(record: &Record) -> String {
 }
 
 /// Renders the opening paragraphs, which give the points or explain why there are none.
-fn summary(record: &Record) -> String {
+fn render_summary(record: &Record) -> String {
     let block = |text: &str| match text {
         "" => String::new(),
         _ => format!(
@@ -214,10 +214,10 @@ pub fn score(points: Points) -> f64 {
     points.to_string().parse().unwrap_or_default()
 }
 
-/// Renders the [`page`] as plain text, by dropping the tags and everything before the heading.
-pub fn text(record: &Record) -> String {
+/// Renders the page as plain text, by dropping the tags and everything before the heading.
+pub fn render_text(record: &Record) -> String {
     // Put each preformatted block on lines of its own.
-    let page = page(record).replace("pre>", "pre>\n");
+    let page = render_page(record).replace("pre>", "pre>\n");
     page.split('<')
         .skip_while(|chunk| !chunk.starts_with("h1>"))
         .filter_map(|chunk| Some(chunk.split_once('>')?.1))

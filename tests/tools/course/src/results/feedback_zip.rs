@@ -19,7 +19,7 @@ use std::path::Path;
 use zip::write::{SimpleFileOptions, ZipWriter};
 
 const PAGE: &str = "feedback.html";
-/// The file types that [`content`] can put feedback into for Canvas.
+/// The file types that [`render_file`] can put feedback into for Canvas.
 const EXTENSIONS: [&str; 5] = [".zip", ".gz", ".tgz", ".rs", ".txt"];
 
 /// Writes the zip file for `kind`, which is Canvas or Moodle. It covers the students who submitted
@@ -43,7 +43,7 @@ pub fn write(
             _ => identity.and_then(|identity| moodle_name(record, identity)),
         };
         if let Some(name) = name.filter(|_| !record.needs_a_look()) {
-            let bytes = content(&name, record).map_err(Error::file("write", &path))?;
+            let bytes = render_file(&name, record).map_err(Error::file("write", &path))?;
             files.insert(name, bytes);
         } else {
             left_out.push(&record.student);
@@ -110,8 +110,8 @@ fn moodle_name(record: &Record, student: &Identity) -> Option<String> {
 
 /// Renders the feedback in the format that the extension of `name` calls for, because Canvas shows
 /// it under that name.
-fn content(name: &str, record: &Record) -> io::Result<Vec<u8>> {
-    let page = feedback::page(record).into_bytes();
+fn render_file(name: &str, record: &Record) -> io::Result<Vec<u8>> {
+    let page = feedback::render_page(record).into_bytes();
     match name.to_lowercase().rsplit('.').next() {
         Some("html") => Ok(page),
         Some("zip") => zip([(PAGE.to_string(), page)].into()),
@@ -123,7 +123,7 @@ fn content(name: &str, record: &Record) -> io::Result<Vec<u8>> {
             archive.append_data(&mut header, PAGE, &page[..])?;
             archive.into_inner()?.finish()
         }
-        _ => Ok(feedback::text(record).into_bytes()),
+        _ => Ok(feedback::render_text(record).into_bytes()),
     }
 }
 

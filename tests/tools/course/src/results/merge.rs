@@ -453,7 +453,10 @@ fn import_result(
             new.note = REASSIGNED.into();
             is_edited = true;
         } else if let Some(reason) = store.reason_to_keep(stored, &arrival).or(replaced) {
-            print_escaped(&format!("{row}  {} (kept: {reason})\n", stored.outcome()));
+            print_escaped(&format!(
+                "{row}  {} (kept: {reason})\n",
+                stored.describe_outcome()
+            ));
             stored.write_reports(output)?;
             return Ok(false);
         }

@@ -218,7 +218,7 @@ impl Record {
     }
 
     /// Describes the result in a few words, such as "25 of 30 points" or "does not compile".
-    pub fn outcome(&self) -> String {
+    pub fn describe_outcome(&self) -> String {
         match self.status {
             _ if self.has_open_doubt() => Status::NeedsALook.label().to_string(),
             Status::Graded => format!("{} of {} points", self.points, self.max),
@@ -278,7 +278,7 @@ impl Record {
     /// the student as done.
     pub fn write_files(&self, output: &Output) -> Result<(), Error> {
         let dir = dir(&output.dir, &self.student);
-        write_in(&dir, "feedback.html", &feedback::page(self))?;
+        write_in(&dir, "feedback.html", &feedback::render_page(self))?;
 
         let junit_xml = match &self.report {
             Some(report) if !self.needs_a_look() => junit::student_report(report, &self.student),
@@ -305,14 +305,14 @@ impl Record {
         for kind in &output.reports {
             match kind {
                 ReportKind::Gradescope => {
-                    write_in(&dir, GRADESCOPE, &autograders::gradescope(self))?
+                    write_in(&dir, GRADESCOPE, &autograders::render_gradescope(self))?
                 }
                 // Its format can't express a result without a score.
                 ReportKind::Classroom50 if self.needs_a_look() => {
                     remove_if_exists(&dir.join(CLASSROOM50))?
                 }
                 ReportKind::Classroom50 => {
-                    write_in(&dir, CLASSROOM50, &autograders::classroom50(self))?
+                    write_in(&dir, CLASSROOM50, &autograders::render_classroom50(self))?
                 }
                 ReportKind::Canvas | ReportKind::Moodle => {}
             }
@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn a_try_that_the_machine_has_spoilt_stays_open_beside_a_better_one() {
+    fn a_machine_fault_in_the_worse_try_still_forces_a_regrade() {
         let mut good = record();
         good.status = Status::Graded;
         good.points = Points::from_thousandths(1_000);
@@ -490,7 +490,7 @@ mod tests {
     }
 
     #[test]
-    fn each_student_has_a_folder_of_their_own() {
+    fn unusual_names_get_safe_and_distinct_directories() {
         let name = |student: &str| {
             let path = dir(Path::new("r"), student);
             assert_eq!(path.parent(), Some(Path::new("r/students")), "{student}");

@@ -141,9 +141,9 @@ impl<'a> Store<'a> {
                 .all(|label| self.uploads.contains(label))
     }
 
-    /// Logs the change if the [outcome](Record::outcome) differs, and archives `stored` if the
-    /// outcome or the submission's inputs do. Also updates [`Record::had_work`]. The caller then
-    /// writes `new`.
+    /// Logs the change if the [outcome](Record::describe_outcome) differs, and archives `stored` if
+    /// the outcome or the submission's inputs do. Also updates [`Record::had_work`]. The caller
+    /// then writes `new`.
     pub fn prepare_to_replace(
         &mut self,
         stored: Option<&Record>,
@@ -151,10 +151,10 @@ impl<'a> Store<'a> {
     ) -> Result<(), Error> {
         new.had_work |= new.needs_a_look() && stored.is_some_and(Record::has_work);
 
-        let before = stored.map_or("no result".into(), Record::outcome);
-        let has_changed = before != new.outcome();
+        let before = stored.map_or("no result".into(), Record::describe_outcome);
+        let has_changed = before != new.describe_outcome();
         if has_changed {
-            self.log_change(&new.student, &before, &new.outcome())?;
+            self.log_change(&new.student, &before, &new.describe_outcome())?;
         }
         let has_new_inputs =
             stored.is_some_and(|old| old.inputs != new.inputs && !old.uploads.is_empty());
@@ -186,7 +186,7 @@ impl<'a> Store<'a> {
     pub fn remove(&mut self, course: &mut Course, stored: &Record) -> Result<(), Error> {
         let student = &stored.student;
         self.archive(student)?;
-        self.log_change(student, &stored.outcome(), "no row")?;
+        self.log_change(student, &stored.describe_outcome(), "no row")?;
         self.uploads.extend(stored.uploads.iter().cloned());
         course.identities.remove(student);
         course.students.retain(|name| name != student);

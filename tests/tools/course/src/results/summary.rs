@@ -39,10 +39,10 @@ impl Course {
             record.note = note;
         }
 
-        print_escaped(&failures::summary(self, &records));
+        print_escaped(&failures::summarize(self, &records));
         style::put(&format!(
             "{}\nthe table: {}\n",
-            totals(&records),
+            describe_totals(&records),
             output.dir.join("course.csv").display()
         ));
 
@@ -55,7 +55,7 @@ impl Course {
     pub fn write_table(&self, results: &Path, records: &[Record]) -> Result<(), Error> {
         durable::replace(
             &results.join("course.csv"),
-            table::csv(records, &self.identities).as_bytes(),
+            table::render(records, &self.identities).as_bytes(),
         )
     }
 
@@ -70,10 +70,10 @@ impl Course {
         let mut doubts = self.doubts(records);
         for (i, record) in records.iter_mut().enumerate() {
             let doubt = doubts.remove(&i);
-            let before = record.outcome();
+            let before = record.describe_outcome();
             if record.set_doubt(doubt.as_deref()) {
-                if record.outcome() != before {
-                    store.log_change(&record.student, &before, &record.outcome())?;
+                if record.describe_outcome() != before {
+                    store.log_change(&record.student, &before, &record.describe_outcome())?;
                 }
                 record.write_files(output)?;
             }
@@ -174,7 +174,7 @@ fn note_identical(records: &mut [Record], identical: &[Vec<String>]) {
 }
 
 /// Returns a line that says how many students have each status.
-fn totals(records: &[Record]) -> String {
+fn describe_totals(records: &[Record]) -> String {
     let statuses = [
         Status::Graded,
         Status::DoesNotCompile,

@@ -32,7 +32,7 @@ const ID_COLUMNS: [(&str, Field); 6] = [
 ];
 
 /// Renders the table. It starts with a byte order mark, so that spreadsheets read it as UTF-8.
-pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> String {
+pub fn render(records: &[Record], identities: &BTreeMap<String, Identity>) -> String {
     let stages: BTreeSet<u32> = records
         .iter()
         .flat_map(|record| &record.stages)

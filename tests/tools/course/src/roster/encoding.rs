@@ -18,23 +18,23 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
             return Err("it is in a spreadsheet format: save it as CSV".into());
         }
         // UTF-16 starts with a byte order mark, or with a character that has one zero byte.
-        [0xff, 0xfe, ..] | [1..=255, 0, ..] => utf16(bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=255, ..] => utf16(bytes, u16::from_be_bytes),
-        _ => utf8_or_windows(bytes),
+        [0xff, 0xfe, ..] | [1..=255, 0, ..] => decode_utf16(bytes, u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..=255, ..] => decode_utf16(bytes, u16::from_be_bytes),
+        _ => decode_utf8_or_windows(bytes),
     };
 
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     Ok(text.replace(INVISIBLE, "").nfc().collect())
 }
 
-fn utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
+fn decode_utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
     let (pairs, _odd_byte) = bytes.as_chunks();
     let units: Vec<u16> = pairs.iter().copied().map(to_code_unit).collect();
     String::from_utf16_lossy(&units)
 }
 
 /// Decodes UTF-8, and falls back on Windows-1252 for each invalid byte.
-fn utf8_or_windows(bytes: &[u8]) -> String {
+fn decode_utf8_or_windows(bytes: &[u8]) -> String {
     let mut text = String::new();
     for chunk in bytes.utf8_chunks() {
         text.push_str(chunk.valid());

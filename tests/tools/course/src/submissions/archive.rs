@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_stay_in_their_folder() {
+    fn paths_cannot_escape_their_directory() {
         let joined = |name| split_path(name).unwrap().join("/");
         assert_eq!(joined("./lock//src\\lib.rs"), "lock/src/lib.rs");
         assert_eq!(joined("/etc/passwd"), "etc/passwd");
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ending_of_a_name_tells_an_archive() {
+    fn stem_only_strips_archive_extensions() {
         assert_eq!(stem("Jörg.TAR.GZ"), Some("Jörg"));
         assert_eq!(stem("a.b.zip"), Some("a.b"));
         assert_eq!(stem("dave.tar.zst"), Some("dave"));

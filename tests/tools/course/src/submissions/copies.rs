@@ -177,7 +177,8 @@ impl Candidate {
                 work.doubts
                     .push(format!("{name} may not be the lab `{}`", skeleton.lab));
             }
-            work.doubts.extend(left_out::undeclared(work, skeleton));
+            work.doubts
+                .extend(left_out::describe_undeclared(work, skeleton));
         }
         LabCopy {
             name,
@@ -353,7 +354,7 @@ fn check_numbered_duplicates(files: &Files, skeleton: &Skeleton) -> Result<(), S
         let is_duplicate =
             loose::counter(&name).is_some() && skeleton.files.contains_key(&original);
         if is_duplicate && !matches_original_in(files) && !matches_original_in(&skeleton.files) {
-            return Err(loose::conflict(&base, &name));
+            return Err(loose::describe_conflict(&base, &name));
         }
     }
 

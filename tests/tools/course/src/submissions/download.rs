@@ -22,9 +22,9 @@ impl Name {
 }
 
 pub fn parse(name: &str) -> Option<Name> {
-    moodle(name)
-        .or_else(|| blackboard(name))
-        .or_else(|| canvas(name))
+    parse_moodle(name)
+        .or_else(|| parse_blackboard(name))
+        .or_else(|| parse_canvas(name))
 }
 
 /// Returns true if `text` can be a database ID. Rejecting a leading zero rules out most months.
@@ -34,7 +34,7 @@ fn is_database_id(text: &str) -> bool {
 
 /// Parses Moodle's names: `Ann Lee_4711_assignsubmission_file` or `…_onlinetext`, with or without a
 /// final `_` or `_table.rs`.
-fn moodle(name: &str) -> Option<Name> {
+fn parse_moodle(name: &str) -> Option<Name> {
     let (before, after) = name.split_once("_assignsubmission_")?;
     let numbered = before.rsplit_once('_').filter(|(_, id)| is_database_id(id));
     // The default group has no number.
@@ -60,7 +60,7 @@ fn moodle(name: &str) -> Option<Name> {
 
 /// Parses Blackboard's names, such as `Lab
 /// 1_alee_attempt_2026-03-01-22-29-43_lock.zip`. A receipt has `.txt` directly after the time.
-fn blackboard(name: &str) -> Option<Name> {
+fn parse_blackboard(name: &str) -> Option<Name> {
     const TIME_LEN: usize = "2026-03-01-22-29-43".len();
     let is_time = |text: &str| text.split('-').map(str::len).eq([4, 2, 2, 2, 2, 2]);
     let (prefix, time, suffix) = name.match_indices('_').find_map(|(i, _)| {
@@ -100,7 +100,7 @@ fn blackboard(name: &str) -> Option<Name> {
 
 /// Returns the name and the username from a Blackboard receipt, whose first line looks like
 /// `Name: Ann Lee (alee)`.
-pub fn receipt(text: &str) -> Option<(&str, &str)> {
+pub fn parse_receipt(text: &str) -> Option<(&str, &str)> {
     let (_, student) = text.lines().next()?.split_once(": ")?;
     student.trim().strip_suffix(')')?.rsplit_once(" (")
 }
@@ -108,7 +108,7 @@ pub fn receipt(text: &str) -> Option<(&str, &str)> {
 /// Parses Canvas's names, which have the student, the user ID, the file ID and the original name:
 /// `leeann_4711_98765_lock.zip`. Variations are `leeann_LATE_4711_98766_lock-1.zip`,
 /// `leeann_4711_text.html`, and `anon_Ab3xZ_98765_lock.zip` for anonymous grading.
-fn canvas(name: &str) -> Option<Name> {
+fn parse_canvas(name: &str) -> Option<Name> {
     let words: Vec<&str> = name.split('_').collect();
     let is_anonymous = matches!(words[..], ["anon", ..] | ["LATE", "anon", ..]);
     // Both names may contain `_`, so find the first ID that's followed by a file ID or a page.
@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_taken_apart() {
+    fn parses_the_names_of_each_course_system() {
         for (name, expected) in [
             ("leeann_7_98_my_lock-1.zip", "leeann|7|my_lock-1.zip|false"),
             ("leeann_LATE_7_98_1_2_a.rs", "leeann|7|1_2_a.rs|true"),

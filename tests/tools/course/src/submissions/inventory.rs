@@ -311,7 +311,7 @@ fn read_receipt(student: &mut Student) {
         }
     };
 
-    if let Some((name, login)) = download::receipt(&text)
+    if let Some((name, login)) = download::parse_receipt(&text)
         && receipt.label.contains(login)
     {
         student.identity.name = name.to_string();

@@ -70,7 +70,7 @@ pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> boo
 
 /// Returns a doubt if `work` has Rust files in `src` that no other file declares. Separate programs
 /// and duplicates of the lab's files don't count.
-pub fn undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
+pub fn describe_undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
     let is_left_out = |path: &Path, bytes: &[u8]| {
         let parts: Vec<String> = path
             .iter()

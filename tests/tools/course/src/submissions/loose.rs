@@ -32,7 +32,7 @@ pub fn counter(name: &str) -> Option<u64> {
     Some(counter)
 }
 
-pub fn conflict(a: &str, b: &str) -> String {
+pub fn describe_conflict(a: &str, b: &str) -> String {
     format!("{a} and {b} differ, and it is unclear which is newer")
 }
 
@@ -174,7 +174,7 @@ fn assemble(files: Vec<(PathBuf, &SourceFile)>, skeleton: &Skeleton) -> Result<W
             Some((_, old)) if is_unchanged(old) => true,
             Some((old, _)) => match (counter(old), counter(name)) {
                 (Some(old), Some(new)) if old != new => new > old,
-                _ => return Err(conflict(old, name)),
+                _ => return Err(describe_conflict(old, name)),
             },
         };
         if replaces {

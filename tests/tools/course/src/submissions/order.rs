@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn other_names_give_none() {
+    fn ambiguous_names_have_no_order() {
         for (a, b) in [
             ("lock", "old"),
             ("lock", "lock.zip"),
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_counter_is_no_part_of_a_name() {
+    fn a_counter_is_split_from_the_name() {
         for stem in ["table-1", "table (1)", "table(1)", "table 1"] {
             assert_eq!(split_counter(stem), Some(("table", 1)));
         }

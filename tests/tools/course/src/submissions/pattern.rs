@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_course_systems_are_taken_apart() {
+    fn a_pattern_captures_the_student_and_the_attempt() {
         let ann = |number| Some(("mary-ann".to_string(), number));
         assert_eq!(read("{student}-{try}", "mary-ann-12"), ann(Some(12)));
         assert_eq!(read("{student}_{}", "mary-ann_99_file"), ann(None));

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn what_needs_a_removed_package_goes_with_it() {
+fn pruning_removes_dependent_features_targets_and_packages() {
     let manifest = r#"
             package = { name = "real" }
             [dependencies]
