@@ -1,6 +1,6 @@
 //! Adapts the two benchmark packages for a handout, which is the students' copy of the workbook.
 //! Students get the benchmarks of their labs, and the measurements that their pages mention. The
-//! feature `mine` makes those measure a student's code instead of the reference solution.
+//! feature `mine` makes the latter use a student's code instead of the reference solution.
 
 use super::packages::join_normalized;
 use std::collections::BTreeSet;

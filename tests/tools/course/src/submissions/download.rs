@@ -58,8 +58,8 @@ fn parse_moodle(name: &str) -> Option<Name> {
     })
 }
 
-/// Parses Blackboard's names, such as `Lab
-/// 1_alee_attempt_2026-03-01-22-29-43_lock.zip`. A receipt has `.txt` directly after the time.
+/// Parses Blackboard's names, such as `Lab 1_alee_attempt_2026-03-01-22-29-43_lock.zip`.
+/// A receipt has `.txt` directly after the time.
 fn parse_blackboard(name: &str) -> Option<Name> {
     const TIME_LEN: usize = "2026-03-01-22-29-43".len();
     let is_time = |text: &str| text.split('-').map(str::len).eq([4, 2, 2, 2, 2, 2]);
