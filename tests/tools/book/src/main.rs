@@ -8,6 +8,8 @@ use lab_book::render;
 use lab_book::serve::{Options, serve};
 use lexopt::prelude::*;
 
+const DEFAULT_PORT: u16 = 4173;
+
 const USAGE: &str = "\
 Usage:
   lab-book build [--book DIR] [--out DIR]      build the book (default: book/ into book/book)
@@ -55,7 +57,7 @@ struct Args {
 
 fn parse_args() -> Result<Args, Failure> {
     let mut args = Args {
-        port: 4173,
+        port: DEFAULT_PORT,
         ..Args::default()
     };
 
@@ -110,7 +112,7 @@ fn run() -> Result<(), Failure> {
             results: args.results,
             trace: args.trace,
         }),
-        ["figures"] => render::read_traces(&book).map(|count| {
+        ["figures"] => render::check_traces(&book).map(|count| {
             println!(
                 "{count} traces can be read; their lists are generated when the book is \
                 built"

@@ -71,20 +71,7 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
     let mut driver = MDBook::load_with_config(book, config)?;
 
-    let source = driver.source_dir();
-    let mut errors = Vec::new();
-    let course = Course::read(&source).map_err(Error::msg)?;
-    driver.book.for_each_chapter_mut(|page| {
-        let path = page.source_path.clone().unwrap_or_default();
-        let marked = course.add_markup(&path, &page.content);
-        let file = source.join(&path);
-        match marked.and_then(|text| lab_figures::expand(&file, &text)) {
-            Ok(text) => {
-                page.content = opening::rearrange(&file, &page.name, &page.parent_names, &text)
-            }
-            Err(error) => errors.push(error),
-        }
-    });
+    let errors = preprocess(&mut driver)?;
 
     let html = HtmlHandlebars::new();
     let (mut pages, preprocessed) = driver.preprocess_book(&html)?;
@@ -106,6 +93,27 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     if let Some(site_url) = site_url.filter(|site_url| site_url.contains("://")) {
         make_previews_absolute(&context.destination, &site_url)?;
     }
+    Ok(errors)
+}
+
+/// Does the work of the `lab-figures` preprocessor. Returns an error message for each page that it
+/// had to leave unchanged.
+fn preprocess(driver: &mut MDBook) -> Result<Vec<String>, Error> {
+    let source = driver.source_dir();
+    let course = Course::read(&source).map_err(Error::msg)?;
+
+    let mut errors = Vec::new();
+    driver.book.for_each_chapter_mut(|page| {
+        let path = page.source_path.clone().unwrap_or_default();
+        let marked = course.add_markup(&path, &page.content);
+        let file = source.join(&path);
+        match marked.and_then(|text| lab_figures::expand(&file, &text)) {
+            Ok(text) => {
+                page.content = opening::rearrange(&file, &page.name, &page.parent_names, &text)
+            }
+            Err(error) => errors.push(error),
+        }
+    });
     Ok(errors)
 }
 
@@ -168,7 +176,8 @@ fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
             match fs::copy(&path, to) {
                 // An editor's temporary file can disappear while we're copying.
                 Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
-                copied => drop(copied?),
+                Err(error) => return Err(error),
+                Ok(_) => {}
             }
         }
     }
@@ -176,7 +185,7 @@ fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
 }
 
 /// Checks that every trace in the book can be read, and returns how many there are.
-pub fn read_traces(book: &Path) -> Result<usize, String> {
+pub fn check_traces(book: &Path) -> Result<usize, String> {
     let traces = find_files(&book.join("src/assets/traces"), "json")?;
     for path in &traces {
         lab_figures::render_trace("", path)?;
@@ -267,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_does_not_leave_the_folder() {
+    fn a_trace_name_cannot_refer_to_a_parent_directory() {
         let error = embed_traces("<div data-trace=\"../../secret\">", Path::new("nowhere"))
             .expect_err("it leaves");
         assert!(error.contains("isn't a valid trace name"), "{error}");

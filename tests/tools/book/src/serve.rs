@@ -60,6 +60,27 @@ struct Site {
     out_lock: RwLock<()>,
 }
 
+impl Site {
+    fn new(options: Options) -> Site {
+        let root = options.book.parent().map(PathBuf::from).unwrap_or_default();
+        Site {
+            results: options
+                .results
+                .unwrap_or_else(|| root.join(".lab/results.json")),
+            trace: options
+                .trace
+                .unwrap_or_else(|| root.join(".lab/traces/last.json")),
+            book: options.book,
+            out: options.out,
+            root,
+            live: Live::default(),
+            engines: engines::Engines::default(),
+            replay_page: ReplayPage::default(),
+            out_lock: RwLock::new(()),
+        }
+    }
+}
+
 /// Each connection has its own thread. A browser opens up to six per host.
 const MAX_CONNECTIONS: usize = 128;
 /// How many of the following ports to try if the first one is in use.
@@ -81,24 +102,9 @@ pub fn serve(options: Options) -> Result<(), String> {
         });
     }
 
-    let root = options.book.parent().map(PathBuf::from).unwrap_or_default();
-    let site = Arc::new(Site {
-        results: options
-            .results
-            .unwrap_or_else(|| root.join(".lab/results.json")),
-        trace: options
-            .trace
-            .unwrap_or_else(|| root.join(".lab/traces/last.json")),
-        book: options.book,
-        out: options.out,
-        root,
-        live: Live::default(),
-        engines: engines::Engines::default(),
-        replay_page: ReplayPage::default(),
-        out_lock: RwLock::new(()),
-    });
-
-    let initial_stamp = watch::stamp(&site.book);
+    let first_port = options.port;
+    let site = Arc::new(Site::new(options));
+    let initial_stamp = watch::book_stamp(&site.book);
     if let Err(problem) = render::build(&site.book, &site.out) {
         // A book with a broken page, or one from an earlier build, is better than none.
         if !site.out.join("index.html").is_file() {
@@ -108,10 +114,12 @@ pub fn serve(options: Options) -> Result<(), String> {
         site.live.publish("problem", &problem);
     }
 
-    let listener = match std::env::var_os(HOLDS_PORT_VAR).and_then(|_| take_over_port(options.port))
+    let listener = if std::env::var_os(HOLDS_PORT_VAR).is_some()
+        && let Some(listener) = take_over_port(first_port)
     {
-        Some(listener) => listener,
-        None => bind(options.port)?,
+        listener
+    } else {
+        bind(first_port)?
     };
     let port = listener
         .local_addr()

@@ -12,7 +12,9 @@ use lab_book::render;
 use tempfile::TempDir;
 
 /// A temporary workbook whose `book` is a copy of the fixture, with the real book's theme.
-struct Fixture(TempDir);
+struct Fixture {
+    dir: TempDir,
+}
 
 impl Fixture {
     fn new() -> Self {
@@ -24,11 +26,15 @@ impl Fixture {
             &crate_dir.join("../../../book/theme"),
             &root.join("book/theme"),
         );
-        Self(dir)
+        Self { dir }
+    }
+
+    fn root(&self) -> &Path {
+        self.dir.path()
     }
 
     fn book(&self) -> PathBuf {
-        self.0.path().join("book")
+        self.root().join("book")
     }
 }
 
@@ -59,9 +65,9 @@ impl Server {
             // Use relative paths, the way a person would type them.
             .args(["serve", "--port", &port.to_string(), "--book", "book"])
             .args(["--out", &format!("out-{port}")])
-            .current_dir(&fixture.0)
-            .env("LAB_RUNNER", fixture.0.path().join("runner"))
-            .env("LAB_SITE", fixture.0.path().join("runner"))
+            .current_dir(fixture.root())
+            .env("LAB_RUNNER", fixture.root().join("runner"))
+            .env("LAB_SITE", fixture.root().join("runner"))
             .env("LAB_ENDS_WITH_INPUT", "1")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -73,12 +79,11 @@ impl Server {
         BufReader::new(stdout)
             .read_line(&mut line)
             .expect("it says where");
-        let port = line
+        let (_, port) = line
             .trim()
             .trim_end_matches('/')
             .rsplit_once(':')
-            .expect("an address")
-            .1;
+            .expect("an address");
         let port = port.parse().expect("a port");
         Self { child, port }
     }
@@ -111,9 +116,9 @@ impl Drop for Server {
 }
 
 #[test]
-fn the_first_page_of_a_lab_is_where_links_lead_and_at_the_address_of_its_folder() {
+fn a_labs_readme_is_also_its_index_page() {
     let fixture = Fixture::new();
-    let out = fixture.0.path().join("out");
+    let out = fixture.root().join("out");
     // The fixture's `book.toml` leaves mdBook's `index` preprocessor on, as an instructor's might.
     render::build(&fixture.book(), &out).expect("it builds");
 
@@ -125,9 +130,9 @@ fn the_first_page_of_a_lab_is_where_links_lead_and_at_the_address_of_its_folder(
 }
 
 #[test]
-fn a_built_page_holds_the_list_and_the_data_of_its_figure() {
+fn a_built_page_has_each_traces_event_list_and_json() {
     let fixture = Fixture::new();
-    let out = fixture.0.path().join("out");
+    let out = fixture.root().join("out");
     render::build(&fixture.book(), &out).expect("it builds");
 
     for page in ["lock/1-figures.html", "print.html"] {
@@ -146,13 +151,13 @@ fn a_built_page_holds_the_list_and_the_data_of_its_figure() {
 }
 
 #[test]
-fn a_page_that_names_no_trace_is_an_error_with_both_names() {
+fn a_missing_trace_error_names_the_page_and_the_trace() {
     let fixture = Fixture::new();
     fs::remove_file(fixture.book().join("src/assets/traces/lock/dense.json"))
         .expect("it was there");
 
     let error =
-        render::build(&fixture.book(), &fixture.0.path().join("out")).expect_err("a trace is gone");
+        render::build(&fixture.book(), &fixture.root().join("out")).expect_err("a trace is gone");
     assert!(
         error.contains("lock/1-figures.html: ") && error.contains("traces/lock/dense"),
         "{error}"
@@ -161,7 +166,7 @@ fn a_page_that_names_no_trace_is_an_error_with_both_names() {
 
 #[cfg(unix)]
 #[test]
-fn what_editors_leave_beside_the_pages_is_no_part_of_the_book() {
+fn editor_temporary_files_are_not_copied() {
     let fixture = Fixture::new();
     let src = fixture.book().join("src");
     // Emacs locks a file with a dangling symlink.
@@ -169,14 +174,14 @@ fn what_editors_leave_beside_the_pages_is_no_part_of_the_book() {
     fs::write(src.join("welcome.md~"), "old").expect("a file");
     fs::write(src.join("picture.svg"), "<svg/>").expect("a file");
 
-    let out = fixture.0.path().join("out");
+    let out = fixture.root().join("out");
     render::build(&fixture.book(), &out).expect("it builds");
     assert!(out.join("welcome.html").is_file() && out.join("picture.svg").is_file());
     assert!(!out.join("welcome.md~").exists());
 }
 
 #[test]
-fn a_page_with_an_include_that_is_gone_keeps_no_other_from_being_served() {
+fn a_missing_include_does_not_stop_the_server() {
     let fixture = Fixture::new();
     fs::write(
         fixture.book().join("src/welcome.md"),
@@ -226,7 +231,7 @@ fn join_lines<'t>(lines: impl Iterator<Item = &'t str>) -> String {
 }
 
 #[test]
-fn the_examples_of_the_page_on_ones_own_tests_compile_as_they_are_printed() {
+fn the_own_tests_page_shows_the_code_that_we_compile() {
     let listings = listings("your-own-tests.md");
     let printed = |range: std::ops::Range<usize>| {
         join_lines(listings[range].iter().flat_map(|listing| listing.lines()))
@@ -249,7 +254,7 @@ fn the_examples_of_the_page_on_ones_own_tests_compile_as_they_are_printed() {
 }
 
 #[test]
-fn a_server_speaks_to_its_own_machine_only() {
+fn the_server_rejects_foreign_and_malformed_requests() {
     let fixture = Fixture::new();
     let first = Server::start(&fixture, 0);
     let second = Server::start(&fixture, first.port);
@@ -289,10 +294,10 @@ fn a_server_speaks_to_its_own_machine_only() {
 }
 
 #[test]
-fn an_open_page_hears_results_as_they_change() {
+fn an_open_page_receives_new_results_and_reloads() {
     let fixture = Fixture::new();
-    fs::create_dir_all(fixture.0.path().join(".lab")).expect("a folder");
-    let results = fixture.0.path().join(".lab/results.json");
+    fs::create_dir_all(fixture.root().join(".lab")).expect("a folder");
+    let results = fixture.root().join(".lab/results.json");
     fs::write(&results, "{\"labs\": [1]}").expect("a file");
     let server = Server::start(&fixture, 0);
 
@@ -302,7 +307,7 @@ fn an_open_page_hears_results_as_they_change() {
         .map(|line| line.expect("within the limit"));
     assert!(
         lines.any(|line| line == "data: {\"labs\":[1]}"),
-        "what stands is said first"
+        "the current results come first"
     );
 
     fs::write(&results, "{\"labs\": [1, 2]}").expect("a file");
@@ -320,12 +325,12 @@ fn an_open_page_hears_results_as_they_change() {
 }
 
 #[test]
-fn a_page_that_did_not_listen_hears_what_was_said_meanwhile() {
+fn a_reconnecting_page_receives_the_events_it_missed() {
     let fixture = Fixture::new();
     let server = Server::start(&fixture, 0);
     let page = server.request("GET /lock/ HTTP/1.1\r\nHost: localhost");
-    let last_event_id = page.split_once("data-known=\"").expect("a number").1;
-    let last_event_id = last_event_id.split('"').next().expect("its end");
+    let (_, rest) = page.split_once("data-known=\"").expect("a number");
+    let last_event_id = rest.split('"').next().expect("its end");
 
     let source = fixture.book().join("src/welcome.md");
     fs::write(&source, "# Welcome\n\nAnother text.\n").expect("a file");
@@ -339,7 +344,7 @@ fn a_page_that_did_not_listen_hears_what_was_said_meanwhile() {
 }
 
 #[test]
-fn a_server_ends_with_the_input_that_it_was_given_for_that() {
+fn the_server_exits_when_stdin_is_closed() {
     let fixture = Fixture::new();
     let mut server = Server::start(&fixture, 0);
     let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
@@ -353,17 +358,17 @@ fn a_server_ends_with_the_input_that_it_was_given_for_that() {
 
 #[cfg(unix)]
 #[test]
-fn a_hint_is_asked_of_the_runner_in_the_workbook() {
+fn a_hint_request_runs_cargo_lab_in_the_workbook() {
     use std::os::unix::fs::PermissionsExt;
     let fixture = Fixture::new();
-    let runner = fixture.0.path().join("runner");
+    let runner = fixture.root().join("runner");
     fs::write(
         &runner,
         "#!/bin/sh\nprintf '{\"text\":\"%s\"}' \"$PWD: $*\"\n",
     )
     .expect("a file");
     fs::set_permissions(&runner, fs::Permissions::from_mode(0o755)).expect("a mode");
-    let root = fs::canonicalize(&fixture.0).expect("it is there");
+    let root = fs::canonicalize(fixture.root()).expect("it is there");
 
     let server = Server::start(&fixture, 0);
     let body = "{\"lab\":\"lock\",\"stage\":3}";
@@ -378,13 +383,13 @@ fn a_hint_is_asked_of_the_runner_in_the_workbook() {
 
 #[cfg(unix)]
 #[test]
-fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
+fn diagram_queries_go_to_one_process_per_lab() {
     use std::os::unix::fs::PermissionsExt;
     let fixture = Fixture::new();
     let script = "#!/bin/sh\nn=0\nwhile read -r line; do n=$((n + 1)); echo \"$* $n $line\"; done";
     let scenes = ["tests/graded/lock/live.rs", "tests/graded/raft/live.rs"];
     for file in ["runner", "solutions/lock/Cargo.toml", scenes[0], scenes[1]] {
-        let file = fixture.0.path().join(file);
+        let file = fixture.root().join(file);
         fs::create_dir_all(file.parent().expect("it has one")).expect("a folder");
         fs::write(&file, script).expect("a file");
         fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).expect("a mode");
@@ -398,7 +403,7 @@ fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
     );
     assert!(list.ends_with(expected), "{list}");
 
-    fs::create_dir_all(fixture.0.path().join("tests/exercises/toys")).expect("a folder");
+    fs::create_dir_all(fixture.root().join("tests/exercises/toys")).expect("a folder");
     let same_origin = "Host: localhost\r\nOrigin: http://localhost";
     for (lab, headers, expected) in [
         ("toys", same_origin, "live toys 1 {}"),
@@ -426,7 +431,7 @@ fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
 fn the_preview_image_gets_the_address_of_the_site() {
     let fixture = Fixture::new();
     let config = fixture.book().join("book.toml");
-    let out = fixture.0.path().join("out");
+    let out = fixture.root().join("out");
     let with_site = "[output.html]\nsite-url = \"https://book.example/spring/\"";
     let text = fs::read_to_string(&config).expect("a file");
     fs::write(&config, text.replace("[output.html]", with_site)).expect("a file");

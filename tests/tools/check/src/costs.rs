@@ -8,7 +8,6 @@
 use crate::output::report;
 use crate::program::{NEVER_CANCEL, TestProgram};
 use lab::error::Error;
-use lab_core::protocol::Cost;
 use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::workbook::checksums::files_below;
 use lab_core::workbook::design_costs::{DesignCosts, FILE, Figures, REFERENCE};
@@ -45,7 +44,7 @@ impl<'l> Measurements<'l> {
     pub fn measure(&mut self, design: &str, program: &TestProgram<'_>) -> Result<(), Error> {
         for stage in &self.lab.stages {
             for test in stage.tests() {
-                if self.costs.0.contains_key(&test.name) {
+                if self.has_costs(&test.name) {
                     let settings = Settings {
                         filter: Filter::Named(test.name.clone()),
                         ..Settings::default()
@@ -55,6 +54,11 @@ impl<'l> Measurements<'l> {
             }
         }
         Ok(())
+    }
+
+    fn has_costs(&self, test: &str) -> bool {
+        let DesignCosts(by_test) = &self.costs;
+        by_test.contains_key(test)
     }
 
     fn measure_standalone_designs(&mut self, workbook: &Workbook) -> Result<(), Error> {
@@ -85,18 +89,20 @@ impl<'l> Measurements<'l> {
 
     fn record(&mut self, design: &str, results: &[StageResult]) {
         self.designs.insert(design.into());
+        let DesignCosts(by_test) = &mut self.costs;
         for test in results.iter().flat_map(|stage| &stage.tests) {
-            let rounded = |cost: &Cost| (cost.name.clone(), (cost.seen * 1e3).round() / 1e3);
-            let figures: Figures = test.costs.iter().map(rounded).collect();
-            let reference = self
+            let figures: Figures = test
                 .costs
-                .0
+                .iter()
+                .map(|cost| (cost.name.clone(), round_to_thousandths(cost.seen)))
+                .collect();
+            let reference = by_test
                 .get(&test.name)
                 .and_then(|designs| designs.get(REFERENCE));
             // A variant that costs the same as the reference isn't a different design for this
             // test.
             if !figures.is_empty() && reference != Some(&figures) {
-                let designs = self.costs.0.entry(test.name.clone()).or_default();
+                let designs = by_test.entry(test.name.clone()).or_default();
                 designs.insert(design.into(), figures);
             }
         }
@@ -104,7 +110,7 @@ impl<'l> Measurements<'l> {
 
     /// Measures the standalone designs, and then checks that `costs.toml` is up to date. With
     /// `write`, updates it instead.
-    pub fn check(mut self, workbook: &Workbook, write: bool) -> Result<bool, Error> {
+    pub fn finish(mut self, workbook: &Workbook, write: bool) -> Result<bool, Error> {
         self.measure_standalone_designs(workbook)?;
 
         let name = &self.lab.name;
@@ -131,4 +137,8 @@ impl<'l> Measurements<'l> {
         };
         Ok(report(is_current, "costs", &message))
     }
+}
+
+fn round_to_thousandths(value: f64) -> f64 {
+    (value * 1e3).round() / 1e3
 }

@@ -115,7 +115,7 @@ fn try_to_catch(
     let mutant = Mutant::new(program, stage);
     let test = kills::find_catching_test(&mutant.program, mutant.stages.iter().copied(), stage)?;
     let rate = match seeds {
-        Some(seeds) => format!("; {}", mutant.swarm_rate(seeds)?),
+        Some(seeds) => format!("; {}", mutant.measure_swarm_rate(seeds)?),
         None => String::new(),
     };
     let Some(test) = test else {

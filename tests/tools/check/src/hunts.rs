@@ -6,6 +6,7 @@ use crate::output::{Outcome, report, summarize};
 use crate::program::NEVER_CANCEL;
 use lab::error::Error;
 use lab::skeleton;
+use lab_core::build::cargo::Built;
 use lab_core::hunt::{self, Hunt, sources};
 use lab_core::names;
 use lab_core::report::screen;
@@ -71,9 +72,15 @@ fn remove_dirs(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     Ok(())
 }
 
+/// Tests the hunt's stages until one fails. Returns their results and the last build.
+fn run_tests(hunt_workbook: &Workbook) -> Result<(Vec<StageResult>, Built), Error> {
+    let print_results = false;
+    lab_learn::judge_hunt(hunt_workbook, print_results, &NEVER_CANCEL)
+}
+
 /// Checks that the hunt builds without warnings, and fails without revealing its bug.
 fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<Outcome, Error> {
-    let (results, built) = lab_learn::judge_hunt(hunt_workbook, false, &NEVER_CANCEL)?;
+    let (results, built) = run_tests(hunt_workbook)?;
     let is_diagnostic = |line: &&str| line.starts_with("warning") || line.starts_with("error");
     if let Some(line) = built.output.lines().find(is_diagnostic) {
         return Ok(Outcome::fail(format!("its build says: {line}")));
@@ -133,7 +140,7 @@ fn check_with_fix(
 ) -> Result<Outcome, Error> {
     let fixed = sources::formatted(&workbook.root, sources::fixed(workbook, hunt)?)?;
     skeleton::lay(&hunt_workbook.lab_folder(SCRATCH_NAME), &fixed)?;
-    let (results, _) = lab_learn::judge_hunt(hunt_workbook, false, &NEVER_CANCEL)?;
+    let (results, _) = run_tests(hunt_workbook)?;
 
     let (passed, failed): (Vec<_>, _) = results
         .iter()

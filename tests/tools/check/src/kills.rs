@@ -59,15 +59,15 @@ fn catch_bug(
         )));
     }
 
-    let swarm_rate = mutant.swarm_rate(swarm_seeds)?;
+    let swarm_rate = mutant.measure_swarm_rate(swarm_seeds)?;
     let matches_page = |test: &TestResult| {
         bug.test.as_ref().is_none_or(|name| *name == test.name)
             && lists_invariant(&bug.invariant, &test.invariant)
     };
-    let mut failures = mutant.failures(Filter::CountsAsKill)?;
+    let mut failures = mutant.find_failures(Filter::CountsAsKill)?;
     // A stage that only has pure functions relies on its unit tests.
     if !failures.iter().any(matches_page) {
-        failures.extend(mutant.failures(Filter::Unit)?);
+        failures.extend(mutant.find_failures(Filter::Unit)?);
     }
 
     let Some(test) = failures.iter().find(|test| matches_page(test)) else {
@@ -163,7 +163,7 @@ impl<'a> Mutant<'a> {
 
     /// Runs the swarm tests of the mistake's stage, and describes the best hit rate, as in "swarm
     /// 12/2000".
-    pub fn swarm_rate(&self, seeds: u64) -> Result<String, Error> {
+    pub fn measure_swarm_rate(&self, seeds: u64) -> Result<String, Error> {
         let settings = Settings {
             filter: Filter::Swarm,
             seeds: Some(seeds),
@@ -196,7 +196,7 @@ impl<'a> Mutant<'a> {
     }
 
     /// Runs the matching tests of the mistake's stage, and returns the ones that fail.
-    fn failures(&self, filter: Filter) -> Result<Vec<TestResult>, Error> {
+    fn find_failures(&self, filter: Filter) -> Result<Vec<TestResult>, Error> {
         let mut results = self.run(self.own_stage().as_slice(), filter)?;
         results.retain(|test| test.verdict == Verdict::Failed);
         Ok(results)
@@ -217,7 +217,7 @@ mod tests {
     use super::lists_invariant;
 
     #[test]
-    fn a_kill_counts_only_if_it_names_the_bugs_invariant() {
+    fn invariants_are_matched_by_their_whole_id() {
         assert!(lists_invariant("D-I2", "D-I2 Fencing"));
         assert!(lists_invariant("D-I3, D-I1", "D-I1"));
         assert!(!lists_invariant("D-I1", "D-I11"));

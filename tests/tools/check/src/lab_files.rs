@@ -125,12 +125,9 @@ pub fn check_skeleton(workbook: &Workbook, lab: &Lab, write: bool) -> Result<boo
     };
     if write && read_lab()? != derived {
         // The files that we overwrite may be a learner's work, so keep a backup.
-        backup::replace(
-            workbook,
-            &lab.name,
-            &learner_sources::to_files(&derived),
-            true,
-        )?;
+        let files = learner_sources::to_files(&derived);
+        let remove_others = true;
+        backup::replace(workbook, &lab.name, &files, remove_others)?;
     }
 
     let actual = read_lab()?;

@@ -18,36 +18,38 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
 
     let mut ok = true;
     for (path, reference) in skeleton::read_sources(&solution)? {
-        let Some(skeleton) = skeletons.get(&path).filter(|_| markers::any(&reference)) else {
-            continue;
-        };
-
-        // Ignore trailing whitespace, because rustfmt adds a newline to an empty file.
-        let differs = |formatted: &String| formatted.trim_end() != skeleton.trim_end();
-        if let Some(formatted) = rustfmt(&solution, skeleton).filter(differs)
-            && rustfmt(&solution, &reference).is_some_and(|formatted| formatted == reference)
+        if let Some(skeleton) = skeletons.get(&path)
+&& markers::any(&reference)
+&& let Some(formatted) = rustfmt(&solution, skeleton)
+            // Ignore trailing whitespace, because rustfmt adds a newline to an empty file.
+&& formatted.trim_end() != skeleton.trim_end()
+&& rustfmt(&solution, &reference).as_ref() == Some(&reference)
         {
-            let first_difference = skeleton
-                .lines()
-                .zip(formatted.lines())
-                .take_while(|(old, new)| old == new)
-                .count();
+            let (line_number, expected) = first_difference(skeleton, &formatted);
             let message = format!(
-                "labs/{}/{}:{}: rustfmt would write `{}` here: mark the whole expression as \
-                 `yours`, and give its formatted form as `starter`",
+                "labs/{}/{}:{line_number}: rustfmt would write `{}` here: mark the whole \
+                 expression as `yours`, and give its formatted form as `starter`",
                 lab.name,
                 path.display(),
-                first_difference + 1,
-                formatted
-                    .lines()
-                    .nth(first_difference)
-                    .unwrap_or_default()
-                    .trim()
+                expected.trim()
             );
             ok &= report(false, "layout", &message);
         }
     }
     Ok(ok)
+}
+
+/// Returns the number of the first line that differs, counted from 1, and its text in `new`.
+fn first_difference<'n>(old: &str, new: &'n str) -> (usize, &'n str) {
+    let equal_lines = old
+        .lines()
+        .zip(new.lines())
+        .take_while(|(old, new)| old == new)
+        .count();
+    (
+        equal_lines + 1,
+        new.lines().nth(equal_lines).unwrap_or_default(),
+    )
 }
 
 /// Formats `text`. Returns `None` if rustfmt is missing or can't parse it.

@@ -56,7 +56,7 @@ use std::time::Instant;
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = &Workbook::open()?;
     if line.command.name == "release" {
-        return release::make::command(workbook, line).map(lab::error::code);
+        return release::make::run(workbook, line).map(lab::error::code);
     }
 
     let check = line.read(Check::parse)?;

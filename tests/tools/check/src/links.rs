@@ -73,10 +73,7 @@ fn page_problems(
 /// Describes what's wrong with an include, if anything. `include` has the form `path`,
 /// `path:first:last` or `path:anchor`.
 fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> {
-    let (path, part) = match include.split_once(':') {
-        Some((path, part)) => (path, Some(part)),
-        None => (include, None),
-    };
+    let (path, part) = split_suffix(include, ':');
     let file = page.parent().unwrap_or(page).join(path);
     let file = trace_of(&file).unwrap_or(file);
     if !file.is_file() {
@@ -120,10 +117,7 @@ fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
         return Ok(None);
     }
 
-    let (path, anchor) = match target.split_once('#') {
-        Some((path, anchor)) => (path, Some(anchor)),
-        None => (target, None),
-    };
+    let (path, anchor) = split_suffix(target, '#');
     let dir = page.parent().unwrap_or(page);
     let file = match path {
         "" => page.to_path_buf(),
@@ -142,6 +136,14 @@ fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
         )));
     }
     Ok(None)
+}
+
+/// Splits `text` at the first `separator`, if it has one.
+fn split_suffix(text: &str, separator: char) -> (&str, Option<&str>) {
+    match text.split_once(separator) {
+        Some((path, suffix)) => (path, Some(suffix)),
+        None => (text, None),
+    }
 }
 
 /// Returns the anchors of a page, along with those in the Markdown that it includes.
@@ -172,13 +174,10 @@ pub fn anchors_of(page: &Path) -> Result<BTreeSet<String>, Error> {
 /// it.
 fn unlisted_pages(source: &Path, summary: &str, pages: &[PathBuf]) -> Vec<String> {
     let listed = markdown::links(summary);
+    let is_listed = |page: &Path| listed.iter().any(|link| source.join(&link.target) == page);
     pages
         .iter()
-        .filter(|page| {
-            !listed
-                .iter()
-                .any(|link| source.join(&link.target) == **page)
-        })
+        .filter(|page| !is_listed(page))
         .filter_map(|page| page.strip_prefix(source).ok())
         .map(|page| page.display().to_string().replace('\\', "/"))
         // The files in `assets` are only there to be included by other pages.

@@ -82,7 +82,7 @@ pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
             warn("stale", &stale_list_message(&changed));
         }
     }
-    check_earlier_releases(workbook, false)
+    check_earlier_releases(workbook, /* write */ false)
 }
 
 /// Prints a line in the layout of [`report`], for something that neither passed nor failed.
@@ -105,7 +105,9 @@ fn check_earlier_releases(workbook: &Workbook, write: bool) -> Result<bool, Erro
     let releases = read_releases(workbook)?;
     match releases.iter().max_by_key(|release| &release.version) {
         Some(last) => {
-            Ok(check_version(workbook, last) & check_history(workbook, &releases, write)?)
+            let version_ok = check_version(workbook, last);
+            let history_ok = check_history(workbook, &releases, write)?;
+            Ok(version_ok && history_ok)
         }
         None => Ok(true),
     }
@@ -156,6 +158,16 @@ fn check_history(workbook: &Workbook, releases: &[Release], write: bool) -> Resu
         return Ok(true);
     }
 
+    check_earlier_lists(workbook, releases, write)
+}
+
+/// Derives both `tests/earlier-*.txt` lists from the released commits, which must all be available,
+/// and compares them with the files.
+fn check_earlier_lists(
+    workbook: &Workbook,
+    releases: &[Release],
+    write: bool,
+) -> Result<bool, Error> {
     let mut unlisted = Earlier::default();
     let mut skeletons = Earlier::default();
     for Release { commit, version } in releases {
@@ -171,8 +183,9 @@ fn check_history(workbook: &Workbook, releases: &[Release], write: bool) -> Resu
         skeletons.add_skeletons(&files);
     }
 
-    Ok(check_list(workbook, earlier::FILE, &unlisted, write)?
-        & check_list(workbook, earlier::SKELETONS, &skeletons, write)?)
+    let mut ok = check_list(workbook, earlier::FILE, &unlisted, write)?;
+    ok &= check_list(workbook, earlier::SKELETONS, &skeletons, write)?;
+    Ok(ok)
 }
 
 fn check_list(

@@ -62,7 +62,7 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
         let outcome = match builds.program(index)? {
             Err(err) => Outcome::fail(format!("a state does not compile: {err}")),
             Ok(program) => {
-                let result = &program.run(&[stage], &settings(stage, &state.expected))?[0];
+                let result = &program.run(&[stage], &select_tests(stage, &state.expected))?[0];
                 let outcome = match &state.expected {
                     Expected::ToDo(task) => expect_todo(result, task),
                     Expected::Failure(task) => expect_failure(result, step, task, &page),
@@ -88,11 +88,10 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
 fn check_borrowed_tests(lab: &Lab, steps: &[Step]) -> bool {
     let mut ok = true;
     for test in lab.stages.iter().flat_map(Stage::tests) {
-        if is_random(test)
-            && steps
-                .iter()
-                .any(|step| step.borrows.contains_key(&test.name))
-        {
+        let is_borrowed = steps
+            .iter()
+            .any(|step| step.borrows.contains_key(&test.name));
+        if is_borrowed && is_random(test) {
             let message = format!(
                 "{}: {} has random runs: borrow another test",
                 lab.name, test.name
@@ -109,7 +108,7 @@ fn is_random(test: &Test) -> bool {
 
 /// Chooses the tests to run. A lucky seed must not count as catching a mistake, so swarm tests are
 /// left out for those. A judge's tests do count, because random runs are all that it has.
-fn settings(stage: &Stage, expected: &Expected<'_>) -> Settings {
+fn select_tests(stage: &Stage, expected: &Expected<'_>) -> Settings {
     let Expected::Caught(_) = expected else {
         return Settings::default();
     };

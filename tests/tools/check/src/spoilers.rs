@@ -27,10 +27,7 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
         }
 
         for line in quotes::suspects(&text, &reference_lines) {
-            let mut withheld = marks::solution_sections(&text)
-                .chain(marks::marked_ranges(&text, marks::DESIGN))
-                .chain(marks::marked_ranges(&text, marks::REFERENCE));
-            if !withheld.any(|range| range.contains(&line.start)) {
+            if !is_withheld(&text, line.start) {
                 let location = format!(
                     "{}:{}",
                     workbook.display_path(&page),
@@ -41,4 +38,13 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
         }
     }
     Ok(ok)
+}
+
+/// Returns true if the byte at `offset` is in a part of `page` that's marked to stay out of
+/// handouts.
+fn is_withheld(page: &str, offset: usize) -> bool {
+    marks::solution_sections(page)
+        .chain(marks::marked_ranges(page, marks::DESIGN))
+        .chain(marks::marked_ranges(page, marks::REFERENCE))
+        .any(|range| range.contains(&offset))
 }

@@ -10,7 +10,7 @@ mod states;
 
 use crate::chosen::Chosen;
 use crate::output::{report, summarize};
-use crate::program::Builds;
+use crate::program::{Builds, TestProgram, not_passed};
 use crate::text::read_chapter;
 use lab::error::Error;
 use lab_core::build::scratch::Scratch;
@@ -20,17 +20,26 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use states::{Change, State};
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// How many tasks in a row may go by without making a test pass.
 const MAX_GROUNDWORK_TASKS: usize = 2;
 
 /// What a learner sees after one task.
-struct Step<'l> {
+struct TaskResult<'l> {
     task: &'l str,
     /// How many tests of the stage pass.
     passing: usize,
     /// Whether a test passes that did not pass before the task.
     passes_new_test: bool,
+}
+
+/// How solving a stage one task at a time turned out.
+enum Walkthrough<'l> {
+    /// All of the stage's tests pass at the end.
+    Finished(Vec<TaskResult<'l>>),
+    /// A learner would get stuck for this reason, even with correct code.
+    Stuck(String),
 }
 
 /// Checks the chosen stages. A lab with independent stages is skipped unless it's the only one
@@ -48,26 +57,9 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
         let builds = Builds::new(&scratch, lab, sources)?;
 
         for stage in &lab.stages {
-            if !chosen.includes(&stage.number().to_string()) {
-                continue;
-            }
-            let chapter = read_chapter(workbook, lab, stage)?;
-            let name = format!("{} {}", lab.name, stage.number());
-            let problems = match test_each_task(stage, &states, &builds)? {
-                Ok(steps) => {
-                    report(
-                        true,
-                        "passing",
-                        &format!("{name}: {}", describe_progress(&steps)),
-                    );
-                    let mut problems = groundwork_problems(stage, &steps);
-                    problems.extend(checkpoints::problems(&chapter, stage, &steps));
-                    problems
-                }
-                Err(problem) => vec![problem],
-            };
-            for problem in problems {
-                ok &= report(false, "tasks", &format!("{name}: {problem}"));
+            if chosen.includes(&stage.number().to_string()) {
+                let chapter = read_chapter(workbook, lab, stage)?;
+                ok &= check_stage(lab, stage, &chapter, &states, &builds)?;
             }
         }
     }
@@ -84,94 +76,143 @@ pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     states::derive(workbook, lab, &reference).map(drop)
 }
 
-/// Runs the stage's tests before its first task and after each task. The inner error says why the
-/// stage cannot be finished.
-fn test_each_task<'l>(
+fn check_stage(
+    lab: &Lab,
+    stage: &Stage,
+    chapter: &str,
+    states: &[State<'_>],
+    builds: &Builds<'_>,
+) -> Result<bool, Error> {
+    let name = format!("{} {}", lab.name, stage.number());
+    let mut problems = Vec::new();
+    match walk_through(stage, states, builds)? {
+        Walkthrough::Finished(results) => {
+            let progress = describe_progress(&results);
+            report(true, "passing", &format!("{name}: {progress}"));
+            problems.extend(groundwork_problems(stage, &results));
+            problems.extend(checkpoints::problems(chapter, stage, &results));
+        }
+        Walkthrough::Stuck(reason) => problems.push(reason),
+    }
+
+    for problem in &problems {
+        report(false, "tasks", &format!("{name}: {problem}"));
+    }
+    Ok(problems.is_empty())
+}
+
+/// Runs the stage's tests before its first task and after each task. `states` covers the whole lab,
+/// and `builds` has each state's program at the same index.
+fn walk_through<'l>(
     stage: &Stage,
     states: &[State<'l>],
     builds: &Builds<'_>,
-) -> Result<Result<Vec<Step<'l>>, String>, Error> {
-    let is_in_stage = |state: &State<'_>| stage.tasks.iter().any(|task| task == state.last_task);
-    let Some(first) = states.iter().position(is_in_stage) else {
-        return Ok(Err("the stage has no task that changes code".into()));
+) -> Result<Walkthrough<'l>, Error> {
+    let stuck = |reason| Ok(Walkthrough::Stuck(reason));
+    let Some(indexes) = state_indexes(stage, states) else {
+        return stuck("the stage has no task that changes code".into());
     };
-    let end = first + states.iter().filter(|state| is_in_stage(state)).count();
     let all_tests: BTreeSet<String> = stage.tests().iter().map(|test| test.name.clone()).collect();
 
-    let mut steps = Vec::new();
-    // The tests that don't pass yet.
-    let mut pending: Vec<TestResult> = Vec::new();
-    for (tasks_done, index) in (first - 1..end).enumerate() {
+    let mut results = Vec::new();
+    let mut not_passing: Vec<TestResult> = Vec::new();
+    for (tasks_done, index) in indexes.clone().enumerate() {
         let state = &states[index];
         let program = match builds.program(index)? {
             Ok(program) => program,
-            Err(err) => return Ok(Err(format!("a state does not compile: {err}"))),
+            Err(err) => return stuck(format!("a state does not compile: {err}")),
         };
 
         // A test that passed never reached a `todo!`, so filling one in can't change its result.
-        let were_pending: BTreeSet<String> = pending.iter().map(|test| test.name.clone()).collect();
-        let to_run = if tasks_done > 0 && state.change == Change::Todo {
-            &were_pending
+        let pending: BTreeSet<String> = not_passing.iter().map(|test| test.name.clone()).collect();
+        let only_fills_todo = tasks_done > 0 && state.change == Change::Todo;
+        let to_run = if only_fills_todo {
+            &pending
         } else {
             &all_tests
         };
-        let settings = Settings {
-            filter: Filter::Among(to_run.clone()),
-            ..Settings::default()
-        };
-        pending = program.run(&[stage], &settings)?.remove(0).tests;
-        let passes_new_test = pending
+        let tests = run_tests(&program, stage, to_run)?;
+        let passes_new_test = tests
             .iter()
-            .any(|test| test.verdict == Verdict::Passed && were_pending.contains(&test.name));
-        pending.retain(|test| test.verdict != Verdict::Passed);
+            .any(|test| test.verdict == Verdict::Passed && pending.contains(&test.name));
+        not_passing = not_passed(&tests).into_iter().cloned().collect();
 
-        // If every remaining task stops at a `todo!`, there's no wrong code left to fail a test.
-        let only_todos_remain = states[index + 1..end]
-            .iter()
-            .all(|later| later.change != Change::Other);
-        let failed: Vec<&TestResult> = pending
-            .iter()
-            .filter(|test| test.verdict != Verdict::Todo)
-            .collect();
-        if only_todos_remain && !failed.is_empty() {
-            return Ok(Err(format!(
+        let failed = unexpected_failures(&not_passing, &states[index + 1..indexes.end]);
+        if !failed.is_empty() {
+            return stuck(format!(
                 "correct code fails with {tasks_done} of its tasks done: {}",
                 summarize(&failed)
-            )));
+            ));
         }
 
         if tasks_done > 0 {
-            steps.push(Step {
+            results.push(TaskResult {
                 task: state.last_task,
-                passing: all_tests.len() - pending.len(),
+                passing: all_tests.len() - not_passing.len(),
                 passes_new_test,
             });
         }
     }
 
-    if !pending.is_empty() {
-        let tests: Vec<&TestResult> = pending.iter().collect();
-        return Ok(Err(format!("after the last task: {}", summarize(&tests))));
+    if !not_passing.is_empty() {
+        let tests: Vec<&TestResult> = not_passing.iter().collect();
+        return stuck(format!("after the last task: {}", summarize(&tests)));
     }
-    Ok(Ok(steps))
+    Ok(Walkthrough::Finished(results))
+}
+
+/// Returns the range of `states` from just before the stage's first task through its last task.
+fn state_indexes(stage: &Stage, states: &[State<'_>]) -> Option<Range<usize>> {
+    let is_in_stage = |state: &State<'_>| stage.tasks.iter().any(|task| task == state.last_task);
+    let first = states.iter().position(is_in_stage)?;
+    let count = states.iter().filter(|state| is_in_stage(state)).count();
+    // `first` isn't 0, because the lab's initial state doesn't belong to any stage.
+    Some(first - 1..first + count)
+}
+
+fn run_tests(
+    program: &TestProgram<'_>,
+    stage: &Stage,
+    names: &BTreeSet<String>,
+) -> Result<Vec<TestResult>, Error> {
+    let settings = Settings {
+        filter: Filter::Among(names.clone()),
+        ..Settings::default()
+    };
+    Ok(program.run(&[stage], &settings)?.remove(0).tests)
+}
+
+/// Returns the failures that the stage's `remaining` tasks can't explain. If they all stop at a
+/// `todo!`, there's no wrong code left, so a test should either pass or reach a `todo!`.
+fn unexpected_failures<'t>(
+    not_passing: &'t [TestResult],
+    remaining: &[State<'_>],
+) -> Vec<&'t TestResult> {
+    if remaining.iter().any(|state| state.change == Change::Other) {
+        return Vec::new();
+    }
+    not_passing
+        .iter()
+        .filter(|test| test.verdict != Verdict::Todo)
+        .collect()
 }
 
 /// Lists the number of passing tests after each task, as in "0 after 1.1, 4 after 1.2".
-fn describe_progress(steps: &[Step<'_>]) -> String {
-    steps
+fn describe_progress(results: &[TaskResult<'_>]) -> String {
+    results
         .iter()
-        .map(|step| format!("{} after {}", step.passing, step.task))
+        .map(|result| format!("{} after {}", result.passing, result.task))
         .collect::<Vec<_>>()
         .join(", ")
 }
 
 /// Checks the tasks that don't make any test pass. There can't be too many in a row, the stage
 /// can't end with one, and `lab.toml` has to list them.
-fn groundwork_problems(stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
+fn groundwork_problems(stage: &Stage, results: &[TaskResult<'_>]) -> Vec<String> {
     let mut problems = Vec::new();
     let mut groundwork = Vec::new();
-    for streak in steps.split(|step| step.passes_new_test) {
-        let tasks: Vec<&str> = streak.iter().map(|step| step.task).collect();
+    for streak in results.split(|result| result.passes_new_test) {
+        let tasks: Vec<&str> = streak.iter().map(|result| result.task).collect();
         if tasks.len() > MAX_GROUNDWORK_TASKS {
             let tasks = tasks.join(", ");
             problems.push(format!(
@@ -181,7 +222,7 @@ fn groundwork_problems(stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
         groundwork.extend(tasks);
     }
 
-    if let Some(last) = steps.last().filter(|step| !step.passes_new_test) {
+    if let Some(last) = results.last().filter(|result| !result.passes_new_test) {
         problems.push(format!("no test needs task {}: add one", last.task));
     }
     if stage.groundwork != groundwork {

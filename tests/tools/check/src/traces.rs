@@ -64,7 +64,7 @@ impl<'a> Traces<'a> {
             ..Settings::default()
         };
         let with_bug = record(mutant, stage, test, titled)?;
-        self.compare(&format!("{name}-bug"), with_bug)?;
+        self.compare_or_write(&format!("{name}-bug"), with_bug)?;
         if !self.is_included(&name)? {
             return Ok(());
         }
@@ -72,11 +72,11 @@ impl<'a> Traces<'a> {
         // A test may play several scripts. The mutant stops at the first that fails, but the
         // reference goes on to the last.
         let same_script = Settings {
-            part: failing_part(mutant, stage, test)?,
+            part: find_failing_script(mutant, stage, test)?,
             ..Settings::default()
         };
         let without_bug = record(&self.reference, stage, test, same_script)?;
-        self.compare(&name, without_bug)
+        self.compare_or_write(&name, without_bug)
     }
 
     /// Returns true if a page of the book or a bug's page includes the trace `name`.
@@ -101,9 +101,13 @@ impl<'a> Traces<'a> {
                 Some(stage) => record(&self.reference, stage, test, Settings::default())?,
                 None => None,
             };
-            self.compare(name, trace)?;
+            self.compare_or_write(name, trace)?;
         }
+        Ok(self.report())
+    }
 
+    /// Prints the result, and returns true if the check passed.
+    fn report(&self) -> bool {
         let lab = &self.lab.name;
         // A new lab has no traces until its author generates them. If a page needs one, the link
         // check fails instead.
@@ -128,11 +132,11 @@ impl<'a> Traces<'a> {
                 self.differing.join(", ")
             )
         };
-        Ok(report(ok, "traces", &message))
+        report(ok, "traces", &message)
     }
 
     /// Compares `trace` with the book's copy, which it replaces if `write` is set.
-    fn compare(&mut self, name: &str, trace: Option<Vec<u8>>) -> Result<(), Error> {
+    fn compare_or_write(&mut self, name: &str, trace: Option<Vec<u8>>) -> Result<(), Error> {
         self.compared += 1;
         let path = self.dir.join(format!("{name}.json"));
         let Some(trace) = trace else {
@@ -172,7 +176,7 @@ fn record(
 
 /// Returns the number of the script at which `test` stops. That takes another run, because only a
 /// trace for the debugger has this number.
-fn failing_part(
+fn find_failing_script(
     mutant: &TestProgram<'_>,
     stage: &Stage,
     test: &str,

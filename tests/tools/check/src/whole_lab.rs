@@ -80,7 +80,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, options: &LabOptions) -> Result<boo
         variants.len()
     );
     ok &= report(copies_ok, "bugs", &totals);
-    ok &= costs.check(workbook, options.write)?;
+    ok &= costs.finish(workbook, options.write)?;
 
     if !sample.is_empty() {
         ok &= further::check_caught(lab, &sample, original, &builds, first_further, None)?;

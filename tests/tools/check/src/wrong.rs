@@ -117,14 +117,11 @@ fn parse_changes<'t>(
     let mut changes = Vec::new();
     let mut location = None;
     // A hunk ends after an empty line, or before an `@@` line.
-    for hunk in lines.chunk_by(|(line, _), (next, _)| !line.is_empty() && !next.starts_with("@@ "))
-    {
+    let hunks = lines.chunk_by(|(line, _), (next, _)| !line.is_empty() && !next.starts_with("@@ "));
+    for hunk in hunks {
         let mut hunk = hunk.iter().filter(|(line, _)| !line.is_empty()).peekable();
         if let Some((header, _)) = hunk.next_if(|(line, _)| line.starts_with("@@ ")) {
-            let mut words = header.split_whitespace().skip(1);
-            location = words
-                .next()
-                .map(|file| (Path::new("src").join(file), words.next()));
+            location = parse_location(header);
         }
         let Some(&&(_, start)) = hunk.peek() else {
             continue;
@@ -154,6 +151,13 @@ fn parse_changes<'t>(
         });
     }
     Ok(changes)
+}
+
+/// Parses `@@ FILE [FUNCTION]` into the file's path in the lab, and the function.
+fn parse_location(header: &str) -> Option<(PathBuf, Option<&str>)> {
+    let mut words = header.split_whitespace().skip(1);
+    let file = Path::new("src").join(words.next()?);
+    Some((file, words.next()))
 }
 
 impl WrongSolution {
@@ -232,17 +236,20 @@ fn other() -> u8 {
     }
 
     #[test]
-    fn code_is_found_in_its_function_whatever_its_comments_and_line_ends() {
+    fn matching_ignores_comments_and_line_breaks() {
         let changed =
             apply("@@ a.rs count\n-   let first = 1;\n+ let first = 2;\n  first + 1").unwrap();
         let expected = SOURCE.replacen("    let first = 1; // not 0", " let first = 2;", 1);
         assert_eq!(changed, expected);
+
         let two = "@@ a.rs other\n  let first = 1;\n+ drop(first); // and\n\n- first }\n+ 3 }";
         let changed = apply(two).unwrap();
         let expected = "    let first = 1;\n drop(first); // and\n 3 }\n";
         assert!(changed.ends_with(expected), "{changed}");
+
         let inline = apply("@@ a.rs count\n- + 1\n+ - 1").unwrap();
         assert!(inline.contains("    first\n - 1\n}"), "{inline}");
+
         let inline = apply("@@ a.rs other\n- first =\n+ mut first = // new").unwrap();
         assert!(
             inline.contains("    let \n mut first = // new\n 1;"),
@@ -251,7 +258,7 @@ fn other() -> u8 {
     }
 
     #[test]
-    fn what_cannot_be_placed_says_why() {
+    fn an_invalid_diff_gets_a_specific_error() {
         let errors = [
             ("@@ b.rs count\n- first", "there is no src/b.rs"),
             (

@@ -12,9 +12,9 @@ use std::path::Path;
 type Directive = fn(&Source, &str) -> Result<String, String>;
 
 const DIRECTIVES: [(&str, Directive); 3] = [
-    ("{{#invariant ", invariant::quotation),
-    ("{{#signature ", signature::listing),
-    ("{{#types ", types::listing),
+    ("{{#invariant ", invariant::render),
+    ("{{#signature ", signature::render),
+    ("{{#types ", types::render),
 ];
 
 /// Expands every directive in `text`, the contents of `page`.

@@ -4,7 +4,7 @@
 use crate::source::Source;
 
 /// Finds the table row whose first cell is `name`, and returns its second cell as a block quote.
-pub fn quotation(table: &Source, name: &str) -> Result<String, String> {
+pub fn render(table: &Source, name: &str) -> Result<String, String> {
     for row in table.text.lines() {
         let mut cells = row.split('|').skip(1).map(str::trim);
         if cells.next() == Some(name)
@@ -26,8 +26,8 @@ mod tests {
             path: String::new(),
             text: "| WAL rules | No. | 1 |\r\n|WAL rule|Sync first.|2|\r\n".into(),
         };
-        let quoted = quotation(&table, "WAL rule").unwrap();
+        let quoted = render(&table, "WAL rule").unwrap();
         assert_eq!(quoted, "> **WAL rule.** Sync first.\n");
-        assert!(quotation(&table, "WAL").is_err());
+        assert!(render(&table, "WAL").is_err());
     }
 }

@@ -25,6 +25,8 @@ use std::path::Path;
 
 const INCLUDE: &str = "{{#include ";
 const TRACES: &str = "assets/traces/";
+/// On a bug's page, this starts the name and hints of its *hunt*, an exercise in finding that bug.
+const HUNT_MARKER: &str = "<!-- hunt";
 
 /// Renders the trace at `path` as a list of its events. `name` identifies it on the page, as in
 /// `lock/d4`.
@@ -90,7 +92,7 @@ fn without_hunt(file: &Path, include: &str) -> Option<String> {
     let page = fs::read_to_string(file.with_file_name(path)).ok()?;
     let last = page
         .lines()
-        .position(|line| line.starts_with("<!-- hunt"))?;
+        .position(|line| line.starts_with(HUNT_MARKER))?;
     Some(format!("{path}:{first}:{last}"))
 }
 
@@ -110,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lists_of_the_book_are_those_of_its_traces() {
+    fn only_unescaped_includes_of_existing_traces_are_expanded() {
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src/lock");
         let expected = render_trace("lock/d4", &dir.join("../assets/traces/lock/d4.json"));
         let include = "{{#include ../assets/traces/lock/d4.md}}";

@@ -30,12 +30,12 @@ fn move_facts_to_tasks(text: &str) -> String {
     let is_facts = |paragraph: &&str| {
         paragraph.starts_with('*') && !paragraph.starts_with("**") && paragraph.contains(" points")
     };
-    let Some(line) = introduction.split("\n\n").map(str::trim).find(is_facts) else {
+    let Some(paragraph) = introduction.split("\n\n").map(str::trim).find(is_facts) else {
         return text.to_string();
     };
 
-    let lesson = lesson.replacen(line, "", 1);
-    let facts = line.trim_matches('*');
+    let lesson = lesson.replacen(paragraph, "", 1);
+    let facts = paragraph.trim_matches('*');
     format!(
         "{lesson}\n<div class=\"stage-facts \
          full-only\">\n\n{facts}\n\n</div>\n{FIRST_TASK}{tasks}"

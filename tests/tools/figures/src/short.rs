@@ -54,15 +54,15 @@ impl Course {
     pub fn add_markup(&self, page: &Path, text: &str) -> Result<String, String> {
         let is_this_page = |step: &Step| Path::new(&step.page) == page;
         match self.steps.iter().position(is_this_page) {
-            Some(index) => self.chapter(index, text),
+            Some(index) => self.render_chapter(index, text),
             None if text.contains(STEPS_DIRECTIVE) => {
-                Ok(text.replace(STEPS_DIRECTIVE, &self.steps_table()))
+                Ok(text.replace(STEPS_DIRECTIVE, &self.render_steps_table()))
             }
             None => Ok(text.to_string()),
         }
     }
 
-    fn steps_table(&self) -> String {
+    fn render_steps_table(&self) -> String {
         let mut table = format!("{VIEW_SWITCH}\n<div class=\"short-steps\">\n\n");
         table += "| step | chapter | what you build | the bug you meet | minutes |\n";
         table += "|--:|---|---|---|--:|\n";
@@ -79,18 +79,18 @@ impl Course {
         table + "\n</div>"
     }
 
-    fn chapter(&self, index: usize, text: &str) -> Result<String, String> {
+    fn render_chapter(&self, index: usize, text: &str) -> Result<String, String> {
         let step = &self.steps[index];
         let (title, body) = text.split_once('\n').unwrap_or((text, ""));
         let body = Body::new(step, body);
-        let opening = self.opening(index);
+        let opening = self.render_opening(index);
         let marked = body.render()?;
-        let closing = self.closing(index, &body.order()?);
+        let closing = self.render_closing(index, &body.order()?);
         Ok(format!("{title}\n\n{opening}\n{marked}\n{closing}"))
     }
 
     /// Renders the view switch, and the box that introduces the step.
-    fn opening(&self, index: usize) -> String {
+    fn render_opening(&self, index: usize) -> String {
         let step = &self.steps[index];
         let number = index + 1;
         let count = self.steps.len();
@@ -106,7 +106,7 @@ impl Course {
 
     /// Renders the box that ends the step. Its attributes tell the script the `order` of the
     /// chapter's parts, and where the "previous" and "next" buttons lead.
-    fn closing(&self, index: usize, order: &[String]) -> String {
+    fn render_closing(&self, index: usize, order: &[String]) -> String {
         let step = &self.steps[index];
         let mut text = String::new();
         if let Some(diagram) = &step.ending {
@@ -129,11 +129,11 @@ impl Course {
             Some(step) => format!("../{}", step.page).replace(".md", ".html"),
             None => OVERVIEW.replace(".md", ".html"),
         };
-        let previous = url(self.steps[..index].last());
-        let next = url(next) + if next.is_none() { "#the-end" } else { "" };
+        let previous_url = url(self.steps[..index].last());
+        let next_url = url(next) + if next.is_none() { "#the-end" } else { "" };
         let attributes = format!(
-            "class=\"short-only short-end\" data-previous=\"{previous}\" data-next=\"{next}\" \
-             data-order=\"{}\"",
+            "class=\"short-only short-end\" data-previous=\"{previous_url}\" \
+             data-next=\"{next_url}\" data-order=\"{}\"",
             order.join(" ")
         );
         div(&attributes, &text)

@@ -8,7 +8,7 @@ use crate::source::Source;
 use crate::types::MAX_COLUMNS;
 
 /// Returns a code block with the signatures of `items`, which are separated by whitespace.
-pub fn listing(source: &Source, items: &str) -> Result<String, String> {
+pub fn render(source: &Source, items: &str) -> Result<String, String> {
     let lines: Vec<&str> = source.text.lines().collect();
     let mut signatures = Vec::new();
     for item in items.split_whitespace() {
@@ -16,7 +16,11 @@ pub fn listing(source: &Source, items: &str) -> Result<String, String> {
         if starts.is_empty() {
             return Err(format!("the file has no task or function `{item}`"));
         }
-        signatures.extend(starts.iter().map(|start| signature(&lines[*start..])));
+        signatures.extend(
+            starts
+                .iter()
+                .map(|start| extract_signature(&lines[*start..])),
+        );
     }
     Ok(format!("```rust,ignore\n{}\n```\n", signatures.join("\n")))
 }
@@ -45,7 +49,7 @@ fn function_name(line: &str) -> Option<&str> {
 }
 
 /// Returns the signature at the start of `lines`, without its indentation and visibility.
-fn signature(lines: &[&str]) -> String {
+fn extract_signature(lines: &[&str]) -> String {
     let indent = &lines[0][..lines[0].len() - lines[0].trim_start().len()];
     let mut text = String::new();
     for line in lines {
@@ -113,20 +117,20 @@ impl Table {
 }
 ";
 
-    fn render(items: &str) -> Result<String, String> {
+    fn render_items(items: &str) -> Result<String, String> {
         let source = Source {
             path: String::new(),
             text: SOURCE.replace('\n', "\r\n"),
         };
-        listing(&source, items)
+        render(&source, items)
     }
 
     #[test]
     fn a_task_or_a_function_is_shown_without_its_body() {
         let expected = "```rust,ignore\nasync fn add(&mut self, key: [u8; 4]) -> bool\nfn \
             given(&self)\n```\n";
-        assert_eq!(render("1.1 given").unwrap(), expected);
-        assert!(render("1.2").is_err());
+        assert_eq!(render_items("1.1 given").unwrap(), expected);
+        assert!(render_items("1.2").is_err());
     }
 
     #[test]
@@ -139,6 +143,6 @@ fn keep<K, V>(
 ) -> (u8, u8)
 ```
 ";
-        assert_eq!(render("1.10").unwrap(), expected);
+        assert_eq!(render_items("1.10").unwrap(), expected);
     }
 }

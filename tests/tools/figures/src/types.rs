@@ -10,8 +10,13 @@ use crate::source::Source;
 /// The width of a code block on a desktop screen.
 pub const MAX_COLUMNS: usize = 80;
 
+/// The indentation of a type's fields, variants or methods.
+const MEMBER_INDENT: &str = "    ";
+/// Starts a comment such as `// lab: yours`, which marks code that differs in the learner's copy.
+const LEARNER_MARKER: &str = "// lab:";
+
 /// Returns a code block with the types in `names`, which are separated by whitespace.
-pub fn listing(Source { path, text }: &Source, names: &str) -> Result<String, String> {
+pub fn render(Source { path, text }: &Source, names: &str) -> Result<String, String> {
     let types = names
         .split_whitespace()
         .map(|name| render_type(text, name))
@@ -27,7 +32,7 @@ fn render_type(source: &str, spec: &str) -> Result<String, String> {
     let (name, members) = spec.split_once(':').unwrap_or((spec, ""));
     let lines: Vec<&str> = source.lines().collect();
     let item = find_declaration(&lines, "", name)?;
-    if item.iter().any(|line| line.contains("// lab:")) {
+    if item.iter().any(|line| line.contains(LEARNER_MARKER)) {
         return Err(format!("the learner writes part of `{name}`"));
     }
     if members.is_empty() {
@@ -35,13 +40,13 @@ fn render_type(source: &str, spec: &str) -> Result<String, String> {
     }
 
     // Of the lines above the first member, only keep the one that opens the type.
-    let head = item
+    let first_member = item
         .iter()
         .take_while(|line| !line.starts_with(' '))
         .count();
-    let mut text = simplify(&item[head - 1..head]);
+    let mut text = simplify(&item[first_member - 1..first_member]);
     for member in members.split(',') {
-        text += &simplify(find_declaration(item, "    ", member)?);
+        text += &simplify(find_declaration(item, MEMBER_INDENT, member)?);
     }
     Ok(text + "    // …\n}\n")
 }

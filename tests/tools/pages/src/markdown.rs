@@ -39,13 +39,13 @@ pub struct Link {
 /// Returns the Markdown links and images in `page`. Use [`attributes`] for the ones in HTML.
 pub fn links(page: &str) -> Vec<Link> {
     let mut links: Vec<Link> = Vec::new();
-    for (event, mut place) in events(page) {
+    for (event, mut range) in events(page) {
         // A link's text starts out empty, and grows with each event inside the link.
         let enclosing = links
             .iter_mut()
-            .find(|link| link.range.contains(&place.end));
-        if let Some(link) = enclosing.filter(|link| link.range.start < place.start) {
-            link.text.end = link.text.end.max(place.end);
+            .find(|link| link.range.contains(&range.end));
+        if let Some(link) = enclosing.filter(|link| link.range.start < range.start) {
+            link.text.end = link.text.end.max(range.end);
         }
 
         let target = match event {
@@ -53,16 +53,16 @@ pub fn links(page: &str) -> Vec<Link> {
             _ => continue,
         };
         // An autolink such as `<ann@example.org>` doesn't refer to a file.
-        if page[place.start..].starts_with('<') {
+        if page[range.start..].starts_with('<') {
             continue;
         }
         // The parser's range leaves out the final `[]` of `[text][]`.
-        if page[place.end..].starts_with("[]") {
-            place.end += 2;
+        if page[range.end..].starts_with("[]") {
+            range.end += "[]".len();
         }
         links.push(Link {
-            text: place.start + 1..place.start + 1,
-            range: place,
+            text: range.start + 1..range.start + 1,
+            range,
             target: percent_decode(&target),
         });
     }
@@ -107,7 +107,7 @@ fn searchable_html(page: &str) -> String {
 /// closed runs to the end of the page.
 pub fn collapsed_sections(page: &str) -> Vec<Range<usize>> {
     let html = searchable_html(page);
-    let mut folds = Vec::new();
+    let mut sections = Vec::new();
     let mut open = Vec::new();
     let mut open_in_comments = Vec::new();
     for (offset, _) in html.match_indices("details") {
@@ -125,12 +125,12 @@ pub fn collapsed_sections(page: &str) -> Vec<Range<usize>> {
             let end = html[offset..]
                 .find('>')
                 .map_or(page.len(), |len| offset + len + 1);
-            folds.extend(starts.pop().map(|start| start..end));
+            sections.extend(starts.pop().map(|start| start..end));
         }
     }
 
-    folds.extend(open.iter().map(|start| *start..page.len()));
-    folds
+    sections.extend(open.iter().map(|start| *start..page.len()));
+    sections
 }
 
 /// Returns the argument of each `{{#include path:part}}` that isn't escaped with a backslash.

@@ -40,9 +40,9 @@ pub fn comments(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
 /// Returns the byte range from each `<!-- name -->` through the next `<!-- /name -->`, or through
 /// the end of the page if there isn't one.
 pub fn marked_ranges(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
-    comments(page, name).map(move |begin| {
-        let end = comments(page, &format!("/{name}")).find(|end| end.start > begin.start);
-        begin.start..end.map_or(page.trim_end().len(), |end| end.end)
+    comments(page, name).map(move |opener| {
+        let closer = comments(page, &format!("/{name}")).find(|closer| closer.start > opener.start);
+        opener.start..closer.map_or(page.trim_end().len(), |closer| closer.end)
     })
 }
 
@@ -51,13 +51,15 @@ pub fn marked_ranges(page: &str, name: &str) -> impl Iterator<Item = Range<usize
 pub fn solution_sections(page: &str) -> impl Iterator<Item = Range<usize>> {
     markdown::collapsed_sections(page)
         .into_iter()
-        .filter(|fold| {
-            let fold = page[fold.clone()].to_lowercase().replace("&nbsp;", " ");
-            let summary = lab::html::strip(fold.split("</summary").next().unwrap_or_default());
-            let words: Vec<&str> = summary
-                .split(|c: char| !c.is_alphabetic())
-                .filter(|word| !word.is_empty())
-                .collect();
-            words.windows(2).any(|pair| pair == ["our", "solution"])
-        })
+        .filter(|range| has_solution_summary(&page[range.clone()]))
+}
+
+fn has_solution_summary(section: &str) -> bool {
+    let section = section.to_lowercase().replace("&nbsp;", " ");
+    let summary = lab::html::strip(section.split("</summary").next().unwrap_or_default());
+    let words: Vec<&str> = summary
+        .split(|c: char| !c.is_alphabetic())
+        .filter(|word| !word.is_empty())
+        .collect();
+    words.windows(2).any(|pair| pair == ["our", "solution"])
 }

@@ -39,7 +39,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
 
     if line.command.name == "live" {
         let args = line.read(|line| Ok((1..).map_while(|index| line.word(index)).collect()))?;
-        return live(&workbook, &first_arg("lab")?, args);
+        return run_live(&workbook, &first_arg("lab")?, args);
     }
 
     line.at_most(1)?;
@@ -50,7 +50,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
 }
 
 /// Builds the lab's live program for this machine, and runs it with `args`.
-fn live(workbook: &Workbook, lab: &str, args: Vec<String>) -> Result<u8, Error> {
+fn run_live(workbook: &Workbook, lab: &str, args: Vec<String>) -> Result<u8, Error> {
     if args == ["yours"] {
         yours::serve(workbook, names::find(workbook, lab)?.whole_lab())?;
         return Ok(GOOD);

@@ -15,6 +15,7 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
+const RUSTFLAGS_SEPARATOR: &str = "\x1f";
 
 /// Cargo's settings for a WebAssembly module, which readers have to download. Link-time
 /// optimization doesn't make it any smaller.
@@ -73,27 +74,7 @@ pub fn build(
     let sources = dir.join("live");
     workspace::write(workbook, programs, &sources)?;
 
-    let mut command = allowing_warnings();
-    command
-        .args(["build", "--bins", "--manifest-path"])
-        .arg(sources.join("Cargo.toml"));
-    if platform == Platform::Wasm {
-        command
-            .args(["--target", WASM_TARGET, "--target-dir"])
-            .arg(&dir);
-        command.args(
-            OPTIMIZE_FOR_SIZE
-                .into_iter()
-                .flat_map(|setting| ["--config", setting]),
-        );
-        command.env("CARGO_BUILD_BUILD_DIR", &dir);
-        command.env("CARGO_ENCODED_RUSTFLAGS", wasm_flags(&workbook.root));
-    } else {
-        cargo::build_in(command.arg("--quiet"), &dir);
-    }
-    // This variable would override the generated workspace's profile.
-    command.env_remove("CARGO_INCREMENTAL");
-
+    let command = build_command(&workbook.root, &sources, &dir, platform);
     let mut built = compile(command, &workbook.root)?;
     programs
         .iter()
@@ -110,6 +91,31 @@ pub fn build(
         .collect()
 }
 
+/// Returns the `cargo build` that compiles the workspace in `sources` into `build_dir`.
+fn build_command(root: &Path, sources: &Path, build_dir: &Path, platform: Platform) -> Command {
+    let mut command = allowing_warnings();
+    command
+        .args(["build", "--bins", "--manifest-path"])
+        .arg(sources.join("Cargo.toml"));
+
+    if platform == Platform::Wasm {
+        command
+            .args(["--target", WASM_TARGET, "--target-dir"])
+            .arg(build_dir);
+        for setting in OPTIMIZE_FOR_SIZE {
+            command.args(["--config", setting]);
+        }
+        command.env("CARGO_BUILD_BUILD_DIR", build_dir);
+        command.env("CARGO_ENCODED_RUSTFLAGS", wasm_flags(root));
+    } else {
+        cargo::build_in(command.arg("--quiet"), build_dir);
+    }
+
+    // This variable would override the generated workspace's profile.
+    command.env_remove("CARGO_INCREMENTAL");
+    command
+}
+
 /// Returns the value of `CARGO_ENCODED_RUSTFLAGS` for a module. Modules get published, so we strip
 /// their symbols, and keep this machine's paths out of their panic messages.
 fn wasm_flags(root: &Path) -> String {
@@ -118,7 +124,7 @@ fn wasm_flags(root: &Path) -> String {
     let remap = |dir: PathBuf| format!("--remap-path-prefix={}=", dir.display());
     let mut flags: Vec<String> = dirs.into_iter().flatten().map(remap).collect();
     flags.push("-Cstrip=symbols".to_owned());
-    flags.join("\x1f")
+    flags.join(RUSTFLAGS_SEPARATOR)
 }
 
 /// Runs `command`, a `cargo build`, and returns the executables by name. Cargo's messages go to

@@ -22,17 +22,19 @@ pub fn write(
     references: Option<&Path>,
 ) -> Result<(), Error> {
     let dir = SiteDir::check(destination, &workbook.root)?;
-    let other = references
+    let full_workbook = references
         .map(|path| root::named(path).and_then(Workbook::at))
         .transpose()?;
-    let source = other.as_ref().unwrap_or(workbook);
+    let source = full_workbook.as_ref().unwrap_or(workbook);
 
     // A module contains the compiled reference solution, and every lab in a handout is an
     // assignment.
-    let is_withheld = other.is_none() && root::is_handed_out(&workbook.root);
-    let is_in_book = |lab: &&Lab| workbook.labs.iter().any(|own| own.name == lab.name);
-    let mut labs: Vec<&Lab> = source.labs.iter().filter(is_in_book).collect();
-    labs.retain(|lab| !is_withheld && programs::unavailable_reason(source, lab).is_none());
+    let is_withheld = full_workbook.is_none() && root::is_handed_out(&workbook.root);
+    let labs = if is_withheld {
+        Vec::new()
+    } else {
+        runnable_labs(source, workbook)
+    };
     if !labs.is_empty() {
         programs::require_wasm(&source.root)?;
     } else if let Some(references) = references {
@@ -64,6 +66,16 @@ pub fn write(
 
     print_summary(destination, &live_programs, is_withheld);
     Ok(())
+}
+
+/// Returns the labs whose live programs `source` can build, and that the `published` book has too.
+fn runnable_labs<'s>(source: &'s Workbook, published: &Workbook) -> Vec<&'s Lab> {
+    source
+        .labs
+        .iter()
+        .filter(|lab| published.labs.iter().any(|other| other.name == lab.name))
+        .filter(|lab| programs::unavailable_reason(source, lab).is_none())
+        .collect()
 }
 
 fn print_summary(destination: &Path, live_programs: &[Program], is_withheld: bool) {

@@ -118,7 +118,7 @@ fn write_lab(workbook: &Workbook, lab: &Lab, dir: &Path) -> Result<(), Error> {
     let solution = workbook.solution_folder(&lab.name);
     let (library, mut dependencies) = read_library(lab, &solution)?;
     let name = format!("{}-woven", lab.name);
-    let mut reference = package(&name, &library, dependencies.clone());
+    let mut reference = package_manifest(&name, &library, dependencies.clone());
     // A bug may leave a variable or a dependency unused.
     let mut lints = allow_unused_entries();
     lints.extend(toml! { rust.warnings = "allow" });
@@ -198,7 +198,7 @@ fn write_program(
         ("src/about.json".into(), about.to_string()),
     ]);
 
-    let mut manifest = package(&program_name(program), &crate_name, dependencies);
+    let mut manifest = package_manifest(&program_name(program), &crate_name, dependencies);
     if let Some(Value::Table(library)) = manifest.get_mut("lib") {
         library.insert("path".into(), scenes.display().to_string().into());
     }
@@ -206,7 +206,7 @@ fn write_program(
 }
 
 /// Returns a minimal manifest for a member of a generated workspace.
-pub fn package(name: &str, library: &str, dependencies: Table) -> Table {
+pub fn package_manifest(name: &str, library: &str, dependencies: Table) -> Table {
     toml! {
         package = { name = name, version = "0.0.0", edition = { workspace = true } }
         lib = { name = library }

@@ -84,7 +84,7 @@ fn handle(
         cpu_seconds: 4,
         ..lab.limits()
     };
-    let finished = capture::run(&program.file, &limits, &AtomicBool::new(false), |command| {
+    let process = capture::run(&program.file, &limits, &AtomicBool::new(false), |command| {
         dir.configure(command, &workbook.lab_folder(&lab.name));
         command.args(file.parent());
     })?;
@@ -102,11 +102,11 @@ fn handle(
         (Some(response), _) => response,
         (None, _) => {
             let function = read_json("stuck").and_then(|number| program.function(&number));
-            error_response(&describe_exit(&finished, function), None)
+            error_response(&describe_exit(&process, function), None)
         }
     };
 
-    let lines: Vec<&str> = finished.output.lines().collect();
+    let lines: Vec<&str> = process.output.lines().collect();
     let tail = &lines[lines.len().saturating_sub(MAX_PRINTED_LINES)..];
     response["printed"] = channel::sanitize_message(&tail.join("\n")).into();
     Ok(response)
@@ -139,10 +139,10 @@ fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
 }
 
 /// Explains why the program exited without a response.
-fn describe_exit(finished: &ProcessOutput, function: Option<&functions::Function>) -> String {
-    let (_, reason) = channel::judge(finished, None);
+fn describe_exit(process: &ProcessOutput, function: Option<&functions::Function>) -> String {
+    let (_, reason) = channel::judge(process, None);
     let subject = functions::subject(function);
-    match (finished.end, function) {
+    match (process.end, function) {
         (End::CpuLimit | End::WallLimit, Some(function)) => {
             format!("{subject} never returns from {function}. Look for an infinite loop.")
         }

@@ -4,7 +4,7 @@
 //! lab, it still replaces the reference, which is then newer than the lab. So that update saves the
 //! old skeleton in `.lab/merge-base`, where it stays until a later one merges the lab.
 
-use crate::plan::{Action, Plan, Step};
+use crate::plan::{Plan, Step};
 use lab::archive::{self, File, Files};
 use lab::error::Error;
 use lab::skeleton;
@@ -45,11 +45,11 @@ pub fn save(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
         return Ok(Plan::new());
     }
 
-    let step = |(path, file): (&String, &File)| {
-        let step = Step::new(Action::Added, Some(file.clone()));
-        (merge_base::dir(lab) + path, step)
-    };
-    Ok(base.iter().map(step).collect())
+    let prefix = merge_base::dir(lab);
+    Ok(base
+        .iter()
+        .map(|(path, file)| (prefix.clone() + path, Step::add(file.clone())))
+        .collect())
 }
 
 /// Plans to delete the saved base, so that the next update derives it from the reference again.
@@ -57,6 +57,6 @@ pub fn discard_saved(root: &Path, lab: &str) -> Result<Plan, Error> {
     let prefix = merge_base::dir(lab);
     Ok(read_saved(root, lab)?
         .keys()
-        .map(|path| (prefix.clone() + path, Step::new(Action::Removed, None)))
+        .map(|path| (prefix.clone() + path, Step::remove()))
         .collect())
 }

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_are_read_to_their_leaves() {
+    fn nested_use_trees_are_flattened() {
         let text = "use a::{b::{self, C as D}, e};\n// A word.\npub(crate) use f::*;\nmod g;\n";
         let found: Vec<String> = parse(text).unwrap().into_iter().collect();
         let expected = [
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_learner_added_stays_beside_the_new_lines() {
+    fn the_learners_additions_follow_the_releases_lines() {
         assert_eq!(
             merge(
                 "use a::{B, E};\nuse a::C;\n",
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_visibility_keeps_its_path_apart() {
+    fn pub_in_keeps_the_space_before_its_path() {
         let yours = "pub(in crate::inner) use b::C;\npub(in super::super) mod d;\n";
         assert_eq!(merge(yours, "", "").unwrap(), yours);
     }

@@ -22,11 +22,18 @@ use toml::Table;
 
 pub const CATALOGUE: &str = "tests/graded/catalogue.toml";
 
-/// Extends `release` with whatever the handout at `root` has to keep. Returns the names of the kept
-/// labs, and whether cargo's manifests and lock files were merged.
-pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Error> {
+/// What [`add`] kept from the earlier handouts.
+#[derive(Default)]
+pub struct Kept {
+    pub labs: Vec<String>,
+    /// Whether cargo's manifests and lock file had to be merged, for a kept lab or for kept hunts.
+    pub cargo_files_merged: bool,
+}
+
+/// Extends `release` with whatever the workbook at `root` has to keep, if it's a handout.
+pub fn add(root: &Path, release: &mut Release) -> Result<Kept, Error> {
     if !checksums::is_handed_out(root) {
-        return Ok((Vec::new(), false));
+        return Ok(Kept::default());
     }
 
     let mut labs = manifest::lab_names(&root.join("tests/graded"))?;
@@ -50,7 +57,10 @@ pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Er
     let mut hashes = file_list::hashes(files);
     hashes.extend(carried);
     insert_text(files, file_list::LIST, file_list::text(&hashes));
-    Ok((labs, cargo_files_merged))
+    Ok(Kept {
+        labs,
+        cargo_files_merged,
+    })
 }
 
 /// Returns the `bugs` directories of the labs that have hunts in the old handout, but none in the
@@ -106,7 +116,7 @@ pub fn protect_kept_labs(plan: &mut Plan, labs: &[String]) {
 /// Keeps a rewritten lock file from counting as the student's change, or as a reason to update
 /// again. Cargo itself rewrites a merged lock file, and the lock file of any handout up to release
 /// 0.2.0.
-pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, cargo_files_merged: bool) {
+pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, kept: &Kept) {
     if checksums::is_handed_out(root)
         && let Some(step) = plan.get_mut(LOCK_FILE)
     {
@@ -117,7 +127,7 @@ pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, cargo_files_merged
     let changes_nothing_else = plan
         .iter()
         .all(|(path, step)| step.action == Action::Kept || is_derived(path));
-    if cargo_files_merged && changes_nothing_else {
+    if kept.cargo_files_merged && changes_nothing_else {
         plan.retain(|path, _| !is_derived(path));
     }
 }
@@ -143,9 +153,8 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
         // A kept chapter may show a figure or include a file of another lab.
         let may_be_needed =
             is_same_release || path.starts_with("book/src/") || path.starts_with("tests/graded/");
-        !is_newer
-            && root.join(path).is_file()
-            && (is_in_kept_dir || (may_be_needed && !files.contains_key(path)))
+        let fills_gap = may_be_needed && !files.contains_key(path);
+        (is_in_kept_dir || fills_gap) && !is_newer && root.join(path).is_file()
     });
 
     // These packages have a feature for each lab. Another release may have other targets, so its
@@ -155,7 +164,7 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
     };
     let shared: Vec<String> = files.keys().filter(is_shared).cloned().collect();
     for path in shared {
-        merge_file(root, files, &path, manifests::package)?;
+        merge_file(root, files, &path, manifests::merge_package)?;
     }
 
     for path in carried.keys() {
@@ -178,9 +187,9 @@ fn merge_indexes(root: &Path, files: &mut Files) -> Result<(), Error> {
 
     merge_file(root, files, "Cargo.toml", |path, old, new| {
         let member_exists = |member: &str| has(format!("{member}/Cargo.toml"));
-        manifests::workspace(path, old, new, &member_exists, &inherited)
+        manifests::merge_workspace(path, old, new, &member_exists, &inherited)
     })?;
-    merge_file(root, files, LOCK_FILE, manifests::lock_file)?;
+    merge_file(root, files, LOCK_FILE, manifests::merge_lock_file)?;
     merge_file(root, files, contents::FILE, |_, old, new| {
         Ok(merge_contents(old, new, &|page| {
             has(format!("book/src/{page}"))
@@ -259,15 +268,14 @@ fn merge_catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
 /// entry that it used to follow.
 fn merge_contents(old: &str, new: &str, has_page: &dyn Fn(&str) -> bool) -> String {
     fn link_target(line: &str) -> Option<&str> {
-        line.rsplit_once("](")?.1.strip_suffix(')')
+        let (_, rest) = line.rsplit_once("](")?;
+        rest.strip_suffix(')')
     }
 
     let mut lines: Vec<&str> = new.lines().collect();
     let mut next = 0;
-    for line in old
-        .lines()
-        .filter(|line| line.starts_with("# ") || link_target(line).is_some_and(has_page))
-    {
+    let is_kept = |line: &&str| line.starts_with("# ") || link_target(line).is_some_and(has_page);
+    for line in old.lines().filter(is_kept) {
         let is_same =
             |other: &&str| link_target(other).unwrap_or(other) == link_target(line).unwrap_or(line);
         match lines.iter().position(is_same) {

@@ -8,7 +8,7 @@ use crate::base;
 use crate::lent_code;
 use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
-use crate::plan::{self, Action, Plan, Step, same_contents};
+use crate::plan::{self, Plan, Step, same_contents};
 use crate::starter_code;
 use lab::archive::{self, File, Files};
 use lab::bundle::Release;
@@ -16,6 +16,9 @@ use lab::error::Error;
 use lab::file_list::GENERATED;
 use std::collections::BTreeSet;
 use std::path::Path;
+
+/// How a generated `README.md` starts: its title is a link.
+const README_PREFIX: &[u8] = b"# [";
 
 pub fn plan(
     root: &Path,
@@ -25,7 +28,7 @@ pub fn plan(
 ) -> Result<Plan, Error> {
     let dir = format!("labs/{lab}");
     if let Some(link) = find_symlink(root, release, &dir) {
-        let kept = Step::new(Action::Kept, None).with_note(format!(
+        let kept = Step::keep().with_note(format!(
             "this is a symlink, so {dir} wasn't updated. Replace the link with a copy and update \
              again"
         ));
@@ -91,10 +94,10 @@ impl LabPlanner<'_> {
                 || self.originals.is_unmodified(&path, &file.bytes)
         };
         let step = match self.yours.get(&path) {
-            None => Step::new(Action::Added, Some(new.clone())),
+            None => Step::add(new.clone()),
             Some(yours) if same_contents(&yours.bytes, &new.bytes) => return Ok(()),
-            Some(yours) if is_untouched(yours) => Step::new(Action::Replaced, Some(new.clone())),
-            Some(_) => Step::new(Action::Kept, None).with_note("your own tests"),
+            Some(yours) if is_untouched(yours) => Step::replace(new.clone()),
+            Some(_) => Step::keep().with_note("your own tests"),
         };
         self.plan.insert(path, step);
         Ok(())
@@ -108,13 +111,13 @@ impl LabPlanner<'_> {
                 continue;
             };
             let step = match self.yours.get(&path) {
-                None => Step::new(Action::Added, Some(new.clone())),
+                None => Step::add(new.clone()),
                 Some(yours) if same_contents(&yours.bytes, &new.bytes) => continue,
                 // If it doesn't start like ours, it may be the learner's own notes.
-                Some(yours) if name == "README.md" && !yours.bytes.starts_with(b"# [") => {
-                    Step::new(Action::Kept, None).with_note("yours")
+                Some(yours) if name == "README.md" && !yours.bytes.starts_with(README_PREFIX) => {
+                    Step::keep().with_note("yours")
                 }
-                Some(yours) => self.originals.replace(&path, &yours.bytes, new),
+                Some(yours) => self.originals.plan_replacement(&path, &yours.bytes, new),
             };
             self.plan.insert(path, step);
         }
@@ -122,19 +125,11 @@ impl LabPlanner<'_> {
 
     fn plan_sources(&mut self) -> Result<(), Error> {
         let prefix = format!("labs/{}/", self.lab);
-        let source_files = |files: &Files| -> Files {
-            files
-                .iter()
-                .filter_map(|(path, file)| Some((path.strip_prefix(&prefix)?, file)))
-                .filter(|(path, _)| path.starts_with("src/"))
-                .map(|(path, file)| (path.to_string(), file.clone()))
-                .collect()
-        };
-        let yours = source_files(&self.yours);
-        let new = source_files(&self.release.files);
+        let yours = source_files(&self.yours, &prefix);
+        let new = source_files(&self.release.files, &prefix);
 
         let base = base::read(self.root, self.lab);
-        let steps = match &base {
+        let merged = match &base {
             _ if yours.is_empty() => Ok(all_added(&new)),
             Ok(base) => merge_without_breaking(base, &yours, new),
             Err(error) => Err(format!(
@@ -143,7 +138,7 @@ impl LabPlanner<'_> {
             )),
         };
 
-        let steps = match steps {
+        let steps = match merged {
             Ok(mut steps) => {
                 lent_code::refresh(self.release, self.lab, &yours, &mut steps)?;
                 self.plan.extend(base::discard_saved(self.root, self.lab)?);
@@ -154,8 +149,7 @@ impl LabPlanner<'_> {
                 if let Ok(base) = &base {
                     self.plan.extend(base::save(self.root, self.lab, base)?);
                 }
-                let kept =
-                    Step::new(Action::Kept, None).with_note(format!("not updated: {reason}"));
+                let kept = Step::keep().with_note(format!("not updated: {reason}"));
                 Plan::from([("src".to_string(), kept)])
             }
         };
@@ -166,10 +160,19 @@ impl LabPlanner<'_> {
     }
 }
 
+/// Returns the files in a lab's `src`, with the lab's `prefix` removed from their paths.
+fn source_files(files: &Files, prefix: &str) -> Files {
+    files
+        .iter()
+        .filter_map(|(path, file)| Some((path.strip_prefix(prefix)?, file)))
+        .filter(|(path, _)| path.starts_with("src/"))
+        .map(|(path, file)| (path.to_string(), file.clone()))
+        .collect()
+}
+
 fn all_added(new: &Files) -> Plan {
-    let added = |file: &File| Step::new(Action::Added, Some(file.clone()));
     new.iter()
-        .map(|(path, file)| (path.clone(), added(file)))
+        .map(|(path, file)| (path.clone(), Step::add(file.clone())))
         .collect()
 }
 
@@ -179,7 +182,7 @@ fn merge_without_breaking(base: &Files, yours: &Files, mut new: Files) -> Result
     let notes = starter_code::withhold(base, yours, &mut new);
     let mut plan = merge_sources(base, yours, &new)?;
     for (path, note) in notes {
-        let step = plan.entry(path).or_insert(Step::new(Action::Kept, None));
+        let step = plan.entry(path).or_insert(Step::keep());
         step.note = Some(note);
     }
     Ok(plan)
@@ -210,12 +213,10 @@ fn merge_sources(
         let step = match (base, yours, new) {
             (_, Some(yours), Some(new)) if same_contents(&yours.bytes, &new.bytes) => continue,
             (_, None, None) => continue,
-            (_, Some(_), Some(new)) if is_untouched => {
-                Step::new(Action::Replaced, Some(new.clone()))
-            }
-            (_, Some(_), None) if is_untouched => Step::new(Action::Removed, None),
+            (_, Some(_), Some(new)) if is_untouched => Step::replace(new.clone()),
+            (_, Some(_), None) if is_untouched => Step::remove(),
             (Some(base), Some(_), Some(new)) if same_contents(&base.bytes, &new.bytes) => {
-                Step::new(Action::Kept, None).with_note("yours")
+                Step::keep().with_note("yours")
             }
             (Some(base), Some(yours), Some(new)) => merge_file(path, base, yours, new)?,
             (None, Some(_), Some(_)) => {
@@ -223,16 +224,17 @@ fn merge_sources(
                     "you and the new release both added {path}. Rename yours and update again"
                 ));
             }
-            (Some(_), Some(_), None) => Step::new(Action::Kept, None)
-                .with_note("yours; the release no longer has this file"),
-            (None, Some(_), None) => Step::new(Action::Kept, None).with_note("yours"),
+            (Some(_), Some(_), None) => {
+                Step::keep().with_note("yours; the release no longer has this file")
+            }
+            (None, Some(_), None) => Step::keep().with_note("yours"),
             // The learner moved the module into a directory of its own.
             (Some(_), None, Some(_))
                 if your_files.contains_key(&path.replace(".rs", "/mod.rs")) =>
             {
                 continue;
             }
-            (_, None, Some(new)) => Step::new(Action::Added, Some(new.clone())),
+            (_, None, Some(new)) => Step::add(new.clone()),
         };
         plan.insert(path.clone(), step);
     }
@@ -255,5 +257,5 @@ fn merge_file(path: &str, base: &File, yours: &File, new: &File) -> Result<Step,
         bytes: merged.into_bytes(),
         is_executable: yours.is_executable,
     };
-    Ok(Step::new(Action::Merged, Some(file)).with_note("your code, plus this release's changes"))
+    Ok(Step::merge(file).with_note("your code, plus this release's changes"))
 }

@@ -4,7 +4,7 @@
 //! that with the new release's. If the course's steps have changed, it also opens the tasks of the
 //! new steps, and fills in the untouched tasks of the dropped ones.
 
-use crate::plan::{Action, Plan, Step};
+use crate::plan::{Plan, Step};
 use lab::archive::{File, Files};
 use lab::bundle::Release;
 use lab::error::Error;
@@ -23,7 +23,7 @@ pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> 
     if lending::tasks(&modules::compiled(merged.clone())).is_empty() {
         return Ok(());
     }
-    let Some(own_tasks) = read_own_tasks(release, lab)? else {
+    let Some(learner_tasks) = read_learner_tasks(release, lab)? else {
         return Ok(());
     };
 
@@ -36,13 +36,13 @@ pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> 
         skeleton: &text_files(&release.files, &format!("labs/{lab}/")),
         reference: &text_files(&release.files, &format!("solutions/{lab}/")),
     };
-    for (path, text) in lending::lend(&merged, &originals, &own_tasks) {
+    for (path, text) in lending::lend(&merged, &originals, &learner_tasks) {
         let file = File {
             bytes: text.into_bytes(),
             is_executable: false,
         };
-        let step = Step::new(Action::Merged, Some(file))
-            .with_note("your code, plus new versions of the tasks we filled in");
+        let step =
+            Step::merge(file).with_note("your code, plus new versions of the tasks we filled in");
         plan.insert(slashed(&path), step);
     }
     Ok(())
@@ -50,13 +50,13 @@ pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> 
 
 /// Returns the tasks of `lab` that the learner writes in the release's short course, or `None` if
 /// the release doesn't fill in any.
-fn read_own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, Error> {
+fn read_learner_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, Error> {
     let text = |path: &str| Some(String::from_utf8_lossy(&release.files.get(path)?.bytes));
     let file = format!("tests/graded/{lab}/lab.toml");
-    let (Some(course), Some(lab)) = (text(short::FILE), text(&file)) else {
+    let (Some(course), Some(lab_toml)) = (text(short::FILE), text(&file)) else {
         return Ok(None);
     };
-    let lab: Lab = manifest::parse(Path::new(&file), &lab)?;
+    let lab: Lab = manifest::parse(Path::new(&file), &lab_toml)?;
     Ok(short::own_tasks(&short::parse(&course)?, &lab))
 }
 

@@ -11,6 +11,7 @@
 //! 3. `record` backs up the affected files and carries out the plan. `--undo` restores that backup.
 //! 4. `points` and `short_steps` preserve the learner's progress, even if the tests have changed.
 
+mod any_release;
 mod base;
 mod declarations;
 mod earlier_labs;
@@ -69,14 +70,16 @@ fn update(args: &Args) -> Result<(), Error> {
     let mut release = Release::current()?;
     reject_downgrade(&root, &release)?;
     reject_full_release(&root, &release)?;
-    if let Some((record, false)) = records.last()? {
+    if let Some(record) = records.last()?
+        && !record::is_complete(&record)
+    {
         undo_interrupted(&records, &record)?;
     }
 
-    let (kept_labs, cargo_files_merged) = earlier_labs::add(&root, &mut release)?;
+    let kept = earlier_labs::add(&root, &mut release)?;
     let mut plan = planner::plan(&root, &mut release)?;
-    earlier_labs::protect_kept_labs(&mut plan, &kept_labs);
-    earlier_labs::ignore_lock_file_changes(&root, &mut plan, cargo_files_merged);
+    earlier_labs::protect_kept_labs(&mut plan, &kept.labs);
+    earlier_labs::ignore_lock_file_changes(&root, &mut plan, &kept);
     if plan.values().all(|step| step.action == Action::Kept) {
         print_notes(&plan);
         style::put("this workbook is already up to date, so nothing was changed\n");
@@ -84,13 +87,13 @@ fn update(args: &Args) -> Result<(), Error> {
     }
 
     // Read the progress while the workbook still has the tests that it was earned with.
-    let earned = points::earned(&root)?;
-    let steps = short_steps::Earlier::read(&root)?;
+    let scores = points::read(&root)?;
+    let short_course = short_steps::OldCourse::read(&root)?;
     let record = records.apply(&plan, || {
-        points::keep(&root, &earned)?;
-        steps.keep(&root)
+        points::preserve(&root, &scores)?;
+        short_course.preserve(&root)
     })?;
-    if cargo_files_merged
+    if kept.cargo_files_merged
         && plan.contains_key(manifests::LOCK_FILE)
         && lock_file::resolve(&root).is_err()
     {
@@ -100,7 +103,7 @@ fn update(args: &Args) -> Result<(), Error> {
     }
 
     print_summary(&root, &plan, &record);
-    style::put(&steps.news(&root)?);
+    style::put(&short_course.describe_changes(&root)?);
     print_due_assignment(&root)
 }
 
@@ -138,11 +141,9 @@ fn find_workbook(args: &Args) -> Result<PathBuf, Error> {
 /// Refuses a release that is older than the workbook, because it would remove files.
 fn reject_downgrade(root: &Path, release: &Release) -> Result<(), Error> {
     let current = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::from_manifest(&bytes));
-    let new = release.files.get("Cargo.toml");
-    match (
-        current,
-        new.and_then(|file| Version::from_manifest(&file.bytes)),
-    ) {
+    let new_manifest = release.files.get("Cargo.toml");
+    let new = new_manifest.and_then(|file| Version::from_manifest(&file.bytes));
+    match (current, new) {
         (Some(current), Some(new)) if current > new => Err(Error::Usage(format!(
             "the workbook is at release {current}, but this program contains the older release \
              {new}: update the program first"
@@ -180,7 +181,7 @@ fn undo_interrupted(records: &Records, record: &Path) -> Result<(), Error> {
 }
 
 fn undo(root: &Path, records: &Records) -> Result<(), Error> {
-    let Some((record, _)) = records.last()? else {
+    let Some(record) = records.last()? else {
         return Err(Error::Usage(format!(
             "{} has no update to undo",
             root.display()

@@ -42,7 +42,7 @@ fn to_toml(document: &Value) -> String {
 }
 
 /// Merges two manifests of a package, keeping the dependencies, features and targets of both.
-pub fn package(path: &Path, old: &str, new: &str) -> Result<String, Error> {
+pub fn merge_package(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut manifest = parse(path, new)?;
     add_missing(&mut manifest, &parse(path, old)?);
     Ok(to_toml(&manifest))
@@ -50,7 +50,7 @@ pub fn package(path: &Path, old: &str, new: &str) -> Result<String, Error> {
 
 /// Merges two workspace manifests. From `old`, this only takes the profiles, the members that still
 /// exist, and the dependencies that some member has `inherited`.
-pub fn workspace(
+pub fn merge_workspace(
     path: &Path,
     old: &str,
     new: &str,
@@ -78,7 +78,7 @@ pub fn workspace(
 ///
 /// Cargo doesn't allow two compatible versions of a crate, such as 1.0.1 and 1.0.2, so in that case
 /// we take the one from `new`.
-pub fn lock_file(path: &Path, old: &str, new: &str) -> Result<String, Error> {
+pub fn merge_lock_file(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut lock: Table = parse(path, new)?;
     let mut merged = BTreeMap::new();
     for file in [&lock, &parse(path, old)?] {
@@ -167,7 +167,8 @@ mod tests {
         let old = lock("kept", &old);
         let new = lock("due", &new);
 
-        let merged = lock_file(Path::new(LOCK_FILE), &old, &new).expect("both files are TOML");
+        let merged =
+            merge_lock_file(Path::new(LOCK_FILE), &old, &new).expect("both files are TOML");
         let merged: Table = merged.parse().expect("the result is TOML");
         let packages = merged["package"].as_array().expect("it has packages");
         assert_eq!(

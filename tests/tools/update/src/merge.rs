@@ -25,10 +25,10 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     let [base, yours, new] = [base, yours, new].map(|text| text.replace("\r\n", "\n"));
 
     // Set the learner's solutions aside, so that the line merge sees the tasks as untouched.
-    let your_bodies = functions(&yours);
+    let your_bodies = function_bodies(&yours);
     let mut solutions = Vec::new();
     let mut resets = Vec::new();
-    for (function, base_body) in tasks(&base) {
+    for (function, base_body) in task_bodies(&base) {
         let unsolved = &base[base_body];
         if let Some(body) = your_bodies.get(&function)
             && yours[body.clone()] != *unsolved
@@ -39,13 +39,13 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     }
     let merged = merge_lines(&base, &replace_ranges(&yours, resets), &new)?;
 
-    let merged_bodies = functions(&merged);
+    let merged_bodies = function_bodies(&merged);
     let mut restores = Vec::new();
     for (function, solution) in solutions {
         // If the release renamed the function, it's asking for something different.
         let body = merged_bodies
             .get(&function)
-            .ok_or_else(|| Conflict(format!("fn {}", function.0)))?;
+            .ok_or_else(|| Conflict(format!("fn {}", function.path)))?;
         restores.push((body.clone(), solution));
     }
     let merged = replace_ranges(&merged, restores);
@@ -57,31 +57,41 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     })
 }
 
-/// A function's path, and its index among the functions with that path. For example, a type can
-/// have several `from`s.
-pub type FunctionId = (String, usize);
+/// Identifies a function across the versions of a file.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub struct FunctionId {
+    /// For example, `Table::grant`.
+    pub path: String,
+    /// The index among the functions with this path. A type can have several `from`s.
+    index: usize,
+}
 
 /// Returns the byte range of each function's body.
-pub fn functions(text: &str) -> BTreeMap<FunctionId, Range<usize>> {
+pub fn function_bodies(text: &str) -> BTreeMap<FunctionId, Range<usize>> {
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let mut bodies = BTreeMap::new();
     for (path, range) in function_path::all(text) {
         let count = seen.entry(path.clone()).or_default();
-        let function = (path, *count);
+        let function = FunctionId {
+            path,
+            index: *count,
+        };
         *count += 1;
-        if let Some((from, to)) = next_body(text, range.start).filter(|body| body.1 <= range.end) {
-            bodies.insert(function, from..to);
+        if let Some((start, end)) = next_body(text, range.start)
+            && end <= range.end
+        {
+            bodies.insert(function, start..end);
         }
     }
     bodies
 }
 
 /// Returns the byte range of each task's body in the skeleton `base`.
-pub fn tasks(base: &str) -> BTreeMap<FunctionId, Range<usize>> {
+pub fn task_bodies(base: &str) -> BTreeMap<FunctionId, Range<usize>> {
     let tasks = skeleton::tasks(base).unwrap_or_default();
-    let mut functions = functions(base);
-    functions.retain(|_, body| tasks.iter().any(|task| task.body.0 == body.start));
-    functions
+    let mut bodies = function_bodies(base);
+    bodies.retain(|_, body| tasks.iter().any(|task| task.body.0 == body.start));
+    bodies
 }
 
 /// Applies `edits` to `text`. They can be in any order, but must not overlap.
@@ -139,14 +149,14 @@ fn resolve_conflicts(marked: &str, marker_len: usize) -> Result<String, Conflict
 
 /// Resolves one conflict by comparing the three versions without their comments and whitespace.
 fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
-    let in_yours = words(yours);
-    let in_base = words(base);
-    let in_new = words(new);
-    if in_new == in_base || in_new == in_yours {
+    let your_code = words(yours);
+    let base_code = words(base);
+    let new_code = words(new);
+    if new_code == base_code || new_code == your_code {
         // The release only changed comments, or made the same change as the learner.
         return Ok(yours.clone());
     }
-    if in_yours == in_base {
+    if your_code == base_code {
         return Ok(added_comments(yours, base) + new);
     }
     if let Some(merged) = declarations::merge(yours, base, new) {
@@ -218,7 +228,7 @@ fn given(limit: u8) -> u8 {
     }
 
     #[test]
-    fn functions_of_the_learner_and_words_of_the_release_come_together() {
+    fn the_learners_code_and_the_releases_edits_are_both_kept() {
         let yours = edited(BASE, &[("todo!(\"task 1.1\")", "helper(now)")]) + "\nfn helper() {}\n";
         let new = edited(
             BASE,
@@ -238,7 +248,7 @@ fn given(limit: u8) -> u8 {
     }
 
     #[test]
-    fn a_task_with_another_number_is_still_solved() {
+    fn a_renumbered_task_keeps_its_solution() {
         let yours = edited(BASE, &[("todo!(\"task 1.2\")", "drop(name)")]);
         let new = edited(
             BASE,
@@ -254,7 +264,7 @@ fn given(limit: u8) -> u8 {
     }
 
     #[test]
-    fn notes_stay_where_the_release_has_changed_the_code_beside_them() {
+    fn comments_survive_a_change_to_the_adjacent_code() {
         let yours = edited(BASE, &[("fn given", "/// My note.\nfn given")]);
         let new = edited(
             BASE,
@@ -268,7 +278,7 @@ fn given(limit: u8) -> u8 {
     }
 
     #[test]
-    fn notes_beside_imports_stay() {
+    fn comments_survive_an_import_conflict() {
         let imports = "Name;\n// For the table.\nuse std::mem; // To take a value.\n";
         let yours = edited(BASE, &[("Name;\n", imports)]);
         let new = edited(BASE, &[("name::Name;", "name::{Name, Owner};")]);
@@ -279,7 +289,7 @@ fn given(limit: u8) -> u8 {
     }
 
     #[test]
-    fn a_long_line_of_signs_ends_no_file() {
+    fn a_banner_is_not_mistaken_for_a_conflict_marker() {
         let banner = format!("\n/*\n{}\n*/\nfn mine() {{}}\n", "=".repeat(99));
         let yours = edited(BASE, &[("fn given", "// My note.\nfn given")]) + &banner;
         let new = edited(
@@ -291,7 +301,7 @@ fn given(limit: u8) -> u8 {
     }
 
     #[test]
-    fn code_that_both_changed_is_a_clash() {
+    fn code_that_both_sides_changed_is_a_conflict() {
         let yours = edited(BASE, &[("limit: u8", "limit: u16")]);
         let new = edited(BASE, &[("limit: u8", "limit: u32")]);
         let conflict = merge(BASE, &yours, &new).unwrap_err();
@@ -299,7 +309,7 @@ fn given(limit: u8) -> u8 {
     }
 
     #[test]
-    fn imports_of_both_stay() {
+    fn imports_from_both_sides_are_kept() {
         let yours = edited(BASE, &[("Name;\n", "Name;\nuse std::mem;\n")]);
         let new = edited(BASE, &[("name::Name;", "name::{Name, Owner};")]);
         let merged = merge(BASE, &yours, &new).unwrap();

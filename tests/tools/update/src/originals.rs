@@ -4,7 +4,7 @@
 //! we fall back on its upstream commit and on the lists of earlier releases. When that isn't
 //! enough, the update goes ahead and points the learner to the backup.
 
-use crate::plan::{Action, Step};
+use crate::plan::Step;
 use lab::archive::{self, File};
 use lab::bundle::Release;
 use lab::error::Error;
@@ -87,14 +87,14 @@ impl Originals {
 
     /// Decides what to do with a file that's different in the new release. The step has a note if
     /// the learner may have changed the file.
-    pub fn replace(&self, path: &str, old: &[u8], new: &File) -> Step {
-        let step = Step::new(Action::Replaced, Some(new.clone()));
+    pub fn plan_replacement(&self, path: &str, old: &[u8], new: &File) -> Step {
+        let step = Step::replace(new.clone());
         // A list can't contain its own hash, and cargo rewrites lock files.
-        if path == LIST || Path::new(path).ends_with("Cargo.lock") || self.is_unmodified(path, old)
-        {
+        let is_expected_to_differ = path == LIST || Path::new(path).ends_with("Cargo.lock");
+        if is_expected_to_differ || self.is_unmodified(path, old) {
             step
         } else if archive::EDITOR_SETTINGS.contains(&path) {
-            Step::new(Action::Kept, None)
+            Step::keep()
                 .with_note("it may contain your settings. To get ours, delete it and update again")
         } else if self.baseline.source == Source::Unknown {
             step.with_note(MAYBE_CHANGED)
@@ -107,24 +107,29 @@ impl Originals {
 
     /// Decides what to do with a file at one of [`Originals::paths`] that the new release doesn't
     /// have.
-    pub fn remove(&self, path: &str, old: &[u8]) -> Step {
-        let step = Step::new(Action::Removed, None);
+    pub fn plan_removal(&self, path: &str, old: &[u8]) -> Step {
+        let step = Step::remove();
         let was_released =
             self.last_release.contains_key(path) || self.earlier.contains(path, &hash_of(old));
-        match (self.is_unmodified(path, old), self.baseline.source) {
-            // The remote may be a fork, to which the user has pushed this file.
-            (true, Source::Upstream) if !was_released => {
+        let source = self.baseline.source;
+
+        if self.is_unmodified(path, old) {
+            if source == Source::Upstream && !was_released {
+                // The remote may be a fork, to which the user has pushed this file.
                 step.with_note("it came from the upstream commit; a copy is in the backup")
+            } else {
+                step
             }
-            (true, _) => step,
-            (false, _) if self.baseline.hashes.contains_key(path) => step.with_note(CHANGED),
-            (false, Source::Unknown) if was_released => step.with_note(MAYBE_CHANGED),
+        } else if self.baseline.hashes.contains_key(path) {
+            step.with_note(CHANGED)
+        } else if source == Source::Unknown && was_released {
+            step.with_note(MAYBE_CHANGED)
+        } else if self.maybe_ours.contains(path) {
             // If it's one of our tests or modules, leaving it behind could break the new release.
-            (false, _) if self.maybe_ours.contains(path) => step.with_note(MAYBE_ADDED),
+            step.with_note(MAYBE_ADDED)
+        } else {
             // It may be the learner's own file, with a name that an earlier release used.
-            (false, _) => {
-                Step::new(Action::Kept, None).with_note("yours; it isn't part of the release")
-            }
+            Step::keep().with_note("yours; it isn't part of the release")
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Protects the labs that an instructor has added to a workbook. An update leaves their files
 //! alone, and keeps them in the book's table of contents.
 
-use crate::plan::{Action, Step};
-use crate::points;
+use crate::any_release;
+use crate::plan::Step;
 use lab::bundle::Release;
 use lab::error::Error;
 use lab::file_list;
@@ -66,7 +66,7 @@ impl OwnLabs {
 
     /// Plans to add these labs to the release's table of contents. Returns `None` if there aren't
     /// any.
-    pub fn contents(&self, root: &Path, release: &Release) -> Result<Option<Step>, Error> {
+    pub fn plan_contents(&self, root: &Path, release: &Release) -> Result<Option<Step>, Error> {
         if self.names.is_empty() {
             return Ok(None);
         }
@@ -92,10 +92,13 @@ impl OwnLabs {
             "with the entries for your own labs: {}",
             self.names.join(", ")
         );
-        Ok(Some(match fs::read(root.join(contents::FILE)) {
-            Ok(old) if old == file.bytes => Step::new(Action::Kept, None).with_note(note),
-            _ => Step::new(Action::Merged, Some(file)).with_note(note),
-        }))
+        let is_current = fs::read(root.join(contents::FILE)).is_ok_and(|old| old == file.bytes);
+        let step = if is_current {
+            Step::keep()
+        } else {
+            Step::merge(file)
+        };
+        Ok(Some(step.with_note(note)))
     }
 }
 
@@ -115,10 +118,8 @@ fn is_different_lab(root: &Path, path: &str, new: &[u8]) -> Result<bool, Error> 
             .map(|test| test.name.clone())
             .collect()
     };
-    let old = test_names(points::read_lab(&root.join(path))?);
-    let new = test_names(manifest::parse(
-        Path::new(path),
-        &String::from_utf8_lossy(new),
-    )?);
+    let old = test_names(any_release::read_lab(&root.join(path))?);
+    let new_lab = manifest::parse(Path::new(path), &String::from_utf8_lossy(new))?;
+    let new = test_names(new_lab);
     Ok(!old.is_empty() && old.is_disjoint(&new))
 }

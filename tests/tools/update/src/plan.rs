@@ -44,7 +44,27 @@ pub struct Step {
 }
 
 impl Step {
-    pub fn new(action: Action, file: Option<File>) -> Step {
+    pub fn keep() -> Step {
+        Self::new(Action::Kept, None)
+    }
+
+    pub fn merge(merged: File) -> Step {
+        Self::new(Action::Merged, Some(merged))
+    }
+
+    pub fn replace(new: File) -> Step {
+        Self::new(Action::Replaced, Some(new))
+    }
+
+    pub fn add(new: File) -> Step {
+        Self::new(Action::Added, Some(new))
+    }
+
+    pub fn remove() -> Step {
+        Self::new(Action::Removed, None)
+    }
+
+    fn new(action: Action, file: Option<File>) -> Step {
         Step {
             action,
             file,

@@ -4,7 +4,7 @@
 use crate::lab_files;
 use crate::originals::Originals;
 use crate::own_labs::OwnLabs;
-use crate::plan::{Action, Plan, Step, read, same_contents};
+use crate::plan::{Plan, Step, read, same_contents};
 use lab::archive::PIN;
 use lab::bundle::Release;
 use lab::error::Error;
@@ -22,9 +22,9 @@ pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
     let mut plan = Plan::new();
     for (path, file) in release.files.iter().filter(|(path, _)| is_ours(path)) {
         let step = match read(root, path)? {
-            None => Step::new(Action::Added, Some(file.clone())),
+            None => Step::add(file.clone()),
             Some(old) if same_contents(&old, &file.bytes) => continue,
-            Some(old) => originals.replace(path, &old, file),
+            Some(old) => originals.plan_replacement(path, &old, file),
         };
         plan.insert(path.clone(), step);
     }
@@ -35,12 +35,12 @@ pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
         |path: &&String| is_ours(path) && !release.files.contains_key(*path) && *path != PIN;
     for path in originals.paths().filter(is_dropped) {
         if let Some(old) = read(root, path)? {
-            plan.insert(path.clone(), originals.remove(path, &old));
+            plan.insert(path.clone(), originals.plan_removal(path, &old));
         }
     }
     explain_pin(root, release, &mut plan)?;
 
-    if let Some(step) = own_labs.contents(root, release)? {
+    if let Some(step) = own_labs.plan_contents(root, release)? {
         plan.insert(contents::FILE.to_string(), step);
     }
     for lab in &release.labs {
@@ -67,10 +67,7 @@ fn explain_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Er
                 ),
                 _ => "your code or your class may depend on the Rust that it pins".into(),
             };
-            plan.insert(
-                old.file.into(),
-                Step::new(Action::Kept, None).with_note(note),
-            );
+            plan.insert(old.file.into(), Step::keep().with_note(note));
         }
         (old, Some(new)) => {
             if let Some(change) = describe_pin_change(old.as_ref(), &new)

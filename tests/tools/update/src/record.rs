@@ -40,18 +40,16 @@ impl Records {
         })
     }
 
-    /// Returns the newest record's directory, and whether its update completed.
-    pub fn last(&self) -> Result<Option<(PathBuf, bool)>, Error> {
+    /// Returns the newest record's directory. One without a `files.txt` doesn't count, because its
+    /// update never touched the workbook.
+    pub fn last(&self) -> Result<Option<PathBuf>, Error> {
         let entries = fs::read_dir(&self.dir).map_err(Error::file("read", &self.dir))?;
         let last = entries
             .flatten()
             .map(|entry| entry.path())
             .filter(|record| record.join(LIST_FILE).is_file())
             .max();
-        Ok(last.map(|record| {
-            let is_complete = record.join(COMPLETE_FILE).is_file();
-            (record, is_complete)
-        }))
+        Ok(last)
     }
 
     /// Backs up the files that `plan` changes, changes them, and calls `finish`. The update is only
@@ -62,31 +60,14 @@ impl Records {
         finish: impl FnOnce() -> Result<(), Error>,
     ) -> Result<PathBuf, Error> {
         let record = backup::create_timestamped_dir(&self.dir)?;
-        let changed = || plan.iter().filter(|(_, step)| step.action != Action::Kept);
-        for (path, step) in changed() {
-            if let Some(file) = self.read(&self.root, path)? {
-                write(&record.join(BEFORE_DIR), path, &file)?;
-            }
-            if let Some(file) = step.file.as_ref().filter(|_| is_lab_file(path)) {
-                write(&record.join(WRITTEN_DIR), path, file)?;
-            }
-        }
-
-        let list: String = plan
-            .iter()
-            .map(|(path, step)| {
-                let note = step.note.as_deref().unwrap_or_default();
-                let path = path.replace(char::is_control, "?");
-                format!("{}\t{path}\t{note}\n", step.action.as_str())
-            })
-            .collect();
-        durable::replace(&record.join(LIST_FILE), list.as_bytes())?;
+        self.back_up(plan, &record)?;
+        durable::replace(&record.join(LIST_FILE), format_list(plan).as_bytes())?;
 
         // Remove files first, because one may be in the way of a new directory.
-        for (path, _) in changed().filter(|(_, step)| step.file.is_none()) {
+        for (path, _) in changes(plan).filter(|(_, step)| step.file.is_none()) {
             self.remove(path)?;
         }
-        for (path, step) in changed() {
+        for (path, step) in changes(plan) {
             if let Some(file) = &step.file {
                 write(&self.root, path, file)?;
             }
@@ -95,6 +76,21 @@ impl Records {
         finish()?;
         durable::replace(&record.join(COMPLETE_FILE), b"")?;
         Ok(record)
+    }
+
+    /// Fills the record's `before` and `written` directories.
+    fn back_up(&self, plan: &Plan, record: &Path) -> Result<(), Error> {
+        for (path, step) in changes(plan) {
+            if let Some(file) = read(&self.root, path)? {
+                write(&record.join(BEFORE_DIR), path, &file)?;
+            }
+            if is_lab_file(path)
+                && let Some(file) = &step.file
+            {
+                write(&record.join(WRITTEN_DIR), path, file)?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns a plan that undoes the update in `record`.
@@ -112,15 +108,17 @@ impl Records {
                 continue;
             }
 
-            let before = self.read(&record.join(BEFORE_DIR), path)?;
-            let now = self.read(&self.root, path)?;
-            let action = match (&before, &now) {
-                (before, now) if before == now => continue,
-                (None, _) => Action::Removed,
-                (Some(_), None) => Action::Added,
-                (Some(_), Some(_)) => Action::Replaced,
+            let before = read(&record.join(BEFORE_DIR), path)?;
+            let now = read(&self.root, path)?;
+            if before == now {
+                continue;
+            }
+            let step = match (before, now) {
+                (None, _) => Step::remove(),
+                (Some(before), None) => Step::add(before),
+                (Some(before), Some(_)) => Step::replace(before),
             };
-            plan.insert(path.to_string(), Step::new(action, before));
+            plan.insert(path.to_string(), step);
         }
         Ok(plan)
     }
@@ -132,21 +130,12 @@ impl Records {
         let mut changed = Vec::new();
         for path in plan.keys().filter(|path| is_lab_file(path)) {
             let bytes = |file: Option<File>| file.map(|file| file.bytes);
-            let written = bytes(self.read(&record.join(WRITTEN_DIR), path)?);
-            if bytes(self.read(&self.root, path)?) != written {
+            let written = bytes(read(&record.join(WRITTEN_DIR), path)?);
+            if bytes(read(&self.root, path)?) != written {
                 changed.push(path.clone());
             }
         }
         Ok(changed)
-    }
-
-    fn read(&self, dir: &Path, path: &str) -> Result<Option<File>, Error> {
-        let path = dir.join(path);
-        match archive::read_file(&path) {
-            Ok(file) => Ok(Some(file)),
-            Err(error) if is_missing(&error) => Ok(None),
-            Err(error) => Err(Error::file("read", &path)(error)),
-        }
     }
 
     /// Removes a file, and any directories that this leaves empty.
@@ -167,8 +156,37 @@ impl Records {
     }
 }
 
+/// Returns false if the update in `record` was interrupted.
+pub fn is_complete(record: &Path) -> bool {
+    record.join(COMPLETE_FILE).is_file()
+}
+
+fn changes(plan: &Plan) -> impl Iterator<Item = (&String, &Step)> {
+    plan.iter().filter(|(_, step)| step.action != Action::Kept)
+}
+
+/// Returns the contents of `files.txt`.
+fn format_list(plan: &Plan) -> String {
+    plan.iter()
+        .map(|(path, step)| {
+            let note = step.note.as_deref().unwrap_or_default();
+            let path = path.replace(char::is_control, "?");
+            format!("{}\t{path}\t{note}\n", step.action.as_str())
+        })
+        .collect()
+}
+
 fn is_lab_file(path: &str) -> bool {
     path.starts_with("labs/")
+}
+
+fn read(dir: &Path, path: &str) -> Result<Option<File>, Error> {
+    let path = dir.join(path);
+    match archive::read_file(&path) {
+        Ok(file) => Ok(Some(file)),
+        Err(error) if is_missing(&error) => Ok(None),
+        Err(error) => Err(Error::file("read", &path)(error)),
+    }
 }
 
 /// Writes a file. Only the files in `labs` are synced, because the workbook has too many to wait

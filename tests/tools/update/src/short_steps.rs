@@ -2,7 +2,7 @@
 //! finished, even if its stage gains tests. The matching changes to the code are in
 //! [`crate::lent_code`].
 
-use crate::points;
+use crate::any_release;
 use lab::error::Error;
 use lab_core::short::{self, Step};
 use lab_core::workbook::points::Points;
@@ -11,13 +11,18 @@ use lab_core::workbook::{Workbook, standing};
 use std::path::Path;
 
 /// The learner's steps before the update.
-pub struct Earlier {
-    /// Each step, and whether it was done. This is empty for a learner on the full course.
-    steps: Vec<(Step, bool)>,
+pub struct OldCourse {
+    /// Empty for a learner on the full course.
+    steps: Vec<OldStep>,
 }
 
-impl Earlier {
-    pub fn read(root: &Path) -> Result<Earlier, Error> {
+struct OldStep {
+    step: Step,
+    is_done: bool,
+}
+
+impl OldCourse {
+    pub fn read(root: &Path) -> Result<OldCourse, Error> {
         let view = read_short_view(root)?;
         let progress = Progress::load(&view)?.progress;
         let stages = standing::short_course_stages(&view);
@@ -27,13 +32,16 @@ impl Earlier {
             let is_done = stages
                 .iter()
                 .any(|(lab, stage)| step.is(lab, stage) && progress.is_done(&lab.name, stage));
-            steps.push((step.clone(), is_done));
+            steps.push(OldStep {
+                step: step.clone(),
+                is_done,
+            });
         }
-        Ok(Earlier { steps })
+        Ok(OldCourse { steps })
     }
 
     /// Marks the finished steps as done in the updated workbook.
-    pub fn keep(&self, root: &Path) -> Result<(), Error> {
+    pub fn preserve(&self, root: &Path) -> Result<(), Error> {
         if self.steps.is_empty() {
             return Ok(());
         }
@@ -44,9 +52,9 @@ impl Earlier {
                 let was_done = self
                     .steps
                     .iter()
-                    .any(|(step, is_done)| *is_done && step.is(lab, stage));
+                    .any(|old| old.is_done && old.step.is(lab, stage));
                 if was_done {
-                    progress.keep(&lab.name, stage, Points::default(), true);
+                    progress.keep(&lab.name, stage, Points::default(), was_done);
                 }
             }
         })?;
@@ -55,7 +63,7 @@ impl Earlier {
 
     /// Returns a message about how the update changed the steps, or an empty string if there's
     /// nothing that the learner needs to know.
-    pub fn news(&self, root: &Path) -> Result<String, Error> {
+    pub fn describe_changes(&self, root: &Path) -> Result<String, Error> {
         if self.steps.is_empty() {
             return Ok(String::new());
         }
@@ -66,7 +74,7 @@ impl Earlier {
     fn describe_new_steps(&self, view: &Workbook) -> String {
         let mut names = Vec::new();
         for (number, step) in (1..).zip(&view.steps) {
-            if !self.steps.iter().any(|(old, _)| is_same_stage(old, step)) {
+            if !self.steps.iter().any(|old| is_same_stage(&old.step, step)) {
                 names.push(format!("{number} ({} {})", step.lab, step.stage));
             }
         }
@@ -82,7 +90,7 @@ impl Earlier {
     fn describe_abandoned_work(&self, view: &Workbook) -> String {
         let mut lines = String::new();
         for lab in &view.labs {
-            let is_abandoned = |(step, is_done): &(Step, bool)| {
+            let is_abandoned = |OldStep { step, is_done }: &OldStep| {
                 let is_dropped = !view.steps.iter().any(|new| is_same_stage(new, step));
                 let is_started = step.tasks.iter().any(|task| !lab.lent.contains(task));
                 step.lab == lab.name && is_dropped && is_started && !is_done
@@ -105,5 +113,5 @@ fn is_same_stage(a: &Step, b: &Step) -> bool {
 
 /// Reads the workbook, cut down to the tasks of the short course.
 fn read_short_view(root: &Path) -> Result<Workbook, Error> {
-    short::view(points::read_workbook(root)?)
+    short::view(any_release::read_workbook(root)?)
 }

@@ -7,7 +7,7 @@
 //! task keeps its old body.
 
 use crate::lent_code::text_files;
-use crate::merge::{functions, replace_ranges, tasks};
+use crate::merge::{function_bodies, replace_ranges, task_bodies};
 use lab::archive::Files;
 use lab::modules;
 use lab::rust_text::words;
@@ -58,12 +58,12 @@ fn revert_risky_tasks(
     new: &str,
     risky_names: &BTreeSet<&str>,
 ) -> Option<(String, String)> {
-    let your_bodies = functions(yours);
-    let new_bodies = functions(new);
+    let your_bodies = function_bodies(yours);
+    let new_bodies = function_bodies(new);
 
     let mut edits = Vec::new();
     let mut notes = Vec::new();
-    for (function, base_body) in tasks(base) {
+    for (function, base_body) in task_bodies(base) {
         let (Some(your_body), Some(new_body)) =
             (your_bodies.get(&function), new_bodies.get(&function))
         else {
@@ -71,16 +71,16 @@ fn revert_risky_tasks(
         };
 
         let base_words = words(&base[base_body.clone()]);
-        let is_open = words(&yours[your_body.clone()]) == base_words;
+        let is_unsolved = words(&yours[your_body.clone()]) == base_words;
         let risky_name = words(&new[new_body.clone()])
             .into_iter()
             .find(|word| risky_names.contains(word) && !base_words.contains(word));
-        if is_open && let Some(name) = risky_name {
+        if is_unsolved && let Some(name) = risky_name {
             edits.push((new_body.clone(), &base[base_body]));
             notes.push(format!(
                 "`{}` didn't get its new starter code, because that code uses `{name}`, which you \
                  changed or removed",
-                function.0
+                function.path
             ));
         }
     }
@@ -156,7 +156,7 @@ fn recover() -> Bank {
     }
 
     #[test]
-    fn an_open_task_gets_new_code_that_fits() {
+    fn unrelated_changes_do_not_hold_back_starter_code() {
         let noted = BANK.replace("    accounts", "    // My note.\n    accounts");
         let with_helper = format!("{BANK}struct Mine(u8);\nimpl Bank {{ fn mine() {{}} }}\n");
         for bank in [BANK, &noted, &with_helper, &BANK.replace('\n', "\r\n")] {
@@ -166,7 +166,7 @@ fn recover() -> Bank {
     }
 
     #[test]
-    fn an_open_task_keeps_its_body_if_the_learner_has_changed_what_the_new_code_uses() {
+    fn starter_code_is_held_back_if_it_uses_a_changed_item() {
         let added_field = BANK.replace("Accounts,\n", "Accounts,\n    records: u64,\n");
         let other_type = BANK.replace("Accounts,", "Box<Accounts>,");
         let fewer_imports = RECOVERY.replace("{Accounts, Bank}", "Bank");

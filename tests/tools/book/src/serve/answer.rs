@@ -48,7 +48,7 @@ fn route(request: &Request, site: &Site) -> Response {
     }
 
     match (request.method.as_str(), request.path.as_str()) {
-        ("POST", "/.lab/hint") if request.is_same_origin_post() => hint(&request.body, site),
+        ("POST", "/.lab/hint") if request.is_same_origin_post() => fetch_hint(&request.body, site),
         ("POST", "/.lab/hint") => Response::text(
             403,
             "you can only ask for a hint from a page of this book, not from another site",
@@ -61,8 +61,8 @@ fn route(request: &Request, site: &Site) -> Response {
 fn get(path: &str, site: &Site) -> Response {
     if path == "/.lab/live.js" {
         // The first `[]` in the script is the placeholder for this list.
-        let scenes = json!(explore::explorable_labs(site)).to_string();
-        return Response::new(200, SCRIPT, LIVE_SCRIPT.replacen("[]", &scenes, 1));
+        let labs = json!(explore::explorable_labs(site)).to_string();
+        return Response::new(200, SCRIPT, LIVE_SCRIPT.replacen("[]", &labs, 1));
     }
 
     let _guard = site.out_lock.read();
@@ -97,12 +97,12 @@ fn serve_file(status: u16, file: &Path) -> Response {
     let Ok(bytes) = fs::read(file) else {
         return Response::text(404, "there is no such page");
     };
+    Response::new(status, content_type(file), bytes)
+}
 
-    let content_type = match file
-        .extension()
-        .and_then(|ext| ext.to_str())
-        .unwrap_or_default()
-    {
+fn content_type(file: &Path) -> &'static str {
+    let extension = file.extension().and_then(|ext| ext.to_str());
+    match extension.unwrap_or_default() {
         "html" => HTML,
         "css" => STYLE,
         "js" => SCRIPT,
@@ -112,8 +112,7 @@ fn serve_file(status: u16, file: &Path) -> Response {
         "woff2" => "font/woff2",
         "txt" | "md" => "text/plain; charset=utf-8",
         _ => "application/octet-stream",
-    };
-    Response::new(status, content_type, bytes)
+    }
 }
 
 /// Adds the script that subscribes to the events after `last_event_id`. It's added here instead of
@@ -125,7 +124,7 @@ fn with_live_script(html: &str, last_event_id: u64) -> String {
 }
 
 /// Gets a hint from `cargo lab hint`, which also records that the learner used it.
-fn hint(body: &[u8], site: &Site) -> Response {
+fn fetch_hint(body: &[u8], site: &Site) -> Response {
     let request: Value = serde_json::from_slice(body).unwrap_or_default();
     let lab = request["lab"].as_str().filter(|lab| is_lab_name(lab));
     let (Some(lab), Some(stage)) = (lab, request["stage"].as_u64()) else {
@@ -174,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lab_is_a_plain_name() {
+    fn lab_names_exclude_options_and_paths() {
         assert!(is_lab_name("two-phase-commit"));
         for bad in ["", "-h", "--seed", "a b", "a;b", "../x"] {
             assert!(!is_lab_name(bad), "{bad}");

@@ -25,7 +25,7 @@ use super::Site;
 use super::http::{JSON, Request, Response};
 use super::runner::{self, is_lab_name};
 
-const OURS_PREFIX: &str = "/.lab/live/";
+const REFERENCE_PREFIX: &str = "/.lab/live/";
 const YOURS_PREFIX: &str = "/.lab/yours/";
 /// The engine for the toy systems, which doesn't need a reference solution.
 const TOYS: &str = "toys";
@@ -33,7 +33,20 @@ const TOYS: &str = "toys";
 /// The running engines, keyed by their arguments to `cargo lab live`. Each has its own lock,
 /// because its first query waits for the compiler, and that shouldn't hold up the others.
 #[derive(Default)]
-pub struct Engines(Mutex<BTreeMap<String, Arc<Mutex<Option<Engine>>>>>);
+pub struct Engines {
+    slots: Mutex<BTreeMap<String, Slot>>,
+}
+
+/// Holds an engine between queries. It's empty if the engine has to be started.
+type Slot = Arc<Mutex<Option<Engine>>>;
+
+impl Engines {
+    /// Returns the slot for `args`, adding an empty one if necessary.
+    fn slot(&self, args: &str) -> Slot {
+        let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(slots.entry(args.to_owned()).or_default())
+    }
+}
 
 /// A `cargo lab live` process. It exits when its stdin is closed, so it doesn't outlive the server.
 struct Engine {
@@ -52,7 +65,7 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
             source_version(&site.root, lab_after(YOURS_PREFIX, path)?).to_string()
         }
         ("POST", path) => {
-            let lab = lab_after(OURS_PREFIX, path).or(lab_after(YOURS_PREFIX, path))?;
+            let lab = lab_after(REFERENCE_PREFIX, path).or(lab_after(YOURS_PREFIX, path))?;
             if !request.is_same_origin_post() {
                 return Some(Response::text(
                     403,
@@ -134,7 +147,7 @@ fn list_engines(root: &Path) -> Value {
 
     let mut list = json!({});
     for lab in labs.chain([TOYS.to_owned()]) {
-        for (key, prefix) in [("server", OURS_PREFIX), ("yours", YOURS_PREFIX)] {
+        for (key, prefix) in [("server", REFERENCE_PREFIX), ("yours", YOURS_PREFIX)] {
             if engine_args(root, &lab, prefix == YOURS_PREFIX).is_ok() {
                 list[&lab][key] = format!("{prefix}{lab}").into();
             }
@@ -146,14 +159,7 @@ fn list_engines(root: &Path) -> Value {
 /// Sends `query` to the engine for `args`, starting it if necessary. If the engine has exited, its
 /// slot stays empty, so the next query starts a new one.
 fn forward(site: &Site, args: &str, query: &Value) -> Result<String, String> {
-    let mut slots = site
-        .engines
-        .0
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner);
-    let slot = Arc::clone(slots.entry(args.to_owned()).or_default());
-    drop(slots);
-
+    let slot = site.engines.slot(args);
     let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
     let mut engine = match slot.take() {
         Some(engine) => engine,

@@ -8,8 +8,8 @@ use std::io::Write;
 use std::process::Stdio;
 
 use super::Site;
-use super::frame::framed;
-use super::http::{Request, Response};
+use super::frame::render_in_book;
+use super::http::{Request, Response, SCRIPT, STYLE};
 use super::runner::{self, is_lab_name};
 
 /// The page's JavaScript modules, with their paths under `/.lab/`. They share code with the
@@ -24,17 +24,14 @@ const STYLESHEET: &str = include_str!("explore.css");
 
 /// Handles `request` if it's for the explorer's page, one of its assets, or a query.
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
-    let asset = |content_type, body| Some(Response::new(200, content_type, body));
     match (request.method.as_str(), request.path.as_str()) {
-        ("GET" | "HEAD", "/.lab/explore.css") => asset("text/css; charset=utf-8", STYLESHEET),
+        ("GET" | "HEAD", "/.lab/explore.css") => Some(Response::new(200, STYLE, STYLESHEET)),
         ("GET" | "HEAD", path) => {
-            let is_requested =
-                |(name, _): &&(&str, &str)| path.strip_prefix("/.lab/") == Some(name);
-            if let Some((_, script)) = SCRIPTS.iter().find(is_requested) {
-                return asset("text/javascript; charset=utf-8", script);
+            if let Some(script) = find_script(path) {
+                return Some(Response::new(200, SCRIPT, script));
             }
             let lab = path.strip_prefix("/explore-")?.strip_suffix(".html")?;
-            is_lab_name(lab).then(|| page(lab, site))
+            is_lab_name(lab).then(|| render_page(lab, site))
         }
         ("POST", path) => {
             let lab = path
@@ -52,6 +49,12 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     }
 }
 
+fn find_script(path: &str) -> Option<&'static str> {
+    let requested = path.strip_prefix("/.lab/")?;
+    let (_, script) = SCRIPTS.iter().find(|(name, _)| *name == requested)?;
+    Some(script)
+}
+
 /// Returns the names of the labs that have scenes to explore, sorted.
 pub fn explorable_labs(site: &Site) -> Vec<String> {
     let mut labs: Vec<String> = std::fs::read_dir(site.root.join("tests/graded"))
@@ -65,7 +68,7 @@ pub fn explorable_labs(site: &Site) -> Vec<String> {
     labs
 }
 
-fn page(lab: &str, site: &Site) -> Response {
+fn render_page(lab: &str, site: &Site) -> Response {
     if !explorable_labs(site).iter().any(|known| known == lab) {
         return Response::text(404, "this lab has no scenes to explore");
     }
@@ -79,7 +82,7 @@ fn page(lab: &str, site: &Site) -> Response {
          replay {lab}</code> prints a run as text.</p></noscript></lab-explore><script \
          src=\"/.lab/explore.js\" type=\"module\"></script>"
     );
-    framed(site, &format!("Explore by hand: {lab}"), &content)
+    render_in_book(site, &format!("Explore by hand: {lab}"), &content)
 }
 
 /// Passes `query` to `cargo lab explore`. This can take a minute if the learner's code has to be

@@ -6,7 +6,7 @@ use std::fs;
 
 /// Returns the book's front page with its title and main content replaced. Neither argument is
 /// escaped.
-pub fn framed(site: &Site, title: &str, content: &str) -> Response {
+pub fn render_in_book(site: &Site, title: &str, content: &str) -> Response {
     let _guard = site.out_lock.read();
     let Ok(mut html) = fs::read_to_string(site.out.join("index.html")) else {
         return Response::text(404, "the book is not built");

@@ -34,6 +34,10 @@ struct Event {
 
 /// How often we write to an idle stream. A failed write is how we learn that the page is gone.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
+/// An SSE comment, which browsers ignore.
+const HEARTBEAT: &str = ": alive\n\n";
+/// Tells the browser to reconnect after one second if the stream breaks.
+const RECONNECT_DELAY: &str = "retry: 1000\n\n";
 
 impl Live {
     /// Sends an event to every open page, replacing the previous one with this `name`.
@@ -90,7 +94,7 @@ pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
         .unwrap_or(newest);
 
     // Of the older events, the page needs the ones that describe state, but not an old `reload`.
-    let mut opening = http::head(200, "text/event-stream", "") + "retry: 1000\n\n";
+    let mut opening = http::head(200, "text/event-stream", "") + RECONNECT_DELAY;
     for event in site.live.lock().iter() {
         if event.id <= last_seen && matches!(event.name, "results" | "problem") {
             opening.push_str(&encode(event));
@@ -106,7 +110,7 @@ pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
     }
 
     loop {
-        let mut batch = String::from(": alive\n\n");
+        let mut batch = String::from(HEARTBEAT);
         for event in site.live.wait(last_seen) {
             last_seen = last_seen.max(event.id);
             batch.push_str(&encode(&event));

@@ -3,7 +3,7 @@
 //! When the page needs a test to run again, for example to answer a "what if" question, we run
 //! `cargo lab` with the same options that a learner could type.
 
-use super::frame::framed;
+use super::frame::render_in_book;
 use super::http::{Request, Response};
 use super::{Site, runner};
 use lab_replay::Trace;
@@ -14,7 +14,7 @@ use std::process::Stdio;
 /// Handles `request` if it belongs to the replay page.
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     match (request.method.as_str(), request.path.as_str()) {
-        ("GET" | "HEAD", "/replay.html") => Some(framed(site, "Replay", BODY)),
+        ("GET" | "HEAD", "/replay.html") => Some(render_in_book(site, "Replay", BODY)),
         _ => site.replay_page.handle(request, site),
     }
 }
@@ -61,7 +61,7 @@ impl Tests for Site {
 
 /// Returns the options that make `cargo lab replay` repeat the `failed` run with `change` applied.
 fn replay_options(failed: &Trace, change: Change) -> impl Iterator<Item = String> {
-    let kept = if failed.kept.is_empty() {
+    let kept_faults = if failed.kept.is_empty() {
         "none".into()
     } else {
         failed.kept.join(",")
@@ -70,7 +70,7 @@ fn replay_options(failed: &Trace, change: Change) -> impl Iterator<Item = String
 
     let options = [
         failed.seed.map(|seed| format!("--seed={seed}")),
-        failed.seed.map(|_| format!("--keep={kept}")),
+        failed.seed.map(|_| format!("--keep={kept_faults}")),
         change.without.map(|fault| format!("--without={fault}")),
         change.from.map(|step| format!("--from={step}")),
         (!choices.is_empty()).then(|| format!("--choose={}", choices.join(","))),

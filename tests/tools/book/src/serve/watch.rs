@@ -13,7 +13,7 @@ use lab_replay::stamp::{self, Stamp};
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Returns the stamp of everything that the book is built from.
-pub fn stamp(book: &Path) -> Stamp {
+pub fn book_stamp(book: &Path) -> Stamp {
     stamp::below(vec![
         book.join("src"),
         book.join("theme"),
@@ -41,13 +41,13 @@ pub fn watch(site: &Site, mut pages: Stamp) {
         }
         code = new_code;
 
-        if update(&mut results, stamp::file(&site.results)) {
+        if replace_if_changed(&mut results, stamp::file(&site.results)) {
             publish_results(site);
         }
-        if update(&mut trace, stamp::file(&site.trace)) {
+        if replace_if_changed(&mut trace, stamp::file(&site.trace)) {
             site.live.publish("trace", "");
         }
-        if update(&mut pages, stamp(&site.book)) {
+        if replace_if_changed(&mut pages, book_stamp(&site.book)) {
             rebuild(site);
         }
         thread::sleep(POLL_INTERVAL);
@@ -55,7 +55,7 @@ pub fn watch(site: &Site, mut pages: Stamp) {
 }
 
 /// Stores `new` in `stamp`, and returns true if that changed it.
-fn update(stamp: &mut Stamp, new: Stamp) -> bool {
+fn replace_if_changed(stamp: &mut Stamp, new: Stamp) -> bool {
     let changed = *stamp != new;
     *stamp = new;
     changed

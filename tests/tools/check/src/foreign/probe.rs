@@ -39,10 +39,12 @@ fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
     for function in functions(&changed) {
         let code = &changed[function.start..function.end];
         let is_const = changed[..function.start].trim_end().ends_with("const");
-        let Some((body, _)) = function
-            .body
-            .filter(|_| !is_const && !correct.contains(code))
-        else {
+        let is_unchanged = correct.contains(code);
+        // A `const fn` can't print.
+        if is_const || is_unchanged {
+            continue;
+        }
+        let Some((body, _)) = function.body else {
             continue;
         };
 
@@ -52,7 +54,8 @@ fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
             .map(|original| common_prefix_len(&correct[original.start..], code))
             .max();
         let change = function.start + unchanged.unwrap_or(0);
-        offsets.push(enclosing_arm(&changed, body, change).unwrap_or(body) + 1);
+        let brace = enclosing_arm(&changed, body, change).unwrap_or(body);
+        offsets.push(brace + 1);
     }
     offsets
 }
@@ -82,7 +85,7 @@ mod tests {
     use super::probe_offsets;
 
     #[test]
-    fn a_probe_stands_in_the_changed_arm_or_else_in_the_changed_function() {
+    fn a_probe_goes_in_the_changed_arm_or_else_the_function() {
         let correct = "fn a() { one } fn b() { match c { D => { two } E => { if f { three } } } }";
         let after_probe = |word| {
             let changed = correct.replace(word, "new");

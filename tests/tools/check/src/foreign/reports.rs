@@ -72,10 +72,9 @@ impl Reports {
     ) -> Result<(), Error> {
         if let Some(mut file) = replayer.simplest_failure(&result, settings)? {
             let marked = take_marks(&mut file.trace.events);
-            let questions =
-                file.trace.violation.as_ref().and_then(|violation| {
-                    replayer.lab.questions.get(name_of(&violation.invariant))
-                });
+            let violation = file.trace.violation.as_ref();
+            let invariant = violation.map(|violation| name_of(&violation.invariant));
+            let questions = invariant.and_then(|name| replayer.lab.questions.get(name));
             file.trace.replay = Some(Replay {
                 questions: questions.cloned().unwrap_or_default(),
                 ..Replay::default()
@@ -86,11 +85,9 @@ impl Reports {
             }
 
             let story = Story::of(&run, None, &Selection::default());
-            self.measure(
-                &story.opening,
-                &steps_containing(&marked, &run),
-                run.length(),
-            );
+            let changed_steps = steps_containing(&marked, &run);
+            self.score_suggestions(&story.opening, &changed_steps, run.length());
+
             let replay = story.text();
             self.line_counts.push(replay.lines().count());
             self.save(&format!("{id}.replay.txt"), &replay)?;
@@ -103,7 +100,12 @@ impl Reports {
         Ok(())
     }
 
-    fn measure(&mut self, opening: &Opening, changed: &BTreeSet<usize>, step_count: usize) {
+    fn score_suggestions(
+        &mut self,
+        opening: &Opening,
+        changed: &BTreeSet<usize>,
+        step_count: usize,
+    ) {
         let suggested: Vec<_> = opening.look_at.iter().map(|step| step.number).collect();
         if !changed.is_empty() {
             self.hits.push(Hits::new(&suggested, changed, step_count));

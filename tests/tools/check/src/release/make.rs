@@ -15,13 +15,13 @@ use lab_core::workbook::{Workbook, durable, git};
 use std::path::Path;
 
 /// Makes the release. Returns `Ok(false)` without committing anything if a check or a job fails.
-pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
+pub fn run(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let root = &workbook.root;
     let version = line.read(parse_version)?;
     let start = require_clean_head(root)?;
     check_can_release(workbook, &version)?;
 
-    if !check_earlier_releases(workbook, false)? || !run_jobs(root, "--release")? {
+    if !check_earlier_releases(workbook, /* write */ false)? || !run_jobs(root, "--release")? {
         style::put("no release was made: every release job has to pass first\n");
         return Ok(false);
     }
@@ -116,6 +116,15 @@ fn run_jobs(root: &Path, option: &str) -> Result<bool, Error> {
 }
 
 fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
+    let released = commit_release(workbook, version)?;
+    commit_next_version(workbook, version, &released)?;
+
+    let tag = format!("v{version}");
+    git::run(&workbook.root, &["tag", "--message", &tag, &tag, &released]).map(drop)
+}
+
+/// Makes the first commit, and returns its hash.
+fn commit_release(workbook: &Workbook, version: &Version) -> Result<String, Error> {
     let root = &workbook.root;
     if !run_jobs(root, "--write-times")? {
         return Err(Error::Environment("can't write the jobs' times".into()));
@@ -127,23 +136,29 @@ fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     let tree = git::run(root, &["write-tree"])?;
     let files = git::files(root, &tree, archive::is_workbook_file)?;
     checksums::write_list(root, &file_list::hashes(&files))?;
-    let released = commit(root, &format!("release: make {version}"))?;
+    commit(root, &format!("release: make {version}"))
+}
 
+/// Makes the second commit, which records that `version` is the commit `released`.
+fn commit_next_version(
+    workbook: &Workbook,
+    version: &Version,
+    released: &str,
+) -> Result<(), Error> {
+    let root = &workbook.root;
     let next = version.next_patch();
     write_version(workbook, &next)?;
     git::run(root, &["mv", "--force", LIST, LAST_RELEASE])?;
+
     let earlier = checksums::read_or_empty(&root.join(RELEASES))?;
     let releases = format!("{}\n{released} {version}\n", earlier.trim_end());
     durable::replace(&root.join(RELEASES), releases.trim_start().as_bytes())?;
-    if !check_earlier_releases(workbook, true)? {
+    if !check_earlier_releases(workbook, /* write */ true)? {
         return Err(Error::Environment(format!(
             "{RELEASES} doesn't match the git history"
         )));
     }
-    commit(root, &format!("release: begin {next}"))?;
-
-    let tag = format!("v{version}");
-    git::run(root, &["tag", "--message", &tag, &tag, &released]).map(drop)
+    commit(root, &format!("release: begin {next}")).map(drop)
 }
 
 /// Writes the version into the manifests, and brings all lock files up to date.

@@ -10,7 +10,7 @@
 //!
 //! A checkpoint before the first task marks the end of the reading, and doesn't mention tests.
 
-use super::Step;
+use super::TaskResult;
 use crate::text::task_in_heading;
 use lab_core::workbook::manifest::Stage;
 
@@ -19,9 +19,8 @@ const EVENING_MINUTES: f64 = 120.0;
 
 const CHECKPOINT_PREFIX: &str = "> **Checkpoint** after ";
 
-/// Returns a message for each problem in `chapter`. `steps` has the actual test results after each
-/// task.
-pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
+/// Returns a message for each problem in `chapter`, given the actual `results` of its tasks.
+pub fn problems(chapter: &str, stage: &Stage, results: &[TaskResult<'_>]) -> Vec<String> {
     let mut problems = Vec::new();
     let mut tasks = Vec::new();
     let mut stretches = Vec::new();
@@ -34,24 +33,10 @@ pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String>
         let Some(checkpoint) = line.strip_prefix(CHECKPOINT_PREFIX) else {
             continue;
         };
-        let (time, result) = checkpoint.split_once(": ").unwrap_or_default();
+        let (time, claim) = checkpoint.split_once(": ").unwrap_or_default();
         stretches.push(parse_minutes(time));
-
-        let Some(&task) = tasks.last() else {
-            continue;
-        };
-        match steps
-            .iter()
-            .find(|step| step.task == task && step.passes_new_test)
-        {
-            Some(step) if result.starts_with(&format!("{} test", step.passing)) => {}
-            Some(step) => problems.push(format!(
-                "the checkpoint after task {task} must give {} as the number of tests",
-                step.passing
-            )),
-            None => problems.push(format!(
-                "a checkpoint follows task {task}, which doesn't make any test pass: move it"
-            )),
+        if let Some(task) = tasks.last() {
+            problems.extend(claim_problem(claim, task, results));
         }
     }
 
@@ -62,6 +47,23 @@ pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String>
     }
     problems.extend(time_problem(chapter, stretches));
     problems
+}
+
+/// Checks the `claim` of the checkpoint that follows `task`, such as "4 tests pass".
+fn claim_problem(claim: &str, task: &str, results: &[TaskResult<'_>]) -> Option<String> {
+    let result = results
+        .iter()
+        .find(|result| result.task == task && result.passes_new_test);
+    match result {
+        Some(result) if claim.starts_with(&format!("{} test", result.passing)) => None,
+        Some(result) => Some(format!(
+            "the checkpoint after task {task} must give {} as the number of tests",
+            result.passing
+        )),
+        None => Some(format!(
+            "a checkpoint follows task {task}, which doesn't make any test pass: move it"
+        )),
+    }
 }
 
 /// Checks the length of each stretch of work. `stretches` has the minutes leading up to each

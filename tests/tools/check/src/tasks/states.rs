@@ -33,6 +33,17 @@ pub enum Change {
     Other,
 }
 
+impl Change {
+    /// Classifies a function's `body` in the skeleton, which starts with its `{`.
+    fn from_body(body: &str) -> Change {
+        match body.split_once("todo!") {
+            Some((before, _)) if before.trim() == "{" => Change::Todo,
+            Some(_) => Change::Starter,
+            None => Change::Other,
+        }
+    }
+}
+
 /// Returns the state before the lab's first task, followed by the state after each task that
 /// changes code.
 pub fn derive<'l>(
@@ -103,7 +114,8 @@ fn with_skeleton_bodies(sources: &Sources, skeleton: &Sources, label: &str) -> (
             .into_iter()
             .rev()
             .filter(|task| task.label == label)
-            .map(|task| task.body.0..task.body.1)
+            .map(|task| task.body)
+            .map(|(start, end)| start..end)
     };
 
     let mut sources = sources.clone();
@@ -114,11 +126,7 @@ fn with_skeleton_bodies(sources: &Sources, skeleton: &Sources, label: &str) -> (
         };
         for (solved, open) in bodies(text).zip(bodies(skeleton_text)) {
             let body = &skeleton_text[open];
-            change = change.max(match body.split_once("todo!") {
-                Some((before, _)) if before.trim() == "{" => Change::Todo,
-                Some(_) => Change::Starter,
-                None => Change::Other,
-            });
+            change = change.max(Change::from_body(body));
             text.replace_range(solved, body);
         }
     }

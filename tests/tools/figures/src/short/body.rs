@@ -57,7 +57,7 @@ impl<'t> Body<'t> {
         let view = &self.step.book;
         let names = view.fold.iter().chain(&view.hide).chain(&view.show);
         for name in names.chain(view.note.keys()).chain(&step.tasks) {
-            self.section(name)?;
+            self.find_section(name)?;
         }
 
         let mut text = self.opening.join("\n") + "\n";
@@ -81,7 +81,7 @@ impl<'t> Body<'t> {
         let id = |name: &String| match name.strip_prefix(TRY_PREFIX) {
             Some(task) if self.step.obvious.contains_key(task) => Ok(box_id("obvious", task)),
             _ if self.has_anchor(name) => Ok(name.clone()),
-            _ => Ok(self.section(name)?.id.clone()),
+            _ => Ok(self.find_section(name)?.id.clone()),
         };
         self.step.book.order.iter().map(id).collect()
     }
@@ -107,7 +107,7 @@ impl<'t> Body<'t> {
         ))
     }
 
-    fn section(&self, name: &str) -> Result<&Section<'t>, String> {
+    fn find_section(&self, name: &str) -> Result<&Section<'t>, String> {
         let found = self.sections.iter().find(|section| section.has_name(name));
         found.ok_or_else(|| {
             let page = &self.step.page;
@@ -137,7 +137,7 @@ impl<'t> Body<'t> {
 
         if let Some(task) = section.task().filter(|task| self.step.has_advice(task)) {
             let (index, file) = section.signature().unzip();
-            let advice = div(SHORT_ONLY, &self.step.advice(task, file));
+            let advice = div(SHORT_ONLY, &self.step.render_advice(task, file));
             lines[index.unwrap_or(0)] += &format!("\n\n{advice}");
         }
         lines.join("\n") + "\n"
@@ -163,7 +163,7 @@ impl<'t> Body<'t> {
     /// Renders two boxes: one asks for the task's obvious version, and the other explains what
     /// happened when the reader ran it.
     fn render_attempt(&self, task: &str, instructions: &str) -> Result<String, String> {
-        let section = self.section(task)?;
+        let section = self.find_section(task)?;
         let page = &self.step.page;
         let happened = self.step.book.happened.get(task).ok_or_else(|| {
             format!("short-course.toml: task {task} of {page} needs a text in `book.happened`")
@@ -178,19 +178,19 @@ impl<'t> Body<'t> {
                 section.lines[index]
             );
         }
-        let id = box_id("obvious", task);
-        let next = box_id("what-happened", task);
+        let attempt_id = box_id("obvious", task);
+        let story_id = box_id("what-happened", task);
         text += &format!(
             "Save, and read why the test failed. How would you fix it?\n\n\
-             **[I've run it. What happened?](#{next})**"
+             **[I've run it. What happened?](#{story_id})**"
         );
 
-        let attempt = format!("id=\"{id}\" class=\"short-only short-attempt\"");
+        let attributes = format!("id=\"{attempt_id}\" class=\"short-only short-attempt\"");
         let story = format!("**Here's what just happened.** {happened}");
         Ok(format!(
             "\n{}\n{}",
-            div(&attempt, &text),
-            div(&format!("id=\"{next}\" {SHORT_ONLY}"), &story)
+            div(&attributes, &text),
+            div(&format!("id=\"{story_id}\" {SHORT_ONLY}"), &story)
         ))
     }
 }

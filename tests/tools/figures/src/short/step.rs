@@ -114,7 +114,7 @@ impl Step {
 
     /// Returns the Markdown for the box that helps the learner with `task`, whose function is in
     /// `file`.
-    pub fn advice(&self, task: &str, file: Option<String>) -> String {
+    pub fn render_advice(&self, task: &str, file: Option<String>) -> String {
         let mut parts = Vec::new();
         if self.obvious.contains_key(task) {
             parts.push("**Now fix your obvious version.**".to_string());

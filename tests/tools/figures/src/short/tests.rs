@@ -3,11 +3,22 @@
 use super::*;
 use std::path::PathBuf;
 
+/// The budget for the whole course, from `tests/proofs/docs/short-course.md`.
+const MAX_COURSE_HOURS: u32 = 16;
+
+/// Files that tell the learner how long the course takes, relative to the book's sources.
+const FILES_WITH_DURATION: [&str; 4] = [
+    "short-course.md",
+    "../../tests/tools/lab/src/commands.rs",
+    "../../tests/tools/learn/src/short.rs",
+    "../../tests/tools/learn/src/short/texts.rs",
+];
+
 fn source_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src")
 }
 
-fn course() -> Course {
+fn read_course() -> Course {
     Course::read(&source_dir()).unwrap()
 }
 
@@ -17,8 +28,8 @@ fn read_chapter(step: &Step) -> String {
 
 /// Applies `change` to Raft's second step, which has two obvious versions, and returns the error
 /// that building its chapter then fails with.
-fn error_after(change: impl FnOnce(&mut Step)) -> String {
-    let mut course = course();
+fn markup_error(change: impl FnOnce(&mut Step)) -> String {
+    let mut course = read_course();
     let page = "raft/2-replication.md";
     let step = course
         .steps
@@ -32,8 +43,8 @@ fn error_after(change: impl FnOnce(&mut Step)) -> String {
 }
 
 #[test]
-fn each_chapter_has_what_its_step_names() {
-    let course = course();
+fn every_chapter_renders_with_one_box_per_obvious_version() {
+    let course = read_course();
     for step in &course.steps {
         let marked = course
             .add_markup(Path::new(&step.page), &read_chapter(step))
@@ -44,11 +55,11 @@ fn each_chapter_has_what_its_step_names() {
 }
 
 #[test]
-fn a_name_that_the_chapter_lacks_is_an_error() {
+fn an_unknown_section_name_is_an_error() {
     let errors = [
-        error_after(|step| step.book.fold.push("nowhere".into())),
-        error_after(|step| step.book.order.push("nowhere".into())),
-        error_after(|step| step.book.note = [("nowhere".into(), String::new())].into()),
+        markup_error(|step| step.book.fold.push("nowhere".into())),
+        markup_error(|step| step.book.order.push("nowhere".into())),
+        markup_error(|step| step.book.note = [("nowhere".into(), String::new())].into()),
     ];
     for error in errors {
         assert!(error.contains("`nowhere`"), "{error}");
@@ -56,27 +67,34 @@ fn a_name_that_the_chapter_lacks_is_an_error() {
 }
 
 #[test]
-fn an_obvious_version_comes_after_the_earlier_fixes_and_before_its_own() {
-    let with_order = |order: &[&str]| {
-        error_after(|step| step.book.order = order.iter().map(|name| name.to_string()).collect())
+fn a_misplaced_or_missing_try_box_is_an_error() {
+    let error_for = |order: &[&str]| {
+        markup_error(|step| step.book.order = order.iter().map(|name| name.to_string()).collect())
     };
-    assert!(with_order(&["2.2", "try 2.2", "try 2.7"]).contains("`try 2.2`"));
-    assert!(with_order(&["try 2.2", "try 2.7", "2.2"]).contains("`try 2.7`"));
-    assert!(with_order(&["try 2.2", "2.2"]).contains("`try 2.7`"));
+
+    let after_own_task = error_for(&["2.2", "try 2.2", "try 2.7"]);
+    assert!(after_own_task.contains("`try 2.2`"));
+
+    let before_earlier_task = error_for(&["try 2.2", "try 2.7", "2.2"]);
+    assert!(before_earlier_task.contains("`try 2.7`"));
+
+    let left_out = error_for(&["try 2.2", "2.2"]);
+    assert!(left_out.contains("`try 2.7`"));
 }
 
 #[test]
-fn the_advertised_hours_are_those_of_the_steps() {
-    let minutes: u32 = course().steps.iter().map(|step| step.book.minutes).sum();
-    assert!(minutes <= 16 * 60, "the steps take {minutes} minutes");
+fn the_advertised_duration_matches_the_sum_of_the_steps() {
+    let course = read_course();
+    let minutes: u32 = course.steps.iter().map(|step| step.book.minutes).sum();
+    assert!(
+        minutes <= MAX_COURSE_HOURS * 60,
+        "the steps take {minutes} minutes"
+    );
 
-    let hours = format!(" {} hours", (minutes + 30) / 60);
-    for file in [
-        "short-course.md",
-        "../../tests/tools/lab/src/commands.rs",
-        "../../tests/tools/learn/src/short.rs",
-        "../../tests/tools/learn/src/short/texts.rs",
-    ] {
+    let rounded_hours = (minutes + 30) / 60;
+    // The leading space keeps "5 hours" from matching "15 hours".
+    let hours = format!(" {rounded_hours} hours");
+    for file in FILES_WITH_DURATION {
         let text = fs::read_to_string(source_dir().join(file)).unwrap();
         assert!(text.contains(&hours), "{file} doesn't say{hours}");
     }

@@ -52,11 +52,9 @@ pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> Stri
         let Some((open_brace, _)) = next_body(text, range.start) else {
             continue;
         };
-        if !can_instrument(
-            before,
-            &text[range.start..open_brace],
-            &text[open_brace + 1..range.end],
-        ) {
+        let signature = &text[range.start..open_brace];
+        let body = &text[open_brace + 1..range.end];
+        if !can_instrument(before, signature, body) {
             continue;
         }
 
@@ -97,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lent_function_is_not_called_the_learners() {
+    fn a_function_that_we_filled_in_is_not_blamed_on_the_learner() {
         let text = "/// **Task 1.1** (a)\nfn a() {\n    // Lent for the short course: task 1.1 \
             (3fa9c1)\n}\n\n/// **Task 1.2** (b)\nfn b() {\n}\n";
         let mut functions = Vec::new();

@@ -77,12 +77,12 @@ pub fn build(
 
     // `cargo lab` builds the tests in a different directory, so they never wait for this build's
     // lock.
-    let target = build_folder::for_book(&workbook.root);
-    let dir = target.join("yours").join(&lab.name).join(content.stem());
+    let build_dir = build_folder::for_book(&workbook.root);
+    let dir = build_dir.join("yours").join(&lab.name).join(content.stem());
     let package = Package {
         name: write_workspace(workbook, lab, content, &copy, &dir)?,
         workspace: dir.join("Cargo.toml"),
-        build_dir: Some(target),
+        build_dir: Some(build_dir),
         // A changed file in the copy is always freshly written, so cargo can't miss the change.
         parts: Vec::new(),
         independent: Vec::new(),
@@ -118,7 +118,7 @@ fn write_workspace(
 
     let mut copy_dependencies = dependencies.clone();
     copy_dependencies.extend(toml! { lab_calls.path = "../../calls" });
-    let mut manifest = workspace::package(&name, &library, copy_dependencies);
+    let mut manifest = workspace::package_manifest(&name, &library, copy_dependencies);
     let lints = workspace::take_table(&mut read_table(&graded.join("Cargo.toml"))?, "lints");
     manifest.extend(toml! {
         lints = lints
@@ -136,17 +136,10 @@ fn write_workspace(
     );
     write_library(&dir.join("scenes"), &scenes_name, &root, dependencies)?;
 
-    let about = json!({ "lab": lab.name, "bugs": [], "puzzles": [] }).to_string();
-    let fields = match content {
-        Content::Scenes => "scenes: scenes::scenes, figures: Vec::new",
-        Content::Figures => "scenes: Vec::new, figures: scenes::all",
-    };
-    let main = format!(
-        "fn main() -> std::io::Result<()> {{\n    \
-         let lab = live::Lab {{ about: {about:?}, plant: drop, {fields} }};\n    \
-         live::yours::main(lab, lab_calls::running, lab_calls::watch)\n}}\n"
-    );
-    write_if_changed(&dir.join(&member).join("main.rs"), &main)?;
+    write_if_changed(
+        &dir.join(&member).join("main.rs"),
+        &render_main(lab, content),
+    )?;
 
     // Both packages are recompiled after every save, and a `debug_assert!` has to fail like it does
     // in the tests.
@@ -159,9 +152,24 @@ fn write_workspace(
     Ok(name)
 }
 
+/// Returns the source of the program's `main.rs`. The learner's code has no bugs to switch on, so
+/// `plant` does nothing.
+fn render_main(lab: &Lab, content: Content) -> String {
+    let about = json!({ "lab": lab.name, "bugs": [], "puzzles": [] }).to_string();
+    let fields = match content {
+        Content::Scenes => "scenes: scenes::scenes, figures: Vec::new",
+        Content::Figures => "scenes: Vec::new, figures: scenes::all",
+    };
+    format!(
+        "fn main() -> std::io::Result<()> {{\n    \
+         let lab = live::Lab {{ about: {about:?}, plant: drop, {fields} }};\n    \
+         live::yours::main(lab, lab_calls::running, lab_calls::watch)\n}}\n"
+    )
+}
+
 /// Writes the manifest of a library whose `root` file is outside of `dir`.
 fn write_library(dir: &Path, name: &str, root: &Path, dependencies: Table) -> Result<(), Error> {
-    let mut manifest = workspace::package(name, name, dependencies);
+    let mut manifest = workspace::package_manifest(name, name, dependencies);
     manifest.extend(toml! { lib.path = (root.display().to_string()) });
     fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     write_if_changed(&dir.join("Cargo.toml"), &manifest.to_string())
