@@ -86,7 +86,7 @@
 //!   every kind of figure (`tests/fixture`). If `MDBOOK` is the path of a stock binary, it also
 //!   compares the two builds page by page.
 //!
-//! Architecture invariant: nothing here knows how a lab is graded. Results come from a file that
+//! Architecture invariant: the server doesn't grade anything. Results come from a file that
 //! `cargo lab` writes, and hints come from running `cargo lab hint`, which counts them.
 
 pub mod render;

@@ -69,6 +69,7 @@ fn parse_args() -> Result<Args, Failure> {
             Long("results") => args.results = Some(parser.value()?.into()),
             Long("trace") => args.trace = Some(parser.value()?.into()),
             Long("port") => args.port = parser.value()?.parse()?,
+            // Accepted but ignored: `figures` only checks, with or without it.
             Long("check") => {}
             Long("help") | Short('h') => args.words.push("help".to_owned()),
             Value(word) => args.words.push(word.string()?),

@@ -138,7 +138,8 @@ if (location.protocol !== "file:") history.replaceState(null, "",
     location.pathname.replace(/\/(index(\.html)?)?$/, "") + "/README.html" + location.search + location.hash);
 </script>"#;
 
-/// Copies each directory's `README.html` to `index.html`, so that the directory's URL shows it.
+/// Copies each subdirectory's `README.html` to `index.html`, so that the directory's URL shows it.
+/// A directory with its own `index.md` is left alone.
 fn write_index_pages(book: &Path, out: &Path) -> Result<(), String> {
     for page in find_files(out, "html")? {
         let index = page.with_file_name("index.html");

@@ -1,7 +1,7 @@
 //! A small HTTP server for one reader on one machine.
 //!
 //! It serves the built book, and rebuilds it when a page changes. It uses server-sent events to
-//! tell open pages to reload, and to send them test results and news of a trace to replay.
+//! tell open pages about a rebuild, new test results or a new trace to replay.
 //!
 //! The server only listens on the loopback interface. It also rejects any request with a foreign
 //! `Host`, so that another site can't read it by pointing a domain name at this machine. A `POST`
@@ -53,7 +53,6 @@ struct Site {
     trace: PathBuf,
     live: Live,
     engines: engines::Engines,
-    /// The state of the replay page.
     replay_page: ReplayPage,
     /// Held for writing while mdBook empties and refills `out`, and for reading while we serve a
     /// file from it.
@@ -143,6 +142,7 @@ fn take_over_port(port: u16) -> Option<TcpListener> {
     })
 }
 
+/// Listens on the first free port from `first` onward. Port 0 lets the OS choose.
 fn bind(first: u16) -> Result<TcpListener, String> {
     let last = if first == 0 {
         0

@@ -6,11 +6,13 @@ use std::path::PathBuf;
 
 /// A subcommand and its options.
 ///
-/// `write` regenerates stale files instead of failing, and `seeds` overrides the number of seeds
-/// per random test. The lab and IDs that follow a subcommand are left to
+/// `write` regenerates stale files instead of failing, and `seeds` is the number of seeds per
+/// random test. The lab and IDs that follow a subcommand are left to
 /// [`Chosen`](crate::chosen::Chosen).
 pub enum Check {
+    /// No subcommand: the full check of one lab, or of all of them.
     Labs(LabOptions),
+    /// The checks that don't need a compiler.
     Files {
         write: bool,
     },
@@ -21,19 +23,27 @@ pub enum Check {
     Release {
         write: bool,
     },
+    /// Each stage can be passed without solving a later one.
     Stages,
+    /// Tests start to pass as the learner solves one task after another.
     Tasks,
+    /// The steps of the short course work as described.
     Short,
+    /// Each bug hunt fails at first, and passes with our fix.
     Hunts,
+    /// The tests catch the mutations that cargo-mutants suggests.
     Mutants,
+    /// The tests catch the wrong solutions in `further.md`.
     Further {
         seeds: Option<u64>,
     },
+    /// The tests work on solutions that were written without looking at them.
     Foreign {
         /// The directory in which to save what a learner would see of each failure.
         screens: Option<PathBuf>,
         seeds: Option<u64>,
     },
+    /// The tests accept other correct solutions.
     Variants {
         seeds: Option<u64>,
     },
@@ -96,7 +106,8 @@ impl Check {
         )
     }
 
-    /// Returns true if the check is rejected in a handout, which has no reference solutions.
+    /// Returns true if the check is rejected in a handout, the students' copy of the workbook,
+    /// because it needs the reference solutions and their bugs.
     pub fn needs_reference(&self) -> bool {
         !matches!(
             self,

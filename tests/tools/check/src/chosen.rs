@@ -1,5 +1,5 @@
-//! Narrows a check down to one lab, or to some of that lab's wrong solutions, variants, stages or
-//! files.
+//! Narrows a check down to one lab, or to some of that lab's items, such as its stages, variants or
+//! wrong solutions.
 
 use lab::error::Error;
 use lab_core::names;

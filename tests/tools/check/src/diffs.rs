@@ -15,8 +15,8 @@ use lab_core::workbook::manifest::Lab;
 use std::fs;
 use std::path::Path;
 
-/// Checks that each diff quotes the reference exactly. With `write`, regenerates the ones that
-/// don't.
+/// Checks that each diff that still applies quotes the reference exactly. With `write`, regenerates
+/// the ones that don't.
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
     let graded = workbook.graded_folder(&lab.name);
     let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;

@@ -198,15 +198,17 @@ fn check_one(
 #[derive(Default)]
 struct Tally {
     caught_for_points: usize,
-    /// The IDs of the mistakes that would only cost the learner a star.
+    /// The IDs of the mistakes that were caught by an optional test, which earns a star instead of
+    /// points.
     caught_for_stars: Vec<String>,
+    /// The IDs of the mistakes that no test caught.
     survivors: Vec<String>,
     reports: Reports,
 }
 
 impl Tally {
-    /// Runs the mistake's stage the way a learner would, and then the earlier stages, until a test
-    /// fails. Returns a description of the outcome.
+    /// Runs the mistake's stage the way a learner would, and then the stages that it builds on,
+    /// until a test fails. Records the outcome, and returns a description of it.
     fn try_to_catch(
         &mut self,
         workbook: &Workbook,

@@ -1,8 +1,8 @@
 //! Checks that the tests catch every wrong solution in a lab's `further.md`, without relying on a
 //! lucky seed.
 //!
-//! Unlike a bug, a further wrong solution has no page of its own, and it doesn't matter which
-//! invariant catches it. See [`wrong`] for the file's format.
+//! The lab's main wrong solutions are its *bugs*. Unlike those, a *further* one has no page of its
+//! own, and it doesn't matter which invariant catches it. See [`wrong`] for the file's format.
 
 use crate::chosen::Chosen;
 use crate::kills::{self, Mutant};
@@ -20,8 +20,8 @@ use lab_core::workbook::checksums::hash_of;
 use lab_core::workbook::manifest::{Kind, Lab};
 use std::collections::BTreeSet;
 
-/// Runs `cargo lab check further`. If `seeds` is set, the swarm tests also run with that many
-/// seeds. Their hit rate is printed, but doesn't count as catching anything.
+/// Runs `cargo lab check further`. If `seeds` is set, the randomized (swarm) tests also run with
+/// that many seeds. Their hit rate is printed, but doesn't count as catching anything.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &chosen.labs {
@@ -53,8 +53,8 @@ pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Erro
     Ok(solutions)
 }
 
-/// Picks a tenth of `ids`, rounded up. The choice depends on `commit`, so it's reproducible, and
-/// every ID gets its turn over time.
+/// Picks a tenth of `ids`, rounded up. The choice depends on `commit`, so it's reproducible, but
+/// varies over time.
 fn pick_tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<String> {
     let mut ids: Vec<&str> = ids.collect();
     ids.sort_by_cached_key(|id| hash_of(format!("{commit} {id}").as_bytes()));

@@ -1,5 +1,5 @@
-//! Checks that the files generated from `lab.toml` are up to date: the manifests, the lists of
-//! stages, the READMEs and the book's table of contents.
+//! Checks that the files generated from `lab.toml` and the reference's `Cargo.toml` are up to date:
+//! the manifests, the lists of stages, the READMEs and the book's table of contents.
 
 use crate::output::report;
 use lab::error::Error;

@@ -1,5 +1,5 @@
-//! Checks the bug hunts. Each one must fail as the learner gets it, must not give its bug away, and
-//! must pass with our fix.
+//! Checks the *hunts*, exercises in which the learner searches our solution for a planted bug. Each
+//! one must fail as the learner gets it, must not give its bug away, and must pass with our fix.
 
 use crate::chosen::Chosen;
 use crate::output::{Outcome, report, summarize};

@@ -1,7 +1,8 @@
 //! Finds out which test catches a mistake that we planted in a solution.
 //!
-//! Scripted tests, the explorer, a judge and unit tests all count. A swarm test doesn't, because it
-//! may only have been lucky with its seeds, so its hit rate is printed for information.
+//! Scripted tests, the model checker, black-box judges and unit tests all count. A *swarm* test,
+//! which tries many random runs, doesn't, because it may only have been lucky with its seeds. Its
+//! hit rate is printed for information.
 //!
 //! The bugs in a lab's `bugs` directory have to meet the stricter rules of [`check_bug`].
 
@@ -19,7 +20,8 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 const SWARM_SEEDS: u64 = 2000;
 
 /// Checks that `bug` passes the fault-free tests, and that a test in its own stage catches it by
-/// reporting the invariant that its page names. That run is added to `traces`.
+/// reporting an invariant that its page names. Unless that's a unit test, its run is added to
+/// `traces`.
 pub fn check_bug(
     program: BuildResult<'_>,
     bug: &Bug,

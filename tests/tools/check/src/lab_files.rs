@@ -12,7 +12,8 @@ use lab_core::workbook::manifest::{self, Lab};
 use std::collections::BTreeSet;
 use std::fs;
 
-/// Checks the lab's diffs, manifests, points and tasks. This doesn't include [`check_skeleton`].
+/// Runs this module's checks, except for [`check_skeleton`]. With `write`, stale diffs and
+/// generated files are rewritten.
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
     let mut ok = diffs::check(workbook, lab, write)?;
     ok &= generated::check(workbook, lab, write)?;
@@ -38,7 +39,8 @@ fn check_points(workbook: &Workbook, lab: &Lab) -> bool {
     }
 }
 
-/// Checks that `lab.toml` lists exactly the tasks that the skeleton has.
+/// Checks that `lab.toml` lists exactly the tasks in the skeleton, the code that a learner starts
+/// with.
 fn check_task_list(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let found = find_tasks(workbook, lab)?;
     let listed: BTreeSet<String> = lab

@@ -1,5 +1,8 @@
-//! Checks that a generated skeleton is formatted, so that a learner's first `cargo fmt` doesn't
-//! change anything.
+//! Checks that a lab's skeleton (its starter code) is formatted, so that a learner's first
+//! `cargo fmt` doesn't change anything.
+//!
+//! The skeleton is generated from the reference solution. Markers such as `// lab: yours` cut code
+//! out of it, and rustfmt may lay out the rest differently.
 
 use crate::output::report;
 use lab::error::Error;

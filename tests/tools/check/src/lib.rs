@@ -1,7 +1,8 @@
 //! Implements `cargo lab check` and `cargo lab release`, the commands for lab authors and CI.
 //!
-//! The checks test the labs themselves: each skeleton must fail its tests, each reference solution
-//! must pass them, every known mistake must be caught, and the book must agree with the code.
+//! The checks test the labs themselves: each skeleton (the starter code) must fail its tests, each
+//! reference solution must pass them, the tests must catch the mistakes that we plant, and the book
+//! must agree with the code.
 //!
 //! A check prints its findings as it goes (see `output`), and returns `Ok(true)` if it passed.
 //! After `Ok(false)`, the other checks still run. An `Err` means that the check couldn't be carried

@@ -1,5 +1,5 @@
-//! Checks the book's internal links and its `{{#include}}`s. Each target must exist, and so must
-//! the heading, anchor or lines that it refers to. External links aren't checked.
+//! Checks the relative links and `{{#include}}`s in the book and the two main READMEs. Each target
+//! must exist, and so must the heading, anchor or lines that it refers to.
 
 use crate::output::report;
 use crate::text::read_text;

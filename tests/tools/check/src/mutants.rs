@@ -1,9 +1,9 @@
 //! Implements `cargo lab check mutants`, which is mutation testing for the code that learners
 //! write.
 //!
-//! A deterministic test has to catch each mutation. If none can, the lab's `survivors.md` must
-//! explain why, in a list item that starts with the mutation's [description](Mutation::description)
-//! in backticks.
+//! A test has to catch each mutation that compiles ([`kills`] says which tests count). If none can,
+//! the lab's `survivors.md` must explain why, in a list item that starts with the mutation's
+//! [description](Mutation::description) in backticks.
 //!
 //! We only use cargo-mutants to list the mutations. Compiling them into one program and running
 //! them ourselves takes minutes instead of hours.

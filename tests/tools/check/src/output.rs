@@ -35,8 +35,8 @@ impl Outcome {
     }
 }
 
-/// Describes test results, as in "a: passed; b and 3 more: not_built error: …". A build error that
-/// consecutive tests share is only shown once.
+/// Describes test results, as in "a: passed; b and 3 more: not_built error: …". Consecutive tests
+/// that were skipped for the same reason are grouped.
 pub fn summarize(tests: &[&TestResult]) -> String {
     let groups = tests
         .chunk_by(|a, b| a.skipped_for_same_reason(b))

@@ -212,6 +212,7 @@ fn read_releases(workbook: &Workbook) -> Result<Vec<Release>, Error> {
     let file = workbook.root.join(RELEASES);
     let mut releases = Vec::new();
     for (index, line) in checksums::read_or_empty(&file)?.lines().enumerate() {
+        // Skip a byte order mark.
         let line = line.trim_start_matches('\u{feff}').trim();
         if line.is_empty() || line.starts_with('#') {
             continue;

@@ -1,5 +1,5 @@
-//! Runs the model checker on the reference solution with a lab's full scopes, which are too large
-//! for the graded tests.
+//! Runs the model checker on the reference solution with a lab's full scopes. A *scope* bounds the
+//! runs to explore, and the full ones are too large for the graded tests.
 //!
 //! The scopes are in the ignored test `full_scopes` in `tests/proofs/labs/LAB/scopes.rs`. It prints
 //! the size of each one on a line that starts with `scope: `.

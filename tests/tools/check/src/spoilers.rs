@@ -1,5 +1,5 @@
-//! Finds pages that quote a reference solution without marking the quote. A handout only removes
-//! marked text, so students would get to see those lines.
+//! Finds pages that quote a reference solution without marking the quote. The marks say what to
+//! leave out of a *handout*, the copy of the workbook that students get.
 
 use crate::output::report;
 use crate::text::read_text;

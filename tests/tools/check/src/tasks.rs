@@ -1,7 +1,7 @@
 //! Implements `cargo lab check tasks`, which makes sure that a learner sees progress early and
 //! often.
 //!
-//! It adds the reference solution to the skeleton one task at a time ([`states`]), and runs the
+//! It adds the reference solution to the starter code one task at a time ([`states`]), and runs the
 //! stage's tests after each. The results must match the chapter's [`checkpoints`], and the stage's
 //! `groundwork` in `lab.toml`, which lists the tasks that don't make any test pass.
 

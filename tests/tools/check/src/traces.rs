@@ -1,9 +1,9 @@
 //! Keeps the traces in `book/src/assets/traces` identical to what the simulator writes. They're
 //! never edited by hand.
 //!
-//! The test that catches a bug is recorded with the bug (`d4-bug.json`), and also on the reference
-//! (`d4.json`) if a page includes that trace. Each `[[figure]]` in `lab.toml` names another test to
-//! record on the reference.
+//! The test that catches a bug, unless it's a unit test, is recorded with the bug (`d4-bug.json`),
+//! and also on the reference (`d4.json`) if a page includes that trace. Each `[[figure]]` in
+//! `lab.toml` names another test to record on the reference.
 
 use crate::output::report;
 use crate::program::TestProgram;

@@ -42,8 +42,8 @@ pub fn check_variant(
     check_solution(program, &variant.id, variant.last_stage, seeds)
 }
 
-/// Checks that the solution `id` passes every test up to `last_stage`, including the ones that only
-/// earn a star.
+/// Checks that the solution `id` passes every test, even the optional ones, up to and including
+/// `last_stage`. `None` means all stages.
 pub fn check_solution(
     program: BuildResult<'_>,
     id: &str,

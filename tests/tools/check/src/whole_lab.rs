@@ -1,5 +1,6 @@
-//! Implements `cargo lab check LAB`, which runs a lab's tests on its skeleton, its reference
-//! solution, its bugs and its correct variants.
+//! Implements `cargo lab check LAB`, which runs a lab's tests on several versions of its code. They
+//! must fail on the skeleton (the starter code) and with each planted bug, and pass on the
+//! reference solution and its correct variants.
 
 use crate::args::LabOptions;
 use crate::costs::Measurements;
@@ -20,7 +21,7 @@ const SKELETON: usize = 0;
 const REFERENCE: usize = 1;
 const FIRST_BUG: usize = 2;
 
-/// Checks one lab. If the reference fails a test, its modified copies aren't run.
+/// Checks one lab. If the reference fails a test, the remaining checks are skipped.
 pub fn check(workbook: &Workbook, lab: &Lab, options: &LabOptions) -> Result<bool, Error> {
     // Report unreadable files before spending time on a build.
     let mut ok = lab_files::check(workbook, lab, options.write)?;
@@ -88,7 +89,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, options: &LabOptions) -> Result<boo
     Ok(ok)
 }
 
-/// Checks that the skeleton compiles, and doesn't pass any test.
+/// Checks that the skeleton compiles, and doesn't pass any required test.
 fn check_skeleton_fails(skeleton: BuildResult<'_>, lab: &Lab) -> Result<bool, Error> {
     let results = match skeleton {
         Ok(program) => program.run_all()?,

@@ -22,7 +22,7 @@ use lab_core::text::function_path;
 use lab_core::workbook::manifest::Lab;
 use std::path::{Path, PathBuf};
 
-/// One section of the file.
+/// One section of the file. In `tasks.md`, it undoes a task instead of adding a mistake.
 pub struct WrongSolution {
     pub id: String,
     pub stage: u32,
@@ -85,6 +85,7 @@ fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
                 format!("{id}: expected a ```diff block below the heading"),
             ));
         };
+        // The diff's lines start after the heading and the opening fence.
         let block = text[diff.code].lines().zip(line_number + 2..);
         let changes = parse_changes(block).map_err(|(line, err)| (line, format!("{id}: {err}")))?;
         if changes.is_empty() {

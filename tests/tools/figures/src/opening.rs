@@ -6,8 +6,8 @@ use std::path::Path;
 const FIRST_TASK: &str = "\n### Task ";
 
 /// Rearranges `text`, the contents of the page `file`. `name` and `parents` are the page's title
-/// and its ancestors' in the table of contents. A page that isn't part of a lab is returned
-/// unchanged.
+/// and its ancestors' in the table of contents. A page is returned unchanged unless it has a parent
+/// and a `README.md` next to it, as a lab's chapters do.
 pub fn rearrange(file: &Path, name: &str, parents: &[String], text: &str) -> String {
     let has_overview = file.with_file_name("README.md").is_file();
     let Some(lab) = parents.first().filter(|_| has_overview) else {
@@ -20,7 +20,7 @@ pub fn rearrange(file: &Path, name: &str, parents: &[String], text: &str) -> Str
 }
 
 /// Moves the facts to just above the first task. They're recognized as an italic paragraph in the
-/// introduction that mentions points.
+/// introduction that mentions points, such as `*20 points · 25 minutes to read, …*`.
 fn move_facts_to_tasks(text: &str) -> String {
     let Some((lesson, tasks)) = text.split_once(FIRST_TASK) else {
         return text.to_string();

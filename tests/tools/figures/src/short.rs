@@ -1,5 +1,6 @@
-//! Adds the short course to the book. Each step in `tests/graded/short-course.toml` is written into
-//! its chapter, and `{{#steps}}` becomes a table of all the steps.
+//! Adds the short course, in which the learner only writes a few of the tasks, to the book. Each
+//! step in `tests/graded/short-course.toml` is written into its chapter, and `{{#steps}}` becomes a
+//! table of all the steps.
 //!
 //! A chapter then contains both its full view and its short view. `book/theme/short.js` shows one
 //! of them, based on these classes:
@@ -9,7 +10,7 @@
 //! | `short-only` | Shown here, and hidden in the full view. |
 //! | `full-only` | Hidden. On a heading, this applies to the whole section. |
 //! | `lent`, `optional` | The heading's section is collapsed. |
-//! | `short-attempt` | Asks for an obvious version, and hides the rest until the reader continues. |
+//! | `short-attempt` | Asks for a naive first try, and hides the rest until the reader continues. |
 //! | `short-end` | Its `data-order` lists the IDs of the parts to show first. |
 
 mod body;

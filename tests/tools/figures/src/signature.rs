@@ -86,6 +86,8 @@ fn wrap_parameters(signature: &str) -> String {
 
         match (c, depth) {
             ('(', 1) => text += "(\n    ",
+            // The space after the comma completes the indent. A comma before the `(` is in the
+            // generics.
             (',', 1) if text.contains('\n') => text += ",\n   ",
             // There are no parameters to wrap.
             (')', 0) if text.ends_with(' ') => break,

@@ -1,6 +1,6 @@
-//! Implements `{{#types …}}`, which shows the definitions of provided types in a page.
+//! Implements `{{#types …}}`, which quotes type definitions from the code that we give learners.
 //!
-//! For example, `{{#types ../table.rs Lease
+//! `{{#types ../table.rs Lease
 //! Table:leases,tokens}}` shows all of `Lease`, and two members of `Table`. Types are found by
 //! name, so the learner's files don't need anchors. We don't really parse the source, so it has to
 //! be formatted with rustfmt.

@@ -104,7 +104,7 @@ fn searchable_html(page: &str) -> String {
 }
 
 /// Returns the range of each `<details>` element, including nested ones. An element that's never
-/// closed runs to the end of the page.
+/// closed runs to the end of the page, unless it starts in an HTML comment.
 pub fn collapsed_sections(page: &str) -> Vec<Range<usize>> {
     let html = searchable_html(page);
     let mut sections = Vec::new();
@@ -133,7 +133,8 @@ pub fn collapsed_sections(page: &str) -> Vec<Range<usize>> {
     sections
 }
 
-/// Returns the argument of each `{{#include path:part}}` that isn't escaped with a backslash.
+/// Returns the argument of each `{{#include path:part}}` or `{{#rustdoc_include …}}` that isn't
+/// escaped with a backslash.
 pub fn includes(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     for (offset, start) in text.match_indices("{{#") {

@@ -1,4 +1,5 @@
-//! Finds the parts of a page that an author has marked to keep them out of a handout, such as:
+//! Finds the parts of a page that an author has marked to keep them out of a *handout*, the copy of
+//! the workbook that students get. For example:
 //!
 //! ```text
 //! <!-- design -->

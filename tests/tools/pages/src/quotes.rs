@@ -1,8 +1,8 @@
 //! Guesses which lines of a page quote a reference solution.
 //!
-//! A line is suspect if, apart from whitespace, it's a line of the reference that the skeleton
-//! doesn't have. An author can overrule the guess by writing `<!-- may stay -->` above a code
-//! block.
+//! A line is suspect if, apart from whitespace, it's a long enough line of code in the reference
+//! that the starter code doesn't have. An author can overrule the guess by writing
+//! `<!-- may stay -->` above a code block.
 
 use crate::markdown::{self, Event, Tag};
 use crate::marks;

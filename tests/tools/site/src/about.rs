@@ -1,5 +1,5 @@
-//! Generates a live program's `about.json`, which lists its puzzles and the bugs that a reader can
-//! switch on.
+//! Generates the `about.json` of a *live program*, the simulator behind a lab's interactive
+//! diagrams. It lists the puzzles, and the bugs that a reader can switch on.
 //!
 //! Each puzzle is a TOML file. `Puzzle` in `tests/live/src/protocol.rs` describes its fields.
 

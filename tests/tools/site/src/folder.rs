@@ -82,7 +82,7 @@ impl SiteDir {
     }
 }
 
-/// Reads every file in `dir`. The entries are passed by name, because [`archive::below`] would
+/// Reads the files in `dir`. Its entries are passed by name, because [`archive::read_paths`] would
 /// otherwise skip hidden ones such as `.nojekyll`.
 fn read_site(dir: &Path) -> io::Result<Files> {
     let names = fs::read_dir(dir)?

@@ -49,7 +49,8 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
     Ok(GOOD)
 }
 
-/// Builds the lab's live program for this machine, and runs it with `args`.
+/// Builds the lab's live program for this machine, and runs it with `args`. The single argument
+/// `yours` serves the learner's code instead.
 fn run_live(workbook: &Workbook, lab: &str, args: Vec<String>) -> Result<u8, Error> {
     if args == ["yours"] {
         yours::serve(workbook, names::find(workbook, lab)?.whole_lab())?;

@@ -1,5 +1,5 @@
-//! Compiles the live programs that [`workspace`] generates, either for this machine or to
-//! WebAssembly.
+//! Compiles the *live programs*, which run the book's interactive diagrams, either for this machine
+//! or to WebAssembly. [`workspace`] generates their sources.
 
 use crate::live_program::Program;
 use crate::workspace;

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Writes the site to `destination`. If `references` is set, the modules are built from that
-/// workbook instead, such as the one that a handout was made from.
+/// workbook instead, such as the one that a handout (the students' copy) was made from.
 pub fn write(
     workbook: &Workbook,
     destination: &Path,

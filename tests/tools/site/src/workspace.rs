@@ -1,4 +1,5 @@
-//! Generates the cargo workspace from which the live programs are built.
+//! Generates the cargo workspace for the *live programs*, which run the book's interactive
+//! diagrams.
 //!
 //! Each lab gets two packages:
 //!
@@ -170,6 +171,7 @@ fn write_toys(workbook: &Workbook, dir: &Path) -> Result<(), Error> {
     make_paths_absolute(&mut dependencies, &toys);
     let scenes = toys.join("src/lib.rs");
     let about = about::read_toys(&toys)?;
+    // There are no bugs to switch on, so `drop` serves as a function that does nothing.
     write_program(Program::Toys, &scenes, dependencies, &about, "drop", dir)
 }
 

@@ -1,9 +1,9 @@
 //! Implements `cargo lab live LAB yours`, which runs the book's interactive diagrams on the
 //! learner's code. It reads one JSON request per line from stdin, and writes one response per line.
 //!
-//! Whenever a source file has changed, [`program`] rebuilds the lab's scenes or figures against a
-//! copy of the learner's code. As in `cargo lab explore`, each request then runs in its own
-//! process, with resource limits. That process runs `live::yours`.
+//! If a source file has changed when a request arrives, [`program`] rebuilds the lab's scenes or
+//! figures against a copy of the learner's code. As in `cargo lab explore`, each request then runs
+//! in its own process, with resource limits. That process runs `live::yours`.
 //!
 //! We add one request to the protocol: `{"ask":"build","of":"figure"}` waits until requests of that
 //! kind can be served. The response is `{}`, or the compiler's error.
@@ -33,8 +33,8 @@ use std::{fs, io};
 /// The page shows this many lines from the end of the learner's output.
 const MAX_PRINTED_LINES: usize = 40;
 
-/// Serves requests until stdin is closed. A problem with the learner's code becomes a response, not
-/// an `Err`.
+/// Serves requests until stdin is closed. If the learner's code doesn't compile, panics or hangs,
+/// that becomes a response, not an `Err`.
 pub fn serve(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     workbook.require_lib(&lab.name)?;
     let mut builds = BTreeMap::new();
@@ -112,6 +112,7 @@ fn handle(
     Ok(response)
 }
 
+/// Returns an error that's blamed on the learner's code. `at` is the simulated time of a panic.
 fn error_response(message: &str, at: Option<u64>) -> Value {
     json!({ "error": { "kind": "yours", "message": message, "at": at } })
 }

@@ -1,4 +1,5 @@
-//! Finds the skeleton that a learner started a lab from, which is the base of the three-way merge.
+//! Finds the skeleton (starter code) that a learner's lab was started from or last merged with.
+//! That's the base of the three-way merge.
 //!
 //! Normally we derive it from the workbook's reference solution. But if an update can't merge a
 //! lab, it still replaces the reference, which is then newer than the lab. So that update saves the

@@ -1,5 +1,5 @@
-//! Keeps the labs and hunts from a student's earlier handouts when the new handout doesn't include
-//! them.
+//! Keeps the labs and bug hunts from a student's earlier handouts when the new one doesn't include
+//! them. A *handout* is a release that an instructor has cut down to an assignment.
 //!
 //! Before the update is planned, we copy their files into the new release, and add their entries to
 //! the files that list every lab. The plan then doesn't find anything to remove.
@@ -64,7 +64,7 @@ pub fn add(root: &Path, release: &mut Release) -> Result<Kept, Error> {
 }
 
 /// Returns the `bugs` directories of the labs that have hunts in the old handout, but none in the
-/// new one. They can only be kept if both handouts come from the same release.
+/// new one. If the handouts come from different releases, this warns about those hunts instead.
 fn hunt_dirs_to_keep(
     root: &Path,
     files: &Files,

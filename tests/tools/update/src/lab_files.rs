@@ -55,7 +55,7 @@ pub fn plan(
     Ok(planner.plan)
 }
 
-/// Finds a symbolic link on the path to a file of the release in `dir`. Writing through it would
+/// Finds a symbolic link on the path to a file of the release in `dir`. Writing through it could
 /// change files outside the workbook.
 fn find_symlink(root: &Path, release: &Release, dir: &str) -> Option<String> {
     let prefix = format!("{dir}/");
@@ -103,7 +103,8 @@ impl LabPlanner<'_> {
         Ok(())
     }
 
-    /// Takes the manifest, the lock file and the README from the release.
+    /// Takes the manifest, the lock file and (unless the learner wrote their own) the README from
+    /// the release.
     fn plan_generated_files(&mut self) {
         for name in GENERATED {
             let path = format!("labs/{}/{name}", self.lab);
@@ -211,19 +212,24 @@ fn merge_sources(
         };
 
         let step = match (base, yours, new) {
+            // The learner already has what the release has.
             (_, Some(yours), Some(new)) if same_contents(&yours.bytes, &new.bytes) => continue,
             (_, None, None) => continue,
+            // Only the release changed the file.
             (_, Some(_), Some(new)) if is_untouched => Step::replace(new.clone()),
             (_, Some(_), None) if is_untouched => Step::remove(),
+            // Only the learner changed it.
             (Some(base), Some(_), Some(new)) if same_contents(&base.bytes, &new.bytes) => {
                 Step::keep().with_note("yours")
             }
+            // Both sides changed or added it.
             (Some(base), Some(yours), Some(new)) => merge_file(path, base, yours, new)?,
             (None, Some(_), Some(_)) => {
                 return Err(format!(
                     "you and the new release both added {path}. Rename yours and update again"
                 ));
             }
+            // The learner changed or added a file that isn't in the release.
             (Some(_), Some(_), None) => {
                 Step::keep().with_note("yours; the release no longer has this file")
             }

@@ -1,8 +1,10 @@
-//! Updates the tasks that we fill in for a learner on the short course.
+//! Updates *lent* code: our solutions to the tasks that a learner on the short course skips, which
+//! we fill in for them.
 //!
 //! The merge treats them like any other solved task, so it keeps their old code. This pass replaces
-//! that with the new release's. If the course's steps have changed, it also opens the tasks of the
-//! new steps, and fills in the untouched tasks of the dropped ones.
+//! that with the new release's, unless the learner has edited it. If the course's steps have
+//! changed, it also opens the tasks of the new steps, and fills in the untouched tasks of the
+//! dropped ones.
 
 use crate::plan::{Plan, Step};
 use lab::archive::{File, Files};

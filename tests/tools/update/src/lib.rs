@@ -1,8 +1,8 @@
 //! Implements `lab update`, which moves a workbook to the release that this program contains,
 //! without losing any of the learner's work.
 //!
-//! Our files are replaced, the learner's are kept, and those that we both changed are merged. An
-//! update has four steps:
+//! Our files are replaced, with a backup, and the learner's are kept. A lab's sources are merged if
+//! we both changed them. An update has four steps:
 //!
 //! 1. In a handout, `earlier_labs` adds the labs of the course's earlier handouts to the release,
 //!    so that they aren't removed.

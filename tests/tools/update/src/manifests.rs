@@ -1,5 +1,6 @@
-//! Merges the cargo manifests and lock files of two handouts, for [`crate::earlier_labs`]. Each
-//! handout only has some of the full workbook's packages, features and dependencies.
+//! Merges the cargo manifests and lock files of two handouts, for [`crate::earlier_labs`]. A
+//! *handout* is a release for students, with only some of the full workbook's packages, features
+//! and dependencies.
 //!
 //! Where the two disagree, the new handout wins. The `path` arguments are only used in errors.
 

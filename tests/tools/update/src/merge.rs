@@ -13,8 +13,8 @@ use lab_core::text::function_path;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// Both sides changed the same code. The string is one of the learner's lines, to help them find
-/// the spot.
+/// Both sides changed the same code. The string is one of the learner's lines or `fn NAME`, to help
+/// them find the spot.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Conflict(pub String);
 
@@ -42,7 +42,7 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     let merged_bodies = function_bodies(&merged);
     let mut restores = Vec::new();
     for (function, solution) in solutions {
-        // If the release renamed the function, it's asking for something different.
+        // If the release renamed or removed the function, the solution has nowhere to go.
         let body = merged_bodies
             .get(&function)
             .ok_or_else(|| Conflict(format!("fn {}", function.path)))?;
@@ -157,6 +157,7 @@ fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
         return Ok(yours.clone());
     }
     if your_code == base_code {
+        // The learner only changed comments or whitespace.
         return Ok(added_comments(yours, base) + new);
     }
     if let Some(merged) = declarations::merge(yours, base, new) {

@@ -85,8 +85,8 @@ impl Originals {
         listed.chain(self.earlier.paths()).chain(&self.maybe_ours)
     }
 
-    /// Decides what to do with a file that's different in the new release. The step has a note if
-    /// the learner may have changed the file.
+    /// Decides what to do with a file that's different in the new release. Except for the hash list
+    /// and lock files, the step has a note if the learner may have changed the file.
     pub fn plan_replacement(&self, path: &str, old: &[u8], new: &File) -> Step {
         let step = Step::replace(new.clone());
         // A list can't contain its own hash, and cargo rewrites lock files.

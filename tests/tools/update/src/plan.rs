@@ -9,8 +9,8 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// The step for each file, keyed by its path in the workbook. A file that's already up to date
-/// doesn't have one.
+/// The step for each file, keyed by its path in the workbook (or in the lab, while a lab's sources
+/// are merged). A file without a step is left alone.
 pub type Plan = BTreeMap<String, Step>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,7 +39,7 @@ pub struct Step {
     pub action: Action,
     /// The file's new contents, or `None` if it's kept or removed.
     pub file: Option<File>,
-    /// An explanation for the learner. The update's output only names the files that have one.
+    /// An explanation for the learner. The update's output doesn't name the files without one.
     pub note: Option<String>,
 }
 

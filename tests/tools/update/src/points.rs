@@ -24,6 +24,7 @@ pub struct Score {
 pub fn read(root: &Path) -> Result<Scores, Error> {
     let workbook = read_workbook(root)?;
     let mut progress = Progress::load(&workbook)?.progress;
+    // This only changes our copy of the progress, which isn't saved.
     for stage in progress.labs.values_mut().flat_map(BTreeMap::values_mut) {
         stage.hints_used = 0;
     }

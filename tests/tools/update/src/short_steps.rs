@@ -92,6 +92,7 @@ impl OldCourse {
         for lab in &view.labs {
             let is_abandoned = |OldStep { step, is_done }: &OldStep| {
                 let is_dropped = !view.steps.iter().any(|new| is_same_stage(new, step));
+                // `lent` has the tasks that we filled in, and we leave a started task alone.
                 let is_started = step.tasks.iter().any(|task| !lab.lent.contains(task));
                 step.lab == lab.name && is_dropped && is_started && !is_done
             };

@@ -91,7 +91,7 @@ fn text<'f>(files: &'f Files, path: &str) -> Option<&'f str> {
     std::str::from_utf8(&files.get(path)?.bytes).ok()
 }
 
-/// Returns every identifier and keyword in the `use` declarations of `text`.
+/// Returns the words in the `use` declarations of `text`, including keywords.
 fn imported_names(text: &str) -> impl Iterator<Item = &str> {
     let mut in_use_declaration = false;
     words(text).into_iter().filter(move |word| {

@@ -1,4 +1,5 @@
-//! Routes each request to its handler, and serves the book's static files.
+//! Routes requests to their handlers, and serves the book's static files. Event streams are handled
+//! by [`super::live`] instead.
 //!
 //! The explorer, the interactive diagrams and the replay page get the first look at a request.
 //! Their `respond` functions return `None` if the path isn't theirs.
@@ -72,8 +73,8 @@ fn get(path: &str, site: &Site) -> Response {
     }
 }
 
-/// Maps a URL path to a file in `out`. Returns `None` if there's no such file, or if the path or a
-/// symlink leads outside of `out`.
+/// Maps a URL path to a file in `out`. Returns `None` if the file is missing or hidden, or if the
+/// path or a symlink leads outside of `out`.
 fn locate(out: &Path, path: &str) -> Option<PathBuf> {
     let is_plain = |part: &str| !part.starts_with('.') && !part.contains(['\\', ':']);
     let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();

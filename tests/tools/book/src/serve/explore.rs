@@ -1,5 +1,5 @@
 //! Serves the page of `cargo lab explore`, on which a learner steps through a run of their own
-//! nodes by hand. Every click runs `cargo lab explore LAB --format json` once.
+//! nodes by hand. Each query from the page runs `cargo lab explore LAB --format json` once.
 //!
 //! Architecture invariant: nothing here knows what can happen in a lab. We pass the page's query
 //! and the command's response along without interpreting them.
@@ -55,7 +55,7 @@ fn find_script(path: &str) -> Option<&'static str> {
     Some(script)
 }
 
-/// Returns the names of the labs that have scenes to explore, sorted.
+/// Returns the names of the labs that have scenes (starting points to explore from), sorted.
 pub fn explorable_labs(site: &Site) -> Vec<String> {
     let mut labs: Vec<String> = std::fs::read_dir(site.root.join("tests/graded"))
         .into_iter()

@@ -12,7 +12,8 @@ use lab_replay::stamp::{self, Stamp};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Returns the stamp of everything that the book is built from.
+/// Returns the stamp of the book's pages, theme and settings, and of the short course. Files that a
+/// page includes from outside the book aren't covered.
 pub fn book_stamp(book: &Path) -> Stamp {
     stamp::below(vec![
         book.join("src"),
@@ -28,7 +29,7 @@ pub fn watch(site: &Site, mut pages: Stamp) {
     let mut results = Stamp::new();
     let mut trace = stamp::file(&site.trace);
     let mut code = None;
-    // A hunt's code isn't in `labs`, so `cargo lab` tells us where it is.
+    // In a bug hunt, the code isn't in `labs`, so `cargo lab` tells us where it is.
     let hunt_dir = std::env::var_os("LAB_CODE").map(PathBuf::from);
 
     loop {

@@ -10,8 +10,8 @@ use lab::skeleton::Sources;
 /// What a probe prints.
 pub const MARK: &str = "~probe";
 
-/// Inserts a probe into each function of `changed` that differs from `correct`. Line numbers stay
-/// the same.
+/// Inserts a probe into each non-`const` function of `changed` that differs from `correct`. Line
+/// numbers stay the same.
 pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
     // Only a replay needs the marks, and a search would print millions.
     let probe = format!(
@@ -28,8 +28,8 @@ pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
     changed
 }
 
-/// Returns a byte offset in `changed` for each function that differs. That's the start of the
-/// innermost match arm around the first difference, or else the start of the function's body.
+/// Returns the byte offsets in `changed` at which to insert probes. Each is just inside the
+/// innermost braced match arm around a function's first difference, or else just inside its body.
 fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
     let correct = code_only(correct);
     let changed = code_only(changed);

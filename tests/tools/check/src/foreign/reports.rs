@@ -147,7 +147,8 @@ impl Reports {
 }
 
 /// Removes the probes' output from `events`. For each mark, returns the index of an adjacent event
-/// with the same time and node, which stands in for the handler that printed it.
+/// with the same time (`t`) and node (`n`), if there is one. That event stands in for the handler
+/// that printed the mark.
 fn take_marks(events: &mut Vec<Event>) -> BTreeSet<usize> {
     let mut marks = Vec::new();
     for event in std::mem::take(events) {

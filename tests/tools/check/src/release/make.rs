@@ -14,7 +14,8 @@ use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::{Workbook, durable, git};
 use std::path::Path;
 
-/// Makes the release. Returns `Ok(false)` without committing anything if a check or a job fails.
+/// Makes the release. Returns `Ok(false)` without committing anything if the check of the earlier
+/// releases or a release job fails.
 pub fn run(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let root = &workbook.root;
     let version = line.read(parse_version)?;
@@ -74,7 +75,7 @@ fn require_clean_head(root: &Path) -> Result<String, Error> {
     git::run(root, &["rev-parse", "HEAD"])
 }
 
-/// Looks for anything that would stop the release, before the jobs run for hours.
+/// Rejects an unusable version number or git setup now, before the jobs run for hours.
 fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     let root = &workbook.root;
     let current = workbook.version();

@@ -1,8 +1,9 @@
 //! Generates the code that a learner has at each point of a lab's steps in the short course, along
 //! with what the tests should make of it.
 //!
-//! For a step whose only task is 1.2, the states are: 1.2 still open, 1.2 in its obvious version
-//! (if it has one), 1.2 solved, and then one state for each known mistake.
+//! For a step whose only task is 1.2, the states are: 1.2 still open (unsolved), 1.2 in its obvious
+//! version if it has one, 1.2 solved, and then one state for each known mistake. An *obvious
+//! version* is a tempting but wrong solution that we ask the learner to try first.
 
 use crate::further;
 use crate::text::read_text;

@@ -25,9 +25,9 @@ pub struct State<'l> {
 /// variant applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Change {
-    /// Bodies that are nothing but a `todo!`.
+    /// A body that starts with a `todo!`.
     Todo,
-    /// Starter code that ends with a `todo!`.
+    /// Starter code that leads up to a `todo!`.
     Starter,
     /// Code that runs, and may fail a test.
     Other,

@@ -1,14 +1,19 @@
-//! Marks up the part of a step's chapter that follows its title.
+//! Marks up a chapter, below its title, for a step of the short course.
 //!
 //! The chapter is split into sections. Their headings get the classes that collapse or hide them in
 //! the short view, and the tasks get the step's advice. `short-course.toml` refers to a section by
 //! its heading's ID, or by its task's number.
+//!
+//! A task may have an *obvious version*, a tempting but wrong solution. An *attempt* is the box
+//! that asks the learner to try it before they read the task's section.
 
 use super::div;
 use super::step::Step;
 
 /// The sections that every step collapses, unless its `book.show` lists them.
 const COLLAPSED_BY_DEFAULT: [&str; 1] = ["questions"];
+/// The sections that are hidden, unless `book.show` or `book.fold` lists them. `your-own-tests-` is
+/// the ID of "Your own tests ✎".
 const HIDDEN_BY_DEFAULT: [&str; 3] = ["checkpoint", "your-own-tests-", "stretch-tasks"];
 
 /// In `book.order`, `try 2.2` stands for the box that asks for the obvious version of task 2.2.
@@ -22,7 +27,7 @@ pub struct Body<'t> {
     sections: Vec<Section<'t>>,
 }
 
-/// A heading, and the lines up to the next heading of any level.
+/// A heading of level 2 or deeper, and the lines up to the next one.
 struct Section<'t> {
     /// The heading without its `{#id}`.
     title: &'t str,
@@ -148,6 +153,7 @@ impl<'t> Body<'t> {
         let view = &self.step.book;
         let id = &section.id;
         if let Some(task) = section.task() {
+            // A task is "lent" if we fill it in for the learner.
             (!self.step.has_task(task)).then_some("lent")
         } else if view.show.contains(id) {
             None
@@ -196,7 +202,7 @@ impl<'t> Body<'t> {
 }
 
 impl<'t> Section<'t> {
-    /// Starts a section if `line` is a heading. The caller adds the lines.
+    /// Starts a section if `line` begins with `##`. The caller adds the lines.
     fn starting_at(line: &'t str) -> Option<Section<'t>> {
         let heading = line.strip_prefix("##")?.trim_start_matches('#').trim();
         let (title, id) = match line.split_once(" {#") {

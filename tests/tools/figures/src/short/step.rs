@@ -30,7 +30,7 @@ struct Steps {
 pub struct Step {
     lab: String,
     stage: u32,
-    /// The tasks that the learner writes. We fill in the stage's other tasks.
+    /// The numbers of the tasks that the learner writes, such as `2.7`.
     pub tasks: Vec<String>,
     /// Maps a task to the instructions for the tempting version that the learner tries first.
     #[serde(default)]
@@ -48,27 +48,35 @@ pub struct Step {
     title: String,
 }
 
-/// How the book presents a step. `tests/proofs/docs/short-course.md` explains the keys.
+/// How the book presents a step. See `tests/proofs/docs/short-course.md` for details.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct View {
+    /// What the learner builds, for the table of steps.
     pub builds: String,
+    /// The symptom of the bug that they run into, for that table.
     pub bug: String,
     pub minutes: u32,
+    /// The parts of the chapter to show first.
     #[serde(default)]
     pub order: Vec<String>,
+    /// Maps a task to the text that follows the learner's failed first try.
     #[serde(default)]
     pub happened: BTreeMap<String, String>,
+    /// Maps a section's ID or a task's number to a note below its heading.
     #[serde(default)]
     pub note: BTreeMap<String, String>,
+    /// What the reader needs to know from the parts that they skipped.
     #[serde(default)]
     pub before: String,
+    /// The IDs of the sections to collapse. `hide` and `show` also list section IDs.
     #[serde(default)]
     pub fold: Vec<String>,
     #[serde(default)]
     pub hide: Vec<String>,
     #[serde(default)]
     pub show: Vec<String>,
+    /// Something to try in the [`Step::ending`] diagram.
     #[serde(default)]
     pub experiment: String,
 }

@@ -1,4 +1,8 @@
 //! Tests the short course's markup on the real book and the real `short-course.toml`.
+//!
+//! A task's *obvious version* is a tempting but wrong solution that the learner tries first. In a
+//! step's `book.order`, `try 2.2` is the box that asks for it, and `2.2` is the task's own section,
+//! which gives the fix.
 
 use super::*;
 use std::path::PathBuf;
@@ -26,8 +30,8 @@ fn read_chapter(step: &Step) -> String {
     fs::read_to_string(source_dir().join(&step.page)).unwrap()
 }
 
-/// Applies `change` to Raft's second step, which has two obvious versions, and returns the error
-/// that building its chapter then fails with.
+/// Applies `change` to a step whose tasks 2.2 and 2.7 both have obvious versions. Returns the error
+/// that marking up its chapter then fails with.
 fn markup_error(change: impl FnOnce(&mut Step)) -> String {
     let mut course = read_course();
     let page = "raft/2-replication.md";

@@ -33,8 +33,8 @@ impl fmt::Display for Function {
     }
 }
 
-/// Inserts a `live::yours::calls::Call` at the start of each function in `text`, without changing
-/// any line numbers.
+/// Inserts a `live::yours::calls::Call` at the start of each function in `text` that can take one,
+/// without changing any line numbers.
 ///
 /// Each instrumented function is appended to `functions`. Its position there, counted from 1, is
 /// the number that it reports at run time.
@@ -80,8 +80,8 @@ pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> Stri
     output + &text[copied..]
 }
 
-/// Returns true if the code would still compile with a call at the start of `body`. `before` is the
-/// text that leads up to the `fn` keyword.
+/// Returns false if a call at the start of `body` might not compile. `before` is the text that
+/// leads up to the `fn` keyword.
 fn can_instrument(before: &str, signature: &str, body: &str) -> bool {
     let is_const = words(before).last() == Some(&"const");
     let is_pointer_type = words(signature).get(1) == Some(&"(");

@@ -1,4 +1,5 @@
-//! Builds a lab's scenes or figures against an instrumented copy of the learner's code.
+//! Builds a lab's interactive diagrams (its scenes or its figures) against an instrumented copy of
+//! the learner's code.
 //!
 //! The generated workspace has three packages:
 //!
