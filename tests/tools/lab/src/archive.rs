@@ -30,7 +30,7 @@ impl File {
         self.set_executable(path)
     }
 
-    /// Makes `path` executable if this file is a program.
+    /// Sets the execute bits on `path` if this file is executable.
     #[cfg(unix)]
     pub fn set_executable(&self, path: &Path) -> io::Result<()> {
         use std::os::unix::fs::PermissionsExt;
@@ -97,8 +97,8 @@ pub const EDITOR_SETTINGS: [&str; 4] = [
     ".vscode/settings.json",
 ];
 
-/// Cargo's settings for the labs. It's the only hidden file inside a [`TOP`] directory that belongs
-/// to the workbook.
+/// Cargo's settings for the labs. It needs its own entry, because we skip hidden files and
+/// directories inside the [`TOP_LEVEL`] ones.
 pub const LABS_CONFIG: &str = "labs/.cargo/config.toml";
 
 /// Directories that build and test tools leave behind.
@@ -109,7 +109,8 @@ const TOOL_DIRS: [&str; 4] = [
     "proptest-regressions",
 ];
 
-/// Reads the files of the workbook at `root`, except for an instructor's hidden tests.
+/// Reads the files of the workbook at `root`. Leaves out an instructor's hidden tests, and the
+/// [`PIN`] unless this is a handout.
 pub fn of_folder(root: &Path) -> io::Result<Files> {
     let mut files = read_paths(
         root,
@@ -277,7 +278,8 @@ fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK_LEN]> {
     Ok(header)
 }
 
-/// Unpacks the files whose paths are `wanted`. Returns `None` if the archive is damaged.
+/// Unpacks the files whose paths are `wanted`. Returns `None` if the archive is truncated or a
+/// header doesn't parse. Checksums aren't verified.
 pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> {
     let mut files = Files::new();
     while let Some((header, rest)) = archive.split_first_chunk::<BLOCK_LEN>() {

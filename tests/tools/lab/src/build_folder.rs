@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-/// The cargo profile for everything that we build. The alias in `.cargo/config.toml` uses it for
-/// `lab` itself, too.
+/// The cargo profile for the tools and the labs' tests. The alias in `.cargo/config.toml` uses it
+/// for `lab` itself, too.
 pub const PROFILE: &str = "runner";
 
 /// The file that a command locks while it builds.

@@ -40,7 +40,7 @@ impl Release {
         Ok(release)
     }
 
-    /// Like [`Release::of`], but doesn't add the list of checksums.
+    /// Like [`Release::new`], but doesn't add the list of checksums.
     pub fn without_list(mut files: Files) -> Result<Release, Error> {
         let solved_lab = |path: &String| {
             let (lab, rest) = path.strip_prefix("solutions/")?.split_once('/')?;

@@ -57,8 +57,8 @@ pub fn with_progress(command: &mut Command) {
 
 /// Reads cargo's standard error to the end, and returns it without the progress bars.
 ///
-/// Calls `on_progress` for each bar, with text such as `12 of 45: serde, toml`. It isn't called if
-/// the build has nothing to do.
+/// Calls `on_progress` for each download, and for each bar once compiling has started, with text
+/// such as `12 of 45: serde, toml`.
 pub fn follow(pipe: impl Read, mut on_progress: impl FnMut(&str)) -> String {
     let mut log = String::new();
     let mut is_compiling = false;

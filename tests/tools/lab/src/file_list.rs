@@ -36,6 +36,7 @@ pub fn hashes(files: &Files) -> Hashes {
 
 fn is_listed(path: &str) -> bool {
     match path.splitn(3, '/').collect::<Vec<_>>()[..] {
+        // These directories in `labs` aren't labs, so all of their files are ours.
         ["labs", ".cargo" | "node" | "servers" | "services", _] => true,
         ["labs", _, path_in_lab] => GENERATED.contains(&path_in_lab),
         _ => path != LIST,

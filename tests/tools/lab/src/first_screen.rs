@@ -22,7 +22,7 @@ const ASSUMED_COLUMNS: usize = 80;
 const TASK_ROWS: usize = 18;
 
 /// Runs `build`, and returns a command that starts the built program. For `cargo lab`, `watch` and
-/// a new learner's `goto`, it first shows the learner's stage.
+/// a new learner's `goto`, it first shows the learner's stage, except on the short course.
 pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Error> {
     let has_book = line.command.name.is_empty();
     let page = has_book

@@ -3,9 +3,9 @@
 //! Cargo only recompiles a file that's *newer* than the last build. If a learner restores a backup
 //! with `mv` or `cp -p`, or if the clock changes, the tests would run the old code.
 //!
-//! To prevent that, we record a hash of each source file [`before`] and [`after`] every build. If a
+//! To prevent that, [`before_build`] and [`after_build`] record a hash of each source file. If a
 //! file has changed but isn't newer than the last build, we run `cargo clean` on its packages. An
-//! ordinary save in an editor never needs that.
+//! ordinary save in an editor is newer, so it doesn't need that.
 
 use crate::build_folder;
 use crate::cargo;
@@ -370,8 +370,8 @@ fn entries(dir: &Path) -> Vec<PathBuf> {
     entries.map(|entry| entry.path()).collect()
 }
 
-/// Resets any modification times in `dir` that are in the future. Otherwise, after the clock is set
-/// back, cargo would rebuild everything every time.
+/// Resets the modification times in `dir` that are in the future, if a [`Record`] shows that the
+/// clock was set back. Otherwise cargo would rebuild everything every time.
 fn reset_future_mtimes(dir: &Path) {
     let now = SystemTime::now();
     let is_in_future = |path: &PathBuf| {

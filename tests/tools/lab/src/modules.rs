@@ -100,8 +100,8 @@ fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
     Some(found)
 }
 
-/// Cuts `text` off after its last `mod` or `include!`. This search runs on every save, and
-/// declarations are usually at the top, so it pays not to tokenize the rest.
+/// Cuts `text` off at the first `;` after its last `mod` or `include!`. This search runs on every
+/// save, and declarations are usually at the top, so it pays not to tokenize the rest.
 fn up_to_last_declaration(text: &str) -> &str {
     let text = text.trim_start_matches('\u{feff}');
     let last = ["mod ", "mod\t", "mod\n", "mod\r", "include!"]

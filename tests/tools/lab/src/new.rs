@@ -1,7 +1,8 @@
-//! `lab new FOLDER` creates a workbook as a git repository with a first commit. It works offline.
+//! `lab new FOLDER` creates a workbook, as a git repository with a first commit if git is
+//! available. It works offline.
 //!
-//! Like `cargo new`, it doesn't create a repository inside another one, because the outer one would
-//! then commit none of the code.
+//! Like `cargo new`, it doesn't create a repository in a directory that another one would track,
+//! because the outer one would then commit none of the code.
 
 use crate::archive::Files;
 use crate::bundle::Release;

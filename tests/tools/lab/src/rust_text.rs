@@ -99,6 +99,7 @@ fn follows_word(source: &[u8], pos: usize) -> bool {
 /// Returns the end of a character literal such as `'x'` or `'\''`, or `None` for a lifetime.
 fn character_end(source: &[u8], pos: usize) -> Option<usize> {
     if source.get(pos + 1) == Some(&b'\\') {
+        // Skip the quote, the backslash and the escaped character, which may be a quote itself.
         let close = source
             .get(pos + 3..)?
             .iter()

@@ -210,8 +210,8 @@ pub fn empty(text: &str, tasks: &[Task], should_empty: impl Fn(&Task) -> bool) -
     skeleton
 }
 
-/// Makes the package's `src` contain exactly `sources`. Unchanged files aren't rewritten, so that
-/// cargo doesn't recompile them.
+/// Makes the package's `src` contain exactly `sources`, apart from hidden files. Unchanged files
+/// aren't rewritten, so that cargo doesn't recompile them.
 pub fn lay(package: &Path, sources: &Sources) -> Result<(), Error> {
     if package.join("src").is_dir() {
         for path in read_sources(package)?.into_keys() {

@@ -10,7 +10,7 @@
 
 use crate::style::without_colors;
 
-/// Text that ends further right than this doesn't count as a label.
+/// We only indent past a label if the text after it starts by this column.
 const MAX_LABEL_COLUMNS: usize = 16;
 
 /// Wraps each line of `text` at `width` columns. A word or a command that's too long for any line
@@ -85,8 +85,8 @@ fn columns(text: &str) -> usize {
     without_colors(text).chars().count()
 }
 
-/// Returns the length of the first word in bytes. A cargo command counts as one word, which extends
-/// to its closing backtick, or to the end of the line if it isn't quoted.
+/// Returns the length of the first word in bytes. A cargo command in backticks counts as one word,
+/// and so does an unquoted `cargo lab …`, up to the end of the line.
 fn end_of_word(text: &str) -> usize {
     if text.starts_with("cargo lab ") {
         return text.len();

@@ -110,7 +110,7 @@ impl Server {
         }
         self.shared.free_port();
 
-        // A stale file is harmless, because other commands test the address before they use it.
+        // A stale file is harmless, because other commands check its lock and its address first.
         let _ = fs::remove_file(self.dir.file("address"));
         if self.dir.is_temporary {
             let _ = fs::remove_dir_all(self.dir.file(""));
@@ -332,7 +332,7 @@ fn spawn_server(paths: &Paths, program: &Path, port: Option<u16>) -> Result<Chil
     command.spawn().map_err(Error::file("start", program))
 }
 
-/// Runs the server until it exits, and returns a message that says why it did.
+/// Runs the server until it exits, and returns a message that says why it stopped or didn't start.
 fn serve(
     paths: &Paths,
     program: &Path,

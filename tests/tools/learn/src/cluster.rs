@@ -1,4 +1,5 @@
-//! `cargo lab real challenges` and `cargo lab real shards` run a design as real processes.
+//! `cargo lab real challenges` and `cargo lab real shards` run a solution to a challenge, or the
+//! sharded bank, as real processes.
 //!
 //! This module compiles `tests/exercises/cluster` against the learner's code or ours, and hands
 //! over to it with the options as JSON.

@@ -134,7 +134,8 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
     hints
 }
 
-/// Returns a line index and a hint for everything in `code` that keeps a run from being replayed.
+/// Returns a line index and a hint for each of the [`SUSPECT_ASYNC_WORDS`] in `code`. `select` is
+/// fine if every `select!` in the file is biased.
 fn in_async_code(code: &str) -> Vec<(usize, String)> {
     let is_biased = |rest: &str| {
         rest.trim_start_matches([' ', '\t', '\r', '\n', '{', '('])

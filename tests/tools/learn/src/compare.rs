@@ -2,8 +2,8 @@
 //! it.
 //!
 //! Both avoid spoilers: unless the learner confirms, they only show the stages that are done. The
-//! other stages' tasks are replaced with `todo!`, and a file that can't be split up that way is
-//! withheld.
+//! other stages' tasks are replaced with `todo!`. A file that can't be split up that way is
+//! withheld if it would give them away.
 
 use crate::args;
 use crate::part::functions::{self, Function};
@@ -232,6 +232,7 @@ impl<'w> View<'w> {
     }
 
     /// Returns true if our file can only be shown whole, which would give away a hidden stage.
+    /// `--yes` overrides that for the files that the shown stages list.
     fn withholds(&self, path: &Path) -> bool {
         let is_forced = self.args.yes && self.needs(path);
         self.ours.contains_key(path) && self.reference.solves_more(&self.shown, path) && !is_forced

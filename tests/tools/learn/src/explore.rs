@@ -1,9 +1,9 @@
 //! `cargo lab explore LAB` lets the learner run their node in the browser, choosing each event.
 //!
 //! For every click, the book's server runs `cargo lab explore LAB --format json`, with the request
-//! on standard input and the response on standard output. Nothing but the compiled program survives
-//! between clicks, so each response comes from the newest code. The docs of `sim::interactive`
-//! follow a click through the files.
+//! on standard input and the response on standard output. No process survives between clicks, so
+//! each response comes from the newest code. The docs of `sim::interactive` follow a click through
+//! the files.
 //!
 //! This is separate from `sim::explore`, the exhaustive search that graded tests use.
 

@@ -34,7 +34,7 @@ pub struct ShownHint {
     percent_left: u64,
     /// What `percent_left` would be after the next hint, if there is one.
     next_percent_left: Option<u64>,
-    /// After the third hint, how to see our solution.
+    /// After the third hint of an unfinished stage, how to see our solution. Otherwise empty.
     #[serde(skip)]
     solution_offer: String,
 }

@@ -204,8 +204,8 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
     Ok(is_solved)
 }
 
-/// Tests the stages of an entered hunt until one fails, and marks the hunt as solved if none does.
-/// Returns their results and the last build.
+/// Tests the stages of an entered hunt until one fails or `cancel` is set, and marks the hunt as
+/// solved if all of them pass. Returns their results and the last build.
 ///
 /// The bug's stage goes first, so a save that doesn't fix the bug only has to build one stage.
 pub fn judge(

@@ -79,7 +79,8 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
     Ok(())
 }
 
-/// Returns a line for each star that the learner has earned in `stage`.
+/// Returns a line for each star that the learner has earned in `stage`. A star is named after a
+/// test, or after a cost in which their design beats ours.
 fn star_lines(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
     let mut text = String::new();
     for name in progress.stage(&lab.name, stage.number()).honours {

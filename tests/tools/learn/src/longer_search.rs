@@ -148,8 +148,8 @@ impl Search<'_> {
         }
     }
 
-    /// Saves the failing seed, and shows the failure by running the test normally, which tries
-    /// saved seeds first. Returns true if the failure doesn't cost points.
+    /// Shows the failure, and returns true if it doesn't cost points. If it has a seed, we save
+    /// that and run the test normally, which tries saved seeds first.
     fn report(&self, failed: StageResult) -> Result<bool, Error> {
         let lab = self.selection.lab;
         let seeded = failed

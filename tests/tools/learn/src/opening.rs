@@ -1,8 +1,9 @@
 //! Explains a stage's simplest failure right in the test results.
 //!
-//! Tests normally run without recording details. After a failure, we rerun that one test with them,
-//! and ask the debugger for the [`Opening`] of its story: the steps to look at, and their context.
-//! We skip this if it would keep the learner waiting.
+//! Tests normally write a *plain* trace, without the nodes' fields and source lines. After a
+//! failure, we rerun that one test with these details, and ask the debugger for the [`Opening`] of
+//! its story: the steps to look at, and their context. We skip this if it would keep the learner
+//! waiting.
 
 use crate::last_run;
 use lab::error::Error;
@@ -37,7 +38,8 @@ pub struct Replayer<'a> {
     pub cancel: &'a AtomicBool,
 }
 
-/// Like [`testing::run_stages`], but adds an [`Explanation`] to each stage's simplest failure.
+/// Like [`testing::run_stages`], but tries to add an [`Explanation`] to each stage's simplest
+/// failure.
 pub(crate) fn run_stages(
     workbook: &Workbook,
     package: &Package,
@@ -104,8 +106,8 @@ impl Replayer<'_> {
             return Ok(false);
         };
 
-        // A plain trace folds some events away. The detailed one will have them all, except in a
-        // random run of a lab without its own world.
+        // A plain trace may leave out ("fold") events that are far from the failure. The detailed
+        // one will have them all, except in a random run of a lab without its own simulated world.
         let counts_folded = test.seed.is_none() || self.workbook.has_world(&self.lab.name);
         let trace = if counts_folded {
             plain_trace(test, settings)?
@@ -126,7 +128,8 @@ impl Replayer<'_> {
             return Ok(None);
         };
 
-        // Recording details is slow, so only do it for the part of the test that failed.
+        // Recording details is slow, so only do it for the part of the test that failed. A test's
+        // scripts and random searches are numbered from 1, and 0 means that the trace doesn't say.
         let part = match test.seed {
             Some(_) => None,
             None => plain_trace(test, settings)?.map(|trace| trace.part),

@@ -171,7 +171,8 @@ fn test_source(trace: &Trace, module: &str, seed: u64, name: &str) -> String {
     text + "        .check();\n}\n"
 }
 
-/// Generates the `.with(…)` calls for the keys that don't belong to one of the trace's faults.
+/// Generates the `.with(…)` calls for the keys that don't belong to one of the trace's faults. A
+/// key identifies a random choice of the run, such as `part:0#1` or `skip:1#4`.
 fn unlisted_keys(keys: Vec<&str>) -> String {
     let is_operation =
         |key: &&str| matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));

@@ -187,8 +187,8 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
 const NO_TRACE: &str =
     "  (no trace: this test doesn't use the simulator. To see more, add a `println!`)\n";
 
-/// If `word` names a stage, returns its first test with a recorded failure. Otherwise returns
-/// `word`.
+/// If `word` names a stage and not a test, returns the stage's first test with a recorded failure,
+/// or fails if there's none. Otherwise returns `word`.
 fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String, Error> {
     let mut tests = lab.stages.iter().flat_map(Stage::all_tests);
     let is_test = tests.any(|test| test.is_called(&word));

@@ -66,8 +66,8 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     Ok(())
 }
 
-/// Resets some stages or a task. If that would affect other stages' work, it asks first, and
-/// returns false if the learner declines.
+/// Resets some stages or a task. If that would affect other stages' work, it asks first unless
+/// `yes` is set, and returns false if the learner declines.
 fn reset_part(
     workbook: &Workbook,
     part: &Part,

@@ -75,8 +75,8 @@ fn require_steps(workbook: &Workbook) -> Result<Vec<Step>, Error> {
     }
 }
 
-/// Lends our code to all labs. Returns a line for each lab in which the learner has written a task
-/// that we would lend.
+/// Lends our code to the course's labs, and fails if none has any of it afterward. Returns a line
+/// for each lab that now mixes our code with a task that we would have lent.
 pub fn begin(workbook: &Workbook) -> Result<String, Error> {
     let steps = require_steps(workbook)?;
     let mut notices = String::new();
@@ -190,7 +190,8 @@ fn test_step(view: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
     Ok(())
 }
 
-/// Moves to the first unfinished step, unless the current stage is already an unfinished step.
+/// Runs [`test_unchecked_steps`], and then moves to the first unfinished step, unless the current
+/// stage is already one.
 pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
     test_unchecked_steps(view)?;
     let mut progress = standing::load(view)?;

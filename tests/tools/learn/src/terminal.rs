@@ -21,10 +21,11 @@ pub struct Keys {
     needs_enter: bool,
 }
 
-/// Ctrl-C and Ctrl-Z arrive as keys instead of signals, so that we can stop our child processes and
-/// restore the terminal first.
+/// Ctrl-C arrives as a key instead of a signal, so that we can stop our child processes and restore
+/// the terminal before we exit.
 pub const CTRL_C: u8 = 3;
 pub const CTRL_D: u8 = 4;
+/// Ctrl-Z arrives as a key too, so that we can restore the terminal before we [`Keys::suspend`].
 pub const CTRL_Z: u8 = 26;
 pub const QUIT: u8 = b'q';
 

@@ -16,7 +16,7 @@ use lab_core::workbook::verdict::{StageResult, Verdict};
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-/// Runs the command, and returns true if everything passes.
+/// Runs the command, and returns true if it passes. A failed test for a star doesn't count.
 pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.mine {
         return test_mine(workbook, select(workbook, &args.words)?.lab);

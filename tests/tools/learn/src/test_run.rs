@@ -86,8 +86,8 @@ fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
     })
 }
 
-/// Builds and runs the selected tests. Saves the results, unless the run is canceled or the
-/// settings only cover some of the seeds.
+/// Builds and runs the selected tests, and saves the results unless [`Settings::is_partial`]. A
+/// canceled run only keeps those of the stages that it had finished.
 pub fn run(
     workbook: &Workbook,
     selection: &Selection<'_>,
@@ -218,7 +218,8 @@ pub fn earlier_stage_advice(
     format!("  Stage {number} {state}. Later stages build on it, so {advice}.\n")
 }
 
-/// Returns the stages before the first failing one that neither pass nor have our solution.
+/// Returns the stages before the first failing one that don't pass. A stage with our solution
+/// counts as passing, unless one of its tests has regressed. Independent stages need no others.
 fn missing_stages<'l>(
     lab: &'l Lab,
     results: &[StageResult],

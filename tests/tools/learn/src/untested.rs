@@ -19,7 +19,8 @@ pub struct Untested {
 }
 
 impl Untested {
-    /// Searches all labs. This reads all of their files, so don't call it on every save.
+    /// Searches the assigned stages of all labs. This reads many files, so don't call it on every
+    /// save.
     ///
     /// The current stage doesn't count, because the learner may have written it here, before its
     /// tests could run.
@@ -28,7 +29,7 @@ impl Untested {
         Untested::find_except(current, workbook, progress)
     }
 
-    /// Returns true if any stage is written but untested, including the current one.
+    /// Returns true if any assigned stage is written but untested, including the current one.
     pub fn any(workbook: &Workbook, progress: &Progress) -> bool {
         !Untested::find_except(None, workbook, progress)
             .stages

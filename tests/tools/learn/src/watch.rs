@@ -1,5 +1,5 @@
-//! Detects saved files by polling their modification times. A lab has about ten files, and polling
-//! works on every file system.
+//! Detects saved files by polling their sizes and modification times. A lab has few files, and
+//! polling doesn't need any support from the file system.
 
 use lab::stamp::{self, Stamp};
 use std::path::{Path, PathBuf};
@@ -39,8 +39,8 @@ impl WatchedDir {
     }
 }
 
-/// Starts a thread that calls `on_change` after each change to the lab or to `progress_file`. The
-/// thread ends when `on_change` returns false.
+/// Starts a thread that calls `on_change` when a poll finds a change in the lab's `src` or `tests`,
+/// or in `progress_file`. The thread ends when `on_change` returns false.
 pub fn start(
     watched: &WatchedDir,
     progress_file: PathBuf,

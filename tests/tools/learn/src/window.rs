@@ -211,8 +211,7 @@ impl<'w> Window<'w> {
     /// Tests the stage. If a run is in progress, this cancels it, and the test starts once it has
     /// ended.
     fn test(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
-        // The learner has saved a file or moved to another stage, so an open question is out of
-        // date.
+        // An open question may be about older code or another stage.
         self.question = None;
         if let Some(cancel) = &self.running {
             cancel.store(true, Ordering::Relaxed);

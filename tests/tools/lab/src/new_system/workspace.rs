@@ -9,7 +9,7 @@ use crate::{cargo, new, portable, root};
 use std::fs;
 use std::path::{self, Path, PathBuf};
 
-/// Only the root of a workspace may have these two tables.
+/// We append these two tables if the crate is its own workspace. Cargo ignores a member's profiles.
 const PROFILE: &str = r#"
 [profile.dev]
 # These settings make the simulator several times faster.

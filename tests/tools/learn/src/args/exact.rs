@@ -33,6 +33,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
     };
     let named = || names::find_for_learner(workbook, first);
     let words = &mut exact.words;
+    // The first match wins, so a command's special forms come before its general one.
     match line.command.name {
         "test" if line.flag("mine") => set_lab(words, named()?.whole_lab()),
         "test" if words.len() == 2 && is_test(named()?, &words[1]) => set_lab(words, named()?.lab),

@@ -1,7 +1,7 @@
 //! Saves a path, which is a sequence of events chosen in the explorer, as a regression test.
 //!
-//! Paths are stored along with the seeds that failed. `cargo lab test` plays all of them, and
-//! `cargo lab replay` shows one.
+//! Paths are stored along with the seeds that failed. `cargo lab test` plays all of them, unless
+//! it's limited to one test or a few seeds. `cargo lab replay` shows one.
 
 use super::{TARGET, has_scenes, program};
 use crate::args;

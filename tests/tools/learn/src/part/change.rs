@@ -67,8 +67,8 @@ impl<'p> Change<'p> {
         })
     }
 
-    /// Gives each function of the part's tasks its body from `ours`, except in the files that are
-    /// already replaced whole.
+    /// Replaces each function of the part's tasks with its version in `ours`, except in the files
+    /// that are already replaced whole.
     pub fn replace_functions(&mut self, ours: &Sources) -> Result<(), Error> {
         let mut wanted = functions::of_tasks(ours, &self.part.tasks());
         wanted.retain(|function| !self.changed.contains(&function.file));
@@ -172,7 +172,8 @@ impl<'p> Change<'p> {
         Ok(())
     }
 
-    /// Returns the file's new contents in its original encoding.
+    /// Returns the file's new contents. If it wasn't UTF-8, they're Latin-1, with `?` for any
+    /// character outside of that.
     fn encode(&self, path: &Path) -> Vec<u8> {
         let text = &self.texts[path];
         match self.originals.get(path) {

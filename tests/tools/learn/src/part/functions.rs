@@ -1,8 +1,8 @@
 //! Finds a task's function in the learner's code, even if they moved it, renamed it, or removed its
 //! `**Task**` label.
 //!
-//! Any function with the right name or the right label is a candidate. For example, if the learner
-//! renamed `renew` to `extend`, its label still identifies it.
+//! A function needs either the right name or the right label to be a candidate. For example, if the
+//! learner renamed `renew` to `extend`, its label still identifies it.
 
 use lab::portable::slashed;
 use lab::rust_text::{code_only, next_body, words};

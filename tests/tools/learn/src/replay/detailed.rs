@@ -123,7 +123,8 @@ fn replay_info(workbook: &Workbook, lab: &Lab, stage: Option<&Stage>, trace: &Tr
     }
 }
 
-/// Records the learner's changes in `trace`, and rejects a choice that's out of range.
+/// Records the learner's changes in `trace`, and rejects a choice that's out of range. A run that's
+/// waiting for a choice is marked as passed.
 fn record_changes(
     args: &args::Replay,
     trace: &mut Trace,

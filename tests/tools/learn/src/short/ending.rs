@@ -70,8 +70,8 @@ pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
     )
 }
 
-/// Returns the shop's command-line options. It uses the learner's server for each lab whose steps
-/// all pass.
+/// Returns the shop's command-line options: `--mine` for each lab whose steps all pass, and the
+/// texts for the shop to show.
 pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
     let steps = standing::short_course_stages(workbook);
     let mut arguments = Vec::new();

@@ -39,7 +39,8 @@ fn read_burst(needs_enter: bool) -> Option<String> {
     }
 }
 
-/// Waits for at least one byte. Returns `None` if the terminal is gone.
+/// Waits for input. Returns no bytes if a signal interrupts the wait, and `None` if the terminal is
+/// gone.
 fn read_available(needs_enter: bool) -> Option<Vec<u8>> {
     let is_windows_console = cfg!(windows) && !needs_enter;
     let mut stdin = io::stdin().lock();
@@ -56,8 +57,8 @@ fn read_available(needs_enter: bool) -> Option<Vec<u8>> {
     }
 }
 
-/// Classifies a burst as a key or as text. Returns `None` for keys that we don't use, such as
-/// arrows.
+/// Classifies a burst as a key or as text. Returns `None` for special keys, such as arrows, and for
+/// a single key that isn't ASCII.
 fn interpret(burst: &str, needs_enter: bool) -> Option<Input> {
     // Ctrl-C has to work even if the end of a paste never arrives.
     if burst.contains(char::from(CTRL_C)) {

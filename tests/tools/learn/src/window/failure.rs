@@ -77,7 +77,7 @@ pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &Tes
     style::without_colors(&text)
 }
 
-/// Adds what the test printed, collapsing repeated lines.
+/// Adds what the test printed, collapsing consecutive identical lines.
 pub(super) fn add_printed(layout: &mut Layout, test: &TestResult) {
     let mut lines: Vec<&str> = test.output.printed.lines().collect();
     lines.dedup();

@@ -40,7 +40,8 @@ impl Window<'_> {
         Some(task)
     }
 
-    /// Returns the text of the open task, if we can tell which one it is.
+    /// Returns the text of the open task, if we can tell which one it is. The short course may
+    /// first ask for its *obvious version*, a naive attempt with a bug, and then for the fix.
     pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
         let stage_progress =
             standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
@@ -76,8 +77,8 @@ impl Window<'_> {
         self.stage.number() == 1 && first.is_some_and(|lab| lab.name == self.lab.name)
     }
 
-    /// Returns true if a newcomer may start at this stage. Their book isn't built yet, so we show
-    /// tasks in full.
+    /// Returns true if a newcomer may start at this stage. Their book may not be built yet, so we
+    /// show tasks in full.
     pub(super) fn is_entry_stage(&self) -> bool {
         self.is_first_stage() || (self.lab.name == standing::SHOP && self.stage.number() == 1)
     }
@@ -210,7 +211,7 @@ impl Window<'_> {
     }
 
     /// Returns the extras that a finished lab unlocks: its real system and its challenges. The
-    /// challenges don't require postponed stages.
+    /// challenges don't require postponed stages. After a challenge, returns its own suggestions.
     fn offers(&self, progress: &Progress) -> String {
         let lab = self.lab;
         let name = &lab.name;

@@ -1,4 +1,4 @@
-//! Divides the terminal's rows among the parts of a screen, so that the header never scrolls away.
+//! Divides the terminal's rows among the parts of a screen, so that it fits without scrolling.
 //!
 //! Callers add text to each [`Part`] without worrying about space. [`Layout::render`] then hands
 //! out rows in the order of [`PRIORITIES`], and truncates the parts that didn't get enough.

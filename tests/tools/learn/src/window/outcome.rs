@@ -45,8 +45,8 @@ impl Outcome {
 }
 
 impl Window<'_> {
-    /// Prints the hints and next steps when there's no terminal. The run has already printed its
-    /// results.
+    /// Prints the hints and next steps when the window isn't interactive. The run has already
+    /// printed its results.
     pub(super) fn print_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
         self.show_changed_points()?;
         if let Some(advice) = self.untested.advice(&standing::load(self.workbook)?) {
@@ -129,6 +129,7 @@ impl Window<'_> {
             slice::from_ref(result),
             &progress,
         );
+        // Don't count cargo's total, as in "warning: `lock` (lib) generated 2 warnings".
         let is_warning = |line: &&str| line.starts_with("warning") && !line.contains(" generated ");
         let warnings = match built.output.lines().filter(is_warning).count() {
             0 => String::new(),
@@ -192,6 +193,7 @@ fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
 /// Adds the list of tests. The most informative ones go first, because the end may be cut off.
 fn add_tests(layout: &mut Layout, result: &StageResult) {
     let mut listed = test_run::with_short_replays(result);
+    // Passing tests go last, and within each group, those with costs go first.
     listed
         .tests
         .sort_by_key(|test| (test.verdict == Verdict::Passed, test.costs.is_empty()));
@@ -206,8 +208,8 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
     }
 }
 
-/// Returns the first line of each passing test's remarks. Later tests go first, because the end may
-/// be cut off.
+/// Returns the first line of each passing test's remarks, if they're short. Later tests go first,
+/// because the end may be cut off.
 fn lessons(result: &StageResult) -> String {
     let remarks: Vec<String> = result
         .tests

@@ -1,8 +1,8 @@
 //! Asks for confirmation before a key has a lasting effect, because the learner may think that
 //! they're typing in their shell or editor.
 //!
-//! Only `y` followed by Enter confirms. A second letter wouldn't be enough, since any two letters
-//! occur in some word.
+//! It takes `y` or `yes`, followed by Enter, to confirm. A second letter alone wouldn't be enough,
+//! since any two letters occur in some word.
 
 use super::{Scope, Window};
 use crate::hint;
@@ -94,7 +94,8 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Handles the `h` key. We ask before a new hint, because it's recorded and may cost points.
+    /// Handles the `h` key. We ask before a new hint for an unfinished stage, because it's recorded
+    /// and may cost points.
     pub(super) fn offer_hint(&mut self) -> Result<(), Error> {
         let Window { lab, stage, .. } = *self;
         let progress = standing::load(self.workbook)?;

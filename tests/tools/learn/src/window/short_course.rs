@@ -122,8 +122,8 @@ impl<'w> Window<'w> {
             .filter(|_| self.has_failure)
     }
 
-    /// Explains why the step's obvious version fails `test`. Returns an empty string where the
-    /// debugger's own explanation is enough.
+    /// Explains why the step's obvious version fails `test`. Returns an empty string if this isn't
+    /// a step, or if the step has no explanation for this test.
     pub(super) fn why_obvious_fails(&self, test: &TestResult) -> String {
         standing::short_course_step(self.workbook, self.lab, self.stage)
             .and_then(|(_, step)| step.why.get(&test.name))
