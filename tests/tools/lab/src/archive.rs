@@ -178,7 +178,7 @@ pub fn read_paths(root: &Path, paths: &[&str]) -> io::Result<Files> {
 pub fn read_file(path: &Path) -> io::Result<File> {
     Ok(File {
         bytes: fs::read(path)?,
-        is_executable: is_program(&fs::metadata(path)?),
+        is_executable: is_executable(&fs::metadata(path)?),
     })
 }
 
@@ -200,13 +200,13 @@ pub fn is_left_behind(dir: &Path, name: &str) -> bool {
 }
 
 #[cfg(unix)]
-fn is_program(metadata: &fs::Metadata) -> bool {
+fn is_executable(metadata: &fs::Metadata) -> bool {
     use std::os::unix::fs::PermissionsExt;
     metadata.permissions().mode() & 0o100 != 0
 }
 
 #[cfg(not(unix))]
-fn is_program(_: &fs::Metadata) -> bool {
+fn is_executable(_: &fs::Metadata) -> bool {
     false
 }
 
@@ -287,22 +287,22 @@ pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> 
             return Some(files);
         }
 
-        let size = octal(&header[SIZE])?;
+        let size = parse_octal(&header[SIZE])?;
         // Skip directories, and the entry in which `git archive` records the commit.
         if &header[TYPE_FLAG] == REGULAR_FILE.as_bytes() {
-            let name = text(&header[NAME])?;
-            let path = match text(&header[PREFIX])? {
+            let name = parse_text(&header[NAME])?;
+            let path = match parse_text(&header[PREFIX])? {
                 "" => name.to_string(),
                 prefix => format!("{prefix}/{name}"),
             };
             if wanted(&path) {
                 let bytes = rest.get(..size)?.to_vec();
-                let is_program = octal(&header[MODE])? & 0o100 != 0;
+                let is_executable = parse_octal(&header[MODE])? & 0o100 != 0;
                 files.insert(
                     path,
                     File {
                         bytes,
-                        is_executable: is_program,
+                        is_executable,
                     },
                 );
             }
@@ -312,13 +312,13 @@ pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> 
     None
 }
 
-fn text(field: &[u8]) -> Option<&str> {
+fn parse_text(field: &[u8]) -> Option<&str> {
     let end = field.iter().position(|byte| *byte == 0);
     std::str::from_utf8(&field[..end.unwrap_or(field.len())]).ok()
 }
 
-fn octal(field: &[u8]) -> Option<usize> {
-    usize::from_str_radix(text(field)?.trim(), 8).ok()
+fn parse_octal(field: &[u8]) -> Option<usize> {
+    usize::from_str_radix(parse_text(field)?.trim(), 8).ok()
 }
 
 #[cfg(test)]
@@ -326,10 +326,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_packed_is_unpacked() {
-        let file = |size: usize, is_program| File {
+    fn files_round_trip_and_truncated_archives_are_rejected() {
+        let file = |size: usize, is_executable| File {
             bytes: vec![7; size],
-            is_executable: is_program,
+            is_executable,
         };
         let long = format!("{}/{}", "a".repeat(90), "b".repeat(90));
         let files = Files::from([

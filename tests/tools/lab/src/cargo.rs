@@ -66,6 +66,7 @@ pub fn follow(pipe: impl Read, mut on_progress: impl FnMut(&str)) -> String {
     // Cargo ends each bar with a carriage return.
     for chunk in BufReader::new(pipe).split(b'\r').map_while(Result::ok) {
         for line in String::from_utf8_lossy(&chunk).lines() {
+            // A bar looks like `Building [==>  ] 12/45: syn, toml`.
             let (status, rest) = line.trim().split_once(' ').unwrap_or_default();
             match (status, rest.split_once("] ")) {
                 ("Building", Some((_, step))) if is_compiling => {

@@ -12,6 +12,9 @@ use std::path::Path;
 /// The tag that opens text which the short course leaves out.
 const FULL_ONLY: &str = "<span class=\"full-only\">";
 
+/// Stands in for anything that we can't or mustn't show.
+const SEE_THE_BOOK: &str = "(See the book for this part.)";
+
 /// The Markdown of a stage's chapter.
 pub struct Chapter(String);
 
@@ -105,21 +108,17 @@ impl Chapter {
                     blocks.push(Block::Verbatim(line.to_string()));
                 }
             } else if text.starts_with("<!--") && !text.contains("-->") {
+                // Skip the rest of a multi-line comment.
                 lines.find(|(_, line)| line.contains("-->"));
-            } else if let Some(types) = text.strip_prefix("{{#types ") {
-                blocks.push(Block::Prose(describe_types(types)));
-            } else if let Some(task) = text.strip_prefix("{{#signature ") {
-                let file = learners_file(task.split(' ').next().unwrap_or(task));
-                blocks.push(Block::Verbatim(format!("(The code is in {file}.)")));
-            } else if text.starts_with("{{#") {
-                blocks.push(Block::Verbatim("(See the book for this part.)".into()));
+            } else if let Some(directive) = text.strip_prefix("{{#") {
+                blocks.push(describe_directive(directive));
             } else if text.starts_with('|') {
                 blocks.push(Block::Verbatim(html::strip(line)));
             } else if heading(line).is_some() {
                 break;
             } else if text.to_lowercase().starts_with("<details") {
                 // A collapsed section contains an answer, which we mustn't give away.
-                blocks.push(Block::Verbatim("(See the book for this part.)".into()));
+                blocks.push(Block::Verbatim(SEE_THE_BOOK.into()));
                 break;
             } else if !text.starts_with('<') && !text.starts_with("![") {
                 let indent = &line[..line.len() - line.trim_start().len()];
@@ -176,6 +175,18 @@ fn heading(line: &str) -> Option<&str> {
     text.strip_prefix(' ').map(str::trim)
 }
 
+/// Returns the text that stands in for a directive, given what follows its `{{#`.
+fn describe_directive(directive: &str) -> Block {
+    if let Some(arguments) = directive.strip_prefix("types ") {
+        Block::Prose(describe_types(arguments))
+    } else if let Some(arguments) = directive.strip_prefix("signature ") {
+        let file = learners_file(arguments.split(' ').next().unwrap_or(arguments));
+        Block::Verbatim(format!("(The code is in {file}.)"))
+    } else {
+        Block::Verbatim(SEE_THE_BOOK.into())
+    }
+}
+
 /// Turns the arguments of `{{#types FILE NAME…}}` into a line that says where to find those types.
 fn describe_types(arguments: &str) -> String {
     let (file, names) = arguments.split_once(' ').unwrap_or_default();
@@ -211,7 +222,8 @@ fn add_prose(blocks: &mut Vec<Block>, indent: &str, line: &str) {
 /// Removes HTML, emphasis and the targets of links. Code between backticks stays as it is.
 pub fn without_markup(text: &str) -> String {
     let plain = |(index, part): (usize, &str)| {
-        if index % 2 == 1 {
+        let is_code = index % 2 == 1;
+        if is_code {
             return part.to_string();
         }
         let mut pieces = part.split("](");
@@ -249,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn the_short_course_has_no_checkpoint_and_no_words_of_the_full_one() {
+    fn the_short_version_omits_checkpoints_and_full_only_text() {
         let text = "### Task 1.1: add\nAdd.\n<span class=\"full-only\">Then\nwait.</span> Save.\n\n\
             > **Checkpoint** after\n> an hour.\n\n> A rule.\n";
         let shown = |chapter: &Chapter| without_colors(&chapter.task("1.1").unwrap().render(80));

@@ -239,7 +239,13 @@ fn parse_option(
         None => OsString::new(),
     };
 
-    let text = value.to_string_lossy();
+    validate_number(name, &value.to_string_lossy())?;
+    Ok(vec![new_option(name, value)])
+}
+
+/// Fails if `name` is a numeric option and `text` doesn't parse. `--seconds` is left to the
+/// commands, whose limits differ.
+fn validate_number(name: &str, text: &str) -> Result<(), Error> {
     match name {
         "port" if text.parse::<u16>().is_err() => Err(usage_error(&format!(
             "--port takes a number up to 65535, not `{text}`"
@@ -247,7 +253,7 @@ fn parse_option(
         "seed" | "seeds" | "at" | "from" | "without" if text.parse::<u64>().is_err() => Err(
             usage_error(&format!("--{name} takes a whole number, not `{text}`")),
         ),
-        _ => Ok(vec![new_option(name, value)]),
+        _ => Ok(()),
     }
 }
 
@@ -260,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn options_stand_anywhere() {
+    fn options_can_appear_anywhere() {
         let line =
             parse("--seeds 2 test lock --seed 7 3 --keep=drop:1>2#3,dup:0>1#1 --seed 8").unwrap();
         assert_eq!(line.command.name, "test");
@@ -280,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_unknown_is_usage_with_advice() {
+    fn invalid_arguments_are_usage_errors_that_point_to_the_help() {
         for line in [
             "tset",
             "--sed 7",

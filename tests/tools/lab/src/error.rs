@@ -12,8 +12,12 @@ use std::process::ExitCode;
 pub const GOOD: u8 = 0;
 /// The exit code of a command whose tests or checks failed.
 pub const NOT_GREEN: u8 = 1;
+/// The exit code for an invalid command line.
+const USAGE: u8 = 2;
 /// The exit code of a command that found something missing or broken on this machine.
 pub const ENVIRONMENT: u8 = 3;
+/// The exit code after Ctrl-C, which by convention is 128 plus the number of `SIGINT`.
+const INTERRUPTED: u8 = 130;
 
 /// Returns the exit code for a command that ran tests or checks.
 pub fn code(passed: bool) -> u8 {
@@ -58,9 +62,9 @@ impl Error {
     /// Returns the exit code for this error, as documented by `--help`.
     pub fn exit_code(&self) -> u8 {
         match self {
-            Error::Usage(_) => 2,
-            Error::Manifest { .. } | Error::File { .. } | Error::Environment(_) => 3,
-            Error::Interrupted => 130,
+            Error::Usage(_) => USAGE,
+            Error::Manifest { .. } | Error::File { .. } | Error::Environment(_) => ENVIRONMENT,
+            Error::Interrupted => INTERRUPTED,
         }
     }
 

@@ -12,7 +12,7 @@ use crate::position::{self, Position};
 use crate::program::Build;
 use crate::style::{self, Color, paint};
 use crate::waiting_page::{OPENED, WaitingPage};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// `std` can't tell us the terminal's width, but few terminals are narrower than this.
@@ -20,6 +20,10 @@ const ASSUMED_COLUMNS: usize = 80;
 
 /// What's left of 24 rows between the position and the progress of the build.
 const TASK_ROWS: usize = 18;
+
+/// The progress line is indented past the labels, and padded to overwrite the previous one.
+const PROGRESS_INDENT: usize = 12;
+const PROGRESS_COLUMNS: usize = 60;
 
 /// Runs `build`, and returns a command that starts the built program. For `cargo lab`, `watch` and
 /// a new learner's `goto`, it first shows the learner's stage, except on the short course.
@@ -43,6 +47,17 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
     let opened_address = address
         .filter(|address| !line.flag("no-open") && style::interactive() && browser::open(address));
 
+    let mut command = Command::new(build_with_progress(build, line, page.as_ref())?);
+    command.envs(opened_address.map(|address| (OPENED, address)));
+    Ok(command)
+}
+
+/// Runs `build` while showing its progress in the terminal and on `page`. Returns the executable.
+fn build_with_progress(
+    build: &Build,
+    line: &CommandLine,
+    page: Option<&WaitingPage>,
+) -> Result<PathBuf, Error> {
     let description = match line.command.program {
         Program::Learn => "cargo lab and the simulator".to_string(),
         _ => format!("the program for `{}`", line.command.name),
@@ -51,22 +66,22 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
     eprintln!("  building  {description}; it'll start right away next time");
     let can_redraw = style::can_redraw_errors();
     let built = build.run(|step| {
-        if let Some(page) = &page {
+        if let Some(page) = page {
             page.set_progress(&format!(
                 "Building {description}, and then the book: {step}"
             ));
         }
         if can_redraw {
-            eprint!("\r            {step:60.60}");
+            eprint!(
+                "\r{:PROGRESS_INDENT$}{step:PROGRESS_COLUMNS$.PROGRESS_COLUMNS$}",
+                ""
+            );
         }
     });
     if can_redraw {
-        eprint!("\r{:72}\r", "");
+        eprint!("\r{}\r", " ".repeat(PROGRESS_INDENT + PROGRESS_COLUMNS));
     }
-
-    let mut command = Command::new(built?);
-    command.envs(opened_address.map(|address| (OPENED, address)));
-    Ok(command)
+    built
 }
 
 fn is_new_learner(root: &Path) -> bool {

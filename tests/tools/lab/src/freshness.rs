@@ -52,27 +52,22 @@ impl Part {
         let dependencies = world.as_ref().unwrap_or(&simulator);
         let own_paths = [dir.join("src"), graded];
 
-        let part = |name: String, paths: Vec<PathBuf>, is_own_tests| Part {
-            name,
-            paths,
-            packages: vec![package.to_string()],
-            is_own_tests,
-        };
-        let mut parts = vec![
-            simulator.clone(),
+        let code_and_graded_tests = Part {
+            name: package.into(),
             // With unreliable timestamps, cargo can't tell whether a package is older than its
             // dependencies. Listing their sources here makes us clean both together.
-            part(
-                package.into(),
-                [&dependencies.paths[..], &own_paths].concat(),
-                false,
-            ),
-            part(
-                format!("{package}-mine"),
-                vec![root.join("labs").join(lab).join("tests")],
-                true,
-            ),
-        ];
+            paths: [&dependencies.paths[..], &own_paths].concat(),
+            packages: vec![package.to_string()],
+            is_own_tests: false,
+        };
+        let own_tests = Part {
+            name: format!("{package}-mine"),
+            paths: vec![root.join("labs").join(lab).join("tests")],
+            packages: vec![package.to_string()],
+            is_own_tests: true,
+        };
+
+        let mut parts = vec![simulator, code_and_graded_tests, own_tests];
         parts.extend(world);
         parts
     }
@@ -90,14 +85,14 @@ impl Part {
 }
 
 /// The current state of a part's source files, keyed by the names that [`files`] gives them.
-struct Snapshot(BTreeMap<String, Source>);
+type Snapshot = BTreeMap<String, Source>;
 
 struct Source {
     hashes: Hashes,
     time: Option<SystemTime>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 struct Hashes {
     content: u64,
     /// The hash of the canonical path. If a symlink is redirected, cargo keeps watching its old
@@ -140,7 +135,7 @@ fn take_snapshot(part: &Part) -> Result<Snapshot, String> {
         };
         snapshot.insert(format!("{name:?}"), Source { hashes, time });
     }
-    Ok(Snapshot(snapshot))
+    Ok(snapshot)
 }
 
 /// Hashes the contents of all `parts` except the learner's own tests. Returns `None` if a source
@@ -148,7 +143,7 @@ fn take_snapshot(part: &Part) -> Result<Snapshot, String> {
 pub fn content_hash(parts: &[Part]) -> Option<u64> {
     let mut hasher = DefaultHasher::new();
     for part in parts.iter().filter(|part| !part.is_own_tests) {
-        for (name, source) in take_snapshot(part).ok()?.0 {
+        for (name, source) in take_snapshot(part).ok()? {
             (name, source.hashes.content).hash(&mut hasher);
         }
     }
@@ -160,11 +155,8 @@ pub fn metadata_hash(paths: &[PathBuf]) -> u64 {
     let mut hasher = DefaultHasher::new();
     for (_, path) in files(paths) {
         let metadata = fs::metadata(&path).ok();
-        (
-            path,
-            metadata.map(|metadata| (mtime(&metadata), metadata.len())),
-        )
-            .hash(&mut hasher);
+        let time_and_size = metadata.map(|metadata| (mtime(&metadata), metadata.len()));
+        (path, time_and_size).hash(&mut hasher);
     }
     hasher.finish()
 }
@@ -256,24 +248,24 @@ impl Record {
         let Some(recorded) = &self.hashes else {
             return vec![None];
         };
-        let time = |(name, now): (&String, &Source)| {
-            let before = recorded.get(name).filter(|before| **before != now.hashes)?;
-            Some(
-                now.time
-                    .filter(|_| before.real_path == now.hashes.real_path),
-            )
-        };
-        snapshot.0.iter().filter_map(time).collect()
+
+        let mut mtimes = Vec::new();
+        for (name, now) in snapshot {
+            match recorded.get(name) {
+                Some(before) if before.real_path != now.hashes.real_path => mtimes.push(None),
+                Some(before) if before.content != now.hashes.content => mtimes.push(now.time),
+                // The file is unchanged or new.
+                _ => {}
+            }
+        }
+        mtimes
     }
 
     fn write(self, snapshot: Snapshot) -> Result<(), Error> {
         let mut all = self.hashes.unwrap_or_default();
-        all.extend(
-            snapshot
-                .0
-                .into_iter()
-                .map(|(name, source)| (name, source.hashes)),
-        );
+        for (name, source) in snapshot {
+            all.insert(name, source.hashes);
+        }
 
         let lines = all
             .iter()

@@ -24,11 +24,11 @@ pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<
     let mut command = match (CommandLine::parse(arguments.to_vec()), embedded) {
         (Ok(line), _) if is_own(&line) => return answer(&line, embedded),
         (Ok(line), Some(embedded)) if line.command.program == Program::Update => {
-            updater(&line, embedded)?
+            build_updater(&line, embedded)?
         }
         // Another release may understand a command line that we can't parse.
         (line, Some(embedded)) => match root::enclosing()? {
-            Some(root) if !embedded.is_release_of(&root) => other_release(&root),
+            Some(root) if !embedded.is_release_of(&root) => defer_to_workbook(&root),
             root => program_for(&line?, &root.ok_or_else(root::no_workbook)?, None)?,
         },
         (line, None) => {
@@ -65,7 +65,7 @@ fn ensure_built(build: &Build, line: &CommandLine, root: &Path) -> Result<Comman
 
 /// Returns the embedded release's updater. We build it in the old workbook's build directory, so
 /// that the workbook can reuse the compiled crates after the update.
-fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Error> {
+fn build_updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Error> {
     line.at_most(1)?;
     let root = match line.word(0) {
         Some(dir) => root::named(Path::new(&dir))?,
@@ -81,7 +81,7 @@ fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Err
 
 /// Returns the workbook's own `cargo lab`, and tells the user why. A workbook from another release
 /// needs its own tools, because they change together with the tests and their reports.
-fn other_release(root: &Path) -> Command {
+fn defer_to_workbook(root: &Path) -> Command {
     // A handout gets its updates from the course.
     let advice = if root::is_handed_out(root) {
         ""

@@ -49,6 +49,23 @@ const RESERVED_NAMES: [&str; 13] = [
     "tokio",
 ];
 
+/// Where the new crate gets the workbook's [`PACKAGES`] from.
+enum Source {
+    Git { url: String },
+    Path { root: String },
+}
+
+impl Source {
+    /// Returns the `git` or `path` entry of a dependency on `package`, as TOML.
+    fn dependency(&self, package: &str) -> String {
+        let escape = |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"");
+        match self {
+            Source::Git { url } => format!("git = \"{}\"", escape(url)),
+            Source::Path { root } => format!("path = \"{}/{package}\"", escape(root)),
+        }
+    }
+}
+
 pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<(), Error> {
     let (name, git, library) = line.read(|line| {
         line.at_most(1)?;
@@ -65,8 +82,8 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
     let template = template_for(library.as_deref())?;
 
     let mut files = Files::new();
-    let (key, source) = match (git, embedded) {
-        (Some(url), _) if url.contains("://") => ("git", url),
+    let source = match (git, embedded) {
+        (Some(url), _) if url.contains("://") => Source::Git { url },
         (Some(_), _) => {
             return Err(Error::Usage(
                 "--git needs a URL that starts with https://, ssh:// or file://".into(),
@@ -74,22 +91,19 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
         }
         (None, Some(embedded)) => {
             files = vendored_files(embedded)?;
-            ("path", VENDOR_DIR.into())
+            Source::Path {
+                root: VENDOR_DIR.into(),
+            }
         }
-        (None, None) => ("path", root::find()?.display().to_string()),
+        (None, None) => Source::Path {
+            root: root::find()?.display().to_string(),
+        },
     };
 
-    // Fill in the template. The source ends up in a TOML string, so it has to be escaped.
-    let source = source.replace('\\', "\\\\").replace('"', "\\\"");
     for (path, text) in template.texts() {
         let mut text = text.replace("@name", &package_name(dir));
         for package in PACKAGES {
-            let dependency = if key == "path" {
-                format!("{key} = \"{source}/{package}\"")
-            } else {
-                format!("{key} = \"{source}\"")
-            };
-            text = text.replace(&format!("@{package}"), &dependency);
+            text = text.replace(&format!("@{package}"), &source.dependency(package));
         }
         let file = File {
             bytes: text.into(),
@@ -159,7 +173,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_folder_gives_a_name_for_a_package() {
+    fn directory_names_become_valid_package_names() {
         let names =
             ["../High Score/", "2pc", "sim", "系统"].map(|dir| package_name(Path::new(dir)));
         assert_eq!(

@@ -65,7 +65,8 @@ pub fn is_on_short_course(root: &Path) -> bool {
 /// Extracts the lab and the stage from a field such as `"current": {"lab": "lock", "stage": 2}`.
 fn parse_current(json: &str) -> Option<(String, u32)> {
     let json: String = json.split_whitespace().collect();
-    let current = json.split_once(r#""current":{"#)?.1.split_once('}')?.0;
+    let (_, rest) = json.split_once(r#""current":{"#)?;
+    let (current, _) = rest.split_once('}')?;
     let field = |name: &str| {
         current
             .split(',')
@@ -73,9 +74,9 @@ fn parse_current(json: &str) -> Option<(String, u32)> {
     };
 
     let lab = field(r#""lab":"#)?.trim_matches('"');
-    let is_name = lab.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
+    let is_valid_name = lab.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
     let stage = field(r#""stage":"#)?.parse().ok()?;
-    is_name.then(|| (lab.to_string(), stage))
+    is_valid_name.then(|| (lab.to_string(), stage))
 }
 
 /// Returns the unquoted value of each `key = value` line in `text`, whichever table it's in.

@@ -48,7 +48,8 @@ impl Build {
     /// Returns the path of the executable, unless it's missing or its sources have changed.
     pub fn cached_executable(&self) -> Option<PathBuf> {
         let stamp = fs::read_to_string(self.stamp_file()).ok()?;
-        let file = PathBuf::from(stamp.split_once('\n')?.1);
+        let (_hashes, path) = stamp.split_once('\n')?;
+        let file = PathBuf::from(path);
         (stamp == stamp_text(self.sources_hash(), &file)).then_some(file)
     }
 
@@ -199,7 +200,8 @@ fn stamp_text(sources_hash: u64, file: &Path) -> String {
 
 /// Returns the path of the first executable in cargo's JSON messages.
 fn executable(messages: &str) -> Option<PathBuf> {
-    let mut chars = messages.split_once(r#""executable":""#)?.1.chars();
+    let (_, rest) = messages.split_once(r#""executable":""#)?;
+    let mut chars = rest.chars();
     let mut path = String::new();
     loop {
         match chars.next()? {

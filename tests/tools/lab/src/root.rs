@@ -48,6 +48,7 @@ pub fn named(dir: &Path) -> Result<PathBuf, Error> {
 /// `--manifest-path`, it may not contain the current directory.
 pub fn from_cargo() -> Option<PathBuf> {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?);
+    // The package is in `tests/tools/lab`.
     package
         .ancestors()
         .nth(3)

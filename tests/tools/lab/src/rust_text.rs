@@ -74,17 +74,11 @@ fn raw_string_end(source: &[u8], pos: usize) -> Option<usize> {
         return None;
     }
 
+    let terminator = format!("\"{}", "#".repeat(hashes));
     let mut pos = pos + 2 + hashes;
     while pos < source.len() {
-        let closes = source[pos] == b'"'
-            && source[pos + 1..]
-                .iter()
-                .take(hashes)
-                .filter(|b| **b == b'#')
-                .count()
-                == hashes;
-        if closes {
-            return Some(pos + 1 + hashes);
+        if source[pos..].starts_with(terminator.as_bytes()) {
+            return Some(pos + terminator.len());
         }
         pos += 1;
     }

@@ -12,6 +12,7 @@ use crate::markers::{self, Marked, ParseError};
 use crate::rust_text::{code_only, next_body};
 use std::collections::BTreeMap;
 use std::fs;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 /// The text of each file by its path in the package, such as `src/lib.rs`.
@@ -89,8 +90,13 @@ pub struct Task {
 }
 
 impl Task {
+    fn body_range(&self) -> Range<usize> {
+        let (start, end) = self.body;
+        start..end
+    }
+
     fn has_markers(&self, text: &str) -> bool {
-        markers::any(&text[self.body.0..self.body.1])
+        markers::any(&text[self.body_range()])
     }
 
     fn empty_body(&self) -> String {
@@ -112,8 +118,8 @@ pub fn tasks(text: &str) -> Result<Vec<Task>, ParseError> {
         };
 
         // The label may belong to a type or an `impl` that comes before the next function.
-        let is_next_item = |body: &(usize, usize)| {
-            let code = code_only(&text[start..body.0]);
+        let is_next_item = |&(body_start, _): &(usize, usize)| {
+            let code = code_only(&text[start..body_start]);
             let before_fn = code.split("fn ").next().unwrap_or_default();
             !before_fn.contains(['{', '}', ';'])
         };
@@ -121,7 +127,7 @@ pub fn tasks(text: &str) -> Result<Vec<Task>, ParseError> {
             continue;
         };
 
-        let encloses = |last: &Task| start < last.body.1 && last.body != body;
+        let encloses = |last: &Task| start < last.body_range().end && last.body != body;
         if tasks.last().is_some_and(encloses) {
             let message = format!("task {label} is inside another task: move it out");
             return Err((index + 1, message));
@@ -154,16 +160,7 @@ pub fn labels(text: &str) -> impl Iterator<Item = &str> {
 pub fn derive_file(text: &str) -> Result<Option<String>, ParseError> {
     let tasks = tasks(text)?;
     if !markers::any(text) {
-        for (index, line) in text.lines().enumerate() {
-            if let Some(label) = label(line)
-                && !tasks.iter().any(|task| task.label == label)
-            {
-                let message = format!(
-                    "task {label} isn't above a function with a body: label the function itself"
-                );
-                return Err((index + 1, message));
-            }
-        }
+        require_labels_on_functions(text, &tasks)?;
         return Ok(Some(empty(text, &tasks, |_| true)));
     }
 
@@ -176,6 +173,22 @@ pub fn derive_file(text: &str) -> Result<Option<String>, ParseError> {
     Ok(Marked::read(&emptied)?.skeleton())
 }
 
+/// Fails if `text` has a label that isn't among `tasks`. Without markers, nothing would remove that
+/// task's solution.
+fn require_labels_on_functions(text: &str, tasks: &[Task]) -> Result<(), ParseError> {
+    for (index, line) in text.lines().enumerate() {
+        if let Some(label) = label(line)
+            && !tasks.iter().any(|task| task.label == label)
+        {
+            let message = format!(
+                "task {label} isn't above a function with a body: label the function itself"
+            );
+            return Err((index + 1, message));
+        }
+    }
+    Ok(())
+}
+
 /// Returns a predicate that says whether the learner has to write the code at a given byte offset
 /// in the reference `text`.
 pub fn is_learners(text: &str) -> impl Fn(usize) -> bool {
@@ -184,7 +197,7 @@ pub fn is_learners(text: &str) -> impl Fn(usize) -> bool {
     let marked = Marked::read(text).ok();
     move |offset| {
         let line = 1 + text[..offset].matches('\n').count();
-        let is_in = |task: &Task| (task.body.0..task.body.1).contains(&offset);
+        let is_in = |task: &Task| task.body_range().contains(&offset);
         emptied.iter().any(is_in)
             || marked
                 .as_ref()
@@ -198,13 +211,14 @@ pub fn empty(text: &str, tasks: &[Task], should_empty: impl Fn(&Task) -> bool) -
     let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
     let mut copied_to = 0;
     for task in tasks.iter().filter(|task| should_empty(task)) {
+        let body = task.body_range();
         // An earlier task labels the same function, so it's already empty.
-        if task.body.0 < copied_to {
+        if body.start < copied_to {
             continue;
         }
-        skeleton.push_str(&text[copied_to..task.body.0]);
+        skeleton.push_str(&text[copied_to..body.start]);
         skeleton.push_str(&task.empty_body().replace('\n', line_end));
-        copied_to = task.body.1;
+        copied_to = body.end;
     }
     skeleton.push_str(&text[copied_to..]);
     skeleton
@@ -267,7 +281,7 @@ impl Table {
 "#;
 
     #[test]
-    fn the_bodies_of_tasks_go_and_all_else_stays() {
+    fn only_task_bodies_are_replaced() {
         let skeleton = derive_file(REFERENCE).unwrap().unwrap();
         assert!(
             skeleton.contains("-> Option<'static str> {\n    todo!(\"task 1.1\")\n}\n\n/// Given.")
@@ -324,7 +338,7 @@ impl A {
     }
 
     #[test]
-    fn a_label_without_a_body_is_told_with_its_line() {
+    fn a_label_without_a_body_is_reported_with_its_line() {
         let Err((line, message)) = derive_file("\n/// **Task 2.1**: x\nfn f(&self);\n") else {
             panic!("no complaint");
         };

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_name_is_a_change_and_an_editors_file_is_not() {
+    fn detects_renames_and_ignores_editor_files() {
         let dir = std::env::temp_dir().join(format!("stamp-{}", std::process::id()));
         fs::create_dir_all(&dir).unwrap();
         fs::write(dir.join("a.svg"), "a").unwrap();

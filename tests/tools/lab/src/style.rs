@@ -170,7 +170,7 @@ pub fn without_colors(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn what_a_terminal_would_carry_out_is_shown_as_text() {
+    fn control_characters_are_escaped() {
         let escaped = super::visible("\x1b[2J a\tb\r\nc\rd\u{9b}31m\u{202e}\n");
         assert_eq!(escaped, "\\x1b[2J a\tb\nc\\rd\\u{9b}31m\\u{202e}\n");
         assert_eq!(super::visible("größer → kleiner"), "größer → kleiner");

@@ -131,14 +131,14 @@ mod tests {
     use super::{lines, quoted};
 
     #[test]
-    fn a_line_continues_below_its_text() {
+    fn wrapped_lines_are_indented_past_labels_and_list_markers() {
         let wrapped = lines("  stage     one two three\n  1. one two three eighty\n", 24);
         let expected = "  stage     one two\n            three\n  1. one two three\n     eighty\n";
         assert_eq!(wrapped, expected);
     }
 
     #[test]
-    fn an_operation_continues_behind_the_bars() {
+    fn wrapped_lines_are_indented_past_history_bars() {
         let wrapped = lines(
             "  [=]   Ann: Read → 7 at 5 ms\n    [.. Bob: Read → no answer",
             24,
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn colours_take_no_room() {
+    fn color_codes_have_no_width() {
         let red = "\x1b[1;31mFAILED\x1b[0m one";
         assert_eq!(lines(red, 10), red);
     }

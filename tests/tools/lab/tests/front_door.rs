@@ -13,12 +13,16 @@ const STUB_MAIN: &str = r#"fn main() {
     std::process::exit(7);
 }"#;
 
-struct Workbook(PathBuf);
+struct Workbook {
+    root: PathBuf,
+}
 
 impl Workbook {
     fn new(name: &str) -> Workbook {
-        let workbook = Workbook(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
-        let _ = fs::remove_dir_all(&workbook.0);
+        let workbook = Workbook {
+            root: Path::new(env!("CARGO_TARGET_TMPDIR")).join(name),
+        };
+        let _ = fs::remove_dir_all(&workbook.root);
         let members = r#"["tests/sim", "tests/tools/*"]"#;
         workbook.write(
             "Cargo.toml",
@@ -43,22 +47,24 @@ impl Workbook {
     }
 
     fn write(&self, path: &str, text: &str) {
-        let path = self.0.join(path);
+        let path = self.root.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
 
     fn command(&self, line: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lab"));
-        command.args(line.split_whitespace()).current_dir(&self.0);
         command
-            .env("CARGO_TARGET_DIR", self.0.join("target"))
+            .args(line.split_whitespace())
+            .current_dir(&self.root);
+        command
+            .env("CARGO_TARGET_DIR", self.root.join("target"))
             .env_remove("CARGO_MANIFEST_DIR");
         command
     }
 
     /// Like [`Workbook::lab`], but any attempt to start cargo fails.
-    fn without_cargo(&self, line: &str) -> (i32, String, String) {
+    fn without_cargo(&self, line: &str) -> Exit {
         decode(
             self.command(line)
                 .env("CARGO", "no-such-cargo")
@@ -67,19 +73,24 @@ impl Workbook {
         )
     }
 
-    /// Runs `lab` with the arguments in `line`, and returns its exit code, stdout and stderr.
-    fn lab(&self, line: &str) -> (i32, String, String) {
+    /// Runs `lab` with the arguments in `line`.
+    fn lab(&self, line: &str) -> Exit {
         decode(self.command(line).output().unwrap())
     }
 }
 
-fn decode(output: Output) -> (i32, String, String) {
-    let text = |bytes| String::from_utf8(bytes).unwrap();
-    (
-        output.status.code().unwrap(),
-        text(output.stdout),
-        text(output.stderr),
-    )
+struct Exit {
+    code: i32,
+    out: String,
+    err: String,
+}
+
+fn decode(output: Output) -> Exit {
+    Exit {
+        code: output.status.code().unwrap(),
+        out: String::from_utf8(output.stdout).unwrap(),
+        err: String::from_utf8(output.stderr).unwrap(),
+    }
 }
 
 #[test]
@@ -106,51 +117,52 @@ fn help_version_and_usage_errors_need_no_build() {
         ("--version", 0),
         ("tset", 2),
     ] {
-        assert_eq!(workbook.without_cargo(line).0, code, "{line}");
+        assert_eq!(workbook.without_cargo(line).code, code, "{line}");
     }
-    assert!(!workbook.0.join("target").exists());
+    assert!(!workbook.root.join("target").exists());
 }
 
 #[test]
 fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
     let workbook = Workbook::new("door_builds");
-    let (code, out, err) = workbook.lab("--seeds 3 test lock");
+    let Exit { code, out, err } = workbook.lab("--seeds 3 test lock");
     assert_eq!(
         (code, out.as_str()),
         (7, "lab-learn got --seeds 3 test lock\n"),
         "{err}"
     );
     assert!(err.contains("building  cargo lab"), "{err}");
+    let Exit { code, out, err } = workbook.without_cargo("list");
     assert_eq!(
-        workbook.without_cargo("list"),
+        (code, out, err),
         (7, "lab-learn got list\n".into(), String::new())
     );
 
-    let (code, _, err) = workbook.without_cargo("check");
+    let Exit { code, err, .. } = workbook.without_cargo("check");
     assert!(
         code == 3 && err.contains("cannot start no-such-cargo"),
         "{err}"
     );
-    assert_eq!(workbook.lab("check").1, "lab-check got check\n");
+    assert_eq!(workbook.lab("check").out, "lab-check got check\n");
 
     // Replace the source with an older file, which cargo alone wouldn't notice.
     let main = "tests/tools/learn/src/main.rs";
     workbook.write(main, &STUB_MAIN.replace("got", "has"));
     let file = File::options()
         .append(true)
-        .open(workbook.0.join(main))
+        .open(workbook.root.join(main))
         .unwrap();
     file.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_secs(1 << 30))
         .unwrap();
-    assert_eq!(workbook.lab("list").1, "lab-learn has list\n");
+    assert_eq!(workbook.lab("list").out, "lab-learn has list\n");
 
     // `check` depends on `learn`, but not the other way around.
-    assert_eq!(workbook.without_cargo("check").0, 3);
+    assert_eq!(workbook.without_cargo("check").code, 3);
     workbook.write("tests/tools/check/src/main.rs", "fn main() {}");
-    assert_eq!(workbook.without_cargo("list").0, 7);
+    assert_eq!(workbook.without_cargo("list").code, 7);
 
     workbook.write(main, "fn main() { missing() }");
-    let (code, out, err) = workbook.lab("list");
+    let Exit { code, out, err } = workbook.lab("list");
     assert!(
         code == 3 && out.is_empty() && err.contains("cannot find function `missing`"),
         "{err}"
@@ -162,13 +174,13 @@ fn a_new_learner_who_chooses_a_lab_sees_its_first_task_during_the_build() {
     let workbook = Workbook::new("door_goto");
     workbook.write("book/src/toy/1-sum.md", "### Task 1.1: add\nAdd them up.\n");
     workbook.write("tests/graded/toy/lab.toml", "[[stage]]\nslug = \"sum\"\n");
-    let (_, out, _) = workbook.without_cargo("goto toy");
+    let out = workbook.without_cargo("goto toy").out;
     let expected = "  read      book/src/toy/1-sum.md\n\n  Task 1.1: add\n  Add them up.\n";
     assert!(out.contains(expected), "{out}");
 
     // With progress, `goto` may lead to a later stage.
     workbook.write(".lab/progress.json", r#"{"version": 1}"#);
-    assert_eq!(workbook.without_cargo("goto toy").1, "");
+    assert_eq!(workbook.without_cargo("goto toy").out, "");
 }
 
 #[test]
@@ -190,7 +202,7 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
 
     // The build script waits for this lock, so the build can't finish until we release it.
     workbook.write("gate", "");
-    let gate = File::open(workbook.0.join("gate")).unwrap();
+    let gate = File::open(workbook.root.join("gate")).unwrap();
     gate.lock().unwrap();
     workbook.write(
         "tests/tools/learn/build.rs",
@@ -212,13 +224,8 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         ["  stage     toy 2", "  read      book/src/toy/2-largest.md"]
     );
 
-    let address = screen[1]
-        .split("http://")
-        .nth(1)
-        .unwrap()
-        .split('/')
-        .next()
-        .unwrap();
+    let (_, url) = screen[1].split_once("http://").unwrap();
+    let address = url.split('/').next().unwrap();
     let get = |path: &str, host: &str| {
         let mut stream = TcpStream::connect(address).unwrap();
         let mut response = String::new();

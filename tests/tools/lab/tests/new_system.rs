@@ -6,12 +6,16 @@ use std::process::{self, Command};
 use std::{env, fs};
 
 /// A user's workspace outside the checkout, with the package `crates/app`.
-struct Workspace(PathBuf);
+struct Workspace {
+    root: PathBuf,
+}
 
 impl Workspace {
     /// Creates the workspace, with `lists` as the contents of its `[workspace]` table.
     fn new(name: &str, lists: &str) -> Workspace {
-        let workspace = Workspace(env::temp_dir().join(format!("lab-{name}-{}", process::id())));
+        let workspace = Workspace {
+            root: env::temp_dir().join(format!("lab-{name}-{}", process::id())),
+        };
         workspace.write("Cargo.toml", &format!("[workspace]\n{lists}\n"));
         workspace.write("crates/app/Cargo.toml", "[package]\nname = \"app\"\n");
         workspace.write("crates/app/src/lib.rs", "");
@@ -19,21 +23,21 @@ impl Workspace {
     }
 
     fn write(&self, path: &str, text: &str) {
-        let path = self.0.join(path);
+        let path = self.root.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
 
     fn new_system(&self, dir: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lab"));
-        command.arg("new-system").arg(self.0.join(dir));
+        command.arg("new-system").arg(self.root.join(dir));
         command
     }
 }
 
 impl Drop for Workspace {
     fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
+        let _ = fs::remove_dir_all(&self.root);
     }
 }
 
@@ -70,8 +74,8 @@ fn the_crate_joins_only_a_workspace_that_claims_it() {
             is_member,
             "{lists}: {output}"
         );
-        assert_loads(&workspace.0);
-        assert_loads(&workspace.0.join("crates/lease"));
+        assert_loads(&workspace.root);
+        assert_loads(&workspace.root.join("crates/lease"));
     }
 }
 
@@ -86,14 +90,17 @@ fn a_crate_that_cannot_join_leaves_nothing_behind_and_the_advice_works() {
         let workspace = Workspace::new("refused", GLOB);
         let output = assert_exits(2, &mut workspace.new_system(dir));
         assert!(output.contains(&format!("add \"{excluded}\"")), "{output}");
-        assert_eq!(fs::read_dir(workspace.0.join("crates")).unwrap().count(), 1);
+        assert_eq!(
+            fs::read_dir(workspace.root.join("crates")).unwrap().count(),
+            1
+        );
 
         workspace.write(
             "Cargo.toml",
             &format!("[workspace]\n{GLOB}\nexclude = ['{excluded}']"),
         );
         assert_exits(0, &mut workspace.new_system(dir));
-        assert_loads(&workspace.0);
+        assert_loads(&workspace.root);
     }
 }
 
@@ -105,15 +112,15 @@ fn the_crate_never_joins_a_workbook() {
         assert_exits(2, &mut workbook.new_system("crates/lease")).contains("next to the workbook")
     );
     assert_exits(0, &mut workbook.new_system("lease"));
-    assert_loads(&workbook.0);
-    assert_loads(&workbook.0.join("lease"));
+    assert_loads(&workbook.root);
+    assert_loads(&workbook.root.join("lease"));
 }
 
 #[test]
 fn a_workspace_that_was_broken_before_is_no_obstacle() {
     let workspace = Workspace::new("broken", "members = ['gone']");
     assert!(assert_exits(0, &mut workspace.new_system("lease")).contains("couldn't load"));
-    assert_loads(&workspace.0.join("lease"));
+    assert_loads(&workspace.root.join("lease"));
 }
 
 #[test]
@@ -125,6 +132,6 @@ fn an_unknown_library_or_an_unusable_protoc_creates_nothing() {
             .args(["--with", library])
             .env("PROTOC", "no-such-protoc");
         assert!(assert_exits(code, &mut command).contains(text));
-        assert!(!workspace.0.join("lease").exists());
+        assert!(!workspace.root.join("lease").exists());
     }
 }

@@ -92,6 +92,7 @@ impl RunOptions {
 pub struct Test {
     /// `[LAB [STAGE [TEST]]]`
     pub words: Vec<String>,
+    /// Run the learner's own tests instead of the graded ones.
     pub mine: bool,
     /// How long to search with new seeds after a pass.
     pub seconds: Option<u64>,
@@ -100,14 +101,20 @@ pub struct Test {
 
 impl Test {
     pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        let mine = line.flag("mine");
-        line.at_most(if mine { 1 } else { 3 })?;
-        let run = if mine {
-            RunOptions::default()
-        } else {
-            RunOptions::parse(line)
-        };
-        let seconds = if mine { None } else { parse_seconds(line)? };
+        let words = line.words.clone();
+        if line.flag("mine") {
+            line.at_most(1)?;
+            return Ok(Test {
+                words,
+                mine: true,
+                seconds: None,
+                run: RunOptions::default(),
+            });
+        }
+
+        line.at_most(3)?;
+        let run = RunOptions::parse(line);
+        let seconds = parse_seconds(line)?;
         if seconds.is_some() && (run.seeds.or(run.seed).is_some() || run.schedule.is_some()) {
             return Err(Error::Usage(
                 "--seconds picks its own seeds, so you can't combine it with --seeds, --seed or \
@@ -117,9 +124,9 @@ impl Test {
         }
 
         Ok(Test {
+            words,
+            mine: false,
             seconds,
-            words: line.words.clone(),
-            mine,
             run,
         })
     }
@@ -266,17 +273,7 @@ impl Replay {
         let without = line.number("without");
         let save = line.text("save");
 
-        let choices = line.text("choose").unwrap_or_default();
-        let numbers: Result<Vec<usize>, _> = choices
-            .split([',', ' '])
-            .filter(|number| !number.is_empty())
-            .map(str::parse)
-            .collect();
-        let Ok(choices) = numbers else {
-            return Err(Error::Usage(format!(
-                "--choose takes numbers such as 4,12, not `{choices}`"
-            )));
-        };
+        let choices = parse_choices(&line.text("choose").unwrap_or_default())?;
         if from.is_none() && !choices.is_empty() {
             return Err(Error::Usage("--choose needs --from STEP".into()));
         }
@@ -305,6 +302,14 @@ impl Replay {
             open,
         })
     }
+}
+
+fn parse_choices(text: &str) -> Result<Vec<usize>, Error> {
+    text.split([',', ' '])
+        .filter(|number| !number.is_empty())
+        .map(str::parse)
+        .collect::<Result<_, _>>()
+        .map_err(|_| Error::Usage(format!("--choose takes numbers such as 4,12, not `{text}`")))
 }
 
 pub struct Explore {

@@ -16,20 +16,7 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     let manifest = read_manifest(workbook)?;
     let features = features(&manifest, name);
     if features.is_empty() {
-        let others: Vec<&str> = workbook
-            .labs
-            .iter()
-            .map(|lab| lab.name.as_str())
-            .filter(|lab| has_feature(&manifest, &format!("{lab}-yours")))
-            .collect();
-        let list = if others.is_empty() {
-            "none".into()
-        } else {
-            others.join(", ")
-        };
-        return Err(Error::Usage(format!(
-            "`{name}` doesn't have any microbenchmarks. Labs that do: {list}"
-        )));
+        return Err(no_benchmark_error(workbook, &manifest, name));
     }
     workbook.require_lib(name)?;
 
@@ -44,12 +31,29 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
 
     match status.code() {
         Some(0) => Ok(GOOD),
-        Some(130) | None => Err(Error::Interrupted),
+        Some(exercises::INTERRUPTED) | None => Err(Error::Interrupted),
         Some(_) => Err(Error::Environment(format!(
             "the benchmark didn't compile, or it stopped early; see the output above. {}",
             advice_after_build(&workbook.root)
         ))),
     }
+}
+
+fn no_benchmark_error(workbook: &Workbook, manifest: &str, name: &str) -> Error {
+    let others: Vec<&str> = workbook
+        .labs
+        .iter()
+        .map(|lab| lab.name.as_str())
+        .filter(|lab| has_feature(manifest, &format!("{lab}-yours")))
+        .collect();
+    let list = if others.is_empty() {
+        "none".into()
+    } else {
+        others.join(", ")
+    };
+    Error::Usage(format!(
+        "`{name}` doesn't have any microbenchmarks. Labs that do: {list}"
+    ))
 }
 
 /// Reads the benchmarks' manifest. Returns an empty one if the workbook was released without it,

@@ -111,9 +111,9 @@ impl Server {
         self.shared.free_port();
 
         // A stale file is harmless, because other commands check its lock and its address first.
-        let _ = fs::remove_file(self.dir.file("address"));
+        let _ = fs::remove_file(self.dir.path.with_extension("address"));
         if self.dir.is_temporary {
-            let _ = fs::remove_dir_all(self.dir.file(""));
+            let _ = fs::remove_dir_all(&self.dir.path);
         }
     }
 }
@@ -121,8 +121,8 @@ impl Server {
 /// The directory that the book is rendered into. Each running `cargo lab` needs its own, because
 /// rendering starts by emptying it.
 struct OutputDir {
-    parent: PathBuf,
-    name: String,
+    /// The server's log and address are next to this, as in `book.log` and `book.address`.
+    path: PathBuf,
     /// Whether to delete it when the server stops. We do that in a hunt, and if it's named after
     /// this process because we couldn't lock it.
     is_temporary: bool,
@@ -135,8 +135,7 @@ impl OutputDir {
         let parent = &workbook.own_folder();
         let _ = fs::create_dir_all(parent);
         let dir = |name: String, lock: Option<File>| OutputDir {
-            parent: parent.to_path_buf(),
-            name,
+            path: parent.join(name),
             is_temporary: lock.is_none() || workbook.hunt.is_some(),
             _lock: lock,
         };
@@ -153,12 +152,6 @@ impl OutputDir {
             }
         }
         dir(format!("book-of-{}", std::process::id()), None)
-    }
-
-    /// Returns the path of a sibling such as `book.log`, or of the directory if `extension` is
-    /// empty.
-    fn file(&self, extension: &str) -> PathBuf {
-        self.parent.join(&self.name).with_extension(extension)
     }
 }
 
@@ -186,12 +179,12 @@ impl Paths {
         let hunt = workbook.hunt.as_ref();
         Paths {
             root: workbook.root.clone(),
-            log: dir.file("log"),
+            log: dir.path.with_extension("log"),
             // The chapters show the results of the learner's labs, even during a hunt.
             results: workbook.root.join(".lab/results.json"),
             trace: workbook.own_folder().join("traces/last.json"),
-            out: dir.file(""),
-            address: dir.file("address"),
+            out: dir.path.clone(),
+            address: dir.path.with_extension("address"),
             hunt: hunt.map(|hunt| (hunt.name.clone(), workbook.lab_folder(&hunt.name))),
         }
     }

@@ -23,6 +23,8 @@ use std::sync::atomic::AtomicBool;
 /// How many stages of the Raft lab the sharded bank needs.
 const RAFT_STAGES: usize = 5;
 
+const DEFAULT_PORT: u16 = 4300;
+
 /// Returns true if `cargo lab real` runs this lab as a cluster.
 pub fn supports(lab: &str) -> bool {
     [CHALLENGES, SHARDS].contains(&lab)
@@ -30,16 +32,7 @@ pub fn supports(lab: &str) -> bool {
 
 pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
     let lab = workbook.lab(&args.lab)?;
-    let stage = match (&args.stage, results::last_tested(workbook)) {
-        _ if lab.name == SHARDS => lab.stages.last().expect("a lab has stages"),
-        (Some(stage), _) => workbook.stage(lab, stage)?,
-        (None, Some((last, stage))) if last.name == CHALLENGES => stage,
-        _ => {
-            return Err(Error::Usage(
-                "give the number of a challenge, as in `cargo lab real challenges 4`".into(),
-            ));
-        }
-    };
+    let stage = select_stage(workbook, lab, args)?;
     if args.own_raft {
         require_raft(workbook)?;
     }
@@ -51,7 +44,7 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
         "check": args.check,
         "seconds": args.seconds,
         "seed": args.seed.unwrap_or_else(|| RandomState::new().hash_one(0) % 10_000),
-        "port": args.page.port.unwrap_or(4300),
+        "port": args.page.port.unwrap_or(DEFAULT_PORT),
         "open": args.page.may_open,
         "costs": costs(workbook, lab, stage, args.solution),
     });
@@ -60,6 +53,24 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
         .args(["--options", &options.to_string()])
         .current_dir(&workbook.root);
     exercises::hand_over(program)
+}
+
+/// Returns the last stage of `shards`, or the challenge that was named or else tested last.
+fn select_stage<'w>(
+    workbook: &'w Workbook,
+    lab: &'w Lab,
+    args: &args::Cluster,
+) -> Result<&'w Stage, Error> {
+    if lab.name == SHARDS {
+        return Ok(lab.stages.last().expect("a lab has stages"));
+    }
+    match (&args.stage, results::last_tested(workbook)) {
+        (Some(stage), _) => workbook.stage(lab, stage),
+        (None, Some((last, stage))) if last.name == CHALLENGES => Ok(stage),
+        _ => Err(Error::Usage(
+            "give the number of a challenge, as in `cargo lab real challenges 4`".into(),
+        )),
+    }
 }
 
 /// Fails unless the learner's Raft is complete enough for `--own-raft`.
@@ -85,11 +96,11 @@ fn require_raft(workbook: &Workbook) -> Result<(), Error> {
 /// Compiles the cluster's program, and returns a command that starts it.
 fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command, Error> {
     let fail = |message: &str| Err(Error::Environment(message.into()));
-    let (feature, library) = match (lab.name == SHARDS, args.solution) {
-        (false, false) => ("learner", "challenges_lab"),
-        (false, true) => ("reference", "challenges_solution"),
-        (true, false) => ("shards-learner", "shards_lab"),
-        (true, true) => ("shards-reference", "shards_solution"),
+    let (feature, library) = match lab.name.as_str() {
+        SHARDS if args.solution => ("shards-reference", "shards_solution"),
+        SHARDS => ("shards-learner", "shards_lab"),
+        _ if args.solution => ("reference", "challenges_solution"),
+        _ => ("learner", "challenges_lab"),
     };
     let path = workbook.root.join("tests/exercises/cluster/Cargo.toml");
     let manifest = fs::read_to_string(&path).map_err(Error::file("read", &path))?;

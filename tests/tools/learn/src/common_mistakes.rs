@@ -13,16 +13,16 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use std::path::Path;
 
+const USE_BTREE_MAP: &str = "its iteration order changes from run to run: use BTreeMap";
+const USE_BTREE_SET: &str = "its iteration order changes from run to run: use BTreeSet";
+
+/// The errors for using a value in a way that conflicts with a borrow of it.
+const BORROW_ERRORS: [&str; 3] = ["error[E0502]", "error[E0499]", "error[E0503]"];
+
 /// Words to look for in a node's code, each with advice.
 const SUSPECT_WORDS: [(&str, &str); 4] = [
-    (
-        "HashMap",
-        "its iteration order changes from run to run: use BTreeMap",
-    ),
-    (
-        "HashSet",
-        "its iteration order changes from run to run: use BTreeSet",
-    ),
+    ("HashMap", USE_BTREE_MAP),
+    ("HashSet", USE_BTREE_SET),
     (
         "thread::sleep",
         "a handler must not block: use cx.set_timer(…)",
@@ -33,60 +33,60 @@ const SUSPECT_WORDS: [(&str, &str); 4] = [
     ),
 ];
 
-/// The `(crate, word, advice)` to look for in async code. If the crate isn't empty, the word only
-/// counts if that's the last crate named before it on its line.
-const SUSPECT_ASYNC_WORDS: [(&str, &str, &str); 7] = [
-    ("", SUSPECT_WORDS[0].0, SUSPECT_WORDS[0].1),
-    ("", SUSPECT_WORDS[1].0, SUSPECT_WORDS[1].1),
+/// The `(crate, word, advice)` to look for in async code. If there's a crate, the word only counts
+/// if that's the last of `std`, `tokio` and `services` before it on its line.
+const SUSPECT_ASYNC_WORDS: [(Option<&str>, &str, &str); 7] = [
+    (None, "HashMap", USE_BTREE_MAP),
+    (None, "HashSet", USE_BTREE_SET),
     (
-        "tokio",
+        Some("tokio"),
         "select",
         "it picks a ready branch at random: use services::select!, or start with `biased;`",
     ),
     (
-        "tokio",
+        Some("tokio"),
         "watch",
         "it wakes its receivers in a random order: use tokio::sync::Notify",
     ),
     (
-        "",
+        None,
         "thread::sleep",
         "it blocks every task without advancing simulated time: use tokio::time::sleep",
     ),
     (
-        "",
+        None,
         "thread::spawn",
         "the simulator can't control threads: use tokio::spawn",
     ),
     (
-        "",
+        None,
         "spawn_blocking",
         "the simulator can't control threads: use tokio::spawn",
     ),
 ];
 
 /// Returns the hints for a run of `stages`, as lines for the terminal.
-pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -> String {
+pub fn render_hints(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -> String {
     let clocks = real_clocks::locations(workbook, lab, stages);
     let mut hints: Vec<String> = real_clocks::advice(&clocks).into_iter().collect();
-    hints.extend(in_sources(workbook, &lab.name));
+    hints.extend(source_hints(workbook, &lab.name));
     let has_build_error = stages
         .iter()
         .any(|stage| built.program(&stage.target()).is_none());
     if has_build_error {
-        hints.extend(in_errors(&built.output));
+        hints.extend(compiler_error_hints(&built.output));
         hints.extend(crate::newer_rust::hint(workbook, lab, &built.output));
     }
 
     let label = paint(Color::Yellow, "hint:");
-    let mut text = added_crates(workbook, lab);
+    let mut text = added_crates_warning(workbook, lab);
     text.extend(hints.iter().map(|hint| format!("  {label} {hint}\n")));
     text
 }
 
 /// Returns a warning if the learner added crates that won't be available for grading, or if we
 /// can't read their manifest. Otherwise returns an empty string.
-pub fn added_crates(workbook: &Workbook, lab: &Lab) -> String {
+pub fn added_crates_warning(workbook: &Workbook, lab: &Lab) -> String {
     let warning = match crates::warning(workbook, lab) {
         Ok(None) => return String::new(),
         Ok(Some(warning)) => warning,
@@ -97,16 +97,17 @@ pub fn added_crates(workbook: &Workbook, lab: &Lab) -> String {
 
 /// Returns the hints for the learner's sources. In a node's code, we don't flag a word that the
 /// reference uses in the same file.
-fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
+fn source_hints(workbook: &Workbook, lab: &str) -> Vec<String> {
     let dir = workbook.lab_folder(lab);
     let yours = learner_sources::texts(&dir);
     let location = |path: &Path, index: usize| {
         format!("{}:{}", workbook.display_path(&dir.join(path)), index + 1)
     };
 
-    if workbook.has_world(lab) {
+    let is_async_lab = workbook.has_world(lab);
+    if is_async_lab {
         let hints = yours.iter().flat_map(|(path, text)| {
-            let hints = in_async_code(&code_only(text)).into_iter();
+            let hints = async_code_hints(&code_only(text)).into_iter();
             hints.map(|(index, hint)| format!("{}: {hint}", location(path, index)))
         });
         return hints.collect();
@@ -136,7 +137,7 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
 
 /// Returns a line index and a hint for each of the [`SUSPECT_ASYNC_WORDS`] in `code`. `select` is
 /// fine if every `select!` in the file is biased.
-fn in_async_code(code: &str) -> Vec<(usize, String)> {
+fn async_code_hints(code: &str) -> Vec<(usize, String)> {
     let is_biased = |rest: &str| {
         rest.trim_start_matches([' ', '\t', '\r', '\n', '{', '('])
             .starts_with("biased")
@@ -151,7 +152,7 @@ fn in_async_code(code: &str) -> Vec<(usize, String)> {
                 .rsplit(|c: char| !c.is_alphanumeric())
                 .find(|name| ["std", "tokio", "services"].contains(name));
             let is_match =
-                has_word(line, word) && (crate_name.is_empty() || last_crate == Some(crate_name));
+                has_word(line, word) && (crate_name.is_none() || last_crate == crate_name);
             if is_match && !(word == "select" && all_biased) {
                 hints.push((index, format!("`{word}`: {advice}")));
             }
@@ -161,10 +162,9 @@ fn in_async_code(code: &str) -> Vec<(usize, String)> {
 }
 
 /// Returns the hints for the errors in the compiler's `output`.
-fn in_errors(output: &str) -> Vec<String> {
+fn compiler_error_hints(output: &str) -> Vec<String> {
     let mut hints = Vec::new();
-    let borrows = ["error[E0502]", "error[E0499]", "error[E0503]"];
-    if borrows.iter().any(|code| output.contains(code)) && output.contains("cx") {
+    if BORROW_ERRORS.iter().any(|code| output.contains(code)) && output.contains("cx") {
         hints.push(
             "cx.disk() borrows cx, so compute the value first: \
              `let entry = f(cx.now()); cx.disk().append(\"log\", &entry)`"
@@ -209,7 +209,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_whole_words() {
+    fn has_word_ignores_parts_of_identifiers() {
         assert!(has_word("let a: Instant = Instant::now();", "Instant"));
         assert!(!has_word("let a = InstantCoffee(MyInstant);", "Instant"));
     }
@@ -219,9 +219,9 @@ mod tests {
         let allowed = "use tokio::time::{Instant, sleep};\n\
             let a: (std::time::Duration, tokio::time::Instant);\nlet watch = 1;\n\
             tokio::select! {\n    biased;\n}";
-        assert_eq!(in_async_code(allowed), []);
+        assert_eq!(async_code_hints(allowed), []);
         assert_eq!(
-            in_async_code("services::select! { a = b => tokio::spawn(a) }"),
+            async_code_hints("services::select! { a = b => tokio::spawn(a) }"),
             []
         );
         for (line, advice) in [
@@ -233,7 +233,7 @@ mod tests {
             ("use tokio::sync::{Mutex, watch};", "Notify"),
             ("let seats = HashSet::new();", "BTreeSet"),
         ] {
-            let hints = in_async_code(&format!("\n{line}"));
+            let hints = async_code_hints(&format!("\n{line}"));
             assert!(
                 matches!(&hints[..], [(1, hint)] if hint.contains(advice)),
                 "{line}: {hints:?}"
@@ -242,14 +242,14 @@ mod tests {
     }
 
     #[test]
-    fn a_borrowed_context_gets_its_remedy() {
+    fn familiar_compiler_errors_get_hints() {
         let output =
             "error[E0502]: cannot borrow `*cx` as immutable because it is also borrowed as mutable";
-        assert!(in_errors(output)[0].contains("compute the value first"));
-        assert!(in_errors("error[E0308]: mismatched types").is_empty());
+        assert!(compiler_error_hints(output)[0].contains("compute the value first"));
+        assert!(compiler_error_hints("error[E0308]: mismatched types").is_empty());
         let output = "error[E0277]: the trait bound `f64: Hash` is not satisfied";
-        assert!(in_errors(output)[0].contains("integers"));
+        assert!(compiler_error_hints(output)[0].contains("integers"));
         let output = "the trait bound `HashMap<u8, u8>: Hash` is not satisfied";
-        assert!(in_errors(output)[0].contains("BTreeMap"));
+        assert!(compiler_error_hints(output)[0].contains("BTreeMap"));
     }
 }

@@ -101,7 +101,7 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         }
     } else {
         for (path, text) in &view.redact(view.ours.clone()) {
-            if view.needs(path) {
+            if view.needs_file(path) {
                 show(path, text);
             }
         }
@@ -215,26 +215,26 @@ impl<'w> View<'w> {
         format!("--- {yours}\n+++ {}\n{}", self.title(ours), colorize(hunks))
     }
 
-    fn hides(&self, task: &Task) -> bool {
+    fn hides_task(&self, task: &Task) -> bool {
         let stage = task.label.split('.').next().unwrap_or_default();
         let is_its_stage = |shown: &&Stage| shown.number().to_string() == stage;
         !self.shown.iter().any(is_its_stage)
     }
 
-    fn shows(&self, stage: u32) -> bool {
+    fn shows_stage(&self, stage: u32) -> bool {
         self.shown.iter().any(|shown| shown.number() == stage)
     }
 
     /// Returns true if one of the shown stages lists this file.
-    fn needs(&self, path: &Path) -> bool {
+    fn needs_file(&self, path: &Path) -> bool {
         let stages = self.part.lab.stages_of(path);
-        stages.into_iter().any(|stage| self.shows(stage))
+        stages.into_iter().any(|stage| self.shows_stage(stage))
     }
 
     /// Returns true if our file can only be shown whole, which would give away a hidden stage.
     /// `--yes` overrides that for the files that the shown stages list.
-    fn withholds(&self, path: &Path) -> bool {
-        let is_forced = self.args.yes && self.needs(path);
+    fn withholds_file(&self, path: &Path) -> bool {
+        let is_forced = self.args.yes && self.needs_file(path);
         self.ours.contains_key(path) && self.reference.solves_more(&self.shown, path) && !is_forced
     }
 
@@ -245,14 +245,14 @@ impl<'w> View<'w> {
         }
         self.ours
             .keys()
-            .filter(|path| self.needs(path) && self.withholds(path))
+            .filter(|path| self.needs_file(path) && self.withholds_file(path))
             .map(|path| slashed(path))
             .collect()
     }
 
     /// Removes the withheld files from `sources`, and replaces the hidden tasks with `todo!`.
     fn redact(&self, mut sources: Sources) -> Sources {
-        sources.retain(|path, _| !self.withholds(path));
+        sources.retain(|path, _| !self.withholds_file(path));
         for (path, text) in &mut sources {
             if self.reference.is_whole(path) {
                 continue;
@@ -263,7 +263,7 @@ impl<'w> View<'w> {
             let is_shown = |task: &Task| {
                 tasks
                     .iter()
-                    .any(|other| other.body == task.body && !self.hides(other))
+                    .any(|other| other.body == task.body && !self.hides_task(other))
             };
             *text = skeleton::empty(text, &tasks, |task| !is_shown(task));
         }
@@ -291,7 +291,7 @@ impl<'w> View<'w> {
             .stages()
             .into_iter()
             .map(Stage::number)
-            .filter(|stage| !self.shows(*stage))
+            .filter(|stage| !self.shows_stage(*stage))
             .map(|stage| stage.to_string())
             .collect();
         if !hidden.is_empty() {

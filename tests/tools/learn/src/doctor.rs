@@ -35,14 +35,7 @@ pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> 
     passed &= check_temp_dir();
     check_port(args.port);
     check_browser();
-    if let Some(problem) = Enforced::on_this_system().warning() {
-        report_note("limits", &problem);
-    } else {
-        report_ok(
-            "limits",
-            "wall time, CPU time, memory and output of each test",
-        );
-    }
+    check_limits();
 
     style::put("\n  real systems, for the exercises after each lab (optional)\n");
     if !cfg!(unix) {
@@ -55,26 +48,22 @@ pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> 
     Ok(passed)
 }
 
+fn report(color: Color, status: &str, what: &str, text: &str) {
+    let status = paint(color, &format!("{status:<8}"));
+    style::put(&format!("  {status}  {what:<13} {text}\n"));
+}
+
 fn report_ok(what: &str, text: &str) {
-    style::put(&format!(
-        "  {}  {what:<13} {text}\n",
-        paint(Color::Green, "ok      ")
-    ));
+    report(Color::Green, "ok", what, text);
 }
 
 fn report_note(what: &str, text: &str) {
-    style::put(&format!(
-        "  {}  {what:<13} {text}\n",
-        paint(Color::Yellow, "note    ")
-    ));
+    report(Color::Yellow, "note", what, text);
 }
 
 /// Reports a failed check. Always returns false, for the check to return.
 fn report_missing(what: &str, text: &str) -> bool {
-    style::put(&format!(
-        "  {}  {what:<13} {text}\n",
-        paint(Color::Red, "MISSING ")
-    ));
+    report(Color::Red, "MISSING", what, text);
     false
 }
 
@@ -259,6 +248,16 @@ fn check_browser() {
     }
 }
 
+fn check_limits() {
+    match Enforced::on_this_system().warning() {
+        Some(problem) => report_note("limits", &problem),
+        None => report_ok(
+            "limits",
+            "wall time, CPU time, memory and output of each test",
+        ),
+    }
+}
+
 /// Returns each program that `labs` need, with a comma-separated list of the labs that need it.
 fn needed_programs<'l>(labs: impl IntoIterator<Item = &'l Lab>) -> Vec<(&'l Program, String)> {
     let mut programs: Vec<(&Program, String)> = Vec::new();
@@ -314,9 +313,6 @@ fn check_real_system(program: &Program, labs: &str) {
 }
 
 fn report_not_installed(program: &Program, labs: &str) {
-    let absent = paint(Color::Yellow, "not here");
-    style::put(&format!(
-        "  {absent}  {:<13} for {labs}: {}\n",
-        program.name, program.install
-    ));
+    let advice = format!("for {labs}: {}", program.install);
+    report(Color::Yellow, "not here", &program.name, &advice);
 }

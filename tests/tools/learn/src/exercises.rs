@@ -12,6 +12,9 @@ pub const CHALLENGES: &str = "challenges";
 /// The lab whose last stage can run as a cluster.
 pub const SHARDS: &str = "shards";
 
+/// The exit code of a program that Ctrl-C stopped.
+pub const INTERRUPTED: i32 = 130;
+
 /// Returns true if `tests/exercises/real` has a feature named `lab`.
 pub fn has_exercise(workbook: &Workbook, lab: &str) -> bool {
     let manifest = fs::read_to_string(workbook.root.join("tests/exercises/real/Cargo.toml"));

@@ -21,6 +21,7 @@ use lab_core::report::grade::Format;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{results, standing};
+use program::{Build, CompilerOutput};
 
 pub use saved::{replay, test_saved_paths};
 
@@ -35,10 +36,7 @@ pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
         .transpose()?;
     let lab = match named {
         Some(named) => named.lab,
-        None => match results::last_tested(workbook) {
-            Some((lab, _)) => lab,
-            None => standing::current(workbook, &standing::load(workbook)?)?.0,
-        },
+        None => default_lab(workbook)?,
     };
 
     if workbook.has_world(&lab.name) {
@@ -69,6 +67,15 @@ pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
     }
 }
 
+/// Returns the lab that was tested last, or else the current one.
+fn default_lab(workbook: &Workbook) -> Result<&Lab, Error> {
+    let (lab, _stage) = match results::last_tested(workbook) {
+        Some(tested) => tested,
+        None => standing::current(workbook, &standing::load(workbook)?)?,
+    };
+    Ok(lab)
+}
+
 fn has_scenes(workbook: &Workbook, lab: &Lab) -> bool {
     let file = workbook.graded_folder(&lab.name).join("explore.rs");
     file.is_file()
@@ -84,7 +91,7 @@ fn open(
 ) -> Result<u8, Error> {
     let fragment = start::fragment(workbook, lab, stage, args)?;
     style::put("  building the scenes (takes about a minute the first time)\n");
-    if program::ensure_built(workbook, lab, false)?.is_err() {
+    if let Build::Failed { .. } = program::ensure_built(workbook, lab, CompilerOutput::Shown)? {
         style::put("  your code doesn't compile yet: fix the errors and try again\n");
         return Ok(lab::error::NOT_GREEN);
     }

@@ -18,6 +18,54 @@ use lab_core::workbook::standing;
 use lab_core::workbook::verdict::percent_after_hints;
 use serde::Serialize;
 
+const FIRST_PAID_LEVEL: u8 = 2;
+const LAST_LEVEL: u8 = 3;
+
+pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
+    let progress = standing::load(workbook)?;
+    let (lab, stage) = match &args.stage {
+        Some((lab, stage)) => {
+            let lab = workbook.lab(lab)?;
+            (lab, workbook.stage(lab, stage)?)
+        }
+        None => standing::current(workbook, &progress)?,
+    };
+
+    let level = next_level(&progress, lab, stage);
+    if let Some(cost) = describe_cost(&progress, lab, stage, level)
+        && args.format == Format::Text
+        && !args.yes
+    {
+        if !style::interactive() {
+            return Err(Error::Usage(format!(
+                "{cost}. To see it, run `cargo lab hint --yes`"
+            )));
+        }
+        if !style::confirm(&format!("{cost}. Show it?")) {
+            return Ok(());
+        }
+    }
+
+    let shown = reveal(workbook, lab, stage, level)?;
+    match args.format {
+        Format::Text | Format::Junit => {
+            style::put(&format!(
+                "  {} {}: {}\n",
+                lab.name,
+                stage.number(),
+                stage.title
+            ));
+            style::put(&shown.render());
+        }
+        Format::Json => {
+            let json = serde_json::to_string(&shown)
+                .map_err(|error| Error::Environment(format!("cannot write the hint: {error}")))?;
+            style::put(&format!("{json}\n"));
+        }
+    }
+    Ok(())
+}
+
 /// The result of asking for a hint. It's also the output of `--format json`.
 #[derive(Serialize)]
 pub struct ShownHint {
@@ -45,10 +93,11 @@ pub fn next_level(progress: &Progress, lab: &Lab, stage: &Stage) -> u8 {
 }
 
 /// Describes what hint `level` would cost, or returns `None` if it costs nothing more.
-pub fn cost(progress: &Progress, lab: &Lab, stage: &Stage, level: u8) -> Option<String> {
+pub fn describe_cost(progress: &Progress, lab: &Lab, stage: &Stage, level: u8) -> Option<String> {
     let used = progress.stage(&lab.name, stage.number()).hints_used;
+    // A stage in which the short course filled in our code doesn't earn points.
     let has_nothing_to_lose = stage.has_lent_tasks || progress.is_done(&lab.name, stage);
-    let is_free = rules().free || level < 2 || level <= used || has_nothing_to_lose;
+    let is_free = rules().free || level < FIRST_PAID_LEVEL || level <= used || has_nothing_to_lose;
     (!is_free).then(|| {
         let lost = 100 - percent_after_hints(level);
         let points = stage.points() - stage.points().percent(percent_after_hints(level));
@@ -62,7 +111,12 @@ pub fn cost(progress: &Progress, lab: &Lab, stage: &Stage, level: u8) -> Option<
 
 /// Returns hint `level`, and records that the learner used it. If the stage is done, it returns all
 /// hints and doesn't record any.
-pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<ShownHint, Error> {
+pub fn reveal(
+    workbook: &Workbook,
+    lab: &Lab,
+    stage: &Stage,
+    level: u8,
+) -> Result<ShownHint, Error> {
     let mut done = false;
     let loaded = Progress::update(workbook, |progress| {
         done = progress.is_done(&lab.name, stage);
@@ -99,7 +153,7 @@ pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<
         percent_left: percent_after_hints(used),
         next_percent_left: (!done && level < rules().most).then(|| percent_after_hints(level + 1)),
         solution_offer: match level {
-            3 if !done => take::solution_offer(workbook, lab, stage)?,
+            LAST_LEVEL if !done => take::solution_offer(workbook, lab, stage)?,
             _ => String::new(),
         },
     })
@@ -125,49 +179,4 @@ impl ShownHint {
         }
         readable::wrap_to_terminal(&(rendered + &self.solution_offer))
     }
-}
-
-pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
-    let progress = standing::load(workbook)?;
-    let (lab, stage) = match &args.stage {
-        Some((lab, stage)) => {
-            let lab = workbook.lab(lab)?;
-            (lab, workbook.stage(lab, stage)?)
-        }
-        None => standing::current(workbook, &progress)?,
-    };
-
-    let level = next_level(&progress, lab, stage);
-    if let Some(cost) = cost(&progress, lab, stage, level)
-        && args.format == Format::Text
-        && !args.yes
-    {
-        if !style::interactive() {
-            return Err(Error::Usage(format!(
-                "{cost}. To see it, run `cargo lab hint --yes`"
-            )));
-        }
-        if !style::confirm(&format!("{cost}. Show it?")) {
-            return Ok(());
-        }
-    }
-
-    let given = give(workbook, lab, stage, level)?;
-    match args.format {
-        Format::Text | Format::Junit => {
-            style::put(&format!(
-                "  {} {}: {}\n",
-                lab.name,
-                stage.number(),
-                stage.title
-            ));
-            style::put(&given.render());
-        }
-        Format::Json => {
-            let json = serde_json::to_string(&given)
-                .map_err(|error| Error::Environment(format!("cannot write the hint: {error}")))?;
-            style::put(&format!("{json}\n"));
-        }
-    }
-    Ok(())
 }

@@ -7,6 +7,7 @@ pub mod overview;
 pub mod texts;
 
 use crate::args::{self, BookOptions};
+use crate::terminal::ERASE_TO_END_OF_ROW;
 use crate::test_run::{self, Selection};
 use crate::{book, compare, part, replay, test_command, window};
 use lab::command_line::CommandLine;
@@ -134,16 +135,7 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
         }
         "reset" => {
             line.read(only_name)?;
-            folder::reset(workbook, &hunt)?;
-            print_wrapped(&format!(
-                "restored {}/src, including the bug\n",
-                hunt.code_dir()
-            ));
-            // Start the hints over, too.
-            let entered = enter(workbook, hunt)?;
-            standing::warn(Progress::update(&entered, |progress| {
-                progress.labs.clear()
-            })?);
+            reset(workbook, hunt)?;
         }
         command @ ("diff" | "solution") => {
             let yes = line.read(|line| only_name(line).map(|()| line.flag("yes")))?;
@@ -172,6 +164,21 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
     Ok(GOOD)
 }
 
+/// Restores the hunt's buggy code, and starts its hints over.
+fn reset(workbook: &Workbook, hunt: Hunt) -> Result<(), Error> {
+    folder::reset(workbook, &hunt)?;
+    print_wrapped(&format!(
+        "restored {}/src, including the bug\n",
+        hunt.code_dir()
+    ));
+
+    let entered = enter(workbook, hunt)?;
+    standing::warn(Progress::update(&entered, |progress| {
+        progress.labs.clear()
+    })?);
+    Ok(())
+}
+
 /// Runs one of the commands that build the hunt's code.
 fn run_code(entered: &Workbook, line: &CommandLine) -> Result<u8, Error> {
     match line.command.name {
@@ -196,7 +203,8 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
         return test_command::test(entered, args);
     }
 
-    let (results, _) = judge(entered, true, &AtomicBool::new(false))?;
+    let print_results = true;
+    let (results, _) = judge(entered, print_results, &AtomicBool::new(false))?;
     let is_solved = results.iter().all(StageResult::all_passed);
     if is_solved {
         print_wrapped(&(texts::solved() + &texts::story_with_sources(entered, hunt_of(entered))));
@@ -221,11 +229,7 @@ pub fn judge(
     let mut results = Vec::new();
     let mut last_built = Built::default();
     for stage in stages {
-        let selection = Selection {
-            lab,
-            stages: vec![stage],
-            test: None,
-        };
+        let selection = Selection::stage(lab, stage);
         let (result, built) = test_run::run(
             entered,
             &selection,
@@ -238,7 +242,10 @@ pub fn judge(
             return Ok((results, built));
         }
         if !print_results && style::interactive() {
-            print_wrapped(&format!("\x1b[K  stage {} passes\n", stage.number()));
+            print_wrapped(&format!(
+                "{ERASE_TO_END_OF_ROW}  stage {} passes\n",
+                stage.number()
+            ));
         }
         last_built = built;
     }

@@ -87,21 +87,22 @@ pub fn previously_shown(
 ) -> Result<Option<TraceFile>, Error> {
     let is_same_failure = |file: &TraceFile| {
         let trace = &file.trace;
-        (&*trace.lab, &*trace.test, trace.seed) == (lab, test, seed)
+        let is_unchanged = trace
+            .replay
+            .as_ref()
+            .is_some_and(|replay| replay.from.is_none() && replay.without.is_none());
+        trace.lab == lab
+            && trace.test == test
+            && trace.seed == seed
             && file.has_keys(keep.unwrap_or("none"))
             && trace.violation.is_some()
-            && trace
-                .replay
-                .as_ref()
-                .is_some_and(|replay| replay.from.or(replay.without).is_none())
+            && is_unchanged
     };
 
     for name in ["last", "beside"] {
         // Ignore a damaged file, which is about to be replaced anyway.
-        if let Some(trace) = read(&trace_path(workbook, name)?)
-            .ok()
-            .flatten()
-            .filter(is_same_failure)
+        if let Ok(Some(trace)) = read(&trace_path(workbook, name)?)
+            && is_same_failure(&trace)
         {
             return Ok(Some(trace));
         }

@@ -12,9 +12,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
 use lab_core::workbook::progress::{Progress, StageId};
-use lab_core::workbook::standing::{
-    current, files, following, load, page, stage_points, totals, warn,
-};
+use lab_core::workbook::standing;
 
 pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
     let labs = match &args.lab {
@@ -27,9 +25,9 @@ pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
 /// Prints `labs` with their stages. If one lab is `expanded`, the others only get a line each, so
 /// that the list fits on the screen.
 pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Result<(), Error> {
-    let progress = load(workbook)?;
-    let (current_lab, current_stage) = current(workbook, &progress)?;
-    style::put(&format!("{}\n", totals(workbook, &progress)));
+    let progress = standing::load(workbook)?;
+    let (current_lab, current_stage) = standing::current(workbook, &progress)?;
+    style::put(&format!("{}\n", standing::totals(workbook, &progress)));
     if let Some(due) = workbook.catalogue.assignments.describe_due() {
         style::put(&format!("{due}\n"));
     }
@@ -102,12 +100,14 @@ fn stage_line(
     stage: &Stage,
     is_current: bool,
 ) -> String {
-    let state = match (progress.is_done(&lab.name, stage), is_current) {
-        (true, _) => paint(Color::Green, "done   "),
-        (false, true) => paint(Color::Bold, "current"),
-        (false, false) => "       ".to_string(),
+    let state = if progress.is_done(&lab.name, stage) {
+        paint(Color::Green, "done   ")
+    } else if is_current {
+        paint(Color::Bold, "current")
+    } else {
+        "       ".to_string()
     };
-    let earned = stage_points(workbook, progress, lab, stage).in_hundredths();
+    let earned = standing::stage_points(workbook, progress, lab, stage).in_hundredths();
     let pencil = if stage.own_tests { " ✎" } else { "" };
     let digits = lab.stages.len().to_string().len();
     let title = format!("{:>digits$} {}{pencil}", stage.number(), stage.title);
@@ -117,12 +117,12 @@ fn stage_line(
         stage.points()
     );
 
-    if let Some(remark) = workbook
+    if let Some(label) = workbook
         .catalogue
         .assignments
         .label(&lab.name, stage.number())
     {
-        text += &format!("   {remark}");
+        text += &format!("   {label}");
     }
     match progress.regressed_tests(&lab.name, stage).len() {
         0 => text,
@@ -138,7 +138,7 @@ pub fn next(workbook: &Workbook) -> Result<(), Error> {
         Some(line) => print_wrapped(&format!("{line}\n")),
         None if !workbook.steps.is_empty() => style::put(&texts::course_finished()),
         None => {
-            let totals = totals(workbook, &load(workbook)?);
+            let totals = standing::totals(workbook, &standing::load(workbook)?);
             style::put(&format!("every stage is done: {totals}\n"));
         }
     }
@@ -148,13 +148,13 @@ pub fn next(workbook: &Workbook) -> Result<(), Error> {
 /// Moves to the next unfinished stage, wrapping around at the end, and returns a line that says so.
 /// Returns `None` if there isn't one.
 pub fn advance(workbook: &Workbook) -> Result<Option<String>, Error> {
-    let progress = load(workbook)?;
-    let (lab, stage) = current(workbook, &progress)?;
+    let progress = standing::load(workbook)?;
+    let (lab, stage) = standing::current(workbook, &progress)?;
     // If the learner hasn't chosen a stage yet, don't skip the first unfinished one.
     if progress.current.is_none() && !progress.is_done(&lab.name, stage) {
         return set_current(workbook, lab, stage).map(Some);
     }
-    match following(workbook, &progress, lab, stage) {
+    match standing::following(workbook, &progress, lab, stage) {
         Some((lab, stage)) => set_current(workbook, lab, stage).map(Some),
         None => Ok(None),
     }
@@ -163,7 +163,7 @@ pub fn advance(workbook: &Workbook) -> Result<Option<String>, Error> {
 pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {
     let name = &args.lab;
     let lab = workbook.lab(name)?;
-    let progress = load(workbook)?;
+    let progress = standing::load(workbook)?;
     let stage = match &args.stage {
         Some(word) => workbook.stage(lab, word)?,
         None => lab
@@ -183,7 +183,7 @@ pub fn set_current(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<Stri
         lab: lab.name.clone(),
         stage: stage.number(),
     };
-    warn(Progress::update(workbook, |progress| {
+    standing::warn(Progress::update(workbook, |progress| {
         progress.current = Some(id);
     })?);
 
@@ -192,7 +192,7 @@ pub fn set_current(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<Stri
         lab.name,
         stage.number(),
         stage.title,
-        page(lab, stage),
-        files(lab, stage)
+        standing::page(lab, stage),
+        standing::files(lab, stage)
     ))
 }

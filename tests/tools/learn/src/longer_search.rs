@@ -173,11 +173,12 @@ impl Search<'_> {
                 filter: Filter::Named(test.name.clone()),
                 ..Settings::default()
             };
+            let print_results = true;
             let (rerun, _) = test_run::run(
                 self.workbook,
                 &selection,
                 &settings,
-                true,
+                print_results,
                 &AtomicBool::new(false),
             )?;
             if regressions::best_failure(&rerun).is_some() {

@@ -156,7 +156,7 @@ impl Replayer<'_> {
         if self.cancel.load(Ordering::Relaxed) {
             return Ok(None);
         }
-        Ok(recorded?.1)
+        recorded.map(|(_result, trace)| trace)
     }
 }
 

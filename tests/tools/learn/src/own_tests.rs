@@ -16,6 +16,9 @@ use lab_debugger::{Trace, name_of};
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
+/// How many keys share one `.with(…)` line of a generated test.
+const KEYS_PER_LINE: usize = 6;
+
 /// Returns true if the lab has a `tests/mine.rs` that doesn't earn points. Only then can we save
 /// runs in it, because they would otherwise be free points.
 pub fn are_ungraded(workbook: &Workbook, lab: &Lab) -> bool {
@@ -28,8 +31,8 @@ pub fn are_ungraded(workbook: &Workbook, lab: &Lab) -> bool {
 pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     workbook.require_lib(&lab.name)?;
     let mut package = testing::package(workbook, lab, Side::Learner);
-    let never = AtomicBool::new(false);
-    let built = cargo::build_tests(&package, &["mine".to_string()], &never)?;
+    let never_cancel = AtomicBool::new(false);
+    let built = cargo::build_tests(&package, &["mine".to_string()], &never_cancel)?;
     let Some(program) = built.program("mine") else {
         print_wrapped(&format!(
             "  your tests don't compile: {}\n",
@@ -49,7 +52,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         locates_fault: true,
         ..Settings::default()
     };
-    let names = testing::test_names(program, &package.dir, &never)?;
+    let names = testing::test_names(program, &package.dir, &never_cancel)?;
 
     let mut passed = built.left_out.is_empty();
     for name in names.iter().filter(|name| !is_graded(name)) {
@@ -109,18 +112,8 @@ pub fn save_run(
         ));
     }
 
-    for module in stage.support.iter().flatten() {
-        declare_support(&mut text, module);
-    }
-    let module = stage.target();
-    if !text.contains(&format!("mod {module};")) {
-        text += &format!(
-            "\n#[rustfmt::skip]\n#[path = \"../../../tests/graded/{}/{module}.rs\"]\n\
-             mod {module};\n",
-            lab.name
-        );
-    }
-    text += &test_source(trace, &module, seed, &name);
+    import_stage(&mut text, lab, stage);
+    text += &test_source(trace, &stage.target(), seed, &name);
     durable::replace(&file, text.as_bytes())?;
 
     print_wrapped(&format!(
@@ -129,6 +122,22 @@ pub fn save_run(
         lab.name
     ));
     Ok(())
+}
+
+/// Declares the stage's test module and its support modules in `text`, where they're missing.
+fn import_stage(text: &mut String, lab: &Lab, stage: &Stage) {
+    for module in stage.support.iter().flatten() {
+        declare_support(text, module);
+    }
+
+    let module = stage.target();
+    if !text.contains(&format!("mod {module};")) {
+        *text += &format!(
+            "\n#[rustfmt::skip]\n#[path = \"../../../tests/graded/{}/{module}.rs\"]\n\
+             mod {module};\n",
+            lab.name
+        );
+    }
 }
 
 /// Adds a module to the file's list of `support` modules, if it has one. A file from an earlier
@@ -167,13 +176,13 @@ fn test_source(trace: &Trace, module: &str, seed: u64, name: &str) -> String {
             fault.key
         );
     }
-    text += &unlisted_keys(unlisted);
+    text += &unlisted_keys_source(unlisted);
     text + "        .check();\n}\n"
 }
 
 /// Generates the `.with(…)` calls for the keys that don't belong to one of the trace's faults. A
 /// key identifies a random choice of the run, such as `part:0#1` or `skip:1#4`.
-fn unlisted_keys(keys: Vec<&str>) -> String {
+fn unlisted_keys_source(keys: Vec<&str>) -> String {
     let is_operation =
         |key: &&str| matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));
     let (operations, faults): (Vec<_>, Vec<_>) = keys.into_iter().partition(is_operation);
@@ -189,7 +198,7 @@ fn unlisted_keys(keys: Vec<&str>) -> String {
     for (comment, keys) in groups.iter().filter(|(_, keys)| !keys.is_empty()) {
         text += &format!("        // {comment}.\n");
         text.extend(
-            keys.chunks(6)
+            keys.chunks(KEYS_PER_LINE)
                 .map(|keys| format!("        .with({:?})\n", keys.join(","))),
         );
     }
@@ -199,8 +208,8 @@ fn unlisted_keys(keys: Vec<&str>) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_cut_without_a_loss_is_not_called_an_operation() {
-        let text = super::unlisted_keys(vec!["skip:1#4", "part:0#1"]);
+    fn unlisted_faults_and_operations_are_grouped_separately() {
+        let text = super::unlisted_keys_source(vec!["skip:1#4", "part:0#1"]);
         let (faults, operations) = text.split_once("Which operations").unwrap();
         assert!(
             faults.contains("a cut") && faults.contains("part:0#1"),

@@ -123,12 +123,21 @@ impl<'w> Part<'w> {
         }
     }
 
-    /// Records whether the part's stages now contain our solution. Copying a single task doesn't
+    /// Records that the part's stages now contain our solution. Copying a single task doesn't
     /// count as taking its stage.
-    pub fn set_taken(&self, workbook: &Workbook, taken: bool) -> Result<(), Error> {
-        if self.task.is_some() && taken {
+    pub fn mark_taken(&self, workbook: &Workbook) -> Result<(), Error> {
+        if self.task.is_some() {
             return Ok(());
         }
+        self.set_taken(workbook, true)
+    }
+
+    /// Records that the part's stages no longer contain all of our solution.
+    pub fn clear_taken(&self, workbook: &Workbook) -> Result<(), Error> {
+        self.set_taken(workbook, false)
+    }
+
+    fn set_taken(&self, workbook: &Workbook, taken: bool) -> Result<(), Error> {
         standing::warn(Progress::update(workbook, |progress| {
             for stage in self.stages() {
                 progress.set_taken(&self.lab.name, stage.number(), taken);

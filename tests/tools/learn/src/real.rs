@@ -10,6 +10,7 @@ use lab_core::build::build_folder;
 use lab_core::build::cargo;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::Lab;
 use std::sync::atomic::AtomicBool;
 
 /// Runs the exercise, and returns its exit code: 0 if it showed what it should, 1 if it didn't, and
@@ -37,12 +38,17 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         )));
     }
     doctor::report_missing_systems(lab);
+    build_and_run(workbook, lab, args)
+}
 
+fn build_and_run(workbook: &Workbook, lab: &Lab, args: &args::Real) -> Result<u8, Error> {
+    let name = args.lab.as_str();
     let dir = build_folder::for_workbook(&workbook.root);
     let program = format!("real{}", std::env::consts::EXE_SUFFIX);
     if !build_folder::programs(&dir).join(program).is_file() {
         eprintln!("note: the first run has to compile the exercise, which takes about a minute");
     }
+
     // Only enable this lab's feature, or we'd compile the clients for every lab.
     let feature_args = ["--no-default-features", "--features", name];
     let run_cargo = |subcommand: &str, arguments: &[&str]| {
@@ -77,7 +83,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     let arguments: Vec<&str> = ["--", name].into_iter().chain(options).collect();
     match run_cargo("run", &arguments)?.code() {
         Some(code @ 0..=3) => Ok(code as u8),
-        Some(130) | None => Err(Error::Interrupted),
+        Some(exercises::INTERRUPTED) | None => Err(Error::Interrupted),
         Some(_) => Err(Error::Environment(
             "the exercise stopped early; see its output above".into(),
         )),

@@ -132,17 +132,19 @@ fn replay_graded_test(
 /// Shows the last failure as it was recorded, without details, if a rerun would have to wait for
 /// another build or couldn't add anything. Returns `None` if the test should be rerun instead.
 fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
-    if args.run.seed.is_some()
+    let needs_rerun = args.run.seed.is_some()
         || args.run.schedule.is_some()
         || args.run.keep.is_some()
         || args.without.is_some()
         || args.from.is_some()
-        || args.save.is_some()
-    {
+        || args.save.is_some();
+    if needs_rerun {
         return Ok(None);
     }
-    let last = regressions::last_failure(workbook).filter(|last| matches_args(last, args));
-    let Some((last, mut result)) = last.and_then(|last| Some((last.clone(), last.result?))) else {
+    let Some(last) = last_matching_failure(workbook, args) else {
+        return Ok(None);
+    };
+    let Some(mut result) = last.result else {
         return Ok(None);
     };
 
@@ -154,7 +156,8 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
         return Ok(None);
     }
     let builder = package.build_dir.as_deref().and_then(build_folder::builder);
-    if builder.is_none() && (!is_same_code || result.replay.is_some()) {
+    let rerun_would_add_something = !is_same_code || result.replay.is_some();
+    if builder.is_none() && rerun_would_add_something {
         return Ok(None);
     }
 
@@ -215,7 +218,7 @@ fn select_run<'w>(
     args: &args::Replay,
 ) -> Result<(&'w Lab, &'w Stage, Settings), Error> {
     let has_explicit_run = args.run.seed.is_some() || args.run.schedule.is_some();
-    let last = regressions::last_failure(workbook).filter(|last| matches_args(last, args));
+    let last = last_matching_failure(workbook, args);
     if !has_explicit_run && let Some(last) = &last {
         let lab = workbook.lab(&last.lab)?;
         let stage = workbook.stage(lab, &last.stage.to_string())?;
@@ -232,16 +235,7 @@ fn select_run<'w>(
         (Some((lab, test)), _) => (workbook.lab(lab)?, test),
         // `replay lock --seed 9` is about the test that failed last.
         (_, Some(last)) => (workbook.lab(&last.lab)?, last.test),
-        _ => {
-            let (test, lab) = match &args.lab {
-                Some(lab) => (format!("test {lab}"), lab.as_str()),
-                None => ("test".to_string(), "LAB"),
-            };
-            return Err(Error::Usage(format!(
-                "no failure has been recorded: run `cargo lab {test}` first, or choose a run with \
-                 `cargo lab replay {lab} TEST --seed S`"
-            )));
-        }
+        _ => return Err(no_failure_error(args)),
     };
     let words = [lab.name.clone(), test_named_by(workbook, lab, test)?];
     let Selection { lab, stages, test } = test_run::select(workbook, &words)?;
@@ -265,7 +259,21 @@ fn select_run<'w>(
     Ok((lab, stage, settings))
 }
 
-fn matches_args(last: &Failure, args: &args::Replay) -> bool {
-    args.lab.as_ref().is_none_or(|lab| *lab == last.lab)
-        && args.test.as_ref().is_none_or(|test| *test == last.test)
+/// Returns the last failure, unless the arguments name another lab or test.
+fn last_matching_failure(workbook: &Workbook, args: &args::Replay) -> Option<Failure> {
+    regressions::last_failure(workbook).filter(|last| {
+        args.lab.as_ref().is_none_or(|lab| *lab == last.lab)
+            && args.test.as_ref().is_none_or(|test| *test == last.test)
+    })
+}
+
+fn no_failure_error(args: &args::Replay) -> Error {
+    let (test, lab) = match &args.lab {
+        Some(lab) => (format!("test {lab}"), lab.as_str()),
+        None => ("test".to_string(), "LAB"),
+    };
+    Error::Usage(format!(
+        "no failure has been recorded: run `cargo lab {test}` first, or choose a run with \
+         `cargo lab replay {lab} TEST --seed S`"
+    ))
 }

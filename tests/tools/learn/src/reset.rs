@@ -33,7 +33,9 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     let name = args.lab.as_str();
     let skeletons = skeleton::derive(&workbook.solution_folder(name))?;
     if part.is_whole_lab() {
-        backup::replace(workbook, name, &learner_sources::to_files(&skeletons), true)?;
+        let files = learner_sources::to_files(&skeletons);
+        let remove_others = true;
+        backup::replace(workbook, name, &files, remove_others)?;
         merge_base::remove(&workbook.root, name)?;
         if !workbook.lab_folder(name).join("Cargo.toml").exists() {
             restore_manifest(workbook, part.lab)?;
@@ -41,8 +43,9 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     } else if !reset_part(workbook, &part, &skeletons, args.yes)? {
         return Ok(());
     }
-    part.set_taken(workbook, false)?;
+    part.clear_taken(workbook)?;
 
+    // The short course fills in ("lends") some of our tasks, which the reset may have removed.
     let is_lent = !part.lab.lent.is_empty();
     if is_lent {
         short::lend(workbook, part.lab, &workbook.steps)?;
@@ -55,7 +58,8 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
         }
         None => format!("reset the tasks of {}", part.title()),
     };
-    let unchanged = if restore_own_tests(workbook, name)? {
+    let restored_own_tests = restore_own_tests(workbook, name)?;
+    let unchanged = if restored_own_tests {
         "restored the missing tests/mine.rs; your points and hints"
     } else if is_lent {
         "the tasks we filled in and your hints"
@@ -133,12 +137,9 @@ fn reset_whole_files(
         if !skeletons.contains_key(&path) && !workbook.lab_folder(name).join(&path).exists() {
             continue;
         }
-        let text = if part
-            .lab
-            .stages_of(&path)
-            .iter()
-            .all(|stage| *stage > previous)
-        {
+        let stages_of_file = part.lab.stages_of(&path);
+        let has_earlier_work = stages_of_file.iter().any(|stage| *stage <= previous);
+        let text = if !has_earlier_work {
             // If the skeleton doesn't have this file, empty it, because a `mod` may still refer to
             // it.
             skeletons.get(&path).map_or("", String::as_str)
@@ -165,14 +166,15 @@ fn reset_whole_files(
 fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     let name = &lab.name;
     for file in generated::for_learner(workbook, lab)? {
-        let path = workbook.root.join(&file.0);
+        let (relative_path, _) = &file;
+        let path = workbook.root.join(relative_path);
         if path.is_file() && !generated::is_current(&workbook.root, &file) {
             let backup_dir =
                 backup::create_timestamped_dir(&workbook.own_folder().join("backup").join(name))?;
             let copy = backup_dir.join(path.file_name().unwrap_or_default());
             fs::copy(&path, &copy).map_err(Error::file("copy", &path))?;
-            let shown = slashed(copy.strip_prefix(&workbook.root).unwrap_or(&copy));
-            style::put(&format!("your version is backed up in {shown}\n"));
+            let display_path = slashed(copy.strip_prefix(&workbook.root).unwrap_or(&copy));
+            style::put(&format!("your version is backed up in {display_path}\n"));
         }
         generated::write(&workbook.root, &file)?;
     }

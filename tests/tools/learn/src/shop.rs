@@ -40,7 +40,7 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
     if is_ending {
         short::test_unchecked_steps(workbook)?;
         let progress = standing::load(workbook)?;
-        print_wrapped(&ending::unpassed_steps(workbook, &progress));
+        print_wrapped(&ending::unpassed_steps_warning(workbook, &progress));
         arguments.extend(ending::options(workbook, &progress));
     }
 

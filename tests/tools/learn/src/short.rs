@@ -177,13 +177,16 @@ pub fn test_unchecked_steps(view: &Workbook) -> Result<(), Error> {
 }
 
 fn test_step(view: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
-    let selection = Selection {
-        lab,
-        stages: vec![stage],
-        test: None,
-    };
-    let never = AtomicBool::new(false);
-    let (results, _) = test_run::run(view, &selection, &Settings::default(), false, &never)?;
+    let selection = Selection::stage(lab, stage);
+    let print_results = false;
+    let never_cancel = AtomicBool::new(false);
+    let (results, _) = test_run::run(
+        view,
+        &selection,
+        &Settings::default(),
+        print_results,
+        &never_cancel,
+    )?;
     for result in &results {
         print_wrapped(&format!("{}\n", screen::heading(&lab.name, result)));
     }
@@ -198,7 +201,10 @@ pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
     let (lab, stage) = standing::current(view, &progress)?;
     let is_open_step = standing::short_course_step(view, lab, stage).is_some()
         && !progress.is_done(&lab.name, stage);
-    progress.current = progress.current.filter(|_| is_open_step);
+    if !is_open_step {
+        // Without a chosen stage, `standing::current` picks the first unfinished one.
+        progress.current = None;
+    }
 
     let (lab, stage) = standing::current(view, &progress)?;
     list::set_current(view, lab, stage)?;
@@ -279,5 +285,6 @@ fn write(workbook: &Workbook, lab: &Lab, files: &Sources) -> Result<(), Error> {
     }
 
     let dir = workbook.lab_folder(&lab.name);
-    learner_sources::write(&dir, &learner_sources::to_files(files), false)
+    let remove_others = false;
+    learner_sources::write(&dir, &learner_sources::to_files(files), remove_others)
 }

@@ -22,14 +22,25 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         return Ok(());
     };
     let reference = Reference::read(workbook, part.lab)?;
+    // On the short course, the part only covers the learner's tasks, even for a whole lab.
     if part.is_whole_lab() && part.lab.lent.is_empty() {
-        return take_lab(workbook, &part, &reference, args.yes);
+        take_lab(workbook, &part, &reference, args.yes)
+    } else {
+        take_part(workbook, &part, &reference, args.yes)
     }
+}
 
+/// Replaces the part's functions, and those of its files that can only be replaced whole.
+fn take_part(
+    workbook: &Workbook,
+    part: &Part,
+    reference: &Reference,
+    yes: bool,
+) -> Result<(), Error> {
     let title = part.title();
     let stages = part.stages();
     let ours = reference.solution(&stages);
-    let mut change = Change::new(workbook, &part)?;
+    let mut change = Change::new(workbook, part)?;
     let mut warnings = String::new();
     match part.task {
         Some(task) if !reference.stands_alone(task) => {
@@ -57,14 +68,15 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
 
     let summary = &change.summary;
     let question = format!("Our solution to {title} replaces:\n{summary}{warnings}{QUESTION}");
-    if !args.yes && !confirm(&question, &format!("solution {} --write", part.to_args()))? {
+    if !yes && !confirm(&question, &format!("solution {} --write", part.to_args()))? {
         return Ok(());
     }
 
-    change.apply(&conflict_advice(&part))?;
-    part.set_taken(workbook, true)?;
+    change.apply(&conflict_advice(part))?;
+    part.mark_taken(workbook)?;
     print_wrapped(&format!("copied our solution to {title} into your lab\n"));
-    if args.yes {
+    if yes {
+        // The learner hasn't seen the question, which lists these.
         print_wrapped(&format!("{summary}{warnings}"));
     }
     Ok(())
@@ -101,9 +113,10 @@ fn take_lab(
     }
 
     let files = learner_sources::to_files(&reference.solution(&stages));
-    backup::replace(workbook, name, &files, true)?;
+    let remove_others = true;
+    backup::replace(workbook, name, &files, remove_others)?;
     merge_base::remove(&workbook.root, name)?;
-    part.set_taken(workbook, true)?;
+    part.mark_taken(workbook)?;
     style::put(&format!("replaced labs/{name}/src with our solution\n"));
     Ok(())
 }

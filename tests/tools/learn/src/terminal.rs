@@ -14,6 +14,9 @@ use std::thread;
 const MARK_PASTES: &str = "\x1b[?2004h";
 const STOP_MARKING_PASTES: &str = "\x1b[?2004l";
 
+pub const ERASE_TO_END_OF_ROW: &str = "\x1b[K";
+const MOVE_TO_TOP_AND_ERASE: &str = "\x1b[H\x1b[J";
+
 /// Keeps the terminal in single-key mode, and restores it when dropped. In that mode, keys arrive
 /// without Enter, aren't echoed, and can't pause the output.
 pub struct Keys {
@@ -108,7 +111,7 @@ impl Drop for Keys {
 /// Returns output that clears the screen, after scrolling its contents into the terminal's history.
 pub fn clear_screen() -> String {
     let lines = height() - 1;
-    format!("{}\x1b[H\x1b[J", "\n".repeat(lines))
+    "\n".repeat(lines) + MOVE_TO_TOP_AND_ERASE
 }
 
 /// Returns the terminal's number of rows, or 24 if it's unknown.

@@ -16,6 +16,9 @@ use lab_core::workbook::verdict::{StageResult, Verdict};
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+/// How often a long run with `--seeds` reminds the learner of `--seconds`.
+const REMINDER_INTERVAL_SECS: u64 = 3 * ticker::PROGRESS_INTERVAL_SECS;
+
 /// Runs the command, and returns true if it passes. A failed test for a star doesn't count.
 pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.mine {
@@ -25,18 +28,25 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     let selection = select(workbook, &args.words)?;
     let settings = args.run.settings(selection.test.clone());
     let tick = |elapsed: u64| {
-        if settings.seeds.is_some() && elapsed.is_multiple_of(3 * ticker::PROGRESS_INTERVAL_SECS) {
+        if settings.seeds.is_some() && elapsed.is_multiple_of(REMINDER_INTERVAL_SECS) {
             eprintln!(
                 "  still running after {elapsed} s; use --seconds for a search with a time limit"
             );
         }
     };
-    let never = AtomicBool::new(false);
+    let never_cancel = AtomicBool::new(false);
     let (results, built) = ticker::every_second(tick, || {
-        test_run::run(workbook, &selection, &settings, true, &never)
+        let print_results = true;
+        test_run::run(
+            workbook,
+            &selection,
+            &settings,
+            print_results,
+            &never_cancel,
+        )
     })?;
 
-    print_wrapped(&common_mistakes::lines(
+    print_wrapped(&common_mistakes::render_hints(
         workbook,
         selection.lab,
         &selection.stages,
@@ -48,20 +58,20 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         print_wrapped(&format!("  {line}\n"));
     }
 
-    let is_green = results.iter().all(StageResult::all_passed) && paths_pass;
+    let all_passed = results.iter().all(StageResult::all_passed) && paths_pass;
     match args.seconds {
-        Some(seconds) if is_green => {
+        Some(seconds) if all_passed => {
             return longer_search::run(workbook, &selection, &results, &built, seconds);
         }
         Some(_) => {
             print_wrapped("  These tests have to pass before the longer search can start.\n")
         }
-        None if is_green && !is_partial => {
+        None if all_passed && !is_partial => {
             print_wrapped(&next_steps(workbook, &selection, args.words.is_empty()))
         }
         None => {}
     }
-    Ok(is_green)
+    Ok(all_passed)
 }
 
 /// Runs the learner's unit tests and their `tests/mine.rs`, for `--mine`.
@@ -72,7 +82,7 @@ fn test_mine(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     } else {
         learner_tests::command(workbook, lab)?
     };
-    print_wrapped(&common_mistakes::added_crates(workbook, lab));
+    print_wrapped(&common_mistakes::added_crates_warning(workbook, lab));
     Ok(unit_tests_pass && others_pass)
 }
 
@@ -110,7 +120,8 @@ fn starting_advice(
         let mut files = stage.files.iter().map(Path::new);
         skeletons.is_ok_and(|starter| files.all(|file| starter.get(file) == yours.get(file)))
     };
-    if failing.count(Verdict::Todo) < failing.tests.len() && !is_untouched() {
+    let is_all_todo = failing.count(Verdict::Todo) >= failing.tests.len();
+    if !is_all_todo && !is_untouched() {
         return None;
     }
 

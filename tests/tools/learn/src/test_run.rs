@@ -30,15 +30,22 @@ pub struct Selection<'w> {
     pub test: Option<String>,
 }
 
+impl<'w> Selection<'w> {
+    /// Selects all tests of one stage.
+    pub fn stage(lab: &'w Lab, stage: &'w Stage) -> Self {
+        Selection {
+            lab,
+            stages: vec![stage],
+            test: None,
+        }
+    }
+}
+
 /// Resolves the arguments `[LAB [STAGE [TEST]]]` or `LAB TEST`. The default is the current stage.
 pub fn select<'w>(workbook: &'w Workbook, words: &[String]) -> Result<Selection<'w>, Error> {
     let Some(name) = words.first() else {
         let (lab, stage) = standing::current(workbook, &standing::load(workbook)?)?;
-        return Ok(Selection {
-            lab,
-            stages: vec![stage],
-            test: None,
-        });
+        return Ok(Selection::stage(lab, stage));
     };
     let lab = workbook.lab(name)?;
     let (stages, test) = match (words.get(1), words.get(2)) {
@@ -225,9 +232,12 @@ fn missing_stages<'l>(
     results: &[StageResult],
     progress: &Progress,
 ) -> Vec<&'l Stage> {
-    let failing = results.iter().find(|result| !result.all_passed());
     // A hunt starts at its bug's stage, so its earlier stages haven't been tested yet.
-    let Some(failing) = failing.filter(|_| !lab.independent && lab.original.is_none()) else {
+    let is_hunt = lab.original.is_some();
+    if lab.independent || is_hunt {
+        return Vec::new();
+    }
+    let Some(failing) = results.iter().find(|result| !result.all_passed()) else {
         return Vec::new();
     };
 

@@ -47,14 +47,15 @@ impl Untested {
             let yours = workbook.lab_folder(&lab.name);
             let reference = workbook.solution_folder(&lab.name);
             let assigned = workbook.assigned(lab);
-            let mut is_untested = false;
+            let mut previous_is_untested = false;
             for stage in &lab.stages {
                 // A stage that only changes earlier code never had a `todo!`, so it counts if the
                 // stage before it does.
-                is_untested = !progress.has_record(&lab.name, stage.number())
+                let is_untested = !progress.has_record(&lab.name, stage.number())
                     && except != Some((&lab.name, stage.number()))
                     && has_no_todo(&yours, stage)
-                    && (is_untested || skeleton_has_todo(&reference, stage));
+                    && (previous_is_untested || skeleton_has_todo(&reference, stage));
+                previous_is_untested = is_untested;
                 if is_untested && assigned.contains(stage.number()) {
                     found.push(StageId {
                         lab: lab.name.clone(),
@@ -90,18 +91,18 @@ fn todo_prefix(stage: &Stage) -> String {
 /// Returns true if none of the stage's tasks is still a `todo!`. Returns false if all of its files
 /// are missing, as in a lab from a release without this stage.
 pub fn has_no_todo(package: &Path, stage: &Stage) -> bool {
-    let mut texts = texts(package, stage).peekable();
+    let mut texts = read_stage_files(package, stage).peekable();
     texts.peek().is_some() && texts.all(|text| !text.contains(&todo_prefix(stage)))
 }
 
 fn skeleton_has_todo(reference: &Path, stage: &Stage) -> bool {
-    texts(reference, stage)
+    read_stage_files(reference, stage)
         .filter_map(|text| skeleton::derive_file(&text).ok()?)
         .any(|skeleton| skeleton.contains(&todo_prefix(stage)))
 }
 
 /// Reads those of the stage's files that exist in `package`.
-fn texts(package: &Path, stage: &Stage) -> impl Iterator<Item = String> {
+fn read_stage_files(package: &Path, stage: &Stage) -> impl Iterator<Item = String> {
     stage
         .files
         .iter()

@@ -28,7 +28,7 @@ use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Input, Keys, QUIT};
 use crate::test_run::{self, Selection};
 use crate::untested::Untested;
 use crate::watch::{self, Change};
-use lab::error::Error;
+use lab::error::{Error, GOOD};
 use lab::style;
 use lab::waiting_page::OPENED;
 use lab_core::build::cargo::Built;
@@ -160,7 +160,7 @@ impl<'w> Window<'w> {
             self.hide_question();
             match event {
                 Event::Input(Input::Key(CTRL_C)) => return Err(Error::Interrupted),
-                Event::Input(Input::Key(QUIT | CTRL_D)) => return Ok(0),
+                Event::Input(Input::Key(QUIT | CTRL_D)) => return Ok(GOOD),
                 Event::Input(Input::Key(CTRL_Z)) => self.suspend(),
                 Event::Input(input) => self.on_input(scope, input)?,
                 Event::Changed(Change::Saved) => {
@@ -174,10 +174,10 @@ impl<'w> Window<'w> {
             }
             self.show_question();
             if style::is_stdout_closed() {
-                return Ok(0);
+                return Ok(GOOD);
             }
         }
-        Ok(0)
+        Ok(GOOD)
     }
 
     fn stop(&mut self) {
@@ -246,11 +246,7 @@ impl<'w> Window<'w> {
             ..
         } = *self;
         scope.spawn(move || {
-            let selection = Selection {
-                lab,
-                stages: vec![stage],
-                test: None,
-            };
+            let selection = Selection::stage(lab, stage);
             let settings = Settings::default();
             let result = match workbook.hunt {
                 Some(_) => hunt::judge(workbook, print_results, &cancel),
@@ -317,13 +313,13 @@ impl<'w> Window<'w> {
             b'\n' | b'\r' | b't' => self.test(scope),
             b'h' => self.offer_hint(),
             b'r' => {
-                self.replay(scope, false);
+                self.replay_as_text(scope);
                 Ok(())
             }
             b'p' => self.show_diagram(scope),
             b'i' => self.show_instructions(),
             b'b' => {
-                self.open_book(true);
+                self.on_book_key();
                 Ok(())
             }
             b'l' => list::print(self.workbook, &self.workbook.labs, Some(self.lab)),
@@ -392,7 +388,7 @@ impl<'w> Window<'w> {
         self.lab = lab;
         self.stage = stage;
         self.watched.set(self.workbook.lab_folder(&lab.name));
-        self.open_book(false);
+        self.open_book_once();
         self.test(scope)
     }
 }

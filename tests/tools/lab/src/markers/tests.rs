@@ -5,7 +5,7 @@ fn skeleton(text: &str) -> String {
 }
 
 #[test]
-fn an_item_goes_with_its_documentation_and_attributes() {
+fn an_item_is_omitted_with_its_docs_and_attributes() {
     let items = [
         "// lab: yours\n/// A.\n#[derive(Debug)]\nstruct A {\n    b: u8,\n}\n",
         "/// A.\n#[derive(\n    Debug,\n)]\n// lab: yours\nstruct A;\n",
@@ -22,7 +22,7 @@ fn an_item_goes_with_its_documentation_and_attributes() {
 }
 
 #[test]
-fn a_field_a_variant_an_arm_and_a_statement_go_alone() {
+fn omitting_a_field_variant_arm_or_statement_keeps_its_neighbors() {
     let parts = [
         "table: BTreeMap<u8, u8>,",
         "table: BTreeMap<\n        u8,\n        u8,\n    >,",
@@ -45,7 +45,7 @@ fn a_field_a_variant_an_arm_and_a_statement_go_alone() {
 }
 
 #[test]
-fn starter_code_takes_its_place_and_keeps_the_line_ends() {
+fn starter_code_replaces_its_marker_and_keeps_the_line_endings() {
     let reference = "\
 fn f() -> u8 {
     // lab: starter if a {
@@ -74,7 +74,7 @@ fn a_whole_file_can_be_the_learners() {
 }
 
 #[test]
-fn a_marker_in_a_string_is_text() {
+fn markers_in_strings_and_block_comments_are_ignored() {
     let text = "const A: &str = \"\n// lab: yours\n\";\n/*\n// lab: yours\n*/\n/// lab: a word\n\
                 fn a() {}\n";
     assert!(!any(text));

@@ -5,6 +5,13 @@ use crate::exercises;
 use lab::command_line::CommandLine;
 use lab::error::Error;
 
+/// The options of `real` that only a [`Cluster`] understands.
+const CLUSTER_OPTIONS: [&str; 4] = ["check", "port", "no-open", "own-raft"];
+
+const DEFAULT_LOAD_SECS: u64 = 30;
+/// A longer load could fill the cluster's history of operations.
+const MAX_LOAD_SECS: u64 = 240;
+
 /// The arguments of `real` for a lab that doesn't run as a [`Cluster`].
 pub struct Real {
     pub lab: String,
@@ -19,12 +26,12 @@ impl Real {
         let lab = require_lab(line, "lock")?;
 
         let is_forwarded = |(name, _): &&(&str, &str)| {
-            let is_for_cluster = ["check", "port", "no-open", "own-raft"].contains(name);
-            *name == "yes" || (lab == "capstone" && !is_for_cluster)
+            *name == "yes" || (lab == "capstone" && !CLUSTER_OPTIONS.contains(name))
         };
         let mut options = Vec::new();
         for (name, _) in line.command.options.iter().filter(is_forwarded) {
             match line.text(name) {
+                // These are flags, so they have no value to pass on.
                 Some(_) if matches!(*name, "solution" | "ours" | "yes") => {
                     options.push(format!("--{name}"));
                 }
@@ -50,7 +57,8 @@ pub struct Shop {
 
 impl Shop {
     pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        if line.flag("mine") == line.words.is_empty() {
+        let names_labs = !line.words.is_empty();
+        if line.flag("mine") != names_labs {
             return Err(Error::Usage(
                 "to use your own servers, pass --mine followed by their labs, as in \
                  `cargo lab shop --mine lock raft`"
@@ -86,15 +94,10 @@ impl Cluster {
         line.at_most(if is_shards { 1 } else { 2 })?;
 
         let check = line.flag("check");
-        let seconds = check
-            .then(|| line.text("seconds"))
-            .flatten()
-            .map_or(Ok(30), |text| text.parse());
-        // A longer load could fill the history.
-        let Ok(seconds @ 1..=240) = seconds else {
-            return Err(Error::Usage(
-                "--seconds needs a whole number from 1 to 240".into(),
-            ));
+        let seconds = if check {
+            parse_load_secs(line)?
+        } else {
+            DEFAULT_LOAD_SECS
         };
 
         Ok(Cluster {
@@ -107,5 +110,15 @@ impl Cluster {
             seed: line.number("seed"),
             page: BookOptions::parse(line)?,
         })
+    }
+}
+
+fn parse_load_secs(line: &CommandLine) -> Result<u64, Error> {
+    match line.text("seconds").map(|text| text.parse()) {
+        None => Ok(DEFAULT_LOAD_SECS),
+        Some(Ok(seconds @ 1..=MAX_LOAD_SECS)) => Ok(seconds),
+        Some(_) => Err(Error::Usage(format!(
+            "--seconds needs a whole number from 1 to {MAX_LOAD_SECS}"
+        ))),
     }
 }

@@ -1,7 +1,8 @@
 //! Handles one request from the explorer's page, by running the learner's code in a separate
 //! process with resource limits.
 
-use super::{program, saved, start};
+use super::program::{self, Build, CompilerOutput};
+use super::{saved, start};
 use lab::error::Error;
 use lab_core::exec::{capture, temporary};
 use lab_core::limits::Limits;
@@ -21,6 +22,8 @@ use std::time::Duration;
 /// The ignored test in the lab's `explore` target that serves a request.
 const TEST: &str = "by_hand";
 const MAX_REQUEST_BYTES: u64 = 1 << 20;
+/// The limit on both wall time and CPU time, unless the lab's own limits are lower.
+const MAX_RUN_SECS: u64 = 10;
 /// How much output from the compiler or the learner's code the page shows.
 const MAX_OUTPUT_BYTES: usize = 20_000;
 
@@ -46,22 +49,18 @@ struct Request {
 /// Reads a request from standard input, and returns the response. A problem with the learner's code
 /// is reported in the response, not as an error.
 pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
-    let mut text = String::new();
-    let request: Request = std::io::stdin()
-        .take(MAX_REQUEST_BYTES)
-        .read_to_string(&mut text)
-        .map_err(|error| error.to_string())
-        .and_then(|_| serde_json::from_str(&text).map_err(|error| error.to_string()))
-        .map_err(|reason| {
-            Error::Usage(format!(
-                "`explore --format json` is for the explorer's page, and expects a request \
-                 on standard input ({reason})"
-            ))
-        })?;
+    let request = read_request().map_err(|reason| {
+        Error::Usage(format!(
+            "`explore --format json` is for the explorer's page, and expects a request \
+             on standard input ({reason})"
+        ))
+    })?;
 
-    let program = match program::ensure_built(workbook, lab, true)? {
-        Ok(program) => program,
-        Err(output) => return Ok(json!({ "not_built": tail(&output) })),
+    let program = match program::ensure_built(workbook, lab, CompilerOutput::Hidden)? {
+        Build::Ready(program) => program,
+        Build::Failed { compiler_output } => {
+            return Ok(json!({ "not_built": tail(&compiler_output) }));
+        }
     };
     let trace = match &request.from {
         None => None,
@@ -82,6 +81,11 @@ pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
         response["saved"] = saved::save(workbook, lab, &response)?;
     }
     Ok(response)
+}
+
+fn read_request() -> Result<Request, Box<dyn std::error::Error>> {
+    let text = std::io::read_to_string(std::io::stdin().take(MAX_REQUEST_BYTES))?;
+    Ok(serde_json::from_str(&text)?)
 }
 
 /// Runs `program` on `request`, and returns its response along with what it printed. The request
@@ -107,8 +111,8 @@ fn run_scene(
 
     let lab_limits = lab.limits();
     let limits = Limits {
-        wall: lab_limits.wall.min(Duration::from_secs(10)),
-        cpu_seconds: lab_limits.cpu_seconds.min(10),
+        wall: lab_limits.wall.min(Duration::from_secs(MAX_RUN_SECS)),
+        cpu_seconds: lab_limits.cpu_seconds.min(MAX_RUN_SECS),
         ..lab_limits
     };
     let outcome = capture::run(program, &limits, &AtomicBool::new(false), |command| {

@@ -1,7 +1,7 @@
-//! Builds the program that plays a lab's scenes.
+//! Builds the program that plays a lab's *scenes*, the setups that a learner can explore.
 //!
-//! Running cargo takes longer than playing a path, so we cache the result in
-//! `.lab/explore/LAB.json`, and only rebuild when a source file changes.
+//! Running cargo takes longer than handling a click in the explorer, so we cache the result in
+//! `.lab/explore/LAB.json`, and reuse it until a source file changes.
 
 use super::TARGET;
 use lab::error::Error;
@@ -29,12 +29,27 @@ pub struct Program {
     pub left_out: BTreeMap<String, String>,
 }
 
-/// Returns an up-to-date program. The inner error has the compiler's messages.
+/// Whether a build prints the compiler's messages.
+#[derive(PartialEq)]
+pub enum CompilerOutput {
+    Shown,
+    Hidden,
+}
+
+pub enum Build {
+    Ready(Program),
+    /// The code doesn't compile.
+    Failed {
+        compiler_output: String,
+    },
+}
+
+/// Returns the cached program if it's up to date, and builds it otherwise.
 pub fn ensure_built(
     workbook: &Workbook,
     lab: &Lab,
-    quiet: bool,
-) -> Result<Result<Program, String>, Error> {
+    output: CompilerOutput,
+) -> Result<Build, Error> {
     let cache_dir = workbook.own_folder().join("explore");
     let cache_file = cache_dir.join(format!("{}.json", lab.name));
     let mut package = testing::package(workbook, lab, Side::Learner);
@@ -45,15 +60,17 @@ pub fn ensure_built(
         && cached.stamp == stamp
         && cached.file.is_file()
     {
-        return Ok(Ok(cached));
+        return Ok(Build::Ready(cached));
     }
 
-    package.quiet = quiet;
+    package.quiet = output == CompilerOutput::Hidden;
     // The build overwrites the cached program, even if we end up not caching the new one.
     let _ = fs::remove_file(&cache_file);
     let built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
     let Some(executable) = built.programs.get(TARGET) else {
-        return Ok(Err(built.output_with_hint()));
+        return Ok(Build::Failed {
+            compiler_output: built.output_with_hint(),
+        });
     };
     let left_out = lab
         .stages
@@ -71,12 +88,12 @@ pub fn ensure_built(
 
     // If a file was saved during the build, we don't know which version was compiled.
     if freshness::content_hash(&package.parts) != stamp {
-        return Ok(Ok(program));
+        return Ok(Build::Ready(program));
     }
     fs::create_dir_all(&cache_dir).map_err(Error::file("create", &cache_dir))?;
     // Without the cache, the next request only has to run cargo again.
     if let Ok(text) = serde_json::to_string(&program) {
         durable::replace(&cache_file, text.as_bytes())?;
     }
-    Ok(Ok(program))
+    Ok(Build::Ready(program))
 }

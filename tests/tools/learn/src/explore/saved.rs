@@ -3,7 +3,8 @@
 //! Paths are stored along with the seeds that failed. `cargo lab test` plays all of them, unless
 //! it's limited to one test or a few seeds. `cargo lab replay` shows one.
 
-use super::{TARGET, has_scenes, program};
+use super::program::{self, Build, CompilerOutput};
+use super::{TARGET, has_scenes};
 use crate::args;
 use crate::book;
 use crate::last_run;
@@ -109,8 +110,8 @@ impl Outcome {
             Verdict::Todo => Color::Yellow,
             _ => Color::Red,
         };
-        let word = paint(color, &format!("{:<7}", self.verdict.label()));
-        let mut text = format!("    {word} {TEST}\n");
+        let label = paint(color, &format!("{:<7}", self.verdict.label()));
+        let mut text = format!("    {label} {TEST}\n");
         for line in self.message.lines().chain(self.output.lines()) {
             text.push_str(&format!("            {line}\n"));
         }
@@ -122,7 +123,7 @@ impl Outcome {
 /// given file.
 fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<Outcome, Error> {
     workbook.require_lib(&lab.name)?;
-    let Ok(program) = program::ensure_built(workbook, lab, false)? else {
+    let Build::Ready(program) = program::ensure_built(workbook, lab, CompilerOutput::Shown)? else {
         return Ok(Outcome {
             verdict: Verdict::NotBuilt,
             message: format!("the target `{TARGET}` doesn't compile"),
@@ -145,6 +146,7 @@ fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<O
     })?;
 
     let (verdict, message) = match evidence.verdict() {
+        // A stage that doesn't compile was replaced by its skeleton, which stops at a `todo!`.
         (Verdict::Todo, _) if !program.left_out.is_empty() => {
             let errors: Vec<String> = program.left_out.into_values().collect();
             (Verdict::NotBuilt, errors.join("\n"))

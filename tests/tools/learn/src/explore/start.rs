@@ -24,19 +24,19 @@ pub fn fragment(
     if let Some(from) = &args.from {
         return Ok(format!("#from={}", percent_encode(from)));
     }
-    let Some(file) = &args.schedule else {
-        let tested = results::last_tested(workbook).filter(|(tested, _)| tested.name == lab.name);
-        let stage = stage.or(tested.map(|(_, stage)| stage));
-        let scene = stage.and_then(|stage| stage.scene.as_ref());
-        return Ok(scene.map_or(String::new(), |name| {
-            format!("#scene={}", percent_encode(name))
-        }));
-    };
+    if let Some(file) = &args.schedule {
+        let in_workbook = workbook.root.join(file);
+        let file = if file.is_file() { file } else { &in_workbook };
+        let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
+        return Ok(schedule_fragment(&text));
+    }
 
-    let in_workbook = workbook.root.join(file);
-    let file = if file.is_file() { file } else { &in_workbook };
-    let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
-    Ok(schedule_fragment(&text))
+    let tested = results::last_tested(workbook).filter(|(tested, _)| tested.name == lab.name);
+    let stage = stage.or(tested.map(|(_, stage)| stage));
+    Ok(match stage.and_then(|stage| stage.scene.as_ref()) {
+        Some(scene) => format!("#scene={}", percent_encode(scene)),
+        None => String::new(),
+    })
 }
 
 /// Converts a schedule, with one event per line, to a fragment such as `#scene=plain&step=tick`.
@@ -70,7 +70,7 @@ fn percent_encode(text: &str) -> String {
 /// error is a message for the page.
 pub fn trace(workbook: &Workbook, lab: &Lab, from: &str) -> Result<Result<PathBuf, String>, Error> {
     if from == "last" {
-        return last_failure(workbook, lab);
+        return rerun_last_failure(workbook, lab);
     }
 
     let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_/".contains(c);
@@ -84,7 +84,7 @@ pub fn trace(workbook: &Workbook, lab: &Lab, from: &str) -> Result<Result<PathBu
 }
 
 /// Reruns the test that failed last, to record its trace.
-fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String>, Error> {
+fn rerun_last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String>, Error> {
     let last = regressions::last_failure(workbook).filter(|last| last.lab == lab.name);
     let Some(last) = last else {
         return Ok(Err(format!(
@@ -108,8 +108,9 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
     let stage = workbook.stage(lab, &last.stage.to_string())?;
     let mut package = testing::package(workbook, lab, Side::Learner);
     package.quiet = true;
-    let never = AtomicBool::new(false);
-    let (_, built) = testing::run_stages(&package, lab, &[stage], &settings, &never, |_| ())?;
+    let never_cancel = AtomicBool::new(false);
+    let (_, built) =
+        testing::run_stages(&package, lab, &[stage], &settings, &never_cancel, |_| ())?;
 
     if built.program(&stage.target()).is_none() {
         let error = built.error_for(&stage.target());
@@ -134,7 +135,7 @@ mod tests {
     use super::{percent_encode, schedule_fragment};
 
     #[test]
-    fn a_step_is_one_value_of_an_address() {
+    fn spaces_and_punctuation_are_percent_encoded() {
         let step = "deliver 1>2 Vote { term: 1 } | cut 2";
         let text = percent_encode(step);
         assert_eq!(

@@ -20,6 +20,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+/// A change leaves the lab's other files in place.
+const REMOVE_OTHERS: bool = false;
+
 /// A set of pending replacements. Nothing is written until [`Change::apply`].
 pub struct Change<'p> {
     workbook: &'p Workbook,
@@ -145,27 +148,27 @@ impl<'p> Change<'p> {
             .iter()
             .map(|path| (path.clone(), self.encode(path)))
             .collect();
-        backup::replace(self.workbook, &self.part.lab.name, &files, false)?;
+        backup::replace(self.workbook, &self.part.lab.name, &files, REMOVE_OTHERS)?;
         if !self.may_break_build {
             return Ok(());
         }
 
         print_wrapped("checking that the lab compiles\n");
-        let Some(error) = self.compile_error().transpose() else {
+        let Some(error) = self.build_and_find_error().transpose() else {
             return Ok(());
         };
 
         // Find out whether the change is to blame. We also restore if the check itself failed.
         self.restore()?;
         let error = error?;
-        if self.compile_error()?.is_none() {
+        if self.build_and_find_error()?.is_none() {
             return Err(Error::Usage(format!(
                 "your lab wouldn't compile with this change, so your code has been restored. The \
                  compiler said:\n  {error}\n{advice}"
             )));
         }
 
-        learner_sources::write(&self.dir, &files, false)?;
+        learner_sources::write(&self.dir, &files, REMOVE_OTHERS)?;
         print_wrapped(&format!(
             "your lab didn't compile before this change, and it still doesn't:\n  {error}\n"
         ));
@@ -187,7 +190,7 @@ impl<'p> Change<'p> {
     fn restore(&self) -> Result<(), Error> {
         let mut old = self.originals.clone();
         old.retain(|path, _| self.changed.contains(path));
-        learner_sources::write(&self.dir, &old, false)?;
+        learner_sources::write(&self.dir, &old, REMOVE_OTHERS)?;
         for added in self.changed.iter().filter(|path| !old.contains_key(*path)) {
             let file = self.dir.join(added);
             fs::remove_file(&file).map_err(Error::file("remove", &file))?;
@@ -197,7 +200,7 @@ impl<'p> Change<'p> {
 
     /// Builds the lab, and returns the first error. If we replaced a whole file, its types may no
     /// longer match the tests, so the part's tests are built too.
-    fn compile_error(&self) -> Result<Option<String>, Error> {
+    fn build_and_find_error(&self) -> Result<Option<String>, Error> {
         if let Err(missing) = self.workbook.require_lib(&self.part.lab.name) {
             return Ok(Some(missing.to_string()));
         }
@@ -218,8 +221,10 @@ impl<'p> Change<'p> {
                 eprintln!("  still compiling after {seconds} s");
             }
         };
-        let never = AtomicBool::new(false);
-        let built = every_second(tick, || cargo::build_tests(&package, &targets, &never))?;
+        let never_cancel = AtomicBool::new(false);
+        let built = every_second(tick, || {
+            cargo::build_tests(&package, &targets, &never_cancel)
+        })?;
 
         let has_programs = targets.iter().all(|target| built.program(target).is_some());
         // A lab with independent stages can produce test programs despite an error.

@@ -68,16 +68,18 @@ fn all(sources: &Sources) -> Vec<Function> {
         // If the labels don't parse, we can still go by names.
         let tasks = skeleton::tasks(text).unwrap_or_default();
         for (path, start) in with_inner_functions(text) {
-            let Some(body) = next_body(text, start) else {
+            let Some((body_start, body_end)) = next_body(text, start) else {
                 continue;
             };
-            let labels = tasks.iter().filter(|task| task.body == body);
+            let labels = tasks
+                .iter()
+                .filter(|task| task.body == (body_start, body_end));
             functions.push(Function {
                 file: file.clone(),
                 path,
                 tasks: labels.map(|task| task.label.clone()).collect(),
                 start,
-                body: body.0..body.1,
+                body: body_start..body_end,
             });
         }
     }
@@ -98,8 +100,8 @@ fn with_inner_functions(text: &str) -> Vec<(String, usize)> {
     found
 }
 
-/// Finds the learner's version of `wanted`, a function in `ours`. The error tells them what to fix.
-pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Function, String> {
+/// Returns the functions in `yours` that are tied for being most like `wanted`.
+fn best_candidates(yours: &Sources, wanted: &Function, ours: &Sources) -> Vec<Function> {
     let mut others = all(ours);
     others.retain(|other| !other.has_same_location(wanted));
     let mut candidates = all(yours);
@@ -123,7 +125,12 @@ pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Functi
     };
     let best = candidates.iter().map(rank).max();
     candidates.retain(|candidate| Some(rank(candidate)) == best);
+    candidates
+}
 
+/// Finds the learner's version of `wanted`, a function in `ours`. The error tells them what to fix.
+pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Function, String> {
+    let mut candidates = best_candidates(yours, wanted, ours);
     let name = format!("`{}` (task {})", wanted.path, wanted.tasks.join(", "));
     let file = &candidates.first().unwrap_or(wanted).file;
     if yours
@@ -136,6 +143,7 @@ pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Functi
             slashed(file)
         ));
     }
+
     match candidates.len() {
         0 => Err(format!(
             "{name} is missing from your code. Put it back in {}",

@@ -42,6 +42,7 @@ pub(super) fn rerun(
             settings.trace = Some(path.to_path_buf());
             run_test(&package, settings)
         })?;
+        // Only the first run shows the compiler's output.
         package.quiet = true;
         if let Some(TraceFile { trace, .. }) = &mut trace {
             trace.replay = Some(replay_info(workbook, lab, stage, trace));
@@ -72,20 +73,29 @@ pub(super) fn rerun(
         settings.part = Some(file.trace.part);
         (result, trace) = run(&mut settings)?;
     }
+
+    // A baseline is only useful if it's a different run of the same part.
     baseline = baseline.filter(|old| {
         trace
             .as_ref()
             .is_some_and(|new| new.trace != old.trace && new.trace.part == old.trace.part)
     });
 
-    if let Some((number, original)) = args.without.zip(trace.as_ref()) {
+    if let Some(number) = args.without
+        && let Some(original) = &trace
+    {
         leave_out_fault(number, &original.trace, &mut settings)?;
         baseline = trace;
         (result, trace) = run(&mut settings)?;
     }
-    if let Some((step, original)) = args.from.zip(trace.as_ref()) {
+    if let Some(step) = args.from
+        && let Some(original) = &trace
+    {
         take_over(step, &args.choices, original, &mut settings)?;
-        baseline = baseline.filter(|_| args.without.is_some()).or(trace);
+        // With `--without` too, keep comparing with the run that had all of its faults.
+        if args.without.is_none() {
+            baseline = trace;
+        }
         (result, trace) = run(&mut settings)?;
     }
 
@@ -181,21 +191,27 @@ fn print(
         _ => style::put(&screen::single_test(result)),
     }
 
-    let success_message = match (args.without, head.as_ref().and_then(|head| head.seed)) {
-        (Some(number), _) => format!("  without fault {number}, the run passes\n"),
-        (_, Some(_)) => format!(
-            "  this run passes, but your change might only avoid the fault. Check with \
-             `cargo lab test {}`\n",
-            lab.name
-        ),
-        _ => "  the failure is gone: this run passes now\n".into(),
-    };
+    let has_seed = head.as_ref().is_some_and(|head| head.seed.is_some());
     match result.verdict {
-        Verdict::Passed => print_wrapped(&paint(Color::Green, &success_message)),
+        Verdict::Passed => {
+            print_wrapped(&paint(Color::Green, &success_message(lab, args, has_seed)))
+        }
         _ if head.is_none() => style::put(NO_TRACE),
         _ => {}
     }
     Ok(())
+}
+
+fn success_message(lab: &Lab, args: &args::Replay, has_seed: bool) -> String {
+    match args.without {
+        Some(number) => format!("  without fault {number}, the run passes\n"),
+        None if has_seed => format!(
+            "  this run passes, but your change might only avoid the fault. Check with \
+             `cargo lab test {}`\n",
+            lab.name
+        ),
+        None => "  the failure is gone: this run passes now\n".into(),
+    }
 }
 
 /// Makes `settings` repeat the run in `trace`, with only the `kept` faults.

@@ -39,7 +39,7 @@ const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
 
 /// Returns a warning about the steps that keep the shop from using the learner's servers, or an
 /// empty string. Show it before the long build.
-pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
+pub fn unpassed_steps_warning(workbook: &Workbook, progress: &Progress) -> String {
     let mut lines = String::new();
     for (name, _) in FUNCTIONS_BY_LAB {
         let steps: Vec<_> = (1..)
@@ -123,7 +123,7 @@ mod tests {
             .map(|(lab, stage)| format!("[[step]]\nlab = '{lab}'\nstage = {stage}\ntasks = []\n"));
         workbook.steps = short::parse(&steps.concat()).unwrap();
 
-        let text = unpassed_steps(&workbook, &Progress::default());
+        let text = unpassed_steps_warning(&workbook, &Progress::default());
         let commands = [
             "  steps 3, 4: `cargo lab test raft`",
             "  step 2: `cargo lab test lock 2`",
@@ -132,6 +132,6 @@ mod tests {
 
         // The shop has no server from the warm-up.
         workbook.steps.truncate(1);
-        assert_eq!(unpassed_steps(&workbook, &Progress::default()), "");
+        assert_eq!(unpassed_steps_warning(&workbook, &Progress::default()), "");
     }
 }

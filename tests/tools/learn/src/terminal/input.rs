@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn a_held_arrow_key_is_neither_text_nor_in_the_way_of_the_next_key() {
+    fn repeated_special_keys_are_ignored() {
         for special in ["\x1b[A", "\x1bOB", "\x1b[1;5C", "\x1b[5~", "\x1bn"] {
             let held = special.repeat(30);
             assert_eq!(interpret(&held, false), None, "{special:?}");
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn where_keys_need_enter_it_belongs_to_the_key_before_it() {
+    fn a_key_followed_by_enter_is_one_key_in_line_mode() {
         assert_eq!(interpret("r\r\n", true), Some(Input::Key(b'r')));
         assert_eq!(interpret("n\n", true), Some(Input::Key(b'n')));
         assert_eq!(interpret("\r\n", true), Some(Input::Key(b'\r')));

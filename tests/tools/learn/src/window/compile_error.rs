@@ -15,6 +15,9 @@ use lab_core::console::truncate;
 /// How many columns have to be visible, starting at the first `^`.
 const MIN_VISIBLE_COLUMNS: usize = 20;
 
+/// The characters that rustc draws below quoted code. Any other character starts a label.
+const MARK_CHARS: &str = " ^-+~_|/";
+
 /// Fits rustc's rendered `error` into `width` columns. Lines that are shifted or cut lose their
 /// colors.
 pub fn fit(error: &str, width: usize) -> String {
@@ -42,7 +45,7 @@ pub fn fit(error: &str, width: usize) -> String {
 /// Moves a line of code or marks `shift` columns to the left. A label after the marks goes on its
 /// own line.
 fn fit_quoted_line(gutter: &str, text: &str, shift: usize, width: usize) -> String {
-    let is_label = |c: char| is_marks_line(gutter) && !" ^-+~_|/".contains(c);
+    let is_label = |c: char| is_marks_line(gutter) && !MARK_CHARS.contains(c);
     let (quoted, label) = text.split_at(text.find(is_label).unwrap_or(text.len()));
     let shifted: String = quoted.chars().skip(shift).collect();
     let line = truncate(format!("{gutter}{shifted}").trim_end(), width);

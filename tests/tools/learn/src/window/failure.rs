@@ -15,6 +15,12 @@ const ROWS: usize = 24;
 
 /// Adds the failure's message, the evidence for it, and advice on how to see more.
 pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
+    add_verdict(layout, test);
+    add_evidence(layout, test);
+    add_advice(layout, lab, stage, test);
+}
+
+fn add_verdict(layout: &mut Layout, test: &TestResult) {
     let status = paint(Color::Red, test.label());
     layout.add_prose(Part::Top, &format!("  {status} {}\n", test.display_name()));
 
@@ -34,16 +40,21 @@ pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &
     {
         layout.add_prose(Part::Verdict, &format!("    at {location}\n"));
     }
+}
 
+fn add_evidence(layout: &mut Layout, test: &TestResult) {
     layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
     if let Some(explanation) = &test.explanation {
         layout.add_prose(Part::LookAt, &wrap::indented("  ", &explanation.look_at));
         layout.add_list(Part::Context, &wrap::indented("  ", &explanation.context));
     }
-    layout.add_prose(Part::Context, &costs::table(&test.costs, false));
+    let show_stars = false;
+    layout.add_prose(Part::Context, &costs::table(&test.costs, show_stars));
     layout.add_quoted(Part::Remarks, "    ", &screen::remarks(test));
     add_printed(layout, test);
+}
 
+fn add_advice(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
     let questions = lab.questions.get(&screen::invariant(test));
     for question in questions.into_iter().flatten() {
         layout.add_prose(Part::Questions, &format!("  ? {question}\n"));

@@ -46,8 +46,9 @@ impl Window<'_> {
         let stage_progress =
             standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
         let fails = |test: &Test| {
-            stage_progress.tests.get(&test.name) != Some(&true)
-                || stage_progress.red.contains(&test.name)
+            let has_ever_passed = stage_progress.tests.get(&test.name) == Some(&true);
+            let has_regressed = stage_progress.red.contains(&test.name);
+            !has_ever_passed || has_regressed
         };
         let sources = learner_sources::texts(&self.workbook.lab_folder(&self.lab.name));
         let Some(open) = first_open(self.stage, &sources, fails) else {
@@ -99,9 +100,7 @@ impl Window<'_> {
             Some(_) => terminal::height().saturating_sub(ROWS_AROUND_TASK),
             None => usize::MAX,
         };
-        if self.is_entry_stage()
-            || standing::short_course_step(self.workbook, self.lab, self.stage).is_some()
-        {
+        if self.is_entry_stage() || self.short_course_step().is_some() {
             style::put(&task.render_within(task_width(), rows));
         } else {
             print_wrapped(&format!("\n  {title}\n"));
@@ -155,7 +154,7 @@ impl Window<'_> {
     pub(super) fn next_steps(&self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         let Window { lab, stage, .. } = *self;
-        if standing::short_course_step(self.workbook, lab, stage).is_some() {
+        if self.short_course_step().is_some() {
             return Ok(format!("\n{}", self.after_step(&progress)));
         }
 
@@ -171,7 +170,7 @@ impl Window<'_> {
         }
         text += "\n";
 
-        text += &self.offers(&progress);
+        text += &self.unlocked_extras(&progress);
         if lab.lent.is_empty() {
             text += &overview::offer(self.workbook, &progress, lab, stage)?;
         }
@@ -212,7 +211,7 @@ impl Window<'_> {
 
     /// Returns the extras that a finished lab unlocks: its real system and its challenges. The
     /// challenges don't require postponed stages. After a challenge, returns its own suggestions.
-    fn offers(&self, progress: &Progress) -> String {
+    fn unlocked_extras(&self, progress: &Progress) -> String {
         let lab = self.lab;
         let name = &lab.name;
         if let Some(steps) = crate::after_challenge::next_steps(self.workbook, lab, self.stage) {
@@ -225,18 +224,8 @@ impl Window<'_> {
         }
 
         let mut text = String::new();
-        let is_finished = lab.stages.iter().all(is_done);
-        if is_finished {
-            let finished = format!("You've finished the lab \"{}\".", lab.title);
-            text += &format!("  {}\n", paint(Color::Green, &finished));
-        }
-        if is_finished && exercises::has_exercise(self.workbook, name) {
-            let system = &lab.real;
-            text += &format!("  real      Try your code with {system}: `cargo lab real {name}`\n");
-        }
-        if is_finished && name == exercises::SHARDS {
-            text +=
-                &format!("  real      Run your bank as nine processes: `cargo lab real {name}`\n");
+        if lab.stages.iter().all(is_done) {
+            text += &self.finished_lab_lines();
         }
 
         for other in &self.workbook.labs {
@@ -246,6 +235,22 @@ impl Window<'_> {
                     text += &format!("  challenge {}: {command}\n", stage.title);
                 }
             }
+        }
+        text
+    }
+
+    /// Returns the announcement that the lab is finished, and how to run it for real.
+    fn finished_lab_lines(&self) -> String {
+        let name = &self.lab.name;
+        let finished = format!("You've finished the lab \"{}\".", self.lab.title);
+        let mut text = format!("  {}\n", paint(Color::Green, &finished));
+        if exercises::has_exercise(self.workbook, name) {
+            let system = &self.lab.real;
+            text += &format!("  real      Try your code with {system}: `cargo lab real {name}`\n");
+        }
+        if name == exercises::SHARDS {
+            text +=
+                &format!("  real      Run your bank as nine processes: `cargo lab real {name}`\n");
         }
         text
     }

@@ -24,7 +24,7 @@ impl Window<'_> {
     pub(super) fn on_book_state(&mut self, state: State) -> Result<(), Error> {
         let changes_book_line = !matches!(state, State::Compiling);
         self.book = Some(state);
-        self.open_book(false);
+        self.open_book_once();
 
         if let Some(outcome) = self.outcome_on_screen.take_if(|_| changes_book_line) {
             // Redraw, because one more line would push the header off a full screen.
@@ -40,29 +40,35 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// Opens the stage's page or the waiting page in a browser. Unless the learner requested it,
-    /// this happens at most once. If they did, we also print the address, in case there's no
-    /// browser.
-    pub(super) fn open_book(&mut self, is_requested: bool) {
+    /// Handles the `b` key. We also print the address, in case there's no browser.
+    pub(super) fn on_book_key(&mut self) {
+        self.open_book();
+        self.show_book_line();
+    }
+
+    /// Opens the book without being asked, if that's allowed and it isn't open yet.
+    pub(super) fn open_book_once(&mut self) {
+        if self.may_open && !self.has_opened_book {
+            self.open_book();
+        }
+    }
+
+    /// Opens the stage's page or the waiting page in a browser.
+    fn open_book(&mut self) {
         let address = match &self.book {
             Some(State::Serving(address)) => Some(format!("{address}{}", self.page())),
             Some(State::Failed(_)) => None,
             _ => self.waiting_address().cloned(),
         };
-        if let Some(address) = address
-            && (is_requested || (self.may_open && !self.has_opened_book))
-        {
+        if let Some(address) = address {
             self.has_opened_book = browser::open(&address);
-        }
-        if is_requested {
-            self.show_book_line();
         }
     }
 
     fn show_book_line(&self) {
         // Erase the compiler's progress, which may be on this row.
         if style::interactive() {
-            style::put("\x1b[K");
+            style::put(terminal::ERASE_TO_END_OF_ROW);
         }
         print_wrapped(&format!("  book      {}\n", self.book_line()));
     }
@@ -95,6 +101,7 @@ impl Window<'_> {
                 format!("{address}{}{suffix}", self.page())
             }
             Some(State::Failed(reason)) => reason.clone(),
+            // On the short course, the waiting page doesn't show the chapter.
             _ if !self.workbook.steps.is_empty() => {
                 "building; for now, press i to read your task".into()
             }

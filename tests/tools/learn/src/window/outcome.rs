@@ -23,6 +23,9 @@ use std::slice;
 /// How many passing tests go above the to-dos, so that a long list can't hide the first success.
 const MAX_PASSED_ON_TOP: usize = 2;
 
+/// A longer remark is a chart, whose first line makes no sense alone.
+const MAX_LESSON_LINES: usize = 2;
+
 /// The result of building and testing the window's stage.
 pub(super) struct Outcome {
     pub(super) result: StageResult,
@@ -140,7 +143,7 @@ impl Window<'_> {
     }
 
     fn hints(&self, outcome: &Outcome) -> String {
-        common_mistakes::lines(self.workbook, self.lab, &[self.stage], &outcome.built)
+        common_mistakes::render_hints(self.workbook, self.lab, &[self.stage], &outcome.built)
     }
 
     /// Adds the open task's heading. A newcomer has no book yet, and gets the whole task if it
@@ -218,10 +221,9 @@ fn lessons(result: &StageResult) -> String {
         .filter(|test| test.verdict == Verdict::Passed)
         .map(screen::remarks)
         .collect();
-    // A longer remark is a chart, whose first line makes no sense alone.
     remarks
         .iter()
-        .filter(|remark| remark.lines().count() <= 2)
+        .filter(|remark| remark.lines().count() <= MAX_LESSON_LINES)
         .filter_map(|remark| remark.lines().next())
         .map(|line| format!("  ok  {line}\n"))
         .collect()

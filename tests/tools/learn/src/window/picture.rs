@@ -14,6 +14,16 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 impl<'w> Window<'w> {
+    /// Handles the `r` key.
+    pub(super) fn replay_as_text(&mut self, scope: Scope<'_, 'w>) {
+        if self.running.is_some() {
+            print_wrapped("  the tests are still running; press r when they're done\n");
+        } else {
+            let is_quiet = false;
+            self.start_replay(scope, is_quiet);
+        }
+    }
+
     /// Handles the `p` key. If the book isn't being served, the run is printed as text.
     pub(super) fn show_diagram(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         if self.running.is_some() {
@@ -22,8 +32,8 @@ impl<'w> Window<'w> {
             print_wrapped("  there's no diagram to show, because no simulated run has failed\n");
         } else {
             self.awaits_diagram = true;
-            let is_serving = matches!(self.book, Some(State::Serving(_)));
-            self.replay(scope, is_serving);
+            let is_quiet = matches!(self.book, Some(State::Serving(_)));
+            self.start_replay(scope, is_quiet);
         }
         Ok(())
     }
@@ -58,13 +68,9 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Replays the last failure in another thread, unless something else is running. A quiet replay
-    /// only updates the replay page.
-    pub(super) fn replay(&mut self, scope: Scope<'_, 'w>, is_quiet: bool) {
-        if self.running.is_some() {
-            return print_wrapped("  the tests are still running; press r when they're done\n");
-        }
-
+    /// Replays the last failure in another thread. Nothing else may be running. A quiet replay
+    /// updates the replay page without printing the run.
+    fn start_replay(&mut self, scope: Scope<'_, 'w>, is_quiet: bool) {
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));
         let sender = self.sender.clone();
@@ -91,6 +97,7 @@ impl<'w> Window<'w> {
         } else if self.awaits_diagram {
             self.open_diagram();
         }
+        // `open_diagram` leaves this set if the book isn't being served.
         if self.awaits_diagram {
             print_wrapped(&format!("\n  {}\n", self.text_fallback_notice()));
         }

@@ -75,12 +75,17 @@ impl<'w> Window<'w> {
             b'\x08' | b'\x7f' => drop(question.answer.pop()),
             _ => {}
         }
-        let is_enter = matches!(key, b'\n' | b'\r');
-        if !is_enter && !self.keys.as_ref().is_some_and(Keys::needs_enter) {
+        // A terminal that only sends whole lines has already had its Enter.
+        let is_submitted =
+            matches!(key, b'\n' | b'\r') || self.keys.as_ref().is_some_and(Keys::needs_enter);
+        if !is_submitted {
             self.question = Some(question);
             return Ok(());
         }
+        self.on_answer(scope, &question)
+    }
 
+    fn on_answer(&mut self, scope: Scope<'_, 'w>, question: &Question) -> Result<(), Error> {
         if !matches!(question.answer.to_lowercase().as_str(), "y" | "yes") {
             print_wrapped("  canceled\n");
             return Ok(());
@@ -105,15 +110,15 @@ impl<'w> Window<'w> {
             return self.show_hint(level);
         }
 
-        let cost = hint::cost(&progress, lab, stage, level)
+        let cost = hint::describe_cost(&progress, lab, stage, level)
             .unwrap_or_else(|| format!("Hint {level} is free"));
         self.ask(&format!("{cost}. Show it?"), Action::Hint { level });
         Ok(())
     }
 
     fn show_hint(&self, level: u8) -> Result<(), Error> {
-        let given = hint::give(self.workbook, self.lab, self.stage, level)?;
-        style::put(&given.render());
+        let shown = hint::reveal(self.workbook, self.lab, self.stage, level)?;
+        style::put(&shown.render());
         Ok(())
     }
 

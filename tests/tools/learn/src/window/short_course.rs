@@ -13,13 +13,18 @@ use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::notes;
 use lab_core::report::readable::print_wrapped;
-use lab_core::short;
+use lab_core::short::{self, Step};
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{Workbook, standing};
 
 impl<'w> Window<'w> {
+    /// Returns the current stage's step, if we're on the short course and it has one.
+    pub(super) fn short_course_step(&self) -> Option<&'w Step> {
+        standing::short_course_step(self.workbook, self.lab, self.stage).map(|(_number, step)| step)
+    }
+
     /// Returns the recommendation to take the short course once the first stage is done, and an
     /// empty string anywhere else.
     pub(super) fn short_offer(&self, progress: &Progress) -> Result<String, Error> {
@@ -91,8 +96,9 @@ impl<'w> Window<'w> {
 
     /// Appends the step's note on which provided and filled-in code `task` needs.
     pub(super) fn add_provided_code(&self, task: &mut Task) {
-        let step = standing::short_course_step(self.workbook, self.lab, self.stage);
-        if let Some(provided) = step.and_then(|(_, step)| step.given.get(&task.number)) {
+        if let Some(step) = self.short_course_step()
+            && let Some(provided) = step.given.get(&task.number)
+        {
             task.add(provided);
         }
     }
@@ -100,8 +106,7 @@ impl<'w> Window<'w> {
     /// Returns the instructions for a task's obvious version. They replace the chapter's text,
     /// which gives away the fix.
     pub(super) fn obvious_version(&self, number: &str) -> Option<Task> {
-        let (_, step) = standing::short_course_step(self.workbook, self.lab, self.stage)?;
-        let instructions = step.obvious.get(number)?;
+        let instructions = self.short_course_step()?.obvious.get(number)?;
         let text = format!(
             "### Task {number}: try the obvious version first\n{instructions}\n\n\
              Leave the doc comment for later, because it describes the finished version. Save, see \
@@ -113,29 +118,32 @@ impl<'w> Window<'w> {
     /// If a test fails, returns the last task before `open` that has an obvious version. The
     /// learner has to fix that one first.
     pub(super) fn task_to_fix(&self, open: &str) -> Option<&String> {
-        let (_, step) = standing::short_course_step(self.workbook, self.lab, self.stage)?;
+        if !self.has_failure {
+            return None;
+        }
+        let step = self.short_course_step()?;
         step.tasks
             .iter()
             .take_while(|task| *task != open)
             .filter(|task| step.obvious.contains_key(*task))
             .last()
-            .filter(|_| self.has_failure)
     }
 
     /// Explains why the step's obvious version fails `test`. Returns an empty string if this isn't
     /// a step, or if the step has no explanation for this test.
     pub(super) fn why_obvious_fails(&self, test: &TestResult) -> String {
-        standing::short_course_step(self.workbook, self.lab, self.stage)
-            .and_then(|(_, step)| step.why.get(&test.name))
+        self.short_course_step()
+            .and_then(|step| step.why.get(&test.name))
             .map(|reason| format!("  In the obvious version, {reason}\n"))
             .unwrap_or_default()
     }
 
     /// Returns suggestions for what to do after finishing a step.
     pub(super) fn after_step(&self, progress: &Progress) -> String {
-        let step = standing::short_course_step(self.workbook, self.lab, self.stage);
         let mut text = String::new();
-        if let Some(page) = step.and_then(|(_, step)| step.ending.as_ref()) {
+        if let Some(step) = self.short_course_step()
+            && let Some(page) = &step.ending
+        {
             let book = match &self.book {
                 Some(State::Serving(address)) => address,
                 _ => "the book's page ",
@@ -145,7 +153,7 @@ impl<'w> Window<'w> {
 
         match standing::following(self.workbook, progress, self.lab, self.stage) {
             Some((lab, stage)) => {
-                let earlier = texts::earlier_step(self.workbook, progress, stage);
+                let earlier = texts::earlier_step_reminder(self.workbook, progress, stage);
                 text + &self.next_line(lab, stage) + &earlier
             }
             None => text + &texts::course_finished(),
