@@ -233,7 +233,7 @@ impl Turn<'_, '_> {
 
             if let Response::Waiting(number, name, owner) = response {
                 if !replies.bytes.is_empty() {
-                    self.queue_replies(op, replies, false);
+                    self.queue_partial_replies(op, replies);
                 }
                 let waiting = WaitingBatch {
                     op,
@@ -252,12 +252,12 @@ impl Turn<'_, '_> {
             }
             if replies.bytes.len() > REPLY_FLUSH_BYTES {
                 replies.rest = Some(Box::new(batch));
-                return self.queue_replies(op, replies, true);
+                return self.queue_last_replies(op, replies);
             }
         }
 
         replies.session = batch.session;
-        self.queue_replies(op, replies, true);
+        self.queue_last_replies(op, replies);
     }
 
     /// Replies to a request that waited, and gives the rest of its batch back to the connection.
@@ -275,6 +275,6 @@ impl Turn<'_, '_> {
         } else {
             replies.session = batch.session;
         }
-        self.queue_replies(op, replies, true);
+        self.queue_last_replies(op, replies);
     }
 }

@@ -146,8 +146,8 @@ impl Decoder {
     /// complete. The next call's `input` has to start with the bytes that weren't consumed.
     pub fn advance(&mut self, input: &[u8]) -> Result<(usize, Option<Frame>), WireError> {
         let mut offset = 0;
-        while let Some((mut frame, used)) = self.next_item(&input[offset..])? {
-            offset += used;
+        while let Some(Item { mut frame, len }) = self.next_item(&input[offset..])? {
+            offset += len;
             // An item may complete its aggregate, which may in turn complete the enclosing one.
             while let Some(item) = frame.take() {
                 let Some(open) = self.open.last_mut() else {
@@ -164,7 +164,8 @@ impl Decoder {
         Ok((offset, None))
     }
 
-    fn next_item(&mut self, input: &[u8]) -> Result<Item, WireError> {
+    /// Decodes the item at the start of `input`, or returns `None` if it's incomplete.
+    fn next_item(&mut self, input: &[u8]) -> Result<Option<Item>, WireError> {
         let Some((line, used)) = self.next_line(input)? else {
             return Ok(None);
         };
@@ -181,13 +182,13 @@ impl Decoder {
             b'_' if text.is_empty() => Frame::Null,
             b'#' if text == b"t" || text == b"f" => Frame::Boolean(text == b"t"),
             b'$' | b'=' | b'!' => return decode_bulk(kind, text, input, used),
-            b'*' | b'%' | b'~' | b'>' => match self.open_aggregate(kind, text)? {
-                None => return Ok(Some((None, used))),
-                Some(frame) => frame,
-            },
+            b'*' | b'%' | b'~' | b'>' => {
+                let frame = self.open_aggregate(kind, text)?;
+                return Ok(Some(Item { frame, len: used }));
+            }
             other => return Err(unexpected("a type", other)),
         };
-        Ok(Some((Some(frame), used)))
+        Ok(Some(Item::value(frame, used)))
     }
 
     /// Handles an aggregate's header. Returns a frame if the aggregate is empty or null, and
@@ -259,9 +260,22 @@ impl Aggregate {
     }
 }
 
-/// A decoded item and its length in bytes, or `None` if more input is needed. The item has no frame
-/// if it's the header of an aggregate whose elements follow.
-type Item = Option<(Option<Frame>, usize)>;
+/// A complete value, or the header of an aggregate whose elements follow.
+struct Item {
+    /// `None` for a header.
+    frame: Option<Frame>,
+    /// The encoded length, in bytes.
+    len: usize,
+}
+
+impl Item {
+    fn value(frame: Frame, len: usize) -> Item {
+        Item {
+            frame: Some(frame),
+            len,
+        }
+    }
+}
 
 /// Decodes a length-prefixed string. `input` still starts with the header that `kind` and `length`
 /// came from.
@@ -270,13 +284,14 @@ fn decode_bulk(
     length: &[u8],
     input: &[u8],
     header_len: usize,
-) -> Result<Item, WireError> {
+) -> Result<Option<Item>, WireError> {
     let len = match integer(length) {
-        Some(-1) if kind == b'$' => return Ok(Some((Some(Frame::Null), header_len))),
+        Some(-1) if kind == b'$' => return Ok(Some(Item::value(Frame::Null, header_len))),
         Some(n @ 0..) if n as usize <= MAX_BULK => n as usize,
         _ => return Err(WireError::BadLength("bulk")),
     };
-    let Some(body) = input.get(header_len..header_len + len + 2) else {
+    let end = header_len + len + b"\r\n".len();
+    let Some(body) = input.get(header_len..end) else {
         return Ok(None);
     };
     if &body[len..] != b"\r\n" {
@@ -289,7 +304,7 @@ fn decode_bulk(
         b'=' => Frame::Verbatim(bytes),
         _ => Frame::Bulk(bytes),
     };
-    Ok(Some((Some(frame), header_len + len + 2)))
+    Ok(Some(Item::value(frame, end)))
 }
 
 fn unexpected(wanted: &'static str, got: u8) -> WireError {

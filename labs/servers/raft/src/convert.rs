@@ -355,10 +355,12 @@ pub fn txn(header: Option<pb::ResponseHeader>, done: TxnDone) -> pb::TxnResponse
 /// of messages. An event is never split, even if it's larger. All but the last part have `fragment`
 /// set.
 pub fn fragments(response: pb::WatchResponse, max_bytes: usize) -> Vec<pb::WatchResponse> {
+    const EVENT_OVERHEAD_BYTES: usize = 16;
+
     let mut parts: Vec<pb::WatchResponse> = Vec::new();
     let mut size = 0;
     for event in response.events {
-        let len = prost::Message::encoded_len(&event) + 16;
+        let len = prost::Message::encoded_len(&event) + EVENT_OVERHEAD_BYTES;
         let is_full = size + len > max_bytes;
         if is_full || parts.is_empty() {
             parts.push(pb::WatchResponse {

@@ -95,8 +95,9 @@ pub async fn restore(file: &Path, data: &Path, config: &NetConfig) -> Result<(),
 /// Verifies a backup, and returns the initial store for a cluster of `members`.
 fn decode_backup(bytes: &[u8], members: &[u32]) -> Result<Store, String> {
     const CHECKSUM_LEN: usize = 32;
+    const MIN_PAGE_LEN: usize = 512;
     // A backup consists of whole pages, followed by their SHA-256.
-    if bytes.len() % 512 != CHECKSUM_LEN {
+    if bytes.len() % MIN_PAGE_LEN != CHECKSUM_LEN {
         return Err("it does not end with a checksum".into());
     }
     let (body, checksum) = bytes.split_at(bytes.len() - CHECKSUM_LEN);

@@ -34,7 +34,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc, watch as signal};
 use tokio::time::timeout;
-use tonic::{Response, Status};
+use tonic::Status;
 
 /// A watch that requires a leader ends after this long without one. It's three of etcd's election
 /// timeouts.
@@ -150,7 +150,7 @@ async fn respond<T: prost::Message>(queue: &Responses<T>, response: T) -> bool {
 }
 
 /// Reports that the node's response doesn't match the request, which would be a bug.
-fn unexpected<T>() -> Result<Response<T>, Status> {
+fn unexpected<T>() -> Result<T, Status> {
     Err(EtcdError::Internal(
         "an answer of another kind: this is a fault of the server, please report it".into(),
     )

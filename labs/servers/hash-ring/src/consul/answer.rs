@@ -68,12 +68,8 @@ impl Instance {
     /// Returns Consul's `AggregatedStatus`, which is either `maintenance` or the name of
     /// [`Self::status`].
     pub fn aggregated(&self) -> String {
-        if self
-            .checks
-            .iter()
-            .map(|check| check.spec.kind)
-            .any(|kind| kind == CheckKind::Maintenance)
-        {
+        let is_maintenance = |check: &CheckState| check.spec.kind == CheckKind::Maintenance;
+        if self.checks.iter().any(is_maintenance) {
             "maintenance".into()
         } else {
             self.status().to_string()

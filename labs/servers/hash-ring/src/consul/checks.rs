@@ -288,25 +288,7 @@ impl Turn<'_, '_> {
         let is_active = self.node.checks.contains_key(&id);
         match reason {
             Some(reason) if !is_active => {
-                let scope = if instance_id.is_some() {
-                    "Service"
-                } else {
-                    "Node"
-                };
-                let spec = CheckSpec {
-                    id,
-                    name: format!("{scope} Maintenance Mode"),
-                    notes: reason.into(),
-                    kind: CheckKind::Maintenance,
-                    status: Status::Critical,
-                    deregister_after: None,
-                    success_before_passing: 0,
-                    failures_before_warning: 0,
-                    failures_before_critical: 0,
-                    longest_output: 0,
-                    interval: "",
-                };
-                self.add_check(&spec, instance_id);
+                self.add_check(&maintenance_check(id, instance_id, reason), instance_id);
             }
             None if is_active => {
                 self.remove_check(&id);
@@ -331,6 +313,28 @@ impl Turn<'_, '_> {
         }
         self.node.checks_index = self.node.catalog.last_index().0;
         self.wake(&Topic::Checks);
+    }
+}
+
+/// Returns the critical check that keeps an instance, or the node, in maintenance mode.
+fn maintenance_check(id: String, instance_id: Option<&str>, reason: &str) -> CheckSpec {
+    let scope = if instance_id.is_some() {
+        "Service"
+    } else {
+        "Node"
+    };
+    CheckSpec {
+        id,
+        name: format!("{scope} Maintenance Mode"),
+        notes: reason.into(),
+        kind: CheckKind::Maintenance,
+        status: Status::Critical,
+        deregister_after: None,
+        success_before_passing: 0,
+        failures_before_warning: 0,
+        failures_before_critical: 0,
+        longest_output: 0,
+        interval: "",
     }
 }
 

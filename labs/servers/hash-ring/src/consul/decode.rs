@@ -47,17 +47,17 @@ pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Requ
     // Only the last part of a path is a name, and it may contain slashes.
     let (route, suffix) = find_route(rest).ok_or_else(|| unknown_path(path))?;
     let id = decode_name(suffix)?;
-    match (method, route.method) {
-        ("OPTIONS", "GET") => return Ok(Request::Methods("OPTIONS,GET")),
-        ("OPTIONS", _) => return Ok(Request::Methods("OPTIONS,PUT")),
-        ("HEAD", "GET") => {}
-        (method, "GET") if method != "GET" => {
-            return Err(Refused::method(method, "OPTIONS,GET"));
-        }
-        (method, "PUT") if method != "PUT" => {
-            return Err(Refused::method(method, "OPTIONS,PUT"));
-        }
-        _ => {}
+    let is_get_route = route.method == "GET";
+    let allowed = if is_get_route {
+        "OPTIONS,GET"
+    } else {
+        "OPTIONS,PUT"
+    };
+    match method {
+        "OPTIONS" => return Ok(Request::Methods(allowed)),
+        "HEAD" if is_get_route => {}
+        _ if method == route.method => {}
+        _ => return Err(Refused::method(method, allowed)),
     }
 
     if !route.required_name.is_empty() && id.is_empty() {
@@ -173,10 +173,18 @@ const ROUTES: [Route; 35] = [
         })
     }),
     get("catalog/node/", "node name", |args| {
-        node_services(args, false)
+        Ok(Request::NodeServices {
+            node: args.id,
+            list: false,
+            blocking: args.query.blocking()?,
+        })
     }),
     get("catalog/node-services/", "node name", |args| {
-        node_services(args, true)
+        Ok(Request::NodeServices {
+            node: args.id,
+            list: true,
+            blocking: args.query.blocking()?,
+        })
     }),
     get("health/service/", "service name", |args| {
         Ok(Request::Health {
@@ -230,11 +238,11 @@ const ROUTES: [Route; 35] = [
 
 /// Returns the route that matches `path`, and the rest of the path.
 fn find_route(path: &str) -> Option<(&'static Route, &str)> {
-    let rest = |route: &Route| match path.strip_prefix(route.path)? {
-        rest if rest.is_empty() || route.path.ends_with('/') => Some(rest),
-        _ => None,
-    };
-    ROUTES.iter().find_map(|route| Some((route, rest(route)?)))
+    ROUTES.iter().find_map(|route| {
+        let rest = path.strip_prefix(route.path)?;
+        let takes_name = route.path.ends_with('/');
+        (takes_name || rest.is_empty()).then_some((route, rest))
+    })
 }
 
 fn unknown_path(path: &str) -> Refused {
@@ -305,32 +313,26 @@ fn check_update(args: &RouteArgs<'_>) -> Decoded {
     })
 }
 
-fn node_services(args: RouteArgs<'_>, list: bool) -> Decoded {
-    Ok(Request::NodeServices {
-        node: args.id,
-        list,
-        blocking: args.query.blocking()?,
-    })
-}
-
 fn kv(method: &str, key: String, query: &Query, body: &[u8]) -> Decoded {
     match method {
         "GET" | "HEAD" => kv_get(key, query),
         "PUT" => kv_put(key, query, body),
-        "DELETE" => {
-            let recurse = query.has("recurse");
-            let cas = query.number("cas")?;
-            if recurse && cas.is_some() {
-                return Err(Refused::bad("Conflicting flags: recurse and cas"));
-            }
-            if key.is_empty() && !recurse {
-                return Err(Refused::bad("Missing key name"));
-            }
-            Ok(Request::KvDelete { key, recurse, cas })
-        }
+        "DELETE" => kv_delete(key, query),
         "OPTIONS" => Ok(Request::Methods("OPTIONS,GET,PUT,DELETE")),
         other => Err(Refused::method(other, "OPTIONS,GET,PUT,DELETE")),
     }
+}
+
+fn kv_delete(key: String, query: &Query) -> Decoded {
+    let recurse = query.has("recurse");
+    let cas = query.number("cas")?;
+    if recurse && cas.is_some() {
+        return Err(Refused::bad("Conflicting flags: recurse and cas"));
+    }
+    if key.is_empty() && !recurse {
+        return Err(Refused::bad("Missing key name"));
+    }
+    Ok(Request::KvDelete { key, recurse, cas })
 }
 
 fn kv_get(key: String, query: &Query) -> Decoded {

@@ -5,6 +5,9 @@ use std::time::Duration;
 
 /// About a century. Anything longer is certainly a mistake, and could overflow.
 const MAX_NANOS: u128 = 100 * 366 * 24 * 3600 * 1_000_000_000;
+/// The limits on the digits before and after a decimal point.
+const MAX_WHOLE_DIGITS: usize = 22;
+const MAX_FRACTION_DIGITS: usize = 15;
 
 /// Parses a duration such as `1h30m`. `what` names the field in the error message.
 pub fn parse(what: &str, text: &str) -> Result<Duration, Refused> {
@@ -48,8 +51,8 @@ fn parse_nanos(text: &str) -> Option<u128> {
             Some(after) => after.split_at(count_digits(after)),
             None => ("", after),
         };
-        // Longer numbers are above the limit, or more precise than a nanosecond.
-        if whole.len() + fraction.len() == 0 || whole.len() > 22 || fraction.len() > 15 {
+        let has_digits = !whole.is_empty() || !fraction.is_empty();
+        if !has_digits || whole.len() > MAX_WHOLE_DIGITS || fraction.len() > MAX_FRACTION_DIGITS {
             return None;
         }
 

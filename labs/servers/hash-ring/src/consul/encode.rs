@@ -20,6 +20,7 @@ use std::collections::BTreeMap;
 pub const DATACENTER: &str = "dc1";
 /// The version of Consul that we imitate.
 const VERSION: &str = "1.12.9";
+const DEFAULT_HTTP_PORT: u16 = 8500;
 
 /// How this agent describes itself to clients.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -157,8 +158,10 @@ fn agent_health(
         (None, OfAgent::Service(name)) => (404, format!("ServiceName {name} Not Found")),
     };
 
+    if text {
+        return Encoded::new(status, "text/plain", reason.clone()).with_reason(reason);
+    }
     let body = match (of, found) {
-        _ if text => return Encoded::new(status, "text/plain", reason.clone()).with_reason(reason),
         (OfAgent::Service(_), found) => Json::list(found.iter().map(info), None),
         (OfAgent::Instance(_), [instance, ..]) => Json::Value(info(instance)),
         (OfAgent::Instance(_), []) => {
@@ -255,9 +258,8 @@ fn port(identity: &Identity) -> u16 {
     identity
         .listen
         .rsplit_once(':')
-        .map(|(_, port)| port.parse())
-        .and_then(Result::ok)
-        .unwrap_or(8500)
+        .and_then(|(_, port)| port.parse().ok())
+        .unwrap_or(DEFAULT_HTTP_PORT)
 }
 
 fn agent(identity: &Identity) -> Value {

@@ -93,6 +93,13 @@ impl Fields {
         self.take(key).is_some_and(|value| !is_blank(&value))
     }
 
+    /// Removes `keys`, so that [`Fields::finish`] doesn't reject them.
+    pub(super) fn ignore(&mut self, keys: &[&str]) {
+        for key in keys {
+            self.take(key);
+        }
+    }
+
     /// Fails if there's a key left, and names it in the error.
     pub fn finish(&self) -> Result<(), Refused> {
         match self.values.values().next() {

@@ -158,6 +158,13 @@ impl<'t, 'c> Turn<'t, 'c> {
         rest
     }
 
+    /// Runs one of the catalog's handlers, and finishes the queries that it answered.
+    fn run_catalog(&mut self, run: impl FnOnce(&mut Catalog, &mut Ctx<'_, Catalog>)) {
+        for answer in self.with_catalog(run) {
+            self.finish_query(answer);
+        }
+    }
+
     /// Sends the catalog a request that doesn't block, and returns the reply. Also finishes the
     /// queries that the request woke.
     pub fn call_catalog(&mut self, request: hash_ring::Request) -> Option<hash_ring::Reply> {
@@ -184,11 +191,7 @@ impl<'t, 'c> Turn<'t, 'c> {
             .insert(number, CatalogQuery { op, request });
         self.node.query_numbers.insert(op, number);
 
-        let answers =
-            self.with_catalog(|catalog, cx| catalog.on_op(cx, OpId::inner(number), query));
-        for answer in answers {
-            self.finish_query(answer);
-        }
+        self.run_catalog(|catalog, cx| catalog.on_op(cx, OpId::inner(number), query));
     }
 
     fn next_op_number(&mut self) -> u64 {
@@ -232,7 +235,7 @@ impl<'t, 'c> Turn<'t, 'c> {
         ))
     }
 
-    fn run(&mut self, op: OpId, request: Request) {
+    fn dispatch(&mut self, op: OpId, request: Request) {
         let result = match &request {
             Request::Register {
                 service,
@@ -262,7 +265,7 @@ impl<'t, 'c> Turn<'t, 'c> {
             Request::SessionDestroy(id) => self.session_destroy(id),
             Request::KvPut { .. } | Request::KvDelete { .. } => self.kv_write(&request),
             Request::Service { .. } | Request::Health { .. } | Request::HealthChecks { .. } => {
-                return self.health(op, request);
+                return self.query_instances(op, request);
             }
             _ => return self.reply_or_wait(op, request),
         };
@@ -307,10 +310,7 @@ impl Node for ConsulNode {
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         let mut turn = Turn::new(self, cx);
-        let answers = turn.with_catalog(|catalog, cx| catalog.on_message(cx, from, msg));
-        for answer in answers {
-            turn.finish_query(answer);
-        }
+        turn.run_catalog(|catalog, cx| catalog.on_message(cx, from, msg));
     }
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
@@ -318,10 +318,7 @@ impl Node for ConsulNode {
         match timer {
             Timer::Catalog(timer) => {
                 let old_index = turn.node.catalog.last_index();
-                let answers = turn.with_catalog(|catalog, cx| catalog.on_timer(cx, timer));
-                for answer in answers {
-                    turn.finish_query(answer);
-                }
+                turn.run_catalog(|catalog, cx| catalog.on_timer(cx, timer));
                 if turn.node.catalog.last_index() != old_index {
                     turn.sync_expired_checks();
                 }
@@ -332,7 +329,7 @@ impl Node for ConsulNode {
 
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Request) {
         let mut turn = Turn::new(self, cx);
-        turn.run(id, op);
+        turn.dispatch(id, op);
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
@@ -342,11 +339,7 @@ impl Node for ConsulNode {
         if let Some(number) = self.query_numbers.remove(&id) {
             self.catalog_queries.remove(&number);
             let mut turn = Turn::new(self, cx);
-            let answers =
-                turn.with_catalog(|catalog, cx| catalog.on_cancel(cx, OpId::inner(number)));
-            for answer in answers {
-                turn.finish_query(answer);
-            }
+            turn.run_catalog(|catalog, cx| catalog.on_cancel(cx, OpId::inner(number)));
         }
     }
 

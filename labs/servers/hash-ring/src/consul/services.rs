@@ -82,12 +82,12 @@ impl Turn<'_, '_> {
         for check in checks {
             self.add_check(check, Some(&id));
         }
-        let is_listed = |check: &String| checks.iter().any(|new| new.id == *check);
-        for old in old_checks
-            .iter()
-            .filter(|check| replace && !is_listed(check))
-        {
-            self.remove_check(old);
+        if replace {
+            for old in &old_checks {
+                if !checks.iter().any(|check| check.id == *old) {
+                    self.remove_check(old);
+                }
+            }
         }
 
         self.checks_changed(Some(&id));
@@ -111,13 +111,14 @@ impl Turn<'_, '_> {
             .map(|check| (&check.spec, check.status))
             .collect();
         let status = checks.iter().map(|check| check.status).max();
+        let (passing_weight, _) = registered.weights;
 
         let instance = hash_ring::Instance {
             id: member(id),
             service: service(&registered.name),
             host: registered.address.clone(),
             port: registered.port,
-            weight: registered.weights.0,
+            weight: passing_weight,
             tags: Vec::new(),
             // The catalog only needs to know whether the other fields changed, so a hash is enough.
             meta: BTreeMap::from([(
@@ -234,7 +235,7 @@ impl Turn<'_, '_> {
 
     /// Passes a query for a service's instances to the catalog, where it may block.
     /// [`Self::instances_reply`] builds the response.
-    pub fn health(&mut self, op: OpId, request: Request) {
+    pub fn query_instances(&mut self, op: OpId, request: Request) {
         let (name, passing, blocking) = match &request {
             Request::Health {
                 name,

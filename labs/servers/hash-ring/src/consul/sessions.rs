@@ -35,8 +35,8 @@ pub fn uuid(salt: u64, id: SessionId) -> String {
 
 /// Reverses [`uuid`]. Returns `None` if `text` is malformed or was made with another salt.
 pub fn parse_uuid(salt: u64, text: &str) -> Option<SessionId> {
-    // Skip the hash, `xxxxxxxx-xxxx-xxxx-`.
-    let (_, suffix) = text.split_at_checked(19)?;
+    const HASH_LEN: usize = "xxxxxxxx-xxxx-xxxx-".len();
+    let (_, suffix) = text.split_at_checked(HASH_LEN)?;
     let digits = suffix.replace('-', "");
     let id = SessionId(u64::from_str_radix(&digits, 16).ok()?);
     (uuid(salt, id) == text).then_some(id)

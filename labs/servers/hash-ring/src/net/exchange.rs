@@ -63,17 +63,15 @@ impl Handler {
             Err(err) => encode_error(err),
         };
 
-        let body = self
-            .unread
-            .admit(take(&mut encoded.body))
-            .unwrap_or_else(|| {
-                encoded = encode_error(Refused::new(
-                    503,
-                    "too many large responses are waiting for slow clients: try again later",
-                ));
-                take(&mut encoded.body).into()
-            });
-        to_response(encoded, body)
+        if let Some(body) = self.unread.admit(take(&mut encoded.body)) {
+            return to_response(encoded, body);
+        }
+        let mut overloaded = encode_error(Refused::new(
+            503,
+            "too many large responses are waiting for slow clients: try again later",
+        ));
+        let body = take(&mut overloaded.body).into();
+        to_response(overloaded, body)
     }
 
     /// Decodes `request` and waits for the node's reply, or for the server to shut down.

@@ -51,7 +51,12 @@ pub(super) async fn relay(
     let bytes = match ahead::read(body, proxy.config.answer_timeout, hold).await {
         ReadAhead::Complete(bytes) => bytes,
         ReadAhead::Streaming(body) => {
-            let attempt = Some((Rc::clone(proxy), connection, backend, in_flight));
+            let attempt = Some(Attempt {
+                proxy: Rc::clone(proxy),
+                connection,
+                backend,
+                in_flight,
+            });
             return Ok(Response::from_parts(
                 head,
                 Either::Right(StreamedResponse { body, attempt }),
@@ -72,19 +77,37 @@ pub(super) async fn relay(
 /// reports the outcome to the balancer.
 pub(super) struct StreamedResponse {
     body: Streaming,
-    /// What [`Self::finish`] needs. It's `None` once that has run.
-    attempt: Option<(Rc<Proxy>, Connection, Instance, InFlight)>,
+    /// `None` once the outcome has been reported.
+    attempt: Option<Attempt>,
+}
+
+/// What a request holds on to until its response has ended.
+struct Attempt {
+    proxy: Rc<Proxy>,
+    connection: Connection,
+    backend: Instance,
+    in_flight: InFlight,
 }
 
 impl StreamedResponse {
-    fn finish(&mut self, succeeded: bool) {
-        let Some((proxy, connection, backend, mut in_flight)) = self.attempt.take() else {
-            return;
-        };
-        if succeeded {
-            proxy.pool.put_idle(&backend, connection);
-            in_flight.report(Outcome::Answered);
-        } else {
+    fn report_success(&mut self) {
+        if let Some(mut attempt) = self.attempt.take() {
+            attempt
+                .proxy
+                .pool
+                .put_idle(&attempt.backend, attempt.connection);
+            attempt.in_flight.report(Outcome::Answered);
+        }
+    }
+
+    fn report_failure(&mut self) {
+        if let Some(Attempt {
+            proxy,
+            connection: _broken,
+            backend,
+            mut in_flight,
+        }) = self.attempt.take()
+        {
             // The client already has the head, so we can't retry. If the balancer offers another
             // attempt, dropping `in_flight` abandons it.
             proxy.pool.close_idle(&backend.id);
@@ -103,10 +126,10 @@ impl HttpBody for StreamedResponse {
     ) -> Poll<Option<Result<Frame<Bytes>, hyper::Error>>> {
         let frame = ready!(Pin::new(&mut self.body).poll_frame(cx));
         match &frame {
-            Some(Ok(_)) if self.body.is_end_stream() => self.finish(true),
+            Some(Ok(_)) if self.body.is_end_stream() => self.report_success(),
             Some(Ok(_)) => {}
-            Some(Err(_)) => self.finish(false),
-            None => self.finish(true),
+            Some(Err(_)) => self.report_failure(),
+            None => self.report_success(),
         }
         Poll::Ready(frame)
     }

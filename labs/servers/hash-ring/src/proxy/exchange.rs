@@ -228,7 +228,7 @@ async fn attempt(
             None => proxy.pool.connect(backend).await,
         };
         let Ok(mut connection) = connection else {
-            return Err(not_sent(outgoing, request));
+            return Err(keep_unsent_body(outgoing, request));
         };
 
         // A response can arrive before its request is fully sent, so a pooled connection may still
@@ -236,7 +236,7 @@ async fn attempt(
         let ready = timeout(proxy.config.connect_timeout, connection.ready()).await;
         if !matches!(ready, Ok(Ok(()))) {
             if is_new {
-                return Err(not_sent(outgoing, request));
+                return Err(keep_unsent_body(outgoing, request));
             }
             continue;
         }
@@ -256,7 +256,7 @@ async fn attempt(
             }
             Some(Err(mut err)) => match err.take_message() {
                 // If we get the request back, the connection closed before it was sent.
-                Some(unsent) if is_new => return Err(not_sent(outgoing, unsent)),
+                Some(unsent) if is_new => return Err(keep_unsent_body(outgoing, unsent)),
                 Some(unsent) => request = unsent,
                 None => {
                     // It isn't the backend's fault if the client didn't send its whole body.
@@ -264,13 +264,13 @@ async fn attempt(
                     return Err(if client_failed {
                         Outcome::Abandoned
                     } else {
-                        failed(proxy, backend)
+                        handle_backend_failure(proxy, backend)
                     });
                 }
             },
             // It's the client that stalled. The backend has taken everything so far.
             None if outgoing.progress.waits_for_client() => return Err(Outcome::Abandoned),
-            None => return Err(failed(proxy, backend)),
+            None => return Err(handle_backend_failure(proxy, backend)),
         }
     }
 }
@@ -288,7 +288,7 @@ fn host_header(backend: &Instance) -> Option<HeaderValue> {
 }
 
 /// Puts an unsent request's streamed body back for the next attempt.
-fn not_sent(outgoing: &mut Outgoing, request: Request<RequestBody>) -> Outcome {
+fn keep_unsent_body(outgoing: &mut Outgoing, request: Request<RequestBody>) -> Outcome {
     if outgoing.buffered.is_none() {
         outgoing.body = Some(request.into_body());
     }
@@ -297,7 +297,7 @@ fn not_sent(outgoing: &mut Outgoing, request: Request<RequestBody>) -> Outcome {
 
 /// Handles a failure after the backend may have received the request. If it crashed, all its pooled
 /// connections would fail too, so we close them instead of trying each one.
-fn failed(proxy: &Proxy, backend: &Instance) -> Outcome {
+fn handle_backend_failure(proxy: &Proxy, backend: &Instance) -> Outcome {
     proxy.pool.close_idle(&backend.id);
     Outcome::Failed
 }

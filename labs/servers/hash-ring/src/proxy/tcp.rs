@@ -13,7 +13,8 @@ use tokio::net::TcpStream;
 /// connecting fails, because after that the backend may have acted on the client's bytes.
 pub(super) async fn tunnel(proxy: Rc<Proxy>, mut client: TcpStream, peer: SocketAddr) {
     let key = hash_key(peer.ip().to_string().as_bytes());
-    let (mut in_flight, mut routed) = InFlight::begin(&proxy, key, false);
+    let idempotent = false;
+    let (mut in_flight, mut routed) = InFlight::begin(&proxy, key, idempotent);
     while let Some(Routed::Try { backend, .. }) = routed {
         let Ok(mut stream) = proxy.pool.open(&backend).await else {
             routed = in_flight.report(Outcome::NotSent);

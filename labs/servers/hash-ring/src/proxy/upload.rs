@@ -31,15 +31,17 @@ impl Progress {
         })))
     }
 
-    fn record(&self, waits_for_client: bool) {
-        let last_progress = if waits_for_client {
-            self.0.get().last_progress
-        } else {
-            Instant::now()
-        };
+    fn record_progress(&self) {
         self.0.set(State {
-            last_progress,
-            waits_for_client,
+            last_progress: Instant::now(),
+            waits_for_client: false,
+        });
+    }
+
+    fn record_wait_for_client(&self) {
+        self.0.set(State {
+            waits_for_client: true,
+            ..self.0.get()
         });
     }
 
@@ -54,7 +56,7 @@ impl Progress {
         stall_timeout: Duration,
         work: impl Future<Output = T>,
     ) -> Option<T> {
-        self.record(false);
+        self.record_progress();
         let mut work = pin!(work);
         loop {
             let last_progress = self.0.get().last_progress;
@@ -89,7 +91,11 @@ impl<B: Body + Unpin> Body for Upload<B> {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<B::Data>, B::Error>>> {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
-        self.progress.record(frame.is_pending());
+        if frame.is_pending() {
+            self.progress.record_wait_for_client();
+        } else {
+            self.progress.record_progress();
+        }
         frame
     }
 

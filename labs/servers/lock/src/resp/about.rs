@@ -23,10 +23,10 @@ pub(super) fn commands(cmd: Command<'_>) -> Response {
 /// Returns the first six of the ten fields that Redis has for a command: its name, arity and flags,
 /// the positions of its first and last key, and the step between its keys.
 fn describe(spec: &Spec) -> Frame {
-    let (first, last) = match spec.keys {
-        Keys::No => (0, 0),
-        Keys::First => (1, 1),
-        Keys::All => (1, -1),
+    let (first, last, step) = match spec.keys {
+        Keys::No => (0, 0, 0),
+        Keys::First => (1, 1, 1),
+        Keys::All => (1, -1, 1),
     };
     let flags = spec.flags.split_whitespace().map(Frame::simple).collect();
     Frame::Array(vec![
@@ -35,7 +35,7 @@ fn describe(spec: &Spec) -> Frame {
         Frame::Set(flags),
         Frame::Integer(first),
         Frame::Integer(last),
-        Frame::Integer(first),
+        Frame::Integer(step),
     ])
 }
 

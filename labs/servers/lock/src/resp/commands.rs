@@ -3,6 +3,7 @@
 
 use super::reply::Response;
 use super::session::Client;
+use super::strings::{MILLIS, SECONDS};
 use super::turn::Turn;
 use super::{about, connection, locks, scripts, strings, transactions};
 use crate::wire::{Command, Frame};
@@ -72,7 +73,7 @@ pub(crate) static COMMANDS: &[Spec] = table! {
     "evalsha"      -3 SCRIPTS               No    |t, s, c| scripts::evalsha(t, s, c);
     "exec"          1 CONNECTION            No    |t, s, _| transactions::exec(t, s);
     "exists"       -2 "readonly fast"       All   |t, _, c| strings::exists(t, c);
-    "expire"       -3 "write fast"          First |t, _, c| strings::expire(t, c, 1000);
+    "expire"       -3 "write fast"          First |t, _, c| strings::expire(t, c, SECONDS);
     "flushall"     -1 "write"               No    |t, _, c| strings::flush(t, c);
     "flushdb"      -1 "write"               No    |t, _, c| strings::flush(t, c);
     "get"           2 "readonly fast"       First |t, _, c| strings::get(t, c);
@@ -86,20 +87,20 @@ pub(crate) static COMMANDS: &[Spec] = table! {
     "lock.renew"    5 "write fast"          First |t, _, c| locks::renew(t, c);
     "multi"         1 CONNECTION            No    |_, s, _| transactions::multi(s);
     "persist"       2 "write fast"          First |t, _, c| strings::persist(t, c);
-    "pexpire"      -3 "write fast"          First |t, _, c| strings::expire(t, c, 1);
+    "pexpire"      -3 "write fast"          First |t, _, c| strings::expire(t, c, MILLIS);
     "ping"         -1 "fast"                No    |_, _, c| connection::ping(c);
-    "psetex"        4 "write denyoom"       First |t, _, c| strings::setex(t, c, 1);
-    "pttl"          2 "readonly fast"       First |t, _, c| strings::ttl(t, c, 1);
+    "psetex"        4 "write denyoom"       First |t, _, c| strings::setex(t, c, MILLIS);
+    "pttl"          2 "readonly fast"       First |t, _, c| strings::ttl(t, c, MILLIS);
     "quit"         -1 CONNECTION            No    |_, s, _| connection::quit(s);
     "reset"         1 CONNECTION            No    |_, s, _| connection::reset(s);
     "script"       -2 ""                    No    (SCRIPT) |_, _, c| unknown_subcommand(c);
     "select"        2 "loading stale fast"  No    |_, _, c| connection::select(c);
     "set"          -3 "write denyoom"       First |t, _, c| strings::set(t, c);
-    "setex"         4 "write denyoom"       First |t, _, c| strings::setex(t, c, 1000);
+    "setex"         4 "write denyoom"       First |t, _, c| strings::setex(t, c, SECONDS);
     "setnx"         3 "write denyoom fast"  First |t, _, c| strings::setnx(t, c);
     "strlen"        2 "readonly fast"       First |t, _, c| strings::strlen(t, c);
     "time"          1 "loading stale fast"  No    |t, _, _| about::time(t);
-    "ttl"           2 "readonly fast"       First |t, _, c| strings::ttl(t, c, 1000);
+    "ttl"           2 "readonly fast"       First |t, _, c| strings::ttl(t, c, SECONDS);
     "type"          2 "readonly fast"       First |t, _, c| strings::kind(t, c);
     "unlink"       -2 "write fast"          All   |t, _, c| strings::del(t, c);
     "unwatch"       1 CONNECTION            No    |_, s, _| transactions::unwatch(s);

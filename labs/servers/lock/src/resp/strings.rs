@@ -11,10 +11,14 @@ use crate::wire::{Command, Frame, integer};
 use dist_lock::LEASE_BYTES;
 use dist_lock::{Name, Owner};
 use dist_lock::{Reply, Request, TimeLeft, When};
+use std::ops::RangeBounds;
 use std::time::Duration;
 
 /// The longest TTL, which keeps times in microseconds within 64 bits.
 const MAX_MILLIS: i64 = i64::MAX / 2000;
+// The two values of `unit_millis`.
+pub(super) const SECONDS: i64 = 1000;
+pub(super) const MILLIS: i64 = 1;
 
 fn lookup(turn: &mut Turn<'_, '_>, name: &Name) -> Option<Owner> {
     match turn.request(Request::Get { name: name.clone() }) {
@@ -147,23 +151,24 @@ fn parse_set_options(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Result<SetOptions
     }
 
     if let Some((unit, text)) = expiry {
-        options.ttl = Some(parse_ttl(turn, &unit, text)?);
+        options.ttl = Some(parse_set_expiry(turn, cmd, &unit, text)?);
     }
     Ok(options)
 }
 
 /// Converts the argument of `EX`, `PX`, `EXAT` or `PXAT` to a duration from now.
-fn parse_ttl(turn: &Turn<'_, '_>, unit: &[u8], text: &[u8]) -> Result<Duration, Response> {
-    let n = integer(text).ok_or_else(not_an_integer)?;
-    let invalid = || Response::error("ERR invalid expire time in 'set' command");
-    let millis = if unit.starts_with(b"EX") {
-        n.checked_mul(1000)
+fn parse_set_expiry(
+    turn: &Turn<'_, '_>,
+    cmd: Command<'_>,
+    unit: &[u8],
+    text: &[u8],
+) -> Result<Duration, Response> {
+    let unit_millis = if unit.starts_with(b"EX") {
+        SECONDS
     } else {
-        Some(n)
+        MILLIS
     };
-    let millis = millis
-        .filter(|millis| *millis > 0 && *millis <= MAX_MILLIS)
-        .ok_or_else(invalid)?;
+    let millis = parse_millis(cmd, text, unit_millis, 1..=MAX_MILLIS)?;
 
     if unit.ends_with(b"AT") {
         // A time in the past makes the value expire immediately.
@@ -171,6 +176,25 @@ fn parse_ttl(turn: &Turn<'_, '_>, unit: &[u8], text: &[u8]) -> Result<Duration, 
         return Ok(Duration::from_millis(left.max(0) as u64));
     }
     Ok(Duration::from_millis(millis as u64))
+}
+
+/// Converts `text`, a time argument of `cmd`, to milliseconds, which have to be in `allowed`.
+fn parse_millis(
+    cmd: Command<'_>,
+    text: &[u8],
+    unit_millis: i64,
+    allowed: impl RangeBounds<i64>,
+) -> Result<i64, Response> {
+    let count = integer(text).ok_or_else(not_an_integer)?;
+    match count.checked_mul(unit_millis) {
+        Some(millis) if allowed.contains(&millis) => Ok(millis),
+        _ => {
+            let command = quote(cmd.arg(0)).to_ascii_lowercase();
+            Err(Response::error(format!(
+                "ERR invalid expire time in '{command}' command"
+            )))
+        }
+    }
 }
 
 pub(crate) fn setnx(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
@@ -184,15 +208,9 @@ pub(crate) fn setnx(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
 
 /// `SETEX key seconds value`, `PSETEX key millis value`
 pub(crate) fn setex(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64) -> Response {
-    let Some(n) = integer(cmd.arg(2)) else {
-        return not_an_integer();
-    };
-    let Some(millis) = n
-        .checked_mul(unit_millis)
-        .filter(|millis| *millis > 0 && *millis <= MAX_MILLIS)
-    else {
-        let command = quote(cmd.arg(0)).to_ascii_lowercase();
-        return Response::error(format!("ERR invalid expire time in '{command}' command"));
+    let millis = match parse_millis(cmd, cmd.arg(2), unit_millis, 1..=MAX_MILLIS) {
+        Ok(millis) => millis,
+        Err(response) => return response,
     };
 
     let name = Name::new(cmd.arg(1));
@@ -278,23 +296,17 @@ pub(crate) fn expire(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64
         return Response::error("ERR GT and LT options at the same time are not compatible");
     }
 
-    let Some(n) = integer(cmd.arg(2)) else {
-        return not_an_integer();
-    };
-    let Some(millis) = n
-        .checked_mul(unit_millis)
-        .filter(|millis| *millis <= MAX_MILLIS)
-    else {
-        let command = quote(cmd.arg(0)).to_ascii_lowercase();
-        return Response::error(format!("ERR invalid expire time in '{command}' command"));
+    let millis = match parse_millis(cmd, cmd.arg(2), unit_millis, ..=MAX_MILLIS) {
+        Ok(millis) => millis,
+        Err(response) => return response,
     };
 
     let name = Name::new(cmd.arg(1));
     let ttl = Duration::from_millis(millis.max(0) as u64);
     let allowed = match time_left(turn, &name) {
-        TimeLeft::Left(left) => {
-            !(has(b"NX") || has(b"GT") && ttl <= left || has(b"LT") && ttl >= left)
-        }
+        TimeLeft::Left(left) if has(b"GT") => ttl > left,
+        TimeLeft::Left(left) if has(b"LT") => ttl < left,
+        TimeLeft::Left(_) => !has(b"NX"),
         // A key without an expiry counts as having an infinite TTL.
         _ => !has(b"XX") && !has(b"GT"),
     };

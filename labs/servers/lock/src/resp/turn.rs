@@ -18,9 +18,14 @@ pub(crate) struct Turn<'t, 'c> {
     touched: BTreeMap<Name, bool>,
     /// The replies to requests that were waiting from earlier steps, with their request numbers.
     woken: VecDeque<(u64, Reply)>,
-    /// The replies to send after the journal's sync, and whether each is the last for its
-    /// operation.
-    replies: Vec<(OpId, Replies, bool)>,
+    /// The replies to send after the journal's sync.
+    replies: Vec<QueuedReplies>,
+}
+
+struct QueuedReplies {
+    op: OpId,
+    replies: Replies,
+    is_last: bool,
 }
 
 impl<'t, 'c> Turn<'t, 'c> {
@@ -67,12 +72,12 @@ impl<'t, 'c> Turn<'t, 'c> {
         let mut before = None;
         if is_write(&request) {
             let name = request.name();
-            before = self
-                .server
-                .journal
-                .is_enabled()
-                .then(|| (name.clone(), self.lease(name)));
-            watched = (!self.server.changes.is_empty()).then(|| name.clone());
+            if self.server.journal.is_enabled() {
+                before = Some((name.clone(), self.lease(name)));
+            }
+            if !self.server.changes.is_empty() {
+                watched = Some(name.clone());
+            }
         }
 
         let number = self.server.next_request;
@@ -128,8 +133,22 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.woken.push_back((number, reply));
     }
 
-    pub fn queue_replies(&mut self, op: OpId, replies: Replies, is_last: bool) {
-        self.replies.push((op, replies, is_last));
+    /// Queues replies for an operation that will have more.
+    pub fn queue_partial_replies(&mut self, op: OpId, replies: Replies) {
+        self.replies.push(QueuedReplies {
+            op,
+            replies,
+            is_last: false,
+        });
+    }
+
+    /// Queues the replies that end an operation.
+    pub fn queue_last_replies(&mut self, op: OpId, replies: Replies) {
+        self.replies.push(QueuedReplies {
+            op,
+            replies,
+            is_last: true,
+        });
     }
 
     /// Ends the step: resumes the batches that it woke, journals its changes, and only then sends
@@ -144,7 +163,12 @@ impl<'t, 'c> Turn<'t, 'c> {
             self.server.produced += journal.write(self.cx, lock, self.touched.keys());
         }
 
-        for (op, replies, is_last) in self.replies {
+        for QueuedReplies {
+            op,
+            replies,
+            is_last,
+        } in self.replies
+        {
             self.server.produced += replies.bytes.len() as u64;
             if is_last {
                 self.cx.ret(op, replies);

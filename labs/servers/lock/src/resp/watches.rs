@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 
 /// The memory limit for all the names in [`Changes`].
 const MAX_BYTES: usize = 8 << 20;
+/// Roughly what it costs to track a name, on top of its bytes.
+const NAME_OVERHEAD_BYTES: usize = 64;
 
 /// A name that a client watches.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -54,7 +56,7 @@ impl Changes {
     /// Starts tracking `name`, and returns the current version.
     fn watch(&mut self, name: &Name) -> u64 {
         if !self.changed_at.contains_key(name) {
-            let bytes = name.as_bytes().len() + 64;
+            let bytes = name.as_bytes().len() + NAME_OVERHEAD_BYTES;
             if self.bytes + bytes > MAX_BYTES {
                 // We'll miss changes to the forgotten names. The new version keeps an old watch
                 // from passing if its name is added again later.

@@ -12,6 +12,8 @@ const MAX_DEPTH: usize = 16;
 /// The limit on a script's reply, counting its strings plus an overhead for each element.
 const MAX_REPLY_BYTES: usize = 1 << 20;
 const ELEMENT_OVERHEAD_BYTES: usize = 16;
+/// The number of significant digits that's enough to represent any `f64`.
+const F64_DIGITS: usize = 17;
 
 /// Builds a command from the arguments of `redis.call`.
 pub(super) fn command(args: &[Value]) -> Result<Pipeline, Frame> {
@@ -30,7 +32,7 @@ pub(super) fn command(args: &[Value]) -> Result<Pipeline, Frame> {
         bytes.push(match arg {
             Value::String(text) => text.as_bytes().to_vec(),
             Value::Integer(n) => n.to_string().into_bytes(),
-            Value::Number(n) => format_g(*n, 17).into_bytes(),
+            Value::Number(n) => format_g(*n, F64_DIGITS).into_bytes(),
             _ => return Err(type_error()),
         });
     }
@@ -145,7 +147,7 @@ impl ReplyBuilder {
             return Frame::Simple(status);
         }
         match field("double") {
-            Value::Number(n) => return Frame::Double(format_g(n, 17).into_bytes()),
+            Value::Number(n) => return Frame::Double(format_g(n, F64_DIGITS).into_bytes()),
             Value::Integer(n) => return Frame::Double(n.to_string().into_bytes()),
             _ => {}
         }

@@ -10,6 +10,10 @@ use std::fmt;
 
 /// `redis.log` cuts a message off after this many bytes.
 const MAX_LOG_LINE_BYTES: usize = 64 << 10;
+// Three of the four levels of `redis.log`.
+const LOG_DEBUG: f64 = 0.0;
+const LOG_NOTICE: f64 = 2.0;
+const LOG_WARNING: f64 = 3.0;
 
 /// A Redis error, such as that of a failed command, while it propagates through a script.
 #[derive(Debug)]
@@ -39,32 +43,33 @@ pub(super) fn functions(lua: &Lua) -> mlua::Result<Table> {
     host.set("sha1hex", lua.create_function(sha1hex)?)?;
     host.set("log", lua.create_function(log)?)?;
     host.set("cause", lua.create_function(cause)?)?;
-
-    // Finds the script's current line, in its innermost stack frame.
-    let line = |lua: &Lua, ()| {
-        Ok((0..)
-            .map_while(|level| script_line(lua, level))
-            .flatten()
-            .next())
-    };
-    host.set("line", lua.create_function(line)?)?;
+    host.set("line", lua.create_function(current_line)?)?;
     host.set("library", lua.create_function(library)?)?;
-
-    // Like Lua's `loadstring`, returns either a function, or `nil` and a message.
-    let compile = |lua: &Lua, (source, name, globals): (LuaString, LuaString, Table)| {
-        let source = source.as_bytes();
-        let chunk = lua
-            .load(&source[..])
-            .set_mode(ChunkMode::Text)
-            .set_name(name.to_string_lossy())
-            .set_environment(globals);
-        Ok(match chunk.into_function() {
-            Ok(function) => (Some(function), None),
-            Err(err) => (None, Some(first_line(&err))),
-        })
-    };
     host.set("compile", lua.create_function(compile)?)?;
     Ok(host)
+}
+
+/// Returns the script's current line, in its innermost stack frame.
+fn current_line(lua: &Lua, (): ()) -> mlua::Result<Option<usize>> {
+    let frames = (0..).map_while(|level| script_line(lua, level));
+    Ok(frames.flatten().next())
+}
+
+/// Returns either a function, or `nil` and a message, like Lua's `loadstring`.
+fn compile(
+    lua: &Lua,
+    (source, name, globals): (LuaString, LuaString, Table),
+) -> mlua::Result<(Option<Function>, Option<String>)> {
+    let source = source.as_bytes();
+    let chunk = lua
+        .load(&source[..])
+        .set_mode(ChunkMode::Text)
+        .set_name(name.to_string_lossy())
+        .set_environment(globals);
+    Ok(match chunk.into_function() {
+        Ok(function) => (Some(function), None),
+        Err(err) => (None, Some(first_line(&err))),
+    })
 }
 
 fn sha1hex(lua: &Lua, args: MultiValue) -> mlua::Result<String> {
@@ -86,7 +91,7 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
     let Some(level) = lua.coerce_number(args[0].clone())? else {
         return raise("First argument must be a number (log level).");
     };
-    if !(0.0..=3.0).contains(&level) {
+    if !(LOG_DEBUG..=LOG_WARNING).contains(&level) {
         return raise("Invalid log level.");
     }
 
@@ -94,7 +99,7 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
         let word = lua.coerce_string(word.clone()).ok()??;
         Some(word.to_string_lossy().escape_debug().to_string())
     });
-    if level >= 2.0 {
+    if level >= LOG_NOTICE {
         let mut line = String::new();
         for word in words {
             line.extend([" ", &word]);

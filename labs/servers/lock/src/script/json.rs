@@ -13,6 +13,9 @@ type CallResult = Result<Value, String>;
 const MAX_DEPTH: usize = 128;
 /// An array that goes beyond this index can't have more holes than elements.
 const MAX_SPARSE_INDEX: f64 = 10.0;
+const SIGNIFICANT_DIGITS: usize = 14;
+const BACKSPACE: u8 = 0x08;
+const FORM_FEED: u8 = 0x0c;
 
 fn only_arg(name: &str, args: &MultiValue) -> CallResult {
     match args.len() {
@@ -54,7 +57,7 @@ fn write_value(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
 
 fn format_number(n: f64) -> Result<String, String> {
     if n.is_finite() {
-        Ok(format_g(n, 14))
+        Ok(format_g(n, SIGNIFICANT_DIGITS))
     } else {
         Err("Cannot serialise number: must not be NaN or Inf".into())
     }
@@ -63,14 +66,14 @@ fn format_number(n: f64) -> Result<String, String> {
 fn write_string(text: &[u8], out: &mut Vec<u8>) {
     out.push(b'"');
     for byte in text {
-        match byte {
+        match *byte {
             b'"' | b'\\' | b'/' => out.extend([b'\\', *byte]),
-            8 => out.extend(b"\\b"),
+            BACKSPACE => out.extend(b"\\b"),
             b'\t' => out.extend(b"\\t"),
             b'\n' => out.extend(b"\\n"),
-            12 => out.extend(b"\\f"),
+            FORM_FEED => out.extend(b"\\f"),
             b'\r' => out.extend(b"\\r"),
-            0..32 | 127 => out.extend(format!("\\u{byte:04x}").bytes()),
+            _ if byte.is_ascii_control() => out.extend(format!("\\u{byte:04x}").bytes()),
             _ => out.push(*byte),
         }
     }
@@ -82,19 +85,26 @@ fn write_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Str
         return Err(format!("Cannot serialise, excessive nesting ({depth})"));
     }
 
-    if let Some(length) = array_length(table)? {
-        out.push(b'[');
-        for index in 1..=length {
-            if index > 1 {
-                out.push(b',');
-            }
-            let value = table.raw_get(index).unwrap_or(Value::Nil);
-            write_value(&value, depth, out)?;
-        }
-        out.push(b']');
-        return Ok(());
+    match array_length(table)? {
+        Some(length) => write_array(table, length, depth, out),
+        None => write_object(table, depth, out),
     }
+}
 
+fn write_array(table: &Table, length: i64, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
+    out.push(b'[');
+    for index in 1..=length {
+        if index > 1 {
+            out.push(b',');
+        }
+        let value = table.raw_get(index).unwrap_or(Value::Nil);
+        write_value(&value, depth, out)?;
+    }
+    out.push(b']');
+    Ok(())
+}
+
+fn write_object(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
     out.push(b'{');
     for (index, pair) in table.pairs::<Value, Value>().enumerate() {
         let (key, value) = pair.map_err(|err| err.to_string())?;

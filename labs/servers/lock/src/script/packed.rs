@@ -143,7 +143,7 @@ fn number_arg(name: &str, lua: &Lua, args: &MultiValue, arg_number: usize) -> Re
 pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
     let mut format = Format::from_args("pack", lua, &args)?;
     let mut out = Vec::new();
-    let mut arg_number = 2;
+    let mut arg_number = 1;
     while let Some((letter, size)) = format.next_field()? {
         if out.len() > MAX_MEMORY {
             return Err("not enough memory".into());
@@ -156,11 +156,12 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
 
         arg_number += 1;
         if let b'c' | b's' = letter {
-            let text = string_arg("pack", lua, &args, arg_number - 1)?;
+            let text = string_arg("pack", lua, &args, arg_number)?;
             let length = if size == 0 { text.len() } else { size };
             let Some(text) = text.get(..length) else {
+                let next_arg = arg_number + 1;
                 return Err(format!(
-                    "bad argument #{arg_number} to 'pack' (string too short)"
+                    "bad argument #{next_arg} to 'pack' (string too short)"
                 ));
             };
             out.extend_from_slice(text);
@@ -170,18 +171,8 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
             continue;
         }
 
-        let n = number_arg("pack", lua, &args, arg_number - 1)?;
-        let mut bytes = match letter {
-            b'f' => (n as f32).to_le_bytes().to_vec(),
-            b'd' => n.to_le_bytes().to_vec(),
-            _ if n < 0.0 => (n as i64).to_le_bytes().to_vec(),
-            _ => (n as u64).to_le_bytes().to_vec(),
-        };
-        bytes.resize(size, 0);
-        if format.big_endian {
-            bytes.reverse();
-        }
-        out.extend(bytes);
+        let n = number_arg("pack", lua, &args, arg_number)?;
+        out.extend(encode_number(letter, n, size, format.big_endian));
     }
 
     lua.create_string(out)
@@ -239,21 +230,37 @@ pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> 
     Ok(values.into_iter().collect())
 }
 
+fn encode_number(letter: u8, n: f64, size: usize, big_endian: bool) -> Vec<u8> {
+    let mut bytes = match letter {
+        b'f' => (n as f32).to_le_bytes().to_vec(),
+        b'd' => n.to_le_bytes().to_vec(),
+        _ if n < 0.0 => (n as i64).to_le_bytes().to_vec(),
+        _ => (n as u64).to_le_bytes().to_vec(),
+    };
+    bytes.resize(size, 0);
+    if big_endian {
+        bytes.reverse();
+    }
+    bytes
+}
+
 fn decode_number(letter: u8, bytes: &[u8], big_endian: bool) -> f64 {
     let mut bytes = bytes.to_vec();
     if big_endian {
         bytes.reverse();
     }
 
-    let negative = letter.is_ascii_lowercase() && bytes.last().is_some_and(|last| *last >= 128);
-    let mut extended = [if negative { 255 } else { 0 }; 8];
+    // Extend the number to eight bytes, keeping its sign.
+    let is_signed = letter.is_ascii_lowercase();
+    let is_negative = is_signed && bytes.last().is_some_and(|last| *last >= 0x80);
+    let mut extended = [if is_negative { 0xff } else { 0 }; 8];
     let length = bytes.len().min(8);
     extended[..length].copy_from_slice(&bytes[..length]);
 
     match letter {
         b'f' => f32::from_le_bytes([extended[0], extended[1], extended[2], extended[3]]).into(),
         b'd' => f64::from_le_bytes(extended),
-        _ if letter.is_ascii_lowercase() => i64::from_le_bytes(extended) as f64,
+        _ if is_signed => i64::from_le_bytes(extended) as f64,
         _ => u64::from_le_bytes(extended) as f64,
     }
 }

@@ -3,6 +3,12 @@
 
 use std::cell::Cell;
 
+// The parameters of the linear congruential generator, from POSIX.
+const MULTIPLIER: u64 = 0x5_deec_e66d;
+const INCREMENT: u64 = 0xb;
+const STATE_BITS: u32 = 48;
+const OUTPUT_BITS: u32 = 31;
+
 /// Returns the generator's initial state for `seed`, as `srand48` sets it.
 pub(super) fn seed(seed: i32) -> u64 {
     u64::from(seed as u32) << 16 | 0x330e
@@ -10,10 +16,12 @@ pub(super) fn seed(seed: i32) -> u64 {
 
 /// Advances the generator, and returns a number in `0.0..1.0`.
 fn next(state: &Cell<u64>) -> f64 {
-    let next = state.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & ((1 << 48) - 1);
+    let next = state.get().wrapping_mul(MULTIPLIER).wrapping_add(INCREMENT) % (1 << STATE_BITS);
     state.set(next);
+
+    let output = (next >> (STATE_BITS - OUTPUT_BITS)) as u32;
     let max = f64::from(i32::MAX);
-    f64::from((next >> 17) as u32) % max / max
+    f64::from(output) % max / max
 }
 
 /// `math.random([[low,] high])`. Returns an integer in `low..=high`, where `low` defaults to 1.

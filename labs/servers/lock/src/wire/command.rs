@@ -217,7 +217,9 @@ impl CommandReader {
             return Err(WireError::LongCommand);
         }
 
-        let Some(body) = input.get(1 + used..1 + used + len + 2) else {
+        let header_len = b"$".len() + used;
+        let total_len = header_len + len + b"\r\n".len();
+        let Some(body) = input.get(header_len..total_len) else {
             return Ok(None);
         };
         let (arg, end) = body.split_at(len);
@@ -231,7 +233,7 @@ impl CommandReader {
         if self.args_left == 0 {
             pipeline.end_command();
         }
-        Ok(Some(1 + used + len + 2))
+        Ok(Some(total_len))
     }
 
     fn read_inline(
@@ -343,8 +345,8 @@ fn split_quoted(text: &[u8], quote: u8) -> Option<(Vec<u8>, &[u8])> {
                     b'n' => b'\n',
                     b'r' => b'\r',
                     b't' => b'\t',
-                    b'b' => 8,
-                    b'a' => 7,
+                    b'b' => 0x08, // backspace
+                    b'a' => 0x07, // bell
                     other => *other,
                 });
                 rest = after;
@@ -362,6 +364,6 @@ fn split_quoted(text: &[u8], quote: u8) -> Option<(Vec<u8>, &[u8])> {
 fn hex_value(digit: u8) -> u8 {
     match digit {
         b'0'..=b'9' => digit - b'0',
-        _ => (digit | 0x20) - b'a' + 10,
+        _ => digit.to_ascii_lowercase() - b'a' + 10,
     }
 }

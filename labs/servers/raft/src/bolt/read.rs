@@ -20,6 +20,13 @@ impl std::error::Error for Broken {}
 
 const BAD_PAGE: Broken = Broken("a page of it is missing or damaged");
 
+// The offsets of fields in a page's header, in a branch's element, and in a meta page's content.
+const PAGE_KIND_OFFSET: usize = 8;
+const PAGE_COUNT_OFFSET: usize = 10;
+const BRANCH_CHILD_OFFSET: usize = 8;
+const META_ROOT_OFFSET: usize = 16;
+const META_TRANSACTION_OFFSET: usize = 48;
+
 /// A key and its value.
 pub type Pair<'b> = (&'b [u8], &'b [u8]);
 
@@ -99,8 +106,8 @@ impl<'b> Reader<'b> {
         while let Some(page) = pages.pop() {
             pages_left = pages_left.checked_sub(1).ok_or(BAD_PAGE)?;
 
-            let kind = u16::from_le_bytes(read_array(page, 8)?);
-            let count = usize::from(u16::from_le_bytes(read_array(page, 10)?));
+            let kind = u16::from_le_bytes(read_array(page, PAGE_KIND_OFFSET)?);
+            let count = usize::from(u16::from_le_bytes(read_array(page, PAGE_COUNT_OFFSET)?));
             let elements = (0..count).map(|n| HEADER_LEN + n * ELEMENT_LEN);
             match kind {
                 LEAF => {
@@ -109,8 +116,9 @@ impl<'b> Reader<'b> {
                     }
                 }
                 BRANCH => {
+                    // `pages` is a stack, so the first child has to go on last.
                     for offset in elements.rev() {
-                        pages.push(self.page(read_u64(page, offset + 8)?)?);
+                        pages.push(self.page(read_u64(page, offset + BRANCH_CHILD_OFFSET)?)?);
                     }
                 }
                 _ => return Err(BAD_PAGE),
@@ -166,8 +174,8 @@ impl Meta {
         let is_plausible = page_len >= 512 && (offset == 0 || offset == page_len);
         (is_bbolt && is_intact && is_plausible).then_some(Meta {
             page_len,
-            root: u64_at(16)?,
-            transaction: u64_at(48)?,
+            root: u64_at(META_ROOT_OFFSET)?,
+            transaction: u64_at(META_TRANSACTION_OFFSET)?,
         })
     }
 }

@@ -6,6 +6,9 @@ use super::{
     VERSION,
 };
 
+const META_PAGES: [u64; 2] = [0, 1];
+const FREELIST_PAGE: u64 = 2;
+
 /// A builder for a bbolt file.
 pub struct Writer {
     /// The pages so far. The first three are placeholders until [`Self::finish`].
@@ -57,11 +60,11 @@ impl Writer {
         let root = self.write_tree(items);
 
         let page_count = (self.bytes.len() / PAGE_LEN) as u64;
-        for id in 0..2 {
+        for id in META_PAGES {
             let content = meta_content(root, page_count, id);
             self.write_page(id, META, 0, &content);
         }
-        self.write_page(2, FREELIST, 0, &[]);
+        self.write_page(FREELIST_PAGE, FREELIST, 0, &[]);
         self.bytes
     }
 
@@ -166,11 +169,12 @@ impl Item {
 
 fn meta_content(root: u64, page_count: u64, transaction: u64) -> Vec<u8> {
     let mut meta = Vec::with_capacity(META_LEN + 8);
-    for number in [MAGIC, VERSION, PAGE_LEN as u32, 0] {
+    let flags = 0;
+    for number in [MAGIC, VERSION, PAGE_LEN as u32, flags] {
         meta.extend(number.to_le_bytes());
     }
-    // The 0 is the root bucket's counter, and 2 is the page with the free list.
-    for number in [root, 0, 2, page_count, transaction] {
+    let root_counter = 0;
+    for number in [root, root_counter, FREELIST_PAGE, page_count, transaction] {
         meta.extend(number.to_le_bytes());
     }
     meta.extend(super::checksum(&meta).to_le_bytes());

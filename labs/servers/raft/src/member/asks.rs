@@ -87,9 +87,8 @@ impl Queries {
     }
 
     pub fn non_reads(&self) -> usize {
-        self.pending
-            .len()
-            .saturating_sub(self.read_round.iter().len())
+        let read_rounds = usize::from(self.read_round.is_some());
+        self.pending.len().saturating_sub(read_rounds)
     }
 
     /// Returns the approximate size of the waiting reads.
@@ -187,15 +186,12 @@ impl Turn<'_, '_> {
     /// still time to retry. A voter that's running is only behind for a moment.
     fn may_catch_up(&self, number: u64, reply: &Told) -> bool {
         let min_time_left = self.cx.cfg().limits.request_timeout / 2;
-        self.node
-            .queries
-            .pending
-            .get(&number)
-            .is_some_and(|pending| {
-                matches!(pending.query, Query::Change(Change::AddVoter(_)))
-                    && *reply == Told::Refused(Refused::NotReady)
-                    && pending.deadline.since(self.cx.now()) > min_time_left
-            })
+        let Some(pending) = self.node.queries.pending.get(&number) else {
+            return false;
+        };
+        matches!(pending.query, Query::Change(Change::AddVoter(_)))
+            && *reply == Told::Refused(Refused::NotReady)
+            && pending.deadline.since(self.cx.now()) > min_time_left
     }
 
     pub fn on_leader_reply(&mut self, number: u64, reply: Told) {

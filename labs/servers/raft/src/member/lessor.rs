@@ -20,6 +20,15 @@ struct Deadline {
     revoke_proposed_at: Option<LocalTime>,
 }
 
+impl Deadline {
+    fn new(at: LocalTime) -> Deadline {
+        Deadline {
+            at,
+            revoke_proposed_at: None,
+        }
+    }
+}
+
 /// The deadlines of the leases. There are none unless this member is the leader.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Lessor {
@@ -57,14 +66,9 @@ impl Turn<'_, '_> {
         // Allow extra time, because nobody could renew a lease while there was no leader.
         let start = self.cx.now() + self.cx.cfg().raft.election_timeout.end;
         for (id, ttl) in self.node.store.leases() {
-            let at = start + seconds(ttl);
-            lessor.deadlines.insert(
-                id,
-                Deadline {
-                    at,
-                    revoke_proposed_at: None,
-                },
-            );
+            lessor
+                .deadlines
+                .insert(id, Deadline::new(start + seconds(ttl)));
         }
     }
 
@@ -76,11 +80,7 @@ impl Turn<'_, '_> {
             let deadlines = &mut self.node.lessor.deadlines;
             match self.node.store.lease_ttl(id) {
                 Some(ttl) if self.node.is_leader => {
-                    let at = now + seconds(ttl);
-                    let deadline = Deadline {
-                        at,
-                        revoke_proposed_at: None,
-                    };
+                    let deadline = Deadline::new(now + seconds(ttl));
                     deadlines.entry(id).or_insert(deadline);
                 }
                 Some(_) => {}

@@ -15,6 +15,8 @@ use std::collections::VecDeque;
 /// The number of the long-running operation through which Raft reports commits, snapshots and
 /// changes of leader.
 const WATCH_OP: u64 = u64::MAX;
+/// Roughly how much space an entry takes in the log, on top of its commands.
+const ENTRY_OVERHEAD_BYTES: u64 = 64;
 
 /// The context of one handler call. The neighboring modules add methods to it.
 pub(super) struct Turn<'t, 'c> {
@@ -116,7 +118,7 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 
     fn apply(&mut self, index: Index, entry: &[u8]) {
-        self.node.log_bytes += entry.len() as u64 + 64;
+        self.node.log_bytes += entry.len() as u64 + ENTRY_OVERHEAD_BYTES;
         // The entry passed its checksum, so if it doesn't decode, another program wrote it.
         let envelopes = decode(entry).unwrap_or_else(|| {
             panic!(
@@ -180,12 +182,12 @@ impl<'t, 'c> Turn<'t, 'c> {
 
     fn on_role_change(&mut self, leader: Option<Addr>, term: Term, is_leader: bool) {
         let node = &mut *self.node;
-        let previous = (node.leader, node.is_leader);
+        let follows_same_leader = !node.is_leader && !is_leader && node.leader == leader;
         node.leader = leader;
         node.term = term;
         node.is_leader = is_leader;
         node.cluster.dirty = true;
-        if previous == (leader, is_leader) && !is_leader {
+        if follows_same_leader {
             return;
         }
 

@@ -75,6 +75,15 @@ impl Writes {
         self.pending.values().any(|write| predicate(&write.command))
     }
 
+    /// Returns the sequence numbers of the pending writes that match `predicate`, in order.
+    fn sequences_where(&self, predicate: impl Fn(u64, &Write) -> bool) -> Vec<u64> {
+        self.pending
+            .iter()
+            .filter(|(sequence, write)| predicate(**sequence, write))
+            .map(|(sequence, _)| *sequence)
+            .collect()
+    }
+
     fn take(&mut self, sequence: u64) -> Option<Write> {
         self.unsent.remove(&sequence);
         let write = self.pending.remove(&sequence)?;
@@ -85,15 +94,9 @@ impl Writes {
     /// Drops the revocations that this member proposed for expired leases, but not those from
     /// clients.
     pub fn cancel_lease_expiries(&mut self) {
-        let expiries: Vec<u64> = self
-            .pending
-            .iter()
-            .filter(|(_, write)| {
-                let is_revoke = matches!(write.command, Command::LeaseRevoke(_));
-                is_revoke && write.waiter == Waiter::Nobody
-            })
-            .map(|(sequence, _)| *sequence)
-            .collect();
+        let expiries = self.sequences_where(|_, write| {
+            matches!(write.command, Command::LeaseRevoke(_)) && write.waiter == Waiter::Nobody
+        });
         for sequence in expiries {
             self.take(sequence);
         }
@@ -199,17 +202,14 @@ impl Turn<'_, '_> {
                 _ => {
                     // We're transferring leadership, or have just lost it. Our own commands wait
                     // for the next tick or leader, and the other members will resend theirs.
-                    for theirs in &envelopes[own_count..] {
-                        self.node.writes.forwarded.forget(theirs);
+                    let writes = &mut self.node.writes;
+                    let (ours, theirs) = envelopes.split_at(own_count);
+                    for envelope in theirs {
+                        writes.forwarded.forget(envelope);
                     }
-                    let ours = envelopes
-                        .into_iter()
-                        .take(own_count)
-                        .flat_map(|envelope| envelope.commands);
-                    self.node
-                        .writes
-                        .unsent
-                        .extend(ours.map(|(sequence, _)| sequence));
+                    for (sequence, _) in ours.iter().flat_map(|envelope| &envelope.commands) {
+                        writes.unsent.insert(*sequence);
+                    }
                     return;
                 }
             }
@@ -302,15 +302,10 @@ impl Turn<'_, '_> {
     /// doesn't have their results.
     pub fn fail_writes_in_snapshot(&mut self) {
         let me = MemberId::from(self.cx.me().0);
-        let node = &mut *self.node;
-        let is_done = |sequence: &u64| node.store.is_done(me, node.boot, *sequence);
-        let done: Vec<u64> = node
+        let node = &*self.node;
+        let done = node
             .writes
-            .pending
-            .keys()
-            .copied()
-            .filter(is_done)
-            .collect();
+            .sequences_where(|sequence, _| node.store.is_done(me, node.boot, sequence));
         for sequence in done {
             self.give_up(sequence);
         }
@@ -330,12 +325,7 @@ impl Turn<'_, '_> {
         let now = self.cx.now();
         let is_leader = self.node.is_leader;
         let writes = &mut self.node.writes;
-        let timed_out: Vec<u64> = writes
-            .pending
-            .iter()
-            .filter(|(_, write)| write.deadline <= now)
-            .map(|(sequence, _)| *sequence)
-            .collect();
+        let timed_out = writes.sequences_where(|_, write| write.deadline <= now);
 
         for (sequence, write) in &mut writes.pending {
             // A leader doesn't resend. What it proposed is in its log, and will be committed unless

@@ -6,23 +6,26 @@ use super::super::request::{Answer, Header, Request};
 use super::{Service, check_size, unexpected};
 use tonic::{Response, Status};
 
-/// The header, the member that the request changed if it's still there, and all the members.
-type MemberReply = (pb::ResponseHeader, Option<pb::Member>, Vec<pb::Member>);
+/// The fields that this service's responses are built from.
+struct MemberReply {
+    header: Option<pb::ResponseHeader>,
+    /// The member that the request changed, if it's still there.
+    member: Option<pb::Member>,
+    members: Vec<pb::Member>,
+}
 
 impl Service {
     async fn member_request(&self, request: Request) -> Result<MemberReply, Status> {
-        match self.ask(request).await? {
-            (header, Answer::Members { about, all }) => {
-                let all = all.into_iter().map(Into::into).collect();
-                // Revisions don't cover membership changes.
-                let header = Header {
-                    revision: 0,
-                    ..header
-                };
-                Ok((header.into(), about.map(Into::into), all))
-            }
-            _ => unexpected::<()>().map(|_| MemberReply::default()),
-        }
+        let (mut header, Answer::Members { about, all }) = self.ask(request).await? else {
+            return unexpected();
+        };
+        // Revisions don't cover membership changes.
+        header.revision = 0;
+        Ok(MemberReply {
+            header: Some(header.into()),
+            member: about.map(Into::into),
+            members: all.into_iter().map(Into::into).collect(),
+        })
     }
 }
 
@@ -38,11 +41,11 @@ impl Cluster for Service {
             peer_urls: request.peer_ur_ls,
             learner: request.is_learner,
         };
-        let (header, member, members) = self.member_request(request).await?;
+        let reply = self.member_request(request).await?;
         Ok(Response::new(pb::MemberAddResponse {
-            header: Some(header),
-            member,
-            members,
+            header: reply.header,
+            member: reply.member,
+            members: reply.members,
         }))
     }
 
@@ -51,9 +54,11 @@ impl Cluster for Service {
         request: tonic::Request<pb::MemberRemoveRequest>,
     ) -> Result<Response<pb::MemberRemoveResponse>, Status> {
         let request = Request::MemberRemove(request.into_inner().id);
-        let (header, _, members) = self.member_request(request).await?;
-        let header = Some(header);
-        Ok(Response::new(pb::MemberRemoveResponse { header, members }))
+        let reply = self.member_request(request).await?;
+        Ok(Response::new(pb::MemberRemoveResponse {
+            header: reply.header,
+            members: reply.members,
+        }))
     }
 
     async fn member_update(
@@ -66,9 +71,11 @@ impl Cluster for Service {
             id: request.id,
             peer_urls: request.peer_ur_ls,
         };
-        let (header, _, members) = self.member_request(request).await?;
-        let header = Some(header);
-        Ok(Response::new(pb::MemberUpdateResponse { header, members }))
+        let reply = self.member_request(request).await?;
+        Ok(Response::new(pb::MemberUpdateResponse {
+            header: reply.header,
+            members: reply.members,
+        }))
     }
 
     async fn member_list(
@@ -77,9 +84,11 @@ impl Cluster for Service {
     ) -> Result<Response<pb::MemberListResponse>, Status> {
         let serializable = !request.into_inner().linearizable;
         let request = Request::MemberList { serializable };
-        let (header, _, members) = self.member_request(request).await?;
-        let header = Some(header);
-        Ok(Response::new(pb::MemberListResponse { header, members }))
+        let reply = self.member_request(request).await?;
+        Ok(Response::new(pb::MemberListResponse {
+            header: reply.header,
+            members: reply.members,
+        }))
     }
 
     async fn member_promote(
@@ -87,8 +96,10 @@ impl Cluster for Service {
         request: tonic::Request<pb::MemberPromoteRequest>,
     ) -> Result<Response<pb::MemberPromoteResponse>, Status> {
         let request = Request::MemberPromote(request.into_inner().id);
-        let (header, _, members) = self.member_request(request).await?;
-        let header = Some(header);
-        Ok(Response::new(pb::MemberPromoteResponse { header, members }))
+        let reply = self.member_request(request).await?;
+        Ok(Response::new(pb::MemberPromoteResponse {
+            header: reply.header,
+            members: reply.members,
+        }))
     }
 }

@@ -17,6 +17,8 @@ use tonic::{Code, Response, Status};
 
 /// When this many responses are waiting for an observer, we stop reading changes for it.
 const MAX_QUEUED_RESPONSES: usize = 16;
+/// In a read, this stands for the store's current revision.
+const LATEST: Revision = 0;
 
 fn missing_leader_key<T>() -> Result<T, Status> {
     Err(Status::invalid_argument(
@@ -76,7 +78,7 @@ impl Election for Service {
         &self,
         request: tonic::Request<pb::LeaderRequest>,
     ) -> Result<Response<pb::LeaderResponse>, Status> {
-        let (header, kv) = self.leader_at(&request.into_inner().name, 0).await?;
+        let (header, kv) = self.leader_at(&request.into_inner().name, LATEST).await?;
         let kv = kv.ok_or_else(|| Status::unknown("election: no leader"))?;
         Ok(Response::new(pb::LeaderResponse {
             header: Some(header.into()),
@@ -184,17 +186,17 @@ impl Service {
             last_sent: None,
         };
         // The observer has seen everything up to this revision. With 0, it starts over from now.
-        let mut seen = 0;
+        let mut seen = LATEST;
         loop {
             let (mut header, leader) = match self.leader_at(name, seen).await {
                 // That revision has been compacted.
                 Err(status) if status.code() == Code::OutOfRange => {
-                    seen = 0;
+                    seen = LATEST;
                     continue;
                 }
                 result => result?,
             };
-            if seen > 0 {
+            if seen != LATEST {
                 header.revision = seen;
             }
 
@@ -227,7 +229,7 @@ impl Service {
         while let Some(ret) = changes.recv().await {
             let events = match ret {
                 Ret::Events { events, .. } => events,
-                Ret::Compacted(..) => return Ok(0),
+                Ret::Compacted(..) => return Ok(LATEST),
                 _ => continue,
             };
             for event in events {

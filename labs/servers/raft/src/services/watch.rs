@@ -86,6 +86,15 @@ struct WatchStream {
     responses: Sender,
 }
 
+/// The reason for a progress notification.
+#[derive(Clone, Copy, PartialEq)]
+enum Progress {
+    /// The client asked for one. A single response covers all the watches.
+    Requested,
+    /// The interval has passed. Each watch with `wants_progress` gets its own response.
+    Periodic,
+}
+
 /// The client is gone, or has been sent a fatal error.
 struct StreamClosed;
 
@@ -121,7 +130,7 @@ pub async fn serve(
                 Err(_) => return,
             },
             (id, answer) = stream.next() => stream.handle_answer(id, answer).await,
-            _ = progress.tick() => stream.send_progress(false).await,
+            _ = progress.tick() => stream.send_progress(Progress::Periodic).await,
         };
         if result.is_err() {
             return;
@@ -150,7 +159,7 @@ impl WatchStream {
         match request.request_union {
             Some(RequestUnion::CreateRequest(create)) => self.create(create).await,
             Some(RequestUnion::CancelRequest(cancel)) => self.cancel(cancel.watch_id).await,
-            Some(RequestUnion::ProgressRequest(_)) => self.send_progress(true).await,
+            Some(RequestUnion::ProgressRequest(_)) => self.send_progress(Progress::Requested).await,
             None => Ok(()),
         }
     }
@@ -345,16 +354,40 @@ impl WatchStream {
         Ok(())
     }
 
-    /// Tells the client the revision up to which it has all its events. If the client requested
-    /// this, one response covers all the watches. Otherwise each watch with `wants_progress` gets
-    /// its own.
-    async fn send_progress(&mut self, is_requested: bool) -> Result<(), StreamClosed> {
-        if !is_requested && !self.open.values().any(|watch| watch.wants_progress) {
+    /// Tells the client the revision up to which it has all its events.
+    async fn send_progress(&mut self, reason: Progress) -> Result<(), StreamClosed> {
+        if reason == Progress::Periodic && !self.open.values().any(|watch| watch.wants_progress) {
             return Ok(());
         }
+        let header = self.flush_events().await?;
 
-        // The node responds in order, so all the events up to this header are queued by now. Send
-        // those first.
+        // A client that reconnects resumes from the last revision that it received, so we must not
+        // send one from before its watch starts.
+        let has_started = |watch: &OpenWatch| watch.start <= header.revision;
+        let ids: Vec<i64> = match reason {
+            Progress::Periodic => self
+                .open
+                .iter()
+                .filter(|(_, watch)| watch.wants_progress && has_started(watch))
+                .map(|(id, _)| *id)
+                .collect(),
+            Progress::Requested if self.open.values().all(has_started) => vec![NO_WATCH],
+            Progress::Requested => Vec::new(),
+        };
+        for watch_id in ids {
+            self.send(pb::WatchResponse {
+                header: Some(header.into()),
+                watch_id,
+                ..pb::WatchResponse::default()
+            })
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// Sends the outstanding events, and returns a header with the revision that they reach.
+    async fn flush_events(&mut self) -> Result<Header, StreamClosed> {
+        // The node responds in order, so the events up to this header are queued when it arrives.
         let mut header = self.header().await?;
         loop {
             let next = tokio::select! {
@@ -381,30 +414,7 @@ impl WatchStream {
                 self.header().await?;
             }
         }
-
-        // A client that reconnects resumes from the last revision that it received, so we must not
-        // send one from before its watch starts.
-        let has_started = |watch: &OpenWatch| watch.start <= header.revision;
-        let ids: Vec<i64> = if !is_requested {
-            self.open
-                .iter()
-                .filter(|(_, watch)| watch.wants_progress && has_started(watch))
-                .map(|(id, _)| *id)
-                .collect()
-        } else if self.open.values().all(has_started) {
-            vec![NO_WATCH]
-        } else {
-            Vec::new()
-        };
-        for watch_id in ids {
-            self.send(pb::WatchResponse {
-                header: Some(header.into()),
-                watch_id,
-                ..pb::WatchResponse::default()
-            })
-            .await?;
-        }
-        Ok(())
+        Ok(header)
     }
 
     /// Gets a current header from the node.

@@ -52,6 +52,8 @@ const EMPTY_BUCKETS: [&str; 5] = [
 
 /// The length of the output of [`encode_revision`].
 const REVISION_LEN: usize = 17;
+/// Where the second number starts in that output.
+const SUB_OFFSET: usize = 9;
 /// Follows the revision in a row's key if that version is a deletion.
 const TOMBSTONE: u8 = b't';
 /// The `meta` key for the last compaction that finished.
@@ -135,9 +137,9 @@ impl Store {
         let mut scheduled = 0;
         for (name, value) in file.bucket("meta")? {
             if name == FINISHED_COMPACTION.as_bytes() {
-                compacted = decode_revision(value)?.0;
+                (compacted, _) = decode_revision(value)?;
             } else if name == SCHEDULED_COMPACTION.as_bytes() {
-                scheduled = decode_revision(value)?.0;
+                (scheduled, _) = decode_revision(value)?;
             }
         }
         store.mvcc.compacted = compacted;
@@ -227,7 +229,7 @@ fn decode_revision(encoded: &[u8]) -> Result<(Revision, u32), BrokenBackup> {
         let bytes = encoded.get(offset..).and_then(|rest| rest.first_chunk());
         bytes.map(|bytes| i64::from_be_bytes(*bytes))
     };
-    let sub = i64_at(9).and_then(|sub| u32::try_from(sub).ok());
+    let sub = i64_at(SUB_OFFSET).and_then(|sub| u32::try_from(sub).ok());
     match (i64_at(0), sub) {
         (Some(revision @ 1..), Some(sub)) => Ok((revision, sub)),
         _ => broken("a revision in it is invalid"),

@@ -17,9 +17,12 @@ use super::sessions::Session;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
+use std::ops::Range;
 
 const MAGIC: &[u8; 8] = b"raftkv1\n";
-const HEADER_LEN: usize = MAGIC.len() + 8 + 4;
+const LENGTH_FIELD: Range<usize> = 8..16;
+const CRC_FIELD: Range<usize> = 16..20;
+const HEADER_LEN: usize = CRC_FIELD.end;
 /// Those old backups are padded to a multiple of this.
 const PADDING_UNIT: usize = 512;
 
@@ -110,9 +113,9 @@ impl Store {
 
         let len = (image.len() - HEADER_LEN) as u64;
         let crc = crc32fast::hash(&image[HEADER_LEN..]);
-        image[..8].copy_from_slice(MAGIC);
-        image[8..16].copy_from_slice(&len.to_le_bytes());
-        image[16..HEADER_LEN].copy_from_slice(&crc.to_le_bytes());
+        image[..MAGIC.len()].copy_from_slice(MAGIC);
+        image[LENGTH_FIELD].copy_from_slice(&len.to_le_bytes());
+        image[CRC_FIELD].copy_from_slice(&crc.to_le_bytes());
         image
     }
 
@@ -122,11 +125,11 @@ impl Store {
         let Some((header, rest)) = image.split_at_checked(HEADER_LEN) else {
             return broken("it is too short");
         };
-        if &header[..8] != MAGIC {
+        if !header.starts_with(MAGIC) {
             return broken("it has a different format");
         }
-        let len = u64::from_le_bytes(header[8..16].try_into().unwrap_or_default());
-        let crc = u32::from_le_bytes(header[16..].try_into().unwrap_or_default());
+        let len = u64::from_le_bytes(header[LENGTH_FIELD].try_into().unwrap_or_default());
+        let crc = u32::from_le_bytes(header[CRC_FIELD].try_into().unwrap_or_default());
 
         let body_len = usize::try_from(len).ok();
         let Some((body, padding)) = body_len.and_then(|len| rest.split_at_checked(len)) else {

@@ -142,7 +142,7 @@ impl Mvcc {
             value: Some(value),
         };
         let old_lease = previous.map_or(0, |previous| previous.lease);
-        self.add(key, version);
+        self.add_pending(key, version);
         old_lease
     }
 
@@ -162,11 +162,11 @@ impl Mvcc {
             lease: 0,
             value: None,
         };
-        self.add(key, version);
+        self.add_pending(key, version);
         Some(old_lease)
     }
 
-    fn add(&mut self, key: &[u8], version: Version) {
+    fn add_pending(&mut self, key: &[u8], version: Version) {
         self.pending_changes += 1;
         self.insert(key, version);
     }
@@ -261,11 +261,12 @@ impl Mvcc {
 
     fn event(&self, key: &Bytes, position: (Revision, u32), prev_kv: bool) -> Option<Event> {
         let version = self.version(key, position)?;
+        let (revision, _) = position;
         // The previous state is only available for changes after the last compaction.
-        let wants_previous = prev_kv && position.0 > self.compacted;
+        let wants_previous = prev_kv && revision > self.compacted;
         let versions = self.keys.get(key).filter(|_| wants_previous);
         let previous = versions.and_then(|versions| {
-            let end = versions.partition_point(|version| version.revision < position.0);
+            let end = versions.partition_point(|version| version.revision < revision);
             versions[..end].last()
         });
 

@@ -61,10 +61,12 @@ impl Sessions {
 
     /// Returns true if a member's command has been applied, or never will be.
     pub fn is_done(&self, origin: MemberId, boot: u64, sequence: u64) -> bool {
-        self.members.get(&origin).is_some_and(|session| {
-            session.boot > boot
-                || session.boot == boot
-                    && (sequence < session.floor || session.above.contains(&sequence))
-        })
+        let Some(session) = self.members.get(&origin) else {
+            return false;
+        };
+        if boot != session.boot {
+            return boot < session.boot;
+        }
+        sequence < session.floor || session.above.contains(&sequence)
     }
 }

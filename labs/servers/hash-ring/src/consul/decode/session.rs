@@ -27,42 +27,46 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
     };
 
     let ttl_text = fields.text("TTL")?;
-    let ttl = match ttl_text.as_str() {
-        "" => None,
-        text => Some(duration::parse("TTL", text).map_err(|err| Refused::failed(err.text))?),
-    };
-    let ttl = ttl.filter(|ttl| !ttl.is_zero());
-    if ttl.is_some_and(|ttl| !(MIN_TTL..=MAX_TTL).contains(&ttl)) {
-        return Err(Refused::failed(
-            "Invalid Session TTL, must be between [10s=24h0m0s]",
-        ));
-    }
+    let ttl = parse_ttl(&ttl_text)?;
 
     let checks = session_checks(fields)?;
-    let delay = fields.duration("LockDelay")?.unwrap_or(DEFAULT_LOCK_DELAY);
-    // A number below 1000 means seconds instead of nanoseconds.
-    let is_seconds = delay.as_nanos() < 1000;
+    let lock_delay = take_lock_delay(fields)?;
     let spec = SessionSpec {
         name: fields.text("Name")?,
         node: fields.text("Node")?,
-        lock_delay: if is_seconds {
-            Duration::from_secs(delay.as_nanos() as u64)
-        } else {
-            delay
-        },
+        lock_delay,
         behavior,
         ttl,
         ttl_text,
         checks,
     };
 
-    // A client may send back the fields that it got in a response. `says` consumes them, so that
-    // `finish` doesn't reject them.
-    for ignored in ["ID", "CreateIndex", "ModifyIndex"] {
-        fields.says(ignored);
-    }
+    // A client may send back the fields that it got in a response.
+    fields.ignore(&["ID", "CreateIndex", "ModifyIndex"]);
     fields.finish()?;
     Ok(spec)
+}
+
+fn parse_ttl(text: &str) -> Result<Option<Duration>, Refused> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    match duration::parse("TTL", text).map_err(|err| Refused::failed(err.text))? {
+        Duration::ZERO => Ok(None),
+        ttl if (MIN_TTL..=MAX_TTL).contains(&ttl) => Ok(Some(ttl)),
+        _ => Err(Refused::failed(
+            "Invalid Session TTL, must be between [10s=24h0m0s]",
+        )),
+    }
+}
+
+/// Takes `LockDelay`, where a number below 1000 means seconds instead of nanoseconds.
+fn take_lock_delay(fields: &mut Fields) -> Result<Duration, Refused> {
+    let delay = fields.duration("LockDelay")?.unwrap_or(DEFAULT_LOCK_DELAY);
+    Ok(match delay.as_nanos() {
+        seconds @ ..1000 => Duration::from_secs(seconds as u64),
+        _ => delay,
+    })
 }
 
 /// Decodes the checks that a session depends on.
@@ -71,10 +75,10 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
 /// list for either one, the session doesn't depend on that check.
 fn session_checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
     let default_checks = || vec![NODE_CHECK.to_string()];
-    let older = fields
+    let mut older = fields
         .texts_if_any("Checks")?
         .unwrap_or_else(default_checks);
-    let node = fields
+    let mut node = fields
         .texts_if_any("NodeChecks")?
         .unwrap_or_else(default_checks);
     let service = match fields.objects_if_any("ServiceChecks")? {
@@ -90,13 +94,11 @@ fn session_checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
         }
     };
 
-    let (node, older) = if older.is_empty() {
-        (Vec::new(), older)
-    } else if older == [NODE_CHECK] || node.is_empty() {
-        (node, Vec::new())
-    } else {
-        (node, older)
-    };
+    if older.is_empty() {
+        node.clear();
+    } else if node.is_empty() || older == [NODE_CHECK] {
+        older.clear();
+    }
     let checks = SessionChecks {
         node,
         service,

@@ -12,6 +12,9 @@ pub const MAX_PARTS: usize = 256;
 const MAX_META_PAIRS: usize = 64;
 const MAX_META_KEY_LEN: usize = 128;
 const MAX_META_VALUE_LEN: usize = 512;
+const MAX_WEIGHT: u64 = 65_535;
+/// The limit on `SuccessBeforePassing`, `FailuresBeforeWarning` and `FailuresBeforeCritical`.
+const MAX_THRESHOLD: u64 = 1_000;
 /// A shorter `DeregisterCriticalServiceAfter` is raised to this.
 const MIN_DEREGISTER_AFTER: Duration = Duration::from_secs(60);
 /// How much of a check's output we keep, unless `OutputMaxSize` is lower.
@@ -65,12 +68,12 @@ pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refus
     let service = Registration {
         tags: fields.texts("Tags")?,
         address: fields.text("Address")?,
-        port: fields.number("Port", 65_535)?.unwrap_or(0) as u16,
+        port: take_port(fields)?,
         socket: fields.text("SocketPath")?,
-        addresses: addresses(fields)?,
-        meta: meta(fields)?,
+        addresses: take_addresses(fields)?,
+        meta: take_meta(fields)?,
         tag_override: fields.flag("EnableTagOverride")?,
-        weights: weights(fields)?,
+        weights: take_weights(fields)?,
         id,
         name,
     };
@@ -123,14 +126,19 @@ pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refus
     })
 }
 
+/// Takes `Port`, which defaults to 0.
+fn take_port(fields: &mut Fields) -> Result<u16, Refused> {
+    Ok(fields.number("Port", u16::MAX.into())?.unwrap_or(0) as u16)
+}
+
 /// Returns the weights for the statuses `passing` and `warning`.
-fn weights(fields: &mut Fields) -> Result<(u32, u32), Refused> {
+fn take_weights(fields: &mut Fields) -> Result<(u32, u32), Refused> {
     let Some(mut weights) = fields.object("Weights")? else {
         return Ok((1, 1));
     };
     let mut weight = |key: &str| {
         weights
-            .number(key, 65_535)
+            .number(key, MAX_WEIGHT)
             .map(|weight| weight.unwrap_or(0) as u32)
     };
     let passing = weight("Passing")?;
@@ -144,17 +152,17 @@ fn weights(fields: &mut Fields) -> Result<(u32, u32), Refused> {
     Ok((passing, warning))
 }
 
-fn addresses(fields: &mut Fields) -> Result<BTreeMap<String, (String, u16)>, Refused> {
+fn take_addresses(fields: &mut Fields) -> Result<BTreeMap<String, (String, u16)>, Refused> {
     let mut addresses = BTreeMap::new();
     for (name, mut address) in fields.objects_by_name("TaggedAddresses")? {
-        let port = address.number("Port", 65_535)?.unwrap_or(0) as u16;
+        let port = take_port(&mut address)?;
         addresses.insert(name, (address.text("Address")?, port));
         address.finish()?;
     }
     Ok(addresses)
 }
 
-fn meta(fields: &mut Fields) -> Result<BTreeMap<String, String>, Refused> {
+fn take_meta(fields: &mut Fields) -> Result<BTreeMap<String, String>, Refused> {
     let meta = fields.map("Meta")?;
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     for (key, value) in &meta {
@@ -211,10 +219,7 @@ fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
             )));
         }
     }
-    // Consume these, so that `finish` doesn't reject them.
-    for key in IGNORED_FIELDS {
-        fields.says(key);
-    }
+    fields.ignore(&IGNORED_FIELDS);
 
     let ttl = fields.duration("TTL")?.unwrap_or_default();
     if !fields.duration("Interval")?.unwrap_or_default().is_zero() {
@@ -227,10 +232,14 @@ fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
     let deregister_after = fields
         .duration("DeregisterCriticalServiceAfter")?
         .filter(|delay| !delay.is_zero());
-    let mut count = |key: &str| fields.number(key, 1_000).map(|n| n.unwrap_or(0) as u32);
-    let success_before_passing = count("SuccessBeforePassing")?;
-    let failures_before_critical = count("FailuresBeforeCritical")?;
-    let failures_before_warning = match count("FailuresBeforeWarning")? {
+    let mut threshold = |key: &str| {
+        fields
+            .number(key, MAX_THRESHOLD)
+            .map(|n| n.unwrap_or(0) as u32)
+    };
+    let success_before_passing = threshold("SuccessBeforePassing")?;
+    let failures_before_critical = threshold("FailuresBeforeCritical")?;
+    let failures_before_warning = match threshold("FailuresBeforeWarning")? {
         0 => failures_before_critical,
         number => number,
     };
