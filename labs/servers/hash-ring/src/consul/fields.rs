@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_nobody_asks_for_is_named() {
+    fn finish_reports_an_unknown_key() {
         let mut body = fields(r#"{"Name":"a","TTTL":"10s"}"#);
         assert_eq!(body.text("Name"), Ok("a".into()));
         let err = body.finish().expect_err("a mistake");
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_of_another_kind_is_named() {
+    fn wrong_types_and_malformed_bodies_are_rejected() {
         let err = fields(r#"{"Name":5}"#).text("Name").expect_err("no text");
         assert_eq!(
             (err.status, err.text.as_str()),

@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_number_or_duration_is_refused() {
+    fn invalid_and_unsupported_parameters_are_rejected() {
         assert_eq!(blocking("index=x"), Err(400));
         assert_eq!(blocking("index=-1"), Err(400));
         assert_eq!(blocking("index=18446744073709551616"), Err(400));

@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_uuid_is_read_back_in_the_same_life_only() {
+    fn a_uuid_only_parses_with_its_own_salt() {
         for id in [0, 1, 0xffff_ffff_ffff, 1 << 48, u64::MAX] {
             for salt in [0, 7, u64::MAX] {
                 let text = uuid(salt, SessionId(id));
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn another_text_is_no_session() {
+    fn invalid_uuids_are_rejected() {
         let non_ascii = "0".repeat(18) + "é" + &"0".repeat(16);
         for text in [
             "",

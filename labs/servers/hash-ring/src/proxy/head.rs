@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_belongs_to_one_connection_is_not_passed_on() {
+    fn rewriting_strips_hop_by_hop_headers_and_adds_the_client() {
         let request = hyper::Request::builder()
             .uri("http://me@elsewhere/path?query")
             .header("Connection", "close, X-Mine")
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_in_chunks_is_still_one() {
+    fn a_chunked_request_stays_chunked() {
         let request = hyper::Request::get("/").header("Transfer-Encoding", "chunked");
         let (mut head, ()) = request.body(()).expect("a request").into_parts();
         rewrite_for_backend(&mut head, IpAddr::from([127, 0, 0, 1]));
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_post_is_not_sent_twice() {
+    fn post_patch_and_connect_are_not_idempotent() {
         assert!(is_idempotent(&Method::GET) && is_idempotent(&Method::PUT));
         assert!(!is_idempotent(&Method::POST) && !is_idempotent(&Method::PATCH));
         assert!(!is_idempotent(&Method::CONNECT));

@@ -302,7 +302,7 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn a_question_without_an_index_does_not_wait() {
+    fn a_query_without_an_index_does_not_wait() {
         let query = |index| Request::Health {
             service: "my web".into(),
             passing: true,
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn an_instance_is_where_its_node_is_unless_it_says_another_place() {
+    fn instances_get_unique_ids_and_default_to_the_node_address() {
         let response = json!([
             {"Node": {"Node": "b", "Address": "10.0.0.2"},
              "Service": {"ID": "web", "Service": "web", "Port": 81, "Tags": null, "Meta": null},

@@ -153,14 +153,14 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_body_takes_as_long_as_it_moves() {
+    async fn each_chunk_restarts_the_stall_timeout() {
         assert_eq!(seconds_until_stall(&[]).await, 30);
         assert_eq!(seconds_until_stall(&[20, 20, 20]).await, 90);
         assert_eq!(seconds_until_stall(&[20, 31]).await, 50);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_client_that_sends_nothing_is_known() {
+    async fn a_silent_client_is_blamed_for_the_stall() {
         let progress = Progress::new();
         let silent = Upload::new(Silent, &progress).collect();
         assert!(

@@ -10,7 +10,7 @@ use super::WaitingBatch;
 use super::commands::{not_an_integer, syntax_error};
 use super::reply::Response;
 use super::session::Client;
-use super::strings::reject_if_full;
+use super::strings::reserve_or_reject;
 use super::turn::Turn;
 use crate::wire::{Command, integer};
 use dist_lock::{Name, Owner, Token};
@@ -49,7 +49,7 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command
 
     let name = Name::new(cmd.arg(1));
     let owner = Owner::new(cmd.arg(2));
-    if let Some(err) = reject_if_full(turn, &name, cmd.arg(2)) {
+    if let Some(err) = reserve_or_reject(turn, &name, cmd.arg(2)) {
         return err;
     }
 

@@ -34,7 +34,7 @@ fn time_left(turn: &mut Turn<'_, '_>, name: &Name) -> TimeLeft {
     }
 }
 
-/// Stores `value` under `name`. The caller has to check [`reject_if_full`] first.
+/// Stores `value` under `name`. The caller has to check [`reserve_or_reject`] first.
 fn put(
     turn: &mut Turn<'_, '_>,
     name: Name,
@@ -54,7 +54,7 @@ fn put(
 
 /// Reserves room for `value` under `name`, or returns an error if the table is full. An existing
 /// value can always be replaced by one that isn't longer.
-pub(crate) fn reject_if_full(
+pub(crate) fn reserve_or_reject(
     turn: &mut Turn<'_, '_>,
     name: &Name,
     value: &[u8],
@@ -99,7 +99,7 @@ pub(crate) fn set(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
         Err(response) => return response,
     };
     let name = Name::new(cmd.arg(1));
-    if let Some(err) = reject_if_full(turn, &name, cmd.arg(2)) {
+    if let Some(err) = reserve_or_reject(turn, &name, cmd.arg(2)) {
         return err;
     }
 
@@ -199,7 +199,7 @@ fn parse_millis(
 
 pub(crate) fn setnx(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let name = Name::new(cmd.arg(1));
-    if let Some(err) = reject_if_full(turn, &name, cmd.arg(2)) {
+    if let Some(err) = reserve_or_reject(turn, &name, cmd.arg(2)) {
         return err;
     }
     let reply = put(turn, name, cmd.arg(2), None, When::IfAbsent);
@@ -214,7 +214,7 @@ pub(crate) fn setex(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64)
     };
 
     let name = Name::new(cmd.arg(1));
-    if let Some(err) = reject_if_full(turn, &name, cmd.arg(3)) {
+    if let Some(err) = reserve_or_reject(turn, &name, cmd.arg(3)) {
         return err;
     }
     let ttl = Some(Duration::from_millis(millis as u64));
@@ -224,7 +224,7 @@ pub(crate) fn setex(turn: &mut Turn<'_, '_>, cmd: Command<'_>, unit_millis: i64)
 
 pub(crate) fn getset(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let name = Name::new(cmd.arg(1));
-    if let Some(err) = reject_if_full(turn, &name, cmd.arg(2)) {
+    if let Some(err) = reserve_or_reject(turn, &name, cmd.arg(2)) {
         return err;
     }
     let previous = lookup(turn, &name);

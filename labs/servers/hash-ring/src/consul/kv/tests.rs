@@ -46,7 +46,7 @@ fn a_key_is_held_by_one_session() {
 }
 
 #[test]
-fn the_same_value_again_is_no_change() {
+fn rewriting_the_same_value_keeps_the_index() {
     let mut kv = Kv::default();
     assert!(put(&mut kv, 5, "k", "a", KvWhen::Always));
     assert!(put(&mut kv, 6, "k", "a", KvWhen::Always));
@@ -54,7 +54,7 @@ fn the_same_value_again_is_no_change() {
 }
 
 #[test]
-fn a_write_that_names_an_index_needs_it() {
+fn check_and_set_needs_the_current_index() {
     let mut kv = Kv::default();
     assert!(!put(&mut kv, 1, "k", "a", KvWhen::Unchanged(1)));
     assert!(put(&mut kv, 1, "k", "a", KvWhen::Unchanged(0)));
@@ -103,7 +103,7 @@ fn keys_stop_at_the_separator() {
 }
 
 #[test]
-fn a_full_store_says_so() {
+fn a_full_store_rejects_writes_until_space_is_freed() {
     let mut kv = Kv::default();
     let when = KvWhen::Always;
     let value = vec![0; 9_998];
