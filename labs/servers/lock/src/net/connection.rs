@@ -229,21 +229,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         loop {
             let next = {
                 let mut next = std::pin::pin!(answers.next());
-                poll_fn(|cx| {
-                    if let Poll::Ready(next) = next.as_mut().poll(cx) {
-                        return Poll::Ready(Ok(next));
-                    }
-                    while input_open
-                        && self.partial.len() < MAX_READ_AHEAD_BYTES
-                        && self.pipeline.size() < MAX_READ_AHEAD_BYTES
-                    {
-                        match ready!(self.poll_read(cx)).and_then(|()| self.update_reservation(0)) {
-                            Ok(()) => {}
-                            Err(Close::Silently) if !may_wait => input_open = false,
-                            Err(close) => return Poll::Ready(Err(close)),
-                        }
-                    }
-                    Poll::Pending
+                poll_fn(|cx| match next.as_mut().poll(cx) {
+                    Poll::Ready(next) => Poll::Ready(Ok(next)),
+                    Poll::Pending => self.poll_read_ahead(cx, &mut input_open, may_wait).map(Err),
                 })
                 .await?
             };
@@ -257,6 +245,27 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 Err(err) => return Err(stopped(&err)),
             }
         }
+    }
+
+    /// Buffers the input that arrives during [`Self::await_replies`]. Only completes if the
+    /// connection has to close.
+    fn poll_read_ahead(
+        &mut self,
+        cx: &mut Context<'_>,
+        input_open: &mut bool,
+        may_wait: bool,
+    ) -> Poll<Close> {
+        while *input_open
+            && self.partial.len() < MAX_READ_AHEAD_BYTES
+            && self.pipeline.size() < MAX_READ_AHEAD_BYTES
+        {
+            match ready!(self.poll_read(cx)).and_then(|()| self.update_reservation(0)) {
+                Ok(()) => {}
+                Err(Close::Silently) if !may_wait => *input_open = false,
+                Err(close) => return Poll::Ready(close),
+            }
+        }
+        Poll::Pending
     }
 
     /// Writes all of `bytes`. The write timeout only starts if the socket can't take them right

@@ -35,14 +35,19 @@ struct CachedScript {
     pinned: bool,
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum Retention {
+    Evictable,
+    Pinned,
+}
+
 impl Scripts {
-    /// Caches a script if there's room. Returns its SHA-1 in hex, and whether it's now in the
-    /// cache.
-    fn insert(&mut self, source: &[u8], pinned: bool) -> (String, bool) {
-        let sha = script::sha1_hex(source);
-        if let Some(cached) = self.by_sha.get_mut(&sha) {
+    /// Caches a script if there's room, and returns whether it's now in the cache.
+    fn insert(&mut self, sha: &str, source: &[u8], retention: Retention) -> bool {
+        let pinned = retention == Retention::Pinned;
+        if let Some(cached) = self.by_sha.get_mut(sha) {
             cached.pinned |= pinned;
-            return (sha, true);
+            return true;
         }
 
         if !self.has_room(source) {
@@ -55,9 +60,9 @@ impl Scripts {
             self.bytes += source.len();
             let source = source.into();
             self.by_sha
-                .insert(sha.clone(), CachedScript { source, pinned });
+                .insert(sha.into(), CachedScript { source, pinned });
         }
-        (sha, fits)
+        fits
     }
 
     fn has_room(&self, source: &[u8]) -> bool {
@@ -68,7 +73,10 @@ impl Scripts {
 /// `EVAL script numkeys [key …] [arg …]`
 pub(crate) fn eval(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command<'_>) -> Response {
     let source: Arc<[u8]> = cmd.arg(1).into();
-    let (sha, _) = turn.server.scripts.insert(&source, false);
+    let sha = script::sha1_hex(&source);
+    turn.server
+        .scripts
+        .insert(&sha, &source, Retention::Evictable);
     run_script(turn, client, cmd, &source, &sha)
 }
 
@@ -139,15 +147,18 @@ fn call(turn: &mut Turn<'_, '_>, pipeline: &Pipeline) -> Frame {
 
 /// `SCRIPT LOAD script`
 pub(crate) fn load(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
-    if let Err(err) = script::check(cmd.arg(2)) {
+    let source = cmd.arg(2);
+    if let Err(err) = script::check(source) {
         return Response::Frame(err);
     }
-    match turn.server.scripts.insert(cmd.arg(2), true) {
-        (sha, true) => Response::Frame(Frame::bulk(sha)),
-        (_, false) => Response::error(
+
+    let sha = script::sha1_hex(source);
+    if !turn.server.scripts.insert(&sha, source, Retention::Pinned) {
+        return Response::error(
             "ERR no room for another script: SCRIPT FLUSH forgets those that are there",
-        ),
+        );
     }
+    Response::Frame(Frame::bulk(sha))
 }
 
 /// `SCRIPT EXISTS sha1 …`

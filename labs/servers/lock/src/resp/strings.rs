@@ -16,6 +16,7 @@ use std::time::Duration;
 
 /// The longest TTL, which keeps times in microseconds within 64 bits.
 const MAX_MILLIS: i64 = i64::MAX / 2000;
+
 // The two values of `unit_millis`.
 pub(super) const SECONDS: i64 = 1000;
 pub(super) const MILLIS: i64 = 1;

@@ -163,17 +163,12 @@ impl<'t, 'c> Turn<'t, 'c> {
             self.server.produced += journal.write(self.cx, lock, self.touched.keys());
         }
 
-        for QueuedReplies {
-            op,
-            replies,
-            is_last,
-        } in self.replies
-        {
-            self.server.produced += replies.bytes.len() as u64;
-            if is_last {
-                self.cx.ret(op, replies);
+        for queued in self.replies {
+            self.server.produced += queued.replies.bytes.len() as u64;
+            if queued.is_last {
+                self.cx.ret(queued.op, queued.replies);
             } else {
-                self.cx.ret_more(op, replies);
+                self.cx.ret_more(queued.op, queued.replies);
             }
         }
     }

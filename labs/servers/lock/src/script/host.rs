@@ -10,6 +10,7 @@ use std::fmt;
 
 /// `redis.log` cuts a message off after this many bytes.
 const MAX_LOG_LINE_BYTES: usize = 64 << 10;
+
 // Three of the four levels of `redis.log`.
 const LOG_DEBUG: f64 = 0.0;
 const LOG_NOTICE: f64 = 2.0;

@@ -88,7 +88,7 @@ impl Turn<'_, '_> {
 
     /// Takes the first step of adding a member, which gets it an ID.
     pub fn add_member(&mut self, op: OpId, peer_urls: Vec<String>, learner: bool) {
-        if peer_urls.is_empty() || !peer_urls.iter().all(|url| is_peer_url(url)) {
+        if !are_valid_peer_urls(&peer_urls) {
             return self.respond(op, Err(EtcdError::BadMemberUrls));
         }
         let shares_url =
@@ -123,7 +123,7 @@ impl Turn<'_, '_> {
     }
 
     pub fn update_member(&mut self, op: OpId, id: MemberId, peer_urls: Vec<String>) {
-        if peer_urls.is_empty() || !peer_urls.iter().all(|url| is_peer_url(url)) {
+        if !are_valid_peer_urls(&peer_urls) {
             return self.respond(op, Err(EtcdError::BadMemberUrls));
         }
         let Some(addr) = address(id).filter(|addr| self.node.raft.membership().has(*addr)) else {
@@ -149,10 +149,9 @@ impl Turn<'_, '_> {
         };
 
         match (change, reply) {
-            (Change::AddLearner(id) | Change::AddVoter(id), Told::Done) => {
+            (Change::AddLearner(id) | Change::AddVoter(id) | Change::Promote(id), Told::Done) => {
                 self.respond_with_members(op, Some(id));
             }
-            (Change::Promote(id), Told::Done) => self.respond_with_members(op, Some(id)),
             (Change::Remove(id), Told::Done) => {
                 self.write(Waiter::Nobody, Command::ForgetMember(id));
                 self.respond_with_members(op, None);
@@ -212,6 +211,10 @@ impl Turn<'_, '_> {
         let committed = self.node.raft.membership_at(self.node.applied);
         committed.removed.contains(&self.cx.me())
     }
+}
+
+fn are_valid_peer_urls(urls: &[String]) -> bool {
+    !urls.is_empty() && urls.iter().all(|url| is_peer_url(url))
 }
 
 /// Returns true if `url` is `http://HOST:PORT`, the only form that we support between members.

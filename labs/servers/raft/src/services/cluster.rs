@@ -2,7 +2,7 @@
 //! in `member/members.rs`.
 
 use super::super::pb::etcdserverpb::{self as pb, cluster_server::Cluster};
-use super::super::request::{Answer, Header, Request};
+use super::super::request::{Answer, Request};
 use super::{Service, check_size, unexpected};
 use tonic::{Response, Status};
 

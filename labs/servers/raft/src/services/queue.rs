@@ -222,7 +222,8 @@ impl Service {
             keys: KeyRange::one(key),
             prev_kv: false,
         };
-        Ok(self.ask(Request::DeleteRange(delete)).await?.0)
+        let (header, _) = self.ask(Request::DeleteRange(delete)).await?;
+        Ok(header)
     }
 }
 

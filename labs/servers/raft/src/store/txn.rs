@@ -165,7 +165,7 @@ impl Store {
         }
 
         let applies_to_missing_key = !matches!(compare.target, Target::Value(_));
-        found_any || applies_to_missing_key && evaluate_for_key(compare, &KeyValue::default())
+        found_any || (applies_to_missing_key && evaluate_for_key(compare, &KeyValue::default()))
     }
 }
 
@@ -230,12 +230,8 @@ fn check_parts(txn: &Txn, budget: usize) -> Result<(), EtcdError> {
     let longest = parts.into_iter().max().unwrap_or(0);
     let budget = budget.checked_sub(longest).ok_or(EtcdError::TooManyOps)?;
 
-    if txn
-        .compare
-        .iter()
-        .any(|compare| compare.keys.key.is_empty())
-    {
-        return Err(EtcdError::EmptyKey);
+    for compare in &txn.compare {
+        check_key(&compare.keys.key)?;
     }
     txn.success
         .iter()
