@@ -24,24 +24,24 @@ local redis = {
     call = host.call, pcall = host.pcall, sha1hex = host.sha1hex, log = host.log, setresp = host.setresp,
     replicate_commands = function() return true end,
 }
-local function text(...)
+local function only_string(...)
     return select('#', ...) == 1 and type((...)) == 'string' and (...) or nil
 end
-local WRONG = { err = 'ERR wrong number or type of arguments' }
+local BAD_ARGS = { err = 'ERR wrong number or type of arguments' }
 function redis.status_reply(...)
-    return text(...) and { ok = (...) } or WRONG
+    return only_string(...) and { ok = (...) } or BAD_ARGS
 end
 function redis.error_reply(...)
-    local why = text(...)
-    if not why then return WRONG end
-    why = why:sub(1, 1) == '-' and why:sub(2) or why
+    local reason = only_string(...)
+    if not reason then return BAD_ARGS end
+    reason = reason:sub(1, 1) == '-' and reason:sub(2) or reason
     -- The first word is the error's code.
-    return { err = why:find(' ', 1, true) and why or 'ERR ' .. why }
+    return { err = reason:find(' ', 1, true) and reason or 'ERR ' .. reason }
 end
 
 local globals = {}
 local lazy = { cjson = true, bit = true, struct = true }
-local world = setmetatable({}, {
+local env = setmetatable({}, {
     __index = function(_, name)
         local value = globals[name]
         if value ~= nil then return value end
@@ -54,7 +54,7 @@ local world = setmetatable({}, {
     __newindex = function() error(READONLY, 2) end,
     __metatable = false,
 })
-sealed[world] = true
+sealed[env] = true
 
 for _, name in pairs { 'assert', 'error', 'getmetatable', 'ipairs', 'next', 'pairs', 'rawequal', 'rawget', 'select',
         'setmetatable', 'tonumber', 'tostring', 'type', 'unpack', '_VERSION' } do
@@ -68,7 +68,7 @@ for _, name in pairs { 'math', 'string', 'table' } do
     globals[name] = seal(copy)
 end
 getmetatable('').__index = globals.string
-globals._G, globals.KEYS, globals.ARGV, globals.redis = world, KEYS, ARGV, seal(redis)
+globals._G, globals.KEYS, globals.ARGV, globals.redis = env, KEYS, ARGV, seal(redis)
 
 function globals.rawset(table, key, value)
     if sealed[table] then error(READONLY, 0) end
@@ -77,16 +77,16 @@ end
 -- As in Redis, `pcall` returns a command error as text, while `xpcall` passes it on as a table.
 local function caught(ok, ...)
     if ok then return ok, ... end
-    local why = host.cause((...))
-    if type(why) == 'table' and type(why.err) == 'string' then why = why.err end
-    return ok, why
+    local reason = host.cause((...))
+    if type(reason) == 'table' and type(reason.err) == 'string' then reason = reason.err end
+    return ok, reason
 end
 function globals.pcall(...) return caught(pcall(...)) end
 function globals.xpcall(run, handler)
-    return xpcall(run, function(why) return handler(host.cause(why)) end)
+    return xpcall(run, function(reason) return handler(host.cause(reason)) end)
 end
 function globals.loadstring(source, name)
-    return host.compile(source, name or source, world)
+    return host.compile(source, name or source, env)
 end
 function globals.load(piece, name)
     local pieces = {}
@@ -94,13 +94,13 @@ function globals.load(piece, name)
         if next_piece == '' then break end
         pieces[#pieces + 1] = next_piece
     end
-    return host.compile(concat(pieces), name or '=(load)', world)
+    return host.compile(concat(pieces), name or '=(load)', env)
 end
 
-local function failed(why)
-    why = host.cause(why)
-    if type(why) ~= 'table' then why = { err = 'ERR ' .. tostring(why) } end
-    local text = type(why.err) == 'string' and why.err or 'ERR the script raised a table without a text in `err`'
+local function failed(reason)
+    reason = host.cause(reason)
+    if type(reason) ~= 'table' then reason = { err = 'ERR ' .. tostring(reason) } end
+    local text = type(reason.err) == 'string' and reason.err or 'ERR the script raised a table without a text in `err`'
     return { err = text, line = host.line() or 0 }
 end
-return world, function(script) return xpcall(script, failed) end
+return env, function(script) return xpcall(script, failed) end
