@@ -1,4 +1,4 @@
-//! Consul's HTTP API on top of the lab's registry, without the sockets. Provided.
+//! Consul's HTTP API on top of the lab's registry, without the sockets.
 //!
 //! [`ConsulNode`] wraps the [`Catalog`](hash_ring::Catalog) through `cx.scope`, and adds what only
 //! Consul has: the names and outputs of checks, and a key-value store whose keys are released when

@@ -1,6 +1,6 @@
 //! The hash-ring lab's two programs. `ring-server` puts the lab's [`Catalog`](hash_ring::Catalog)
 //! behind Consul's HTTP API, and `balance` is a reverse proxy that carries out the decisions of the
-//! lab's [`Balancer`](hash_ring::Balancer). Provided.
+//! lab's [`Balancer`](hash_ring::Balancer).
 //!
 //! | file | contents |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! Serves Consul's HTTP API over TCP. Provided.
+//! Serves Consul's HTTP API over TCP.
 //!
 //! Everything runs on one thread. hyper reads a request, `consul/decode.rs` turns it into an
 //! operation for the node, and `consul/encode.rs` turns the node's reply into JSON. A blocking

@@ -1,5 +1,4 @@
 //! `balance`, a reverse proxy for HTTP/1.1 or raw TCP in front of the instances in a registry.
-//! Provided.
 //!
 //! Everything runs on one thread. The lab's [`Balancer`] makes the decisions, and this module does
 //! the I/O, including its watcher's queries to the registry. For each request, the balancer picks a
@@ -14,7 +13,7 @@
 //! halfway through. Larger bodies are streamed, and their requests are only sent once. A request
 //! that definitely didn't reach a backend can always go to another one.
 //!
-//! A chunked body doesn't announce its length. It counts as small if it ends within
+//! A chunked body doesn't announce its length. It only counts as small if it also ends within
 //! [`ProxyConfig::hold`]. The other limits and timeouts are in [`ProxyConfig`] too.
 //!
 //! | file in `proxy/` | contents |
@@ -61,7 +60,8 @@ use tokio::sync::watch;
 use tokio::task::{JoinSet, LocalSet};
 use tokio::time::timeout;
 
-/// Bodies up to this size, in bytes, are read completely before they are passed on.
+/// Bodies up to this size, in bytes, are buffered before they're passed on. One without a
+/// `Content-Length` may be streamed instead.
 pub const SMALL: usize = 64 << 10;
 /// The address that a watcher started by [`boot`] uses for the registry.
 pub const REGISTRY: Addr = Addr(1);
@@ -114,7 +114,8 @@ pub struct ProxyConfig {
     /// was sent. A small response gets the same time again to arrive completely.
     pub answer_timeout: Duration,
     /// How long we wait for the end of a body without a `Content-Length`, before we pass it on as a
-    /// stream. This delays the first bytes of a slow stream.
+    /// stream. This delays the first bytes of a slow stream. Server-sent events and requests that
+    /// aren't idempotent don't wait.
     pub hold: Duration,
     /// How long a client may go without reading any of its response.
     pub write_timeout: Duration,

@@ -1,5 +1,4 @@
 //! `lock-server` puts the lock lab's [`LockServer`](dist_lock::LockServer) behind Redis's protocol.
-//! Provided.
 //!
 //! | file | contents |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! Serves the lock server's clients over TCP. Provided.
+//! Serves the lock server's clients over TCP.
 //!
 //! Everything runs on one thread. A connection reads the available input, passes all the complete
 //! commands to the node as one batch, and writes the replies together. A pipeline of sixteen

@@ -1,9 +1,10 @@
-//! The node that runs Redis commands on the lab's lock server. Provided.
+//! The node that runs Redis commands on the lab's lock server.
 //!
 //! [`RespServer`] wraps a [`LockServer`]. Its operation is a [`Batch`] of commands that one client
-//! sent together. They run in a single step, and each becomes one or more requests to the inner
-//! server (through `cx.scope`). A script runs within one step too, which makes it atomic. Because a
-//! long batch means a long step, the connection limits how much it submits at a time.
+//! sent together. They run in a single *step* (one call of a handler), unless a wait for a lock or
+//! long replies interrupt them, and reach the inner server through `cx.scope`. A script always runs
+//! within one step, which makes it atomic. Because a long batch means a long step, the connection
+//! limits how much it submits at a time.
 //!
 //! If `durable` is set, each step's changes are journaled and synced before its replies are sent,
 //! and the steps of many clients share an fsync. The journal stores results instead of commands, so

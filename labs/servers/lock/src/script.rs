@@ -1,4 +1,4 @@
-//! Runs the Lua 5.1 scripts that Redis clients send. Provided.
+//! Runs the Lua 5.1 scripts that Redis clients send.
 //!
 //! Every client library has its own scripts, so we interpret them instead of recognizing their
 //! text. A script is atomic, because it runs within one step of the server and can only reach the

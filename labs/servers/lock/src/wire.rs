@@ -1,8 +1,8 @@
-//! Encodes and decodes RESP, Redis's protocol, without doing any I/O. Provided.
+//! Encodes and decodes RESP, Redis's protocol, without doing any I/O.
 //!
-//! [`Decoder`] turns bytes into [`Frame`]s. It remembers where it stopped, so a value that arrives
-//! byte by byte costs no more than one that arrives whole. [`Frame::encode`] does the reverse, for
-//! either protocol version. A server only has to read commands, so it uses [`CommandReader`], which
+//! [`Decoder`] turns bytes into [`Frame`]s. It remembers where it stopped, so decoding takes linear
+//! time even if a value arrives byte by byte. [`Frame::encode`] does the reverse, for either
+//! protocol version. A server only has to read commands, so it uses [`CommandReader`], which
 //! decodes many at a time without building frames.
 //!
 //! We check every length that a peer announces against a limit, and never allocate for bytes that
@@ -19,7 +19,8 @@ use std::fmt;
 /// The maximum length of a string, in bytes. A lock's name and owner are short, but a script can be
 /// several kilobytes.
 pub const MAX_BULK: usize = 512 << 10;
-/// The maximum number of elements in an array, map or set, and of arguments in a command.
+/// The maximum number of elements in an array or a set, of pairs in a map, and of arguments in a
+/// command.
 pub const MAX_ELEMENTS: usize = 4096;
 /// The maximum total size of a command's arguments, in bytes.
 pub const MAX_COMMAND: usize = 2 << 20;

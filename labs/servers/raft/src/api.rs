@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// A key or a value, shared between the store and the responses without copying.
 pub type Bytes = Arc<[u8]>;
-/// The store's logical clock. It advances by one with each transaction that changes a key.
+/// The store's logical clock. It advances by one with each command that changes any keys.
 pub type Revision = i64;
 /// A lease's ID. 0 means no lease.
 pub type LeaseId = i64;

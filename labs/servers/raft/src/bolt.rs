@@ -1,5 +1,4 @@
 //! Reads and writes the file format of bbolt, etcd's storage engine, which we need for backups.
-//! Provided.
 //!
 //! A file holds named *buckets* of sorted keys, and each bucket is a B+ tree of pages. A page
 //! starts with its ID (`u64`), its kind (`u16`), its number of elements (`u16`), and the number of

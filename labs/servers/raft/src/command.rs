@@ -35,9 +35,10 @@ pub enum Command {
         /// Where other members will reach it.
         peer_urls: Vec<String>,
     },
-    /// Forgets a member that has been removed.
+    /// Forgets a member that has been removed, or that couldn't be added.
     ForgetMember(MemberId),
-    /// Sets the number that tells this cluster apart from others, unless it already has one.
+    /// Founds the cluster: sets the number that tells it apart from others, unless that number is
+    /// already final.
     Found(u64),
     /// Raises an alarm.
     RaiseAlarm(Alarm),
@@ -47,9 +48,9 @@ pub enum Command {
 
 /// A batch of commands from one member.
 ///
-/// A member resends a command until it sees it applied, so the log can contain duplicates. The
-/// store recognizes them by `origin`, `boot` and sequence number, and applies each command at most
-/// once.
+/// A member resends a command until it sees it applied or times out, so the log can contain
+/// duplicates. The store recognizes them by `origin`, `boot` and sequence number, and applies each
+/// command at most once.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Envelope {
     /// The member that submitted the commands.

@@ -25,7 +25,8 @@ pub struct Limits {
     /// How long a request waits for the cluster. After that, the client gets a timeout, and the
     /// request may or may not take effect.
     pub request_timeout: Duration,
-    /// The maximum number of requests waiting at one member.
+    /// The maximum number of requests waiting at one member. For a lease renewal, the waiting reads
+    /// and writes don't count.
     pub max_pending: usize,
     /// The maximum total size of those requests. A leader also queues this many bytes of writes
     /// that other members have forwarded.

@@ -10,7 +10,8 @@ use std::fmt;
 pub enum EtcdError {
     /// The request has an empty key.
     EmptyKey,
-    /// A put has `ignore_value` or `ignore_lease`, but the key doesn't exist.
+    /// A put has `ignore_value` or `ignore_lease`, but the key doesn't exist. A transaction with an
+    /// empty operation gets this error too.
     KeyNotFound,
     /// A put has both `ignore_value` and a value.
     ValueProvided,
@@ -18,7 +19,7 @@ pub enum EtcdError {
     LeaseProvided,
     /// A transaction has too many operations.
     TooManyOps,
-    /// A transaction changes the same key twice.
+    /// A transaction puts a key twice, or both puts and deletes it.
     DuplicateKey,
     /// The sort order or the sort target is unknown.
     InvalidSortOption,
@@ -26,7 +27,7 @@ pub enum EtcdError {
     Compacted,
     /// The requested revision doesn't exist yet.
     FutureRevision,
-    /// The store is over its quota.
+    /// The store is over its quota, or the alarm for that hasn't been cleared.
     NoSpace,
     /// An alarm says that a member's store differs from the others'.
     Corrupt,
@@ -56,7 +57,7 @@ pub enum EtcdError {
     NotEnoughMembers,
     /// The request is over the size limit.
     RequestTooLarge,
-    /// Too many requests are already waiting.
+    /// Too many requests, watches or backups are already in progress.
     TooManyRequests,
     /// No leader is known.
     NoLeader,

@@ -1,5 +1,4 @@
 //! `raft-server` puts the Raft lab's [`Raft`](dist_raft::Raft) behind part of etcd's v3 API.
-//! Provided.
 //!
 //! It's the same `Raft` that the stages build, with a different state machine: a store with
 //! revisions, leases and watches. That's enough for `etcdctl` and other etcd clients.

@@ -1,10 +1,10 @@
-//! One member of the cluster, as a deterministic node. Provided.
+//! One member of the cluster, as a deterministic node.
 //!
 //! [`EtcdNode`] combines the store with a [`Raft`], which it runs through `cx.scope`. A write
-//! becomes a command in the log, and gets its response when this member applies it. For a read, the
-//! member asks the leader for a read index, waits until it has applied that index, and responds
-//! from its own store. Any member can therefore serve any client, and a read costs the leader very
-//! little.
+//! becomes a command in the log, and gets its response when this member applies it. For a
+//! linearizable read, the member asks the leader for a read index, waits until it has applied that
+//! index, and responds from its own store. Any voter can therefore serve reads and writes, and a
+//! read costs the leader very little.
 //!
 //! Requests that arrive together share one entry, one `AppendEntries` and one fsync
 //! ([`Timer::Flush`]), and the next batch grows while earlier entries are being committed. The

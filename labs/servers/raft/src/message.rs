@@ -15,7 +15,7 @@ pub enum Msg {
     /// A message for the inner Raft.
     Raft(<Raft as Node>::Msg),
     /// Asks the leader to append commands to the log. There's no reply: the sender resends them
-    /// until it sees them applied.
+    /// until it sees them applied or times out.
     Propose(Envelope),
     /// Sends the leader a query.
     Ask {
@@ -48,7 +48,7 @@ pub enum Query {
     TimeToLive(LeaseId),
     /// Changes the membership.
     Change(Change),
-    /// Transfers leadership to this member.
+    /// Transfers leadership to the member with this ID.
     MoveLeader(MemberId),
 }
 

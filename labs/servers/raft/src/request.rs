@@ -46,7 +46,7 @@ pub enum Request {
     Alarm(AlarmAsk),
     /// Frees disk space by replacing this member's log with a snapshot.
     Defragment,
-    /// Transfers leadership to this member.
+    /// Transfers leadership to the member with this ID.
     MoveLeader(MemberId),
     /// Lists the members.
     MemberList {
@@ -121,7 +121,7 @@ pub struct Status {
 /// The successful result of a [`Request`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Answer {
-    /// The store's result for a write, or for a read-only transaction.
+    /// The store's result for a read-only transaction, or for a write without its own variant.
     Done(Done),
     /// The keys that were read.
     Range(Ranged),
@@ -179,7 +179,7 @@ pub struct LeaseLife {
     pub keys: Vec<Vec<u8>>,
 }
 
-/// The metadata that comes with every response.
+/// The metadata that comes with a response to a client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Header {
     /// The cluster's number.

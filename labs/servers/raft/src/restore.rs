@@ -1,5 +1,4 @@
 //! Starts a new cluster from a backup that `etcdctl snapshot save` took of this server or of etcd.
-//! Provided.
 //!
 //! Every member gets the same file before its first start. [`restore`] saves the file's keys and
 //! leases in the data directory as Raft's snapshot at entry 1, so all the members start with the
@@ -7,8 +6,9 @@
 //! dropped.
 //!
 //! A member that got a different file would silently disagree with the others, so the upper half of
-//! the cluster's number comes from the file ([`Store::fits_backup`]). The first leader picks the
-//! lower half at random, because two restores from the same file are still two different clusters.
+//! the cluster's number is a hash of the file and the member IDs ([`Store::fits_backup`]). The
+//! first leader picks the lower half at random, because two restores from the same file are still
+//! two different clusters.
 
 use super::member::inner_raft::{SNAPSHOT, VOTE};
 use super::member::{BOOT_FILE, FILES};

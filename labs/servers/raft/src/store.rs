@@ -1,4 +1,4 @@
-//! The replicated state machine. Provided.
+//! The replicated state machine.
 //!
 //! Every member applies the same commands in the same order, and has to end up with the same
 //! [`Store`]. Nothing here can use a clock, randomness, or a map whose order varies between
@@ -218,8 +218,8 @@ impl Store {
         self.mvcc.keys()
     }
 
-    /// Returns the changes to `keys` in up to `limit` revisions starting at `from`, and the
-    /// revision to continue from.
+    /// Returns the changes to `keys` from revision `from` on, and the revision to continue from.
+    /// Stops after `limit` revisions that have a matching change.
     pub fn events(
         &self,
         keys: &KeyRange,

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The result of a request, with the index that the client passes to its next blocking query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Reply {
-    /// The value for `X-Consul-Index`, or `None` if the request can't block on an index.
+    /// The value for `X-Consul-Index`. It's `None` for an error, and if the request can't block on
+    /// an index.
     pub index: Option<u64>,
     /// The response, or the reason that the request was rejected.
     pub answer: Result<Answer, Refused>,
@@ -34,11 +35,11 @@ pub struct CheckState {
     pub of: Checked,
     /// Its current status.
     pub status: Status,
-    /// The output of its last report.
+    /// The output of its last report, or a notice that its TTL has expired.
     pub output: String,
     /// The index at which it was created.
     pub created: u64,
-    /// The index at which its status last changed.
+    /// The index at which its status or its definition last changed.
     pub modified: u64,
 }
 
@@ -51,7 +52,7 @@ pub struct Instance {
     pub checks: Vec<CheckState>,
     /// The index at which it was created.
     pub created: u64,
-    /// The index at which it last changed.
+    /// The index at which its registration last changed.
     pub modified: u64,
 }
 
@@ -88,8 +89,8 @@ pub struct SessionState {
     pub created: u64,
 }
 
-/// The body of a response. If a variant has no data, the encoder fills it in from the server's
-/// identity.
+/// The body of a response. The variants that describe the server, such as `Agent`, have no data,
+/// because the encoder fills it in.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Answer {
     /// Success, with an empty body.

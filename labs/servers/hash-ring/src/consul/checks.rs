@@ -33,7 +33,7 @@ pub struct Check {
     pub output: String,
     /// The output of the last report, which `output` quotes after a missed heartbeat.
     reported_output: String,
-    /// The index at which its status last changed.
+    /// The index at which its status or its definition last changed.
     pub modified: u64,
 }
 

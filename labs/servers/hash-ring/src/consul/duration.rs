@@ -5,7 +5,7 @@ use std::time::Duration;
 
 /// About a century. Anything longer is certainly a mistake, and could overflow.
 const MAX_NANOS: u128 = 100 * 366 * 24 * 3600 * 1_000_000_000;
-/// The limits on the digits before and after a decimal point.
+// A number with more digits is above that limit, or more precise than a nanosecond.
 const MAX_WHOLE_DIGITS: usize = 22;
 const MAX_FRACTION_DIGITS: usize = 15;
 
@@ -33,7 +33,8 @@ fn to_duration(nanos: u128) -> Duration {
     Duration::new(seconds, (nanos % 1_000_000_000) as u32)
 }
 
-/// Returns `None` if `text` is malformed, negative, or more than [`MAX_NANOS`].
+/// Returns `None` if `text` is malformed, negative, more than [`MAX_NANOS`], or has too many
+/// digits.
 fn parse_nanos(text: &str) -> Option<u128> {
     let mut rest = text.strip_prefix('+').unwrap_or(text);
     if rest == "0" {

@@ -114,7 +114,7 @@ fn evaluate(expression: &Expression, value: &Value, shape: &Shape) -> bool {
 
 impl Condition {
     /// Follows the rest of `selector` down from `value`, and tests the field at its end. A missing
-    /// field counts as empty, zero or false.
+    /// field of an object counts as empty, zero or false.
     fn matches(&self, value: Option<&Value>, shape: &Shape, selector: &[String]) -> bool {
         let value = value.filter(|value| !value.is_null());
         let Some((name, rest)) = selector.split_first() else {

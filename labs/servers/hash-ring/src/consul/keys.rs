@@ -39,7 +39,7 @@ impl Turn<'_, '_> {
     }
 
     /// Handles a `KvPut` or a `KvDelete`. The response is false if the request's condition wasn't
-    /// met.
+    /// met, or if it tried to acquire a key too soon after the last holder's session ended.
     pub fn kv_write(&mut self, request: &Request) -> Result<Answer, Refused> {
         let index = self.next_index();
         let applied = match request {

@@ -267,6 +267,7 @@ impl<'t, 'c> Turn<'t, 'c> {
             Request::Service { .. } | Request::Health { .. } | Request::HealthChecks { .. } => {
                 return self.query_instances(op, request);
             }
+            // The remaining requests are reads that may block outside the catalog.
             _ => return self.reply_or_wait(op, request),
         };
         self.ret(op, None, result);

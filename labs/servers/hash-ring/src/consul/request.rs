@@ -91,7 +91,7 @@ pub struct Registration {
     pub meta: BTreeMap<String, String>,
     /// Its weights for the statuses `passing` and `warning`.
     pub weights: (u32, u32),
-    /// Whether other programs may change its tags.
+    /// Consul's `EnableTagOverride`, which we only store and report.
     pub tag_override: bool,
 }
 
@@ -164,7 +164,8 @@ pub enum KvWhen {
     Always,
     /// The key was last changed at this index. With 0, the key must not exist.
     Unchanged(u64),
-    /// No other session holds the key. The write acquires it for this session.
+    /// No other session holds the key, and no lock-delay is running. The write acquires it for this
+    /// session.
     Acquire(String),
     /// This session holds the key. The write releases it.
     Release(String),

@@ -73,8 +73,8 @@ pub(super) async fn relay(
     Ok(Response::from_parts(head, Either::Left(Full::new(bytes))))
 }
 
-/// A response body that's being streamed. When it ends, it returns the connection to the pool and
-/// reports the outcome to the balancer.
+/// A response body that's being streamed. When it ends, it reports the outcome to the balancer, and
+/// returns the connection to the pool unless it failed.
 pub(super) struct StreamedResponse {
     body: Streaming,
     /// `None` once the outcome has been reported.

@@ -339,7 +339,8 @@ pub(super) async fn run_probes(proxy: Rc<Proxy>) {
     }
 }
 
-/// Returns true if the backend responds within the connect timeout, with any status.
+/// Returns true if the backend responds within the connect timeout, with any status. In TCP mode,
+/// it only has to accept a connection.
 async fn is_reachable(proxy: &Proxy, backend: &Instance) -> bool {
     if proxy.config.mode == super::Mode::Tcp {
         return proxy.pool.open(backend).await.is_ok();

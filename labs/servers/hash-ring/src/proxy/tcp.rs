@@ -9,8 +9,9 @@ use std::rc::Rc;
 use tokio::io::copy_bidirectional;
 use tokio::net::TcpStream;
 
-/// Copies bytes in both directions until both sides have closed. We only try another backend if
-/// connecting fails, because after that the backend may have acted on the client's bytes.
+/// Copies bytes in both directions until both sides have closed, or one fails. We only try another
+/// backend if connecting fails, because after that the backend may have acted on the client's
+/// bytes.
 pub(super) async fn tunnel(proxy: Rc<Proxy>, mut client: TcpStream, peer: SocketAddr) {
     let key = hash_key(peer.ip().to_string().as_bytes());
     let idempotent = false;

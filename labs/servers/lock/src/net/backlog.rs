@@ -30,7 +30,9 @@ impl Backlog {
         }
 
         let _first = self.queue.lock().await;
+        // A connection ahead of us may have done the waiting already.
         if is_full() {
+            // Wait until no effect is queued behind the disk.
             shell.room(1).await;
             self.caught_up_at.set(produced());
         }

@@ -294,8 +294,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     /// as redis-py send a whole pipeline before they read a reply, so if we stopped reading, both
     /// sides would wait for each other.
     ///
-    /// We do stop reading when the buffers are nearly full. A client that sends faster than it
-    /// reads then has to slow down, and the other clients still have room.
+    /// We do stop reading when the buffers reach three quarters of the shared limit. A client that
+    /// sends faster than it reads then has to slow down, and the other clients still have room.
     async fn write_slowly(&mut self, mut remaining: &[u8]) -> Result<(), Close> {
         let write_timeout = self.shared.config.write_timeout;
         let max_buffered = self.shared.config.max_buffered;

@@ -121,6 +121,7 @@ pub(super) fn select(cmd: Command<'_>) -> Response {
 
 /// `PING [message]`
 pub(super) fn ping(cmd: Command<'_>) -> Response {
+    // The command table can't express "at most one argument", so we check that here.
     match (cmd.len(), find(cmd)) {
         (1, _) => Response::Status("PONG"),
         (2, _) => Response::Frame(Frame::bulk(cmd.arg(1))),

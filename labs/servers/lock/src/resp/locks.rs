@@ -24,7 +24,7 @@ const MAX_MILLIS: i64 = i64::MAX / 2000;
 /// `LOCK.ACQUIRE name owner PX ms [WAIT ms]`
 ///
 /// Waiting clients get the lock in the order they asked. If an owner that's already waiting asks
-/// again, it keeps its place in the queue, and its earlier call returns nil.
+/// again with `WAIT`, it keeps its place in the queue, and its earlier call returns nil.
 pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command<'_>) -> Response {
     let mut ttl = None;
     let mut wait = None;

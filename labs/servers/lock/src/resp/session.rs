@@ -13,7 +13,7 @@ pub struct Session {
     pub(super) name: Vec<u8>,
     /// The open transaction, between `MULTI` and `EXEC` or `DISCARD`.
     pub(super) transaction: Option<Transaction>,
-    /// The names from `WATCH`. They're cleared when the next transaction ends.
+    /// The names from `WATCH`, until `UNWATCH` or the end of the next transaction.
     pub(super) watches: Vec<Watch>,
 }
 

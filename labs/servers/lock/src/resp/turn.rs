@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, VecDeque};
 pub(crate) struct Turn<'t, 'c> {
     pub server: &'t mut RespServer,
     pub cx: &'t mut Ctx<'c, RespServer>,
-    /// The names whose lease may have changed in this step, and whether each of them may have had
-    /// a lease before the step.
+    /// The names to journal, because their lease may have changed in this step. Each maps to
+    /// whether it may have had a lease before the step.
     touched: BTreeMap<Name, bool>,
     /// The replies to requests that were waiting from earlier steps, with their request numbers.
     woken: VecDeque<(u64, Reply)>,
@@ -122,7 +122,8 @@ impl<'t, 'c> Turn<'t, 'c> {
             return;
         }
         let existed = *self.touched.entry(name.clone()).or_insert(before.is_some());
-        // Otherwise a script that creates and deletes names in a loop could fill the memory.
+        // A name that came and went within this step needs no record. Keeping it would let a script
+        // that creates and deletes names in a loop fill the memory.
         if !existed && after.is_none() {
             self.touched.remove(&name);
         }

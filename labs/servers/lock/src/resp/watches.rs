@@ -33,14 +33,14 @@ impl Watch {
 /// its client retries the transaction.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Changes {
-    /// A counter that goes up with every change to a watched name.
+    /// A counter that goes up with every change to a watched name, and when we forget the names.
     version: u64,
     changed_at: BTreeMap<Name, u64>,
     bytes: usize,
 }
 
 impl Changes {
-    /// Returns true if no name is being watched.
+    /// Returns true if no name is being tracked. A name stays tracked after its watches end.
     pub fn is_empty(&self) -> bool {
         self.changed_at.is_empty()
     }
@@ -87,8 +87,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Returns true if the name hasn't been written, and its value hasn't expired, since the watch
-    /// started.
+    /// Returns true if we know that the name hasn't been written, and its value hasn't expired,
+    /// since the watch started.
     pub fn is_unchanged(&self, watch: &Watch) -> bool {
         self.server.changes.is_unchanged(watch) && (!watch.existed || self.exists(&watch.name))
     }

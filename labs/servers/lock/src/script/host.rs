@@ -1,7 +1,7 @@
 //! The Rust functions that `prelude.lua` builds a script's environment from.
 //!
-//! They raise errors the way Redis's C functions do, so an error about an argument starts with the
-//! script's line number.
+//! They raise errors the way Redis's C functions do: an error from the `redis` table starts with
+//! `ERR`, and one from a library such as `cjson` starts with the script's line.
 
 use super::{CHUNK_NAME, bits, first_line, json, packed, sha1_hex};
 use mlua::chunk::ChunkMode;

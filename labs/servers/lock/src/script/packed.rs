@@ -159,6 +159,7 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
             let text = string_arg("pack", lua, &args, arg_number)?;
             let length = if size == 0 { text.len() } else { size };
             let Some(text) = text.get(..length) else {
+                // Redis blames the following argument here.
                 let next_arg = arg_number + 1;
                 return Err(format!(
                     "bad argument #{next_arg} to 'pack' (string too short)"

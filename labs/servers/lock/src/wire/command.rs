@@ -6,8 +6,8 @@
 use super::{MAX_BULK, MAX_COMMAND, MAX_ELEMENTS, MAX_LENGTH_LINE, MAX_LINE};
 use super::{WireError, integer, unexpected};
 
-/// A sequence of commands. All their arguments share one buffer, so a pipeline of sixteen commands
-/// needs three allocations instead of sixty.
+/// A sequence of commands. All their arguments share one buffer, so they don't each need an
+/// allocation.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Pipeline {
     bytes: Vec<u8>,

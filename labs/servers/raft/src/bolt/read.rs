@@ -48,8 +48,8 @@ struct Row<'b> {
 impl<'b> Reader<'b> {
     /// Opens a file, using the newer of its intact meta pages.
     pub fn open(bytes: &'b [u8]) -> Result<Self, Broken> {
-        // The second meta page's offset is the page size, which we don't know yet, so try every
-        // size from 512 bytes to 64 KiB.
+        // The second meta page's offset is the page size, which we don't know yet, so try each
+        // power of two from 512 bytes to 64 KiB.
         let offsets = std::iter::once(0).chain((9..=16).map(|power| 1 << power));
         let metas = offsets.filter_map(|offset| Meta::read(bytes, offset));
         match metas.max_by_key(|meta| meta.transaction) {

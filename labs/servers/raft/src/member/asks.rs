@@ -62,9 +62,11 @@ struct PendingQuery {
     sent_at: LocalTime,
     /// If this is true, an earlier copy may already have taken effect.
     was_resent: bool,
+    /// How often we've tried to send the query, minus the replies that told us to retry.
     unanswered_copies: u32,
 }
 
+/// This member's unfinished queries and linearizable reads.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Queries {
     next_number: u64,
@@ -86,6 +88,7 @@ impl Queries {
         self.non_reads() + self.read_count
     }
 
+    /// Returns the number of pending queries, apart from the one for a read index.
     pub fn non_reads(&self) -> usize {
         let read_rounds = usize::from(self.read_round.is_some());
         self.pending.len().saturating_sub(read_rounds)
@@ -194,6 +197,7 @@ impl Turn<'_, '_> {
             && pending.deadline.since(self.cx.now()) > min_time_left
     }
 
+    /// Finishes the query `number`, unless the reply says to try again.
     pub fn on_leader_reply(&mut self, number: u64, reply: Told) {
         // The query stays pending, and is resent on a later tick or to the next leader.
         if reply == Told::NotNow || self.may_catch_up(number, &reply) {

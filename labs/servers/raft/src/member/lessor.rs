@@ -51,7 +51,8 @@ fn seconds(ttl: i64) -> Duration {
 }
 
 impl Turn<'_, '_> {
-    /// Restarts all the deadlines after a change of leader or after installing a snapshot.
+    /// Drops all the deadlines after a change of leader or after installing a snapshot. If this
+    /// member is the leader, every lease then starts its TTL again.
     pub fn reset_lease_deadlines(&mut self) {
         let lessor = &mut self.node.lessor;
         lessor.touched.clear();

@@ -16,8 +16,8 @@ use super::writes::Waiter;
 use node::{Addr, OpId};
 use std::collections::BTreeSet;
 
-/// A majority of two voters is both of them, so a single member couldn't even commit the entry that
-/// adds a second voter.
+/// A majority of two voters is both of them, so a single member couldn't commit anything until the
+/// second voter is running.
 const SECOND_VOTER_ERROR: EtcdError = EtcdError::Unimplemented(
     "raft-server does not add a voter to a single member, because the member would have to wait \
      for it: run `etcdctl member add --learner`, start the new member with --join, then run \

@@ -60,7 +60,7 @@ impl Turn<'_, '_> {
     }
 
     /// Rejects a request if it's invalid, if this member can't serve it, or if the store or the
-    /// queues are full.
+    /// queues are full. A full store also raises an alarm.
     fn admit(&mut self, request: &Request) -> Result<(), EtcdError> {
         match request {
             Request::Range(range) => check_key(&range.keys.key)?,
@@ -184,7 +184,7 @@ impl Turn<'_, '_> {
     }
 }
 
-/// Returns true if this member can respond to `request` without contacting the leader.
+/// Returns true if `request` is a read that this member serves without contacting the leader.
 fn is_local(request: &Request) -> bool {
     match request {
         Request::Range(range) => range.serializable,

@@ -28,6 +28,7 @@ pub(super) fn address(id: MemberId) -> Option<Addr> {
 }
 
 impl Turn<'_, '_> {
+    /// Starts the Raft operation that `query` needs, or replies right away if it can't run.
     pub fn serve(&mut self, requester: Requester, query: Query) {
         if !self.node.is_leader {
             return self.reply(requester, Told::NotNow);
@@ -133,6 +134,7 @@ impl Turn<'_, '_> {
     }
 }
 
+/// Translates Raft's refusal, which can also mean "try again" or "already done".
 fn refusal_reply(query: &Query, reason: Refusal) -> Told {
     let refused = match (query, reason) {
         (_, Refusal::ChangePending | Refusal::NoCommitInTerm) => return Told::NotNow,

@@ -1,6 +1,6 @@
-//! One step of a member. Each of the node's handlers creates a [`Turn`], and ends with
-//! [`Turn::finish`]. Raft's responses are queued until then, and processed in order. That's where
-//! committed entries get applied to the store.
+//! One step of a member. Each handler that may involve Raft creates a [`Turn`], and ends with
+//! [`Turn::finish`]. Raft's responses are queued until then, so that's where committed entries get
+//! applied to the store.
 
 use super::super::command::decode;
 use super::super::request::{Answer, Ret};
@@ -205,6 +205,7 @@ impl<'t, 'c> Turn<'t, 'c> {
     fn compact_log_if_due(&mut self) {
         let limits = &self.cx.cfg().limits;
         let threshold = limits.log_bytes.max(2 * self.node.image_bytes);
+        // Zero to three sixths of the threshold.
         let stagger = threshold / 6 * u64::from(self.cx.me().0 % 4);
         if self.node.log_bytes >= threshold - stagger {
             self.write_image();

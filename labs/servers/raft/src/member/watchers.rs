@@ -129,8 +129,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// Ends all the watches, because we installed a snapshot in which their next events are already
-    /// compacted.
+    /// Ends all the watches, because we installed a snapshot that's compacted beyond the last
+    /// revision that they were notified of.
     fn end_watches(&mut self) {
         let header = self.node.header(self.cx.me());
         let compacted = self.node.store.compacted();

@@ -35,6 +35,7 @@ pub(super) enum Waiter {
     Nobody,
 }
 
+/// One of this member's commands that hasn't been applied yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Write {
     waiter: Waiter,
@@ -44,6 +45,7 @@ pub(super) struct Write {
     resend_after: Duration,
 }
 
+/// The commands that are on their way into the log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Writes {
     next_sequence: u64,

@@ -158,7 +158,7 @@ impl Service {
         }
     }
 
-    /// Returns the first candidate in the queue at `revision`, where 0 means the latest.
+    /// Returns the first candidate in the queue at `revision`, which may be [`LATEST`].
     async fn leader_at(
         &self,
         name: &[u8],
@@ -185,7 +185,7 @@ impl Service {
             queue,
             last_sent: None,
         };
-        // The observer has seen everything up to this revision. With 0, it starts over from now.
+        // The observer has seen everything up to this revision. `LATEST` starts over from now.
         let mut seen = LATEST;
         loop {
             let (mut header, leader) = match self.leader_at(name, seen).await {
@@ -211,7 +211,7 @@ impl Service {
     }
 
     /// Forwards the values that `leader` proclaims after `header`, until the leader may have
-    /// changed. Returns the revision at which to look up the leader again, or 0 for the latest.
+    /// changed or the watch ends. Returns the revision at which to look up the leader again.
     async fn forward_proclamations(
         &self,
         name: &[u8],

@@ -1,5 +1,5 @@
-//! etcd's `KV` service: reads, writes, transactions and compaction. Each method only converts its
-//! request for the node, and converts the result back.
+//! etcd's `KV` service: reads, writes, transactions and compaction. The node does the work, and
+//! these methods convert its requests and results.
 
 use super::super::convert;
 use super::super::pb::etcdserverpb::{self as pb, kv_server::Kv};

@@ -146,7 +146,8 @@ impl Service {
         }
     }
 
-    /// Checks that the lease didn't expire during the wait, and disarms `guard`.
+    /// Checks that the ticket's key still exists, since its lease may have expired during the wait,
+    /// and disarms `guard`.
     async fn check_still_queued(
         &self,
         ticket: &Ticket,
@@ -189,6 +190,7 @@ impl Service {
                     // We may have missed the deletion, so let the caller check again.
                     Some(Ret::Compacted(..)) => return Ok(()),
                     Some(Ret::Failed(_, err)) => return Err(err.into()),
+                    // The watch has ended, so reopen it at `from`.
                     _ => break,
                 }
             }

@@ -3,6 +3,7 @@
 //! One task on the node's thread serves the stream. If a client falls 4,096 responses or 16 MiB
 //! behind, the node cuts its watch off. We then reopen the watch at the first change that the
 //! client doesn't have, so a slow client takes a limited amount of memory and still misses nothing.
+//! If that change has been compacted by then, the watch is canceled.
 
 use super::super::api::{Event, Revision};
 use super::super::convert::fragments;

@@ -24,8 +24,8 @@ impl Store {
         self.alarms(Some(kind)).next().is_some()
     }
 
-    /// Fails if an alarm blocks `command`. `Corrupt` blocks all writes to keys and leases, while
-    /// `NoSpace` only blocks those that could grow the store.
+    /// Fails if an alarm blocks `command`. `Corrupt` blocks compactions and all writes to keys and
+    /// leases, while `NoSpace` only blocks puts and new leases.
     pub(super) fn check_alarms(&self, command: &Command) -> Result<(), EtcdError> {
         let may_grow = match command {
             Command::Put(_) | Command::LeaseGrant { .. } => true,

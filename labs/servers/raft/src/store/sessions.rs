@@ -40,8 +40,8 @@ impl Sessions {
         }
     }
 
-    /// Marks a command as applied and returns true, unless it's a duplicate or its sender has given
-    /// up on it.
+    /// Marks a command as applied and returns true, unless it's a duplicate, or its sender has
+    /// given up on it or is known to have restarted since.
     pub fn admit(&mut self, envelope: &Envelope, sequence: u64) -> bool {
         let Some(session) = self.members.get_mut(&envelope.origin) else {
             return false;

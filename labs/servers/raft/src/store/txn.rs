@@ -203,7 +203,8 @@ pub const MAX_TXN_OPS: usize = 128;
 /// put with every delete, and all other clients have to wait for that.
 const MAX_TOTAL_OPS: usize = 4096;
 
-/// Rejects a transaction that has too many operations, has an invalid one, or changes a key twice.
+/// Rejects a transaction that has too many operations, has an invalid one, or has a put that
+/// conflicts with another write.
 pub fn check_txn(txn: &Txn) -> Result<(), EtcdError> {
     if count_ops(txn) > MAX_TOTAL_OPS {
         return Err(EtcdError::TooManyOps);

@@ -71,8 +71,8 @@ fn take_lock_delay(fields: &mut Fields) -> Result<Duration, Refused> {
 
 /// Decodes the checks that a session depends on.
 ///
-/// `NodeChecks` and the older `Checks` both default to [`NODE_CHECK`]. If the client sends an empty
-/// list for either one, the session doesn't depend on that check.
+/// `NodeChecks` and the older `Checks` both default to [`NODE_CHECK`], but we only keep the default
+/// of `NodeChecks`. An empty list for either one clears both.
 fn session_checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
     let default_checks = || vec![NODE_CHECK.to_string()];
     let mut older = fields

@@ -227,8 +227,8 @@ fn split_name(text: &str) -> Result<(Vec<String>, &str), String> {
     }
 }
 
-/// Splits off a string, and returns its contents and the remaining text. Double quotes allow
-/// escapes, and backticks don't.
+/// Splits off a string, and returns its contents and the remaining text. Double quotes allow JSON's
+/// escapes except for `\"`, and backticks allow none.
 fn split_quoted(text: &str) -> Result<(String, &str), String> {
     let quote = text
         .chars()
