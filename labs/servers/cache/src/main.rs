@@ -59,10 +59,11 @@ fn parse_arguments(options: &mut Options) -> Result<(String, NetConfig), BadOpti
             }
             "--policy" => {
                 let name = options.text()?;
-                let policy = POLICIES.iter().find(|(known, _)| *known == name);
-                let names = POLICIES.map(|(name, _)| name).join(", ");
-                let unknown = || options.needs(&format!("one of {names}"));
-                config.store.policy = policy.ok_or_else(unknown)?.1;
+                let Some((_, policy)) = POLICIES.iter().find(|(known, _)| *known == name) else {
+                    let names = POLICIES.map(|(name, _)| name).join(", ");
+                    return Err(options.needs(&format!("one of {names}")));
+                };
+                config.store.policy = *policy;
             }
             _ => return Err(options.unknown()),
         }

@@ -12,6 +12,7 @@ use std::cell::Cell;
 use std::future::poll_fn;
 use std::io;
 use std::mem::{MaybeUninit, take};
+use std::ops::Range;
 use std::pin::Pin;
 use std::task::{Poll, ready};
 use std::thread::LocalKey;
@@ -213,15 +214,20 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
     async fn reject_binary(&mut self) -> Close {
         const TEXT: &[u8] = b"Unknown command: this server speaks the text protocol only";
         const STATUS_UNKNOWN_COMMAND: u8 = 0x81;
+        // The positions of the header's fields. For the status and the length, it's the low byte.
+        const OPCODE: usize = 1;
+        const STATUS: usize = 7;
+        const BODY_LEN: usize = 11;
+        const OPAQUE: Range<usize> = 12..16;
 
         let mut header = [0; 24];
         header[0] = BINARY_MAGIC + 1;
-        header[7] = STATUS_UNKNOWN_COMMAND;
-        header[11] = TEXT.len() as u8;
+        header[STATUS] = STATUS_UNKNOWN_COMMAND;
+        header[BODY_LEN] = TEXT.len() as u8;
         // A response echoes the request's opcode and its opaque tag.
-        header[1] = self.input.get(1).copied().unwrap_or(0);
-        if let Some(opaque) = self.input.get(12..16) {
-            header[12..16].copy_from_slice(opaque);
+        header[OPCODE] = self.input.get(OPCODE).copied().unwrap_or(0);
+        if let Some(opaque) = self.input.get(OPAQUE) {
+            header[OPAQUE].copy_from_slice(opaque);
         }
 
         let mut response = [&header[..], TEXT].concat();
@@ -257,7 +263,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
     /// doesn't need a buffer while it waits.
     async fn read(&mut self) -> Result<(), Close> {
         let patience = self.server.config.patience;
-        let is_mid_request = self.input.len() > SMALL_BUFFER_BYTES;
+        let is_in_long_request = self.input.len() > SMALL_BUFFER_BYTES;
         let Connection { stream, input, .. } = self;
         let read = poll_fn(|cx| {
             let mut stack_buffer = [MaybeUninit::uninit(); MAX_READ_BYTES];
@@ -270,7 +276,7 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
             Poll::Ready(io::Result::Ok(buffer.filled().len()))
         });
 
-        let count = if is_mid_request {
+        let count = if is_in_long_request {
             timeout(patience, read).await.map_err(|_| Close::Now)??
         } else {
             read.await?
@@ -292,16 +298,16 @@ impl<'s, S: AsyncRead + AsyncWrite + Unpin> Connection<'s, S> {
     }
 
     /// Keeps whatever follows the first `used` bytes of `input` until the rest of it arrives.
-    fn keep_partial_request(&mut self, input_bytes: Vec<u8>, used: usize) -> Result<(), Close> {
+    fn keep_partial_request(&mut self, input: Vec<u8>, used: usize) -> Result<(), Close> {
         self.line_end = 0;
-        if used == input_bytes.len() {
-            recycle(input_bytes, &INPUT, SMALL_BUFFER_BYTES);
+        if used == input.len() {
+            recycle(input, &INPUT, SMALL_BUFFER_BYTES);
             return self.reserve(0);
         }
 
         self.input = match used {
-            0 => input_bytes,
-            _ => input_bytes[used..].to_vec(),
+            0 => input,
+            _ => input[used..].to_vec(),
         };
         if !self.is_line_incomplete() && self.line_end > MAX_STORAGE_LINE_LEN {
             return Err(Close::WithError(Refusal::LongLine.as_str()));

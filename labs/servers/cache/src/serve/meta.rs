@@ -12,6 +12,13 @@ use base64::prelude::BASE64_STANDARD as STANDARD;
 use cache::wire::{Meta, Verb};
 use cache::{Clock, Counted, Delta, Expiry, Item, Marks, Mode, Store, Stored, expiry};
 
+// The flags about an item that each command reports: its size (`s`), time to live (`t`), CAS token
+// (`c`), client flags (`f`), time since its last use (`l`), and whether it has had a hit (`h`).
+const GET_FLAGS: &[u8] = b"stcflh";
+const SET_FLAGS: &[u8] = b"c";
+const COUNT_FLAGS: &[u8] = b"ct";
+const NO_ITEM_FLAGS: &[u8] = b"";
+
 /// Executes a meta command atomically, and appends its response to `out`.
 pub(super) fn serve(
     meta: &Meta<'_>,
@@ -52,7 +59,7 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
     };
     let Some(item) = item else {
         out.extend_from_slice(b"EN");
-        put_flags(meta, b"", None, clock, out);
+        put_flags(meta, NO_ITEM_FLAGS, None, clock, out);
         out.extend_from_slice(b"\r\n");
         return true;
     };
@@ -68,7 +75,7 @@ fn get(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -> b
     let wins = !marks.won && (create_with.is_some() || marks.stale || expires_soon());
 
     put_code(options.value.then_some(item.value.len()), out);
-    put_flags(meta, b"stcflh", Some(&item), clock, out);
+    put_flags(meta, GET_FLAGS, Some(&item), clock, out);
     for (is_set, letter) in [(marks.won, b" Z"), (marks.stale, b" X"), (wins, b" W")] {
         if is_set {
             out.extend_from_slice(letter);
@@ -137,7 +144,7 @@ fn set(meta: &Meta<'_>, value: &[u8], store: &mut Store, clock: Clock, out: &mut
     };
     out.extend_from_slice(code.as_bytes());
     let item = (stored == Stored::Stored).then(|| store.peek(key, clock));
-    put_flags(meta, b"c", item.flatten().as_ref(), clock, out);
+    put_flags(meta, SET_FLAGS, item.flatten().as_ref(), clock, out);
     out.extend_from_slice(b"\r\n");
     stored == Stored::Stored
 }
@@ -169,7 +176,7 @@ fn delete(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) -
     };
 
     out.extend_from_slice(code.as_bytes());
-    put_flags(meta, b"", None, clock, out);
+    put_flags(meta, NO_ITEM_FLAGS, None, clock, out);
     out.extend_from_slice(b"\r\n");
     code == "HD"
 }
@@ -210,7 +217,7 @@ fn count(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
         Err(code) => out.extend_from_slice(code.as_bytes()),
     }
     let item = text.is_ok().then(|| store.peek(key, clock)).flatten();
-    put_flags(meta, b"ct", item.as_ref(), clock, out);
+    put_flags(meta, COUNT_FLAGS, item.as_ref(), clock, out);
     out.extend_from_slice(b"\r\n");
 
     let Ok(text) = text else {
@@ -282,7 +289,7 @@ fn put_flags(
                 put_key(meta, out);
             }
             // `ms` reports a CAS token of 0 if it didn't store the value.
-            (b'c', None) if supported == b"c" => put_number(" c", 0, out),
+            (b'c', None) if supported == SET_FLAGS => put_number(" c", 0, out),
             // A `t` after this flag reports the new expiry.
             (b'T', Some(_)) => expires = meta.options.ttl.map(|exptime| expiry(exptime, clock)),
             (_, Some(item)) if supported.contains(&letter) => match letter {
