@@ -30,7 +30,7 @@ use crate::cluster::{Command, Outcome, Place, State};
 use commands::InFlight;
 use dist_message_log::{Msg as ReplicaMsg, PartitionEpoch, TopicPartition};
 use dist_raft::{Index, Op, Raft, Ret};
-use groups::{CONSUMER, GroupEntry};
+use groups::GroupEntry;
 use node::shell::ClusterNumber;
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role};
 use std::collections::{BTreeMap, VecDeque};
@@ -222,19 +222,8 @@ impl Node for Broker {
                 }
                 cx.ret(id, Answer::Done);
             }
-            Ask::Groups => {
-                let stored = self
-                    .state
-                    .offsets
-                    .keys()
-                    .filter(|name| self.coordinates(cx.me(), name))
-                    .map(|name| (name.clone(), CONSUMER.to_owned()));
-                let joined = self
-                    .groups
-                    .iter()
-                    .map(|(name, entry)| (name.clone(), entry.kind.clone()));
-                cx.ret(id, Answer::Groups(stored.chain(joined).collect()));
-            }
+            Ask::Groups => cx.ret(id, Answer::Groups(self.list_groups(cx.me()))),
+            // This guard covers all the arms after it.
             Ask::Join(name, ..)
             | Ask::Group(name, _)
             | Ask::Commit(name, ..)
@@ -244,7 +233,7 @@ impl Node for Broker {
             {
                 cx.ret(id, Answer::Changed(Outcome::NotCoordinator));
             }
-            Ask::Join(name, kind, client, join) => self.join(cx, id, &name, (kind, client), join),
+            Ask::Join(name, kind, client, join) => self.join(cx, id, &name, kind, client, join),
             Ask::Group(name, request) => self.serve_member(cx, id, &name, request),
             Ask::Commit(name, committer, offsets) => self.commit(cx, id, name, committer, offsets),
             Ask::Describe(name) => cx.ret(id, self.describe(&name)),
@@ -295,7 +284,7 @@ impl Broker {
         if self.queue.is_full() {
             return cx.ret(id, Answer::Changed(Outcome::TimedOut));
         }
-        self.queue.push_back((command, Some(id)));
+        self.queue.push_back(command, Some(id));
     }
 
     /// Returns true if this broker is the group's coordinator, as far as it knows.

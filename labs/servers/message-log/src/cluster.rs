@@ -295,21 +295,7 @@ impl State {
                     return Outcome::Missing;
                 }
             }
-            Command::Delete(name) => {
-                let Some(deleted) = self.topics.remove(name) else {
-                    return Outcome::Missing;
-                };
-                let next_epochs = deleted
-                    .partitions
-                    .iter()
-                    .map(|partition| partition.leader_epoch.next());
-                self.first_epoch = next_epochs.fold(self.first_epoch, Ord::max);
-                for offsets in self.offsets.values_mut() {
-                    offsets.retain(|partition, _| partition.topic != *name);
-                }
-                self.metadata
-                    .retain(|(_, partition), _| partition.topic != *name);
-            }
+            Command::Delete(name) => return self.delete_topic(name),
             Command::Alter(target, proposal) => {
                 let alive = self.alive();
                 let partition = self
@@ -346,6 +332,22 @@ impl State {
                 self.metadata.retain(|(owner, _), _| owner != group);
             }
         }
+        Outcome::Done
+    }
+
+    fn delete_topic(&mut self, name: &str) -> Outcome {
+        let Some(deleted) = self.topics.remove(name) else {
+            return Outcome::Missing;
+        };
+        for partition in &deleted.partitions {
+            self.first_epoch = self.first_epoch.max(partition.leader_epoch.next());
+        }
+
+        for offsets in self.offsets.values_mut() {
+            offsets.retain(|partition, _| partition.topic != name);
+        }
+        self.metadata
+            .retain(|(_, partition), _| partition.topic != name);
         Outcome::Done
     }
 
@@ -416,10 +418,11 @@ impl State {
     /// older producer may have written to a deleted topic, or to `broker` before it lost its data.
     pub fn first_new_producer(&self, broker: Addr) -> u64 {
         let started = self.members.get(&broker).map_or(0, |member| member.life);
-        if self.first_epoch == LeaderEpoch::default() {
-            started
-        } else {
+        let has_deleted_a_topic = self.first_epoch != LeaderEpoch::default();
+        if has_deleted_a_topic {
             started.max(self.next_producer + 1)
+        } else {
+            started
         }
     }
 

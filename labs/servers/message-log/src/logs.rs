@@ -165,7 +165,9 @@ impl Logs {
         for entry in found {
             self.open(&entry.partition, entry.topic, Some(entry.dir));
         }
-        self.failure().map_or(Ok(()), Err)?;
+        if let Some(err) = self.failure() {
+            return Err(err);
+        }
 
         let state = self.inner.state.borrow();
         Ok(state
@@ -235,16 +237,12 @@ impl Logs {
             return;
         }
 
-        let data = self.inner.config.data.as_ref();
-        let new_dir = || {
-            Some(found::choose_dir(
-                data?,
-                partition,
-                topic,
-                state.partitions.keys(),
-            ))
-        };
-        let opened = Files::open(dir.or_else(new_dir), topic).and_then(|files| {
+        let dir = dir.or_else(|| {
+            let data = self.inner.config.data.as_ref()?;
+            let others = state.partitions.keys();
+            Some(found::choose_dir(data, partition, topic, others))
+        });
+        let opened = Files::open(dir, topic).and_then(|files| {
             let config = self.inner.config.replica.clone();
             let hosted = Hosted::new(partition.clone(), topic, files, config);
             hosted.open(self.moment(), &self.inner.links)

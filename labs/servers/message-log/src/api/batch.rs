@@ -31,6 +31,13 @@ const CODEC_MASK: u8 = 0b111;
 const LOG_APPEND_TIME: u8 = 0b1000;
 const TRANSACTIONAL: u8 = 0b11_0000;
 
+// The compression codecs.
+const UNCOMPRESSED: u8 = 0;
+const GZIP: u8 = 1;
+const SNAPPY: u8 = 2;
+const LZ4: u8 = 3;
+const ZSTD: u8 = 4;
+
 /// Checks that `bytes` is exactly one valid batch, and returns it. The header may be corrected, but
 /// the records stay as they were sent, whether or not they're compressed.
 pub fn validate(bytes: Option<&[u8]>) -> Result<Batch, ResponseError> {
@@ -134,11 +141,11 @@ fn decompress(codec: u8, mut compressed: &[u8]) -> Result<Cow<'_, [u8]>, Respons
     // A stream can have several frames.
     while !compressed.is_empty() {
         let frame: Box<dyn Read> = match codec {
-            0 => return Ok(compressed.into()),
-            1 => Box::new(flate2::bufread::GzDecoder::new(&mut compressed)),
-            2 => return decompress_snappy(compressed).map(Cow::Owned),
-            3 => Box::new(lz4_flex::frame::FrameDecoder::new(&mut compressed)),
-            4 => Box::new(StreamingDecoder::new(&mut compressed).map_err(|_| InvalidRecord)?),
+            UNCOMPRESSED => return Ok(compressed.into()),
+            GZIP => Box::new(flate2::bufread::GzDecoder::new(&mut compressed)),
+            SNAPPY => return decompress_snappy(compressed).map(Cow::Owned),
+            LZ4 => Box::new(lz4_flex::frame::FrameDecoder::new(&mut compressed)),
+            ZSTD => Box::new(StreamingDecoder::new(&mut compressed).map_err(|_| InvalidRecord)?),
             _ => return Err(ResponseError::UnsupportedCompressionType),
         };
 

@@ -36,6 +36,9 @@ const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 
+/// Kafka's value for an offset or a timestamp that a response doesn't have.
+const ABSENT: i64 = -1;
+
 /// Handles Fetch. Waits until there are `min_bytes` of records, or `max_wait_ms` has passed.
 ///
 /// We don't support transactions, so both isolation levels read the same records.
@@ -234,7 +237,7 @@ impl PartitionFetch {
             Err(err) => response.error_code = err.code(),
         }
 
-        let (start, end) = bounds.map_or((-1, -1), |range| {
+        let (start, end) = bounds.map_or((ABSENT, ABSENT), |range| {
             (wire_offset(range.start), wire_offset(range.end))
         });
         response
@@ -270,8 +273,7 @@ pub async fn list_offsets(
     Ok(ListOffsetsResponse::default().with_topics(topics))
 }
 
-/// Returns the offset and timestamp of the first record at or after `time`, or `(-1, -1)` if there
-/// isn't one. For [`EARLIEST`] and [`LATEST`], the returned timestamp is -1.
+/// Returns the offset and timestamp of the first record at or after `time`. Both are [`ABSENT`] if there isn't one, and so is the timestamp for [`EARLIEST`] and [`LATEST`].
 async fn find_offset(
     logs: &Logs,
     partition: &TopicPartition,
@@ -285,8 +287,8 @@ async fn find_offset(
         other => return Err(partition_error(other.as_ref())),
     };
     match time {
-        EARLIEST => return Ok((wire_offset(start), -1)),
-        LATEST => return Ok((wire_offset(end), -1)),
+        EARLIEST => return Ok((wire_offset(start), ABSENT)),
+        LATEST => return Ok((wire_offset(end), ABSENT)),
         // Only later versions of the request define these values.
         ..EARLIEST => return Err(ResponseError::UnsupportedVersion),
         0.. => {}
@@ -319,7 +321,7 @@ async fn find_offset(
         // The log may be long, so give other clients a turn.
         tokio::task::yield_now().await;
     }
-    Ok((-1, -1))
+    Ok((ABSENT, ABSENT))
 }
 
 fn wire_offset(offset: Offset) -> i64 {

@@ -5,7 +5,7 @@ use super::groups::{error_code, generation, member_id};
 use super::{ApiResult, RequestCtx, str_bytes, topic_partition};
 use crate::broker::{Answer, Ask};
 use crate::cluster::Outcome;
-use dist_message_log::Offset;
+use dist_message_log::{Offset, TopicPartition};
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::offset_commit_request::OffsetCommitRequestPartition;
 use kafka_protocol::messages::offset_commit_response::{
@@ -81,24 +81,16 @@ pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<Of
         (None, ResponseError::NotCoordinator.code())
     };
 
-    let mut all_committed: BTreeMap<TopicName, Vec<i32>> = BTreeMap::new();
-    if request.topics.is_none() {
-        for partition in committed.into_iter().flat_map(BTreeMap::keys) {
-            let indexes = all_committed
-                .entry(TopicName(str_bytes(&partition.topic)))
-                .or_default();
-            indexes.push(partition.partition.cast_signed());
-        }
-    }
-    let wanted = request
-        .topics
-        .into_iter()
-        .flatten()
-        .map(|topic| (topic.name, topic.partition_indexes))
-        .chain(all_committed);
+    let wanted: Vec<(TopicName, Vec<i32>)> = match request.topics {
+        Some(topics) => topics
+            .into_iter()
+            .map(|topic| (topic.name, topic.partition_indexes))
+            .collect(),
+        None => indexes_by_topic(committed.into_iter().flat_map(BTreeMap::keys)),
+    };
 
     let mut seen = BTreeSet::new();
-    let topics = wanted.map(|(name, mut indexes)| {
+    let topics = wanted.into_iter().map(|(name, mut indexes)| {
         // Drop duplicates, because each one would repeat up to 4 KiB of metadata.
         indexes.retain(|index| seen.insert((name.clone(), *index)));
         let partitions = indexes.into_iter().map(|index| {
@@ -119,4 +111,17 @@ pub async fn fetch(cx: &RequestCtx, request: OffsetFetchRequest) -> ApiResult<Of
     let response = OffsetFetchResponse::default().with_topics(topics.collect());
     // Version 1 has no top-level error code.
     Ok(response.with_error_code(if cx.version == 1 { 0 } else { code }))
+}
+
+/// Groups partitions by topic, as a request would list them.
+fn indexes_by_topic<'a>(
+    partitions: impl Iterator<Item = &'a TopicPartition>,
+) -> Vec<(TopicName, Vec<i32>)> {
+    let mut topics: BTreeMap<TopicName, Vec<i32>> = BTreeMap::new();
+    for partition in partitions {
+        let name = TopicName(str_bytes(&partition.topic));
+        let index = partition.partition.cast_signed();
+        topics.entry(name).or_default().push(index);
+    }
+    topics.into_iter().collect()
 }

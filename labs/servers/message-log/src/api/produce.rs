@@ -5,7 +5,7 @@ use super::{
     ApiResult, MAX_WAIT, RequestCtx, Unanswerable, batch, millis, partition_error, topic_partition,
 };
 use crate::cluster::{Command, Outcome};
-use dist_message_log::{Acks, Reply, Request as ReplicaRequest};
+use dist_message_log::{Acks, Offset, Reply, Request as ReplicaRequest};
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::produce_response::{PartitionProduceResponse, TopicProduceResponse};
 use kafka_protocol::messages::*;
@@ -14,6 +14,11 @@ use tokio::time::{Instant, timeout_at};
 /// The error for any use of transactions, which we don't support. Clients report it as a missing
 /// permission.
 pub const NO_TRANSACTIONS: ResponseError = ResponseError::TransactionalIdAuthorizationFailed;
+
+// The values of `acks`, which says who must have a batch before we respond.
+const ACKS_ALL: i16 = -1;
+const ACKS_NONE: i16 = 0;
+const ACKS_LEADER: i16 = 1;
 
 /// Handles InitProducerId. The ID comes from the cluster state, so it's unique across brokers.
 pub async fn new_producer(
@@ -40,8 +45,8 @@ pub async fn produce(
     let logs = &cx.host.logs;
     let acks = match request.acks {
         _ if request.transactional_id.is_some() => Err(NO_TRANSACTIONS),
-        -1 => Ok(Acks::All),
-        0 | 1 => Ok(Acks::Leader),
+        ACKS_ALL => Ok(Acks::All),
+        ACKS_NONE | ACKS_LEADER => Ok(Acks::Leader),
         _ => Err(ResponseError::InvalidRequiredAcks),
     };
 
@@ -79,22 +84,25 @@ pub async fn produce(
             let readable = logs.readable(&topic_partition(&topic.name, data.index));
             let response = PartitionProduceResponse::default()
                 .with_index(data.index)
-                .with_log_start_offset(
-                    readable.map_or(-1, |readable| readable.start.0.cast_signed()),
-                );
+                .with_log_start_offset(wire_offset(readable.map(|readable| readable.start)));
             partitions.push(match produced {
-                Ok(offset) => {
-                    response.with_base_offset(offset.map_or(-1, |offset| offset.0.cast_signed()))
-                }
+                Ok(offset) => response.with_base_offset(wire_offset(offset)),
                 // There's no response to put the error in, so we close the connection. That makes
                 // the client look up the leader again.
-                Err(_) if request.acks == 0 => return Err(Unanswerable),
-                Err(err) => response.with_base_offset(-1).with_error_code(err.code()),
+                Err(_) if request.acks == ACKS_NONE => return Err(Unanswerable),
+                Err(err) => response
+                    .with_base_offset(wire_offset(None))
+                    .with_error_code(err.code()),
             });
         }
         let response = TopicProduceResponse::default().with_partition_responses(partitions);
         responses.push(response.with_name(topic.name));
     }
 
-    Ok((request.acks != 0).then(|| ProduceResponse::default().with_responses(responses)))
+    Ok((request.acks != ACKS_NONE).then(|| ProduceResponse::default().with_responses(responses)))
+}
+
+/// Converts an offset for a response, in which -1 means that it's unknown.
+fn wire_offset(offset: Option<Offset>) -> i64 {
+    offset.map_or(-1, |offset| offset.0.cast_signed())
 }

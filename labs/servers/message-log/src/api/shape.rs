@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn arrays_stand_inside_of_arrays() {
+    fn arrays_can_be_nested() {
         // Two topics: one with a partition, one without.
         let topics = [
             0, 0, 0, 2, 0, 1, b'a', 0, 0, 0, 1, 0, 0, 0, 9, 0, 1, b'b', 0, 0, 0, 0,

@@ -20,6 +20,10 @@ use tokio::time::{Instant, timeout_at};
 
 const MAX_PARTITIONS: u32 = 1_000;
 pub const MAX_NAME_LEN: usize = 249;
+const DEFAULT_REPLICATION: usize = 3;
+// The values with which a client asks for our defaults.
+const UNSET_PARTITIONS: i32 = -1;
+const UNSET_REPLICATION: i16 = -1;
 /// We wait at least this long for the other brokers, because many clients send a timeout of 0.
 const MIN_WAIT: Duration = Duration::from_secs(10);
 const TIMED_OUT: &str = "too few brokers have answered in time; the change can still happen";
@@ -43,8 +47,8 @@ pub fn is_valid_name(name: &str) -> bool {
 pub async fn create_missing(cx: &RequestCtx, names: &[TopicName]) -> ApiResult<()> {
     let deadline = deadline_after(0);
     let mut topic = CreatableTopic::default();
-    topic.num_partitions = -1;
-    topic.replication_factor = -1;
+    topic.num_partitions = UNSET_PARTITIONS;
+    topic.replication_factor = UNSET_REPLICATION;
     for name in names {
         topic.name = name.clone();
         let command = create_command(cx, &*cx.state().await?, &topic);
@@ -68,7 +72,7 @@ pub async fn create(
     Ok(CreateTopicsResponse::default().with_topics(results))
 }
 
-/// Validates a new topic. A partition count or replication factor of -1 asks for the default.
+/// Validates a new topic, fills in the defaults, and returns the command that creates it.
 fn create_command(
     cx: &RequestCtx,
     state: &State,
@@ -86,7 +90,7 @@ fn create_command(
 
     let brokers = cx.host.members.clone();
     let replication = match topic.replication_factor {
-        -1 => brokers.len().min(3),
+        UNSET_REPLICATION => brokers.len().min(DEFAULT_REPLICATION),
         factor => usize::try_from(factor).unwrap_or(0),
     };
     if !(1..=brokers.len()).contains(&replication) {
@@ -96,7 +100,7 @@ fn create_command(
     }
 
     let partitions = check_partition_count(match topic.num_partitions {
-        -1 => i32::try_from(topic.assignments.len().max(1)).unwrap_or(i32::MAX),
+        UNSET_PARTITIONS => i32::try_from(topic.assignments.len().max(1)).unwrap_or(i32::MAX),
         partitions => partitions,
     })?;
     let assignment = topic
@@ -218,15 +222,17 @@ async fn submit(
     let (error, message) = match command {
         Err(rejection) => rejection,
         Ok(_) if validate_only => return Ok((0, None)),
-        Ok(command) => match timeout_at(deadline, cx.change(command)).await {
-            Ok(outcome) => match outcome? {
+        Ok(command) => {
+            let outcome = timeout_at(deadline, cx.change(command))
+                .await
+                .unwrap_or(Ok(Outcome::TimedOut))?;
+            match outcome {
                 Outcome::Done => return Ok((0, None)),
                 Outcome::Exists => already_exists(),
                 Outcome::TimedOut => (ResponseError::RequestTimedOut, TIMED_OUT.into()),
                 _ => unknown_topic(),
-            },
-            Err(_) => (ResponseError::RequestTimedOut, TIMED_OUT.into()),
-        },
+            }
+        }
     };
     Ok((error.code(), Some(str_bytes(&message))))
 }

@@ -142,7 +142,7 @@ impl Broker {
         let commands = sent.envelope.commands.into_iter().zip(sent.clients);
         for (command, client) in commands.rev() {
             if !matches!(command, Command::Register(_)) {
-                self.queue.push_front((command, client));
+                self.queue.push_front(command, client);
             }
         }
     }
@@ -202,7 +202,7 @@ impl Broker {
         complete.retain(|partition, topic| self.damaged.get(partition) != Some(&*topic));
         self.must_report_loss = false;
 
-        self.queue.push_back((Command::Identify(self.life), None));
+        self.queue.push_back(Command::Identify(self.life), None);
         Command::Register(Registration {
             place: cx.cfg().place.clone(),
             complete,
@@ -232,7 +232,7 @@ impl Broker {
             |command: &Command| matches!(command, Command::Alter(other, _) if *other == partition);
         self.queue.remove_if(is_older);
         self.queue
-            .push_back((Command::Alter(partition, proposal), None));
+            .push_back(Command::Alter(partition, proposal), None);
     }
 
     /// Notes that a local replica has lost records. If the partition has other replicas, one of
@@ -288,19 +288,18 @@ impl Broker {
         for (broker, member) in &self.state.members {
             let last_heartbeat = *self.last_heartbeat.entry(*broker).or_insert(now);
             let lost = Command::Lost(*broker, member.life);
-            let is_pending = || {
-                let in_flight = self
-                    .in_flight
-                    .iter()
-                    .flat_map(|sent| &sent.envelope.commands);
-                let waiting = self.queue.iter().map(|(command, _)| command);
-                in_flight.chain(waiting).any(|command| *command == lost)
-            };
-            if *broker != cx.me() && member.alive && now - last_heartbeat > session && !is_pending()
-            {
-                self.queue.push_back((lost, None));
+            let has_expired = member.alive && now - last_heartbeat > session;
+            if *broker != cx.me() && has_expired && !self.is_pending(&lost) {
+                self.queue.push_back(lost, None);
             }
         }
+    }
+
+    /// Returns true if `command` is in flight or queued.
+    fn is_pending(&self, command: &Command) -> bool {
+        let has_command = |sent: &InFlight| sent.envelope.commands.contains(command);
+        self.in_flight.as_ref().is_some_and(has_command)
+            || self.queue.iter().any(|(queued, _)| queued == command)
     }
 
     /// Tells [`LOGS`] which of our partitions are new, changed or deleted. This does nothing until
@@ -335,7 +334,8 @@ impl Broker {
         let any_removed = previous
             .keys()
             .any(|partition| !self.announced.contains_key(partition));
-        if !std::mem::replace(&mut self.has_pruned, true) || any_removed {
+        if !self.has_pruned || any_removed {
+            self.has_pruned = true;
             cx.send(LOGS, Msg::Keep(self.announced.keys().cloned().collect()));
         }
     }

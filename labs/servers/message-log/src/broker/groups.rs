@@ -11,11 +11,11 @@ use dist_message_log::{
     Answers, Caller, Generation, Group, GroupError, GroupMember, GroupReply, GroupRequest, Join,
     MemberId, Phase,
 };
-use node::{Ctx, LocalTime, OpId};
+use node::{Addr, Ctx, LocalTime, OpId};
 use std::collections::BTreeMap;
 
 /// The protocol type that we report for a group that has offsets but no roster.
-pub(super) const CONSUMER: &str = "consumer";
+const CONSUMER: &str = "consumer";
 
 /// The largest roster that's stored. It has to fit in one message between brokers. The members of a
 /// larger group have to join again when it gets another coordinator.
@@ -80,7 +80,8 @@ impl Broker {
         cx: &mut Ctx<'_, Self>,
         id: OpId,
         name: &str,
-        (kind, client): (String, Client),
+        kind: String,
+        client: Client,
         join: Join,
     ) {
         let entry = self.groups.entry(name.to_owned()).or_default();
@@ -142,13 +143,8 @@ impl Broker {
             (Some((member, generation)), Some(entry)) => {
                 entry.group.commit(&member, generation, Vec::new())
             }
-            (None, entry)
-                if entry
-                    .as_ref()
-                    .is_none_or(|entry| entry.group.members.is_empty()) =>
-            {
-                Ok(())
-            }
+            (None, None) => Ok(()),
+            (None, Some(entry)) if entry.group.members.is_empty() => Ok(()),
             _ => Err(GroupError::UnknownMember),
         };
         match allowed {
@@ -157,22 +153,32 @@ impl Broker {
         }
     }
 
-    pub(super) fn describe(&self, name: &str) -> Answer {
-        let offsets_only = GroupEntry {
-            kind: CONSUMER.to_owned(),
-            ..GroupEntry::default()
-        };
-        let offsets_only = self
+    /// Returns the protocol type of each group that we coordinate, by name.
+    pub(super) fn list_groups(&self, me: Addr) -> BTreeMap<String, String> {
+        let stored = self
             .state
             .offsets
-            .contains_key(name)
-            .then_some(&offsets_only);
-        match self.groups.get(name).or(offsets_only) {
-            Some(entry) => {
-                Answer::Described(entry.group.phase, entry.group.protocol(), entry.to_roster())
-            }
-            None => Answer::Changed(Outcome::Missing),
-        }
+            .keys()
+            .filter(|name| self.coordinates(me, name))
+            .map(|name| (name.clone(), CONSUMER.to_owned()));
+        let joined = self
+            .groups
+            .iter()
+            .map(|(name, entry)| (name.clone(), entry.kind.clone()));
+        stored.chain(joined).collect()
+    }
+
+    /// Describes a group. One that only has committed offsets counts as an empty group.
+    pub(super) fn describe(&self, name: &str) -> Answer {
+        let entry = match self.groups.get(name) {
+            Some(entry) => entry,
+            None if self.state.offsets.contains_key(name) => &GroupEntry {
+                kind: CONSUMER.to_owned(),
+                ..GroupEntry::default()
+            },
+            None => return Answer::Changed(Outcome::Missing),
+        };
+        Answer::Described(entry.group.phase, entry.group.protocol(), entry.to_roster())
     }
 
     /// Deletes a group, unless it has members.
@@ -274,7 +280,7 @@ impl Broker {
             self.queue
                 .remove_if(|older| matches!(older, Command::Roster(other, _) if other == name));
             if estimated_size(&command) <= MAX_ROSTER_BYTES {
-                self.queue.push_back((command, None));
+                self.queue.push_back(command, None);
             }
         }
     }

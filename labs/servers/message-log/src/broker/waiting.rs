@@ -41,14 +41,14 @@ impl CommandQueue {
         self.entries.iter().map(|(queued, _)| queued)
     }
 
-    pub fn push_back(&mut self, queued: Queued) {
-        let bytes = estimated_size(&queued.0);
+    pub fn push_back(&mut self, command: Command, client: Option<OpId>) {
+        let bytes = estimated_size(&command);
         self.bytes += bytes;
-        self.entries.push_back((queued, bytes));
+        self.entries.push_back(((command, client), bytes));
     }
 
-    pub fn push_front(&mut self, queued: Queued) {
-        self.push_back(queued);
+    pub fn push_front(&mut self, command: Command, client: Option<OpId>) {
+        self.push_back(command, client);
         self.entries.rotate_right(1);
     }
 
@@ -89,16 +89,16 @@ mod tests {
         let large = Command::Delete("x".repeat(ENVELOPE_BYTES / 2));
         let mut count = 0;
         while !queue.is_full() {
-            queue.push_back((large.clone(), None));
+            queue.push_back(large.clone(), None);
             count += 1;
         }
         assert_eq!(count, 128);
 
-        queue.push_front((Command::NewProducer, None));
+        queue.push_front(Command::NewProducer, None);
         let commands: Vec<Command> = queue
             .take_envelope()
             .into_iter()
-            .map(|queued| queued.0)
+            .map(|(command, _)| command)
             .collect();
         assert_eq!(commands, [Command::NewProducer, large.clone(), large]);
         assert!(!queue.is_full());

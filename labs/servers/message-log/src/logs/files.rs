@@ -40,6 +40,13 @@ const EARLY_SYNC_BYTES: u64 = 1 << 20;
 /// A file or directory that has to be synced, with its handle if it's open.
 pub(super) type Unsynced = (PathBuf, Option<Arc<File>>);
 
+enum ReadFailure {
+    /// A segment is damaged in this way, which takes the partition offline.
+    Damage(String),
+    /// A file couldn't be opened, which stops the server.
+    Fatal(ShellError),
+}
+
 #[derive(Default)]
 pub(super) struct Files {
     /// The partition's directory, or `None` to keep everything in memory.
@@ -52,8 +59,8 @@ pub(super) struct Files {
     /// The files on disk that are also entirely in memory.
     loaded: RefCell<Vec<String>>,
     bytes_read: Cell<u64>,
-    /// The first failed read: `Ok` describes a damaged segment, and `Err` is fatal for the server.
-    read_failure: OnceCell<Result<String, ShellError>>,
+    /// The first failed read.
+    read_failure: OnceCell<ReadFailure>,
     /// Extra paths for the next sync, mostly directories whose entries have changed.
     unsynced: Vec<PathBuf>,
     /// The number of bytes appended since the last sync.
@@ -122,9 +129,8 @@ impl Files {
         let path = self.path(file);
         File::open(&path).inspect_err(|err| {
             if err.kind() != io::ErrorKind::NotFound {
-                let _ = self
-                    .read_failure
-                    .set(Err(ShellError::Open(path, err.to_string())));
+                let fatal = ShellError::Open(path, err.to_string());
+                let _ = self.read_failure.set(ReadFailure::Fatal(fatal));
             }
         })
     }
@@ -143,7 +149,7 @@ impl Files {
         // Make the next start read the entire segment.
         let _ = fs::remove_file(self.path(&Summary::file(file)));
         let reason = format!("{} is damaged: {reason}", self.path(file).display());
-        let _ = self.read_failure.set(Ok(reason));
+        let _ = self.read_failure.set(ReadFailure::Damage(reason));
     }
 
     fn path(&self, file: &str) -> PathBuf {
@@ -178,7 +184,11 @@ impl Files {
     /// Describes the damage that a read has found, if any. In that case, the handler's output can't
     /// be trusted. Fails if a file couldn't be opened.
     pub fn damage(&self) -> Result<Option<String>, ShellError> {
-        self.read_failure.get().cloned().transpose()
+        match self.read_failure.get() {
+            None => Ok(None),
+            Some(ReadFailure::Damage(reason)) => Ok(Some(reason.clone())),
+            Some(ReadFailure::Fatal(err)) => Err(err.clone()),
+        }
     }
 
     /// Returns false if the files are only in memory, so there's nothing to sync.
@@ -333,9 +343,13 @@ impl Files {
 impl Env for Files {
     fn read(&self, file: &str) -> Option<&[u8]> {
         let content = self.files.get(file).filter(|content| content.exists)?;
-        let hides = self.hides_segments && file.ends_with(".log");
-        let hidden = hides.then(|| content.placeholder()).flatten();
-        hidden.or_else(|| Some(self.load(file, content)))
+        if self.hides_segments
+            && file.ends_with(".log")
+            && let Some(placeholder) = content.placeholder()
+        {
+            return Some(placeholder);
+        }
+        Some(self.load(file, content))
     }
 
     fn list(&self, prefix: &str) -> Vec<String> {

@@ -189,7 +189,7 @@ impl Hosted {
     ) -> Result<(), ShellError> {
         let Some(replica) = &mut self.replica else {
             if let Input::Op(id, _) = input {
-                self.respond(id, Ret::Reply(Reply::Refused(Refusal::Offline)));
+                self.refuse(id, Refusal::Offline);
             }
             return Ok(());
         };
@@ -197,17 +197,15 @@ impl Hosted {
         if is_duplicate_response(&input, replica.log()) {
             return Ok(());
         }
-        if let Input::Op(id, Op::Ask(Request::Produce { .. })) = &input
-            && self.held.is_full()
-        {
-            self.respond(*id, Ret::Reply(Reply::Refused(Refusal::Offline)));
-            return Ok(());
-        }
-        if let Input::Op(id, Op::Ask(Request::Produce { batch, .. })) = &input
-            && !producers::admit(replica, at.now, batch, self.first_new_producer)
-        {
-            self.respond(*id, Ret::Reply(Reply::Refused(Refusal::OutOfOrderSequence)));
-            return Ok(());
+        if let Input::Op(id, Op::Ask(Request::Produce { batch, .. })) = &input {
+            if self.held.is_full() {
+                self.refuse(*id, Refusal::Offline);
+                return Ok(());
+            }
+            if !producers::admit(replica, at.now, batch, self.first_new_producer) {
+                self.refuse(*id, Refusal::OutOfOrderSequence);
+                return Ok(());
+            }
         }
 
         let mut should_roll = self.segment_to_roll.is_some() && matches!(input, Input::Op(..));
@@ -327,6 +325,10 @@ impl Hosted {
             Effect::Note(_) => {}
         }
         Ok(())
+    }
+
+    fn refuse(&mut self, id: OpId, reason: Refusal) {
+        self.respond(id, Ret::Reply(Reply::Refused(reason)));
     }
 
     fn respond(&mut self, id: OpId, ret: Ret) {

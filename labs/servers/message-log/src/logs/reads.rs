@@ -205,6 +205,10 @@ pub(super) struct BatchHeader {
 impl BatchHeader {
     /// Parses the header at the start of `bytes`, or returns `None` if it's incomplete.
     pub fn parse(bytes: &[u8]) -> Option<BatchHeader> {
+        // The positions of the fields that follow the 8-byte base offset.
+        const LENGTH: usize = 8;
+        const LAST_OFFSET_DELTA: usize = 23;
+
         let header = bytes.first_chunk::<HEADER>()?;
         let u32_at = |at: usize| {
             header[at..at + 4]
@@ -213,10 +217,10 @@ impl BatchHeader {
         };
 
         let base_offset = u32_at(0) << 32 | u32_at(4);
-        let last_offset_delta = u32_at(23);
+        let last_offset_delta = u32_at(LAST_OFFSET_DELTA);
         Some(BatchHeader {
             // The length field doesn't count the base offset or itself.
-            length: 12 + u32_at(8) as usize,
+            length: LENGTH + size_of::<u32>() + u32_at(LENGTH) as usize,
             next_offset: Offset(base_offset.saturating_add(last_offset_delta + 1)),
         })
     }

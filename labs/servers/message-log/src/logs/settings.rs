@@ -9,6 +9,11 @@ use std::time::{Duration, UNIX_EPOCH};
 /// partition.
 pub(super) const MAX_SEGMENT_BYTES: u64 = 32 << 20;
 
+/// We can only delete whole segments, so we aim for this many within a retention limit.
+const SEGMENTS_PER_RETENTION: u32 = 4;
+/// The smallest segment size that we derive from `retention.bytes`.
+const MIN_DERIVED_SEGMENT_BYTES: u64 = 64 << 10;
+
 /// How long we remember a producer that has stopped writing (Kafka's `producer.id.expiration.ms`).
 pub(super) const PRODUCER_EXPIRY: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -43,10 +48,11 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Returns the effective size limit for a segment. We can only delete whole segments, so by
-    /// default, several of them fit in `retention.bytes`.
+    /// Returns the effective size limit for a segment, in bytes.
     pub fn segment(&self) -> u64 {
-        let from_retention = self.retention_bytes.map(|limit| (limit / 4).max(64 << 10));
+        let from_retention = self.retention_bytes.map(|limit| {
+            (limit / u64::from(SEGMENTS_PER_RETENTION)).max(MIN_DERIVED_SEGMENT_BYTES)
+        });
         self.segment_bytes
             .or(from_retention)
             .unwrap_or(MAX_SEGMENT_BYTES)
@@ -56,7 +62,7 @@ impl Settings {
     /// Returns how long we keep appending to a segment. Without this limit, a slowly growing
     /// segment would keep old records and producers from expiring.
     pub(super) fn max_segment_age(&self) -> Duration {
-        PRODUCER_EXPIRY.min(self.retention.unwrap_or(Duration::MAX) / 4)
+        PRODUCER_EXPIRY.min(self.retention.unwrap_or(Duration::MAX) / SEGMENTS_PER_RETENTION)
     }
 
     /// Returns true if the first segment of `log` is past either retention limit. `unchanged_for`

@@ -55,10 +55,10 @@ impl Logs {
         loop {
             let first = state.borrow().deadlines.first().cloned();
             match first {
-                Some(due) if due.0 <= Instant::now() => {
-                    state.borrow_mut().deadlines.remove(&due);
-                    state.borrow_mut().timers.remove(&due.1);
-                    let (_, (partition, timer)) = due;
+                Some((deadline, key)) if deadline <= Instant::now() => {
+                    state.borrow_mut().deadlines.pop_first();
+                    state.borrow_mut().timers.remove(&key);
+                    let (partition, timer) = key;
                     self.step(&partition, Input::Timer(timer));
                 }
                 Some((deadline, _)) => drop(timeout_at(deadline, changed.notified()).await),

@@ -21,8 +21,10 @@ const MAX_PIPELINED_BYTES: usize = 64 << 10;
 const INITIAL_CAPACITY: usize = 256 << 10;
 /// The size limit for requests that don't carry records.
 const MAX_SMALL_REQUEST_BYTES: usize = 1 << 20;
-/// The size of a request's length and API key.
-const PREFIX_LEN: usize = 6;
+/// The size of the length in front of a request.
+const LENGTH_BYTES: usize = 4;
+/// The size of the API key, which is a request's first field.
+const API_KEY_BYTES: usize = 2;
 
 /// The error that ends a connection: the client disconnected, stalled, exceeded a limit, or sent an
 /// invalid request.
@@ -92,7 +94,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
 
     /// Removes the next request from the input, if it's complete, and strips its length.
     fn take_request(&mut self) -> Result<Option<Bytes>, Closed> {
-        let Some(prefix) = self.input.first_chunk::<PREFIX_LEN>() else {
+        let Some(prefix) = self.input.first_chunk::<{ LENGTH_BYTES + API_KEY_BYTES }>() else {
             return Ok(None);
         };
         let [a, b, c, d, api_key @ ..] = *prefix;
@@ -102,14 +104,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
         } else {
             MAX_SMALL_REQUEST_BYTES
         };
-        if len > max_len || len < PREFIX_LEN - 4 {
+        if len > max_len || len < API_KEY_BYTES {
             return Err(Closed);
         }
-        if self.input.len() < 4 + len {
+        if self.input.len() < LENGTH_BYTES + len {
             return Ok(None);
         }
 
-        self.input.advance(4);
+        self.input.advance(LENGTH_BYTES);
         let request = self.input.split_to(len).freeze();
         if self.input.is_empty() {
             // An idle connection shouldn't hold on to a buffer.
@@ -125,7 +127,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             .copied()
             .map(i32::from_be_bytes)
             .and_then(|len| usize::try_from(len).ok())
-            .map_or(0, |len| (4 + len).saturating_sub(self.input.len()))
+            .map_or(0, |len| {
+                (LENGTH_BYTES + len).saturating_sub(self.input.len())
+            })
     }
 
     /// Reads more input. Small reads go through the shared scratch buffer, while the rest of a

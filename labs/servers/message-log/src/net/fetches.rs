@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_the_latest_fetch_of_a_follower_waits() {
+    async fn a_new_fetch_replaces_the_same_followers_queued_one() {
         let fetches = Fetches::default();
         for (partition, offset) in [(0, 1), (0, 1), (1, 5), (0, 2)] {
             fetches.push(follower(partition), fetch_at(offset));
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_large_response_is_only_sent_again_once_it_must_be_lost() {
+    async fn retries_are_dropped_while_a_large_response_is_in_flight() {
         let fetches = Fetches::default();
         let response = Fetched {
             leader_epoch: LeaderEpoch::default(),

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 const SEGMENT: &str = "00000000000000000000.log";
 
 #[test]
-fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
+fn a_pending_truncation_does_not_keep_the_file_in_memory() {
     let temp_dir = TempDir::new().unwrap();
     let dir = temp_dir.path().join("cut");
     fs::create_dir_all(&dir).unwrap();
@@ -37,7 +37,7 @@ fn a_file_that_waits_for_its_cut_is_not_kept_in_memory() {
 
 #[cfg(unix)]
 #[test]
-fn a_folder_that_cannot_be_read_is_not_deleted() {
+fn an_unreadable_directory_is_not_deleted() {
     let temp_dir = TempDir::new().unwrap();
     let dir = temp_dir.path().join("closed");
     // A link to itself can't be listed.
@@ -48,7 +48,7 @@ fn a_folder_that_cannot_be_read_is_not_deleted() {
 }
 
 #[test]
-fn a_file_that_grows_is_synced_before_anyone_waits_for_it() {
+fn an_early_sync_is_due_once_enough_has_been_appended() {
     let temp_dir = TempDir::new().unwrap();
     let dir = temp_dir.path().join("early");
     let mut files = Files::open(Some(dir.clone()), 1).unwrap();
