@@ -8,7 +8,12 @@ mod source;
 
 pub use source::{Source, Statement, Tokens, exact_name, name};
 
-use crate::wire::Report;
+use crate::wire::{Report, sqlstate};
+
+/// PostgreSQL's error field for a position in the query.
+pub(crate) const POSITION_FIELD: u8 = b'P';
+/// We skip this as whitespace, although `is_ascii_whitespace` doesn't include it.
+const VERTICAL_TAB: u8 = 0x0b;
 
 /// A SQL token, with any quotes and escapes removed.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -129,13 +134,14 @@ pub fn error_at(sql: &str, at: usize, message: impl Into<String>) -> Report {
     let before = sql.get(..at).unwrap_or(sql);
     // PostgreSQL counts characters, starting from 1.
     let position = before.chars().count() + 1;
-    Report::error("42601", message).with(b'P', position.to_string())
+    Report::error(sqlstate::SYNTAX_ERROR, message).with(POSITION_FIELD, position.to_string())
 }
 
 /// Returns the contents of a well-formed string literal or quoted name.
 fn unquote(source: &str, escapes: bool) -> String {
     if let Some(tag_len) = source.strip_prefix('$').and_then(|rest| rest.find('$')) {
-        return source[tag_len + 2..source.len() - tag_len - 2].into();
+        let delimiter_len = tag_len + "$$".len();
+        return source[delimiter_len..source.len() - delimiter_len].into();
     }
 
     let prefix_len = usize::from(source.starts_with(['e', 'E']));
@@ -211,7 +217,7 @@ impl<'a> Lexer<'a> {
                     self.position += 2;
                 }
                 [] if depth > 0 => return Err(self.error("unterminated /* comment")),
-                [byte, ..] if depth > 0 || byte.is_ascii_whitespace() || *byte == 0x0b => {
+                [byte, ..] if depth > 0 || byte.is_ascii_whitespace() || *byte == VERTICAL_TAB => {
                     self.position += 1;
                 }
                 [b'-', b'-', ..] => _ = self.take_while(|c| c != '\n' && c != '\r'),
@@ -298,7 +304,8 @@ impl<'a> Lexer<'a> {
                 self.position += index + 1;
                 return Ok(&rest[1..index]);
             }
-            index += 1 + usize::from(is_quote || escapes && *byte == b'\\');
+            let escapes_next = is_quote || (escapes && *byte == b'\\');
+            index += if escapes_next { 2 } else { 1 };
         }
         Err(self.error("unterminated quoted string"))
     }

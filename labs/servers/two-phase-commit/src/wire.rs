@@ -12,19 +12,23 @@
 //! | `wire/reply.rs` | [`Reply`], a server's messages |
 //! | `wire/report.rs` | [`Report`], an error or a notice |
 //! | `wire/oid.rs` | the IDs of PostgreSQL's types |
+//! | `wire/kind.rs`, `wire/sqlstate.rs` | names for message types and error codes |
 //! | `wire/fields.rs` | the fields in a message's body |
 //!
 //! "Message Formats" in PostgreSQL's manual describes the messages. We only support UTF-8 text.
 
 mod fields;
 mod frame;
+mod kind;
 pub mod oid;
 mod opening;
 mod reply;
 mod report;
 mod request;
+pub(crate) mod sqlstate;
 
 pub use frame::{Message, Reader};
+pub(crate) use kind::{backend, frontend};
 pub use opening::{Opening, Startup};
 pub use reply::{Column, Reply, Status};
 pub use report::Report;
@@ -97,10 +101,10 @@ impl WireError {
     /// Returns the SQLSTATE that PostgreSQL uses for this error.
     pub fn sqlstate(&self) -> &'static str {
         match self {
-            WireError::Version(..) => "0A000",
-            WireError::NotUtf8 => "22021",
-            WireError::Cut | WireError::Io(_) => "08006",
-            _ => "08P01",
+            WireError::Version(..) => sqlstate::FEATURE_NOT_SUPPORTED,
+            WireError::NotUtf8 => sqlstate::CHARACTER_NOT_IN_REPERTOIRE,
+            WireError::Cut | WireError::Io(_) => sqlstate::CONNECTION_FAILURE,
+            _ => sqlstate::PROTOCOL_VIOLATION,
         }
     }
 

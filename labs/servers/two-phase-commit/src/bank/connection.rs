@@ -6,7 +6,9 @@ use super::net::{Registration, Shared};
 use super::session::Session;
 use super::settings::Settings;
 use super::transaction::Transaction;
-use crate::wire::{Message, Opening, Reader, Reply, Report, Startup, Status, WireError, release};
+use crate::wire::{
+    Message, Opening, Reader, Reply, Report, Startup, Status, WireError, backend, release, sqlstate,
+};
 use bytes::BytesMut;
 use std::io;
 use std::rc::Rc;
@@ -100,7 +102,10 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
             _ => return Ok(()),
         };
         if is_full {
-            return Err(Report::fatal("53300", "sorry, too many clients already"));
+            return Err(Report::fatal(
+                sqlstate::TOO_MANY_CONNECTIONS,
+                "sorry, too many clients already",
+            ));
         }
 
         let registration = Registration::new(&self.shared);
@@ -132,7 +137,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
             .filter(|user| !user.is_empty())
             .ok_or_else(|| {
                 Report::fatal(
-                    "28000",
+                    sqlstate::INVALID_AUTHORIZATION,
                     "no PostgreSQL user name specified in startup packet",
                 )
             })?;
@@ -162,7 +167,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
             ));
         }
 
-        self.out.put(&Reply::Authentication(0));
+        self.out.put(&Reply::Authentication(backend::LOGGED_IN));
         for (name, value) in settings.take_changes() {
             self.out.put(&Reply::ParameterStatus(name, &value));
         }
@@ -181,7 +186,7 @@ impl<S: AsyncRead + AsyncWrite> Connection<S> {
             self.shared.shell.room(MAX_PENDING_EFFECTS).await;
             if let Some(err) = self.shared.shell.failure() {
                 return Err(Report::fatal(
-                    "57P01",
+                    sqlstate::ADMIN_SHUTDOWN,
                     format!("the server is stopping: {err}"),
                 ));
             }

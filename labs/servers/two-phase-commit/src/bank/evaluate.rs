@@ -6,7 +6,7 @@
 use super::plan::Scope;
 use super::sql::{Expr, Op};
 use super::value::Value;
-use crate::wire::{Report, oid};
+use crate::wire::{Report, oid, sqlstate};
 use std::cmp::Ordering;
 
 /// The facts about a session that SQL functions such as `current_user` report.
@@ -41,7 +41,7 @@ impl Context<'_> {
             Expr::Value(value) => Ok(value.clone()),
             Expr::Parameter(index) => self.parameters.get(*index).cloned().ok_or_else(|| {
                 let message = format!("there is no parameter ${}", index + 1);
-                Report::error("42P02", message)
+                Report::error(sqlstate::UNDEFINED_PARAMETER, message)
             }),
             Expr::Column(table, name) => {
                 let index = self.scope.column_index(table.as_deref(), name)?;
@@ -50,7 +50,7 @@ impl Context<'_> {
                         "column \"{name}\" must appear in the GROUP BY clause or be used in an \
                          aggregate function"
                     );
-                    Report::error("42803", message)
+                    Report::error(sqlstate::GROUPING_ERROR, message)
                 })
             }
             Expr::CountRows => Ok(Value::Number(self.aggregate_rows()?.len() as i128)),
@@ -76,7 +76,9 @@ impl Context<'_> {
             Expr::Binary(op @ (Op::And | Op::Or), left, right) => {
                 self.eval_and_or(*op, left, right)
             }
-            Expr::Binary(op, left, right) => binary(*op, &self.eval(left)?, &self.eval(right)?),
+            Expr::Binary(op, left, right) => {
+                eval_binary(*op, &self.eval(left)?, &self.eval(right)?)
+            }
         }
     }
 
@@ -90,16 +92,16 @@ impl Context<'_> {
 
     /// Evaluates `and` or `or`, and skips the right side if the left one decides the result.
     fn eval_and_or(&self, op: Op, left: &Expr, right: &Expr) -> Result<Value, Report> {
-        let decisive = Some(op == Op::Or);
+        // One true side decides an `or`, and one false side decides an `and`.
+        let decisive = op == Op::Or;
         let left = self.eval_condition(left)?;
-        let right = if left == decisive {
-            decisive
-        } else {
-            self.eval_condition(right)?
-        };
-        Ok(match (left, right) {
-            _ if left == decisive || right == decisive => Value::Bool(op == Op::Or),
-            (Some(_), Some(_)) => Value::Bool(op == Op::And),
+        if left == Some(decisive) {
+            return Ok(Value::Bool(decisive));
+        }
+
+        Ok(match (left, self.eval_condition(right)?) {
+            (_, Some(right)) if right == decisive => Value::Bool(decisive),
+            (Some(_), Some(_)) => Value::Bool(!decisive),
             _ => Value::Null,
         })
     }
@@ -107,7 +109,7 @@ impl Context<'_> {
     fn aggregate_rows(&self) -> Result<&[Vec<Value>], Report> {
         self.all_rows.ok_or_else(|| {
             Report::error(
-                "42803",
+                sqlstate::GROUPING_ERROR,
                 "aggregate functions are allowed only in what a SELECT returns",
             )
         })
@@ -146,7 +148,7 @@ impl Context<'_> {
             ("sum", [argument]) => {
                 let mut values = self.non_null_values(argument)?.into_iter();
                 let first = values.next().unwrap_or(Value::Null);
-                values.try_fold(first, |sum, value| binary(Op::Add, &sum, &value))
+                values.try_fold(first, |sum, value| eval_binary(Op::Add, &sum, &value))
             }
             ("min" | "max", [argument]) => {
                 let better = if name == "min" {
@@ -176,7 +178,7 @@ impl Context<'_> {
     }
 }
 
-fn binary(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
+fn eval_binary(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
     if *left == Value::Null || *right == Value::Null {
         return Ok(Value::Null);
     }
@@ -207,7 +209,7 @@ fn arithmetic(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
     let sides = [left, right].map(|side| side.clone().cast(oid::NUMERIC));
     let [Ok(Value::Number(left)), Ok(Value::Number(right))] = sides else {
         return Err(Report::error(
-            "42883",
+            sqlstate::UNDEFINED_FUNCTION,
             "arithmetic needs numbers on both sides",
         ));
     };
@@ -219,7 +221,7 @@ fn arithmetic(op: Op, left: &Value, right: &Value) -> Result<Value, Report> {
     };
     result
         .map(Value::Number)
-        .ok_or_else(|| Report::error("22003", "value out of range"))
+        .ok_or_else(|| Report::error(sqlstate::NUMERIC_VALUE_OUT_OF_RANGE, "value out of range"))
 }
 
 /// Returns true if `text` matches a `like` pattern. `%` matches any string, `_` matches any
@@ -247,9 +249,9 @@ fn matches_like(text: &str, pattern: &str) -> bool {
                 backtrack = Some((next_part, position));
                 next_part += 1;
             }
-            Some(LikePart::AnyChar) => (position, next_part) = (position + 1, next_part + 1),
-            Some(LikePart::Literal(c)) if *c == text[position] => {
-                (position, next_part) = (position + 1, next_part + 1)
+            Some(part) if part.accepts(text[position]) => {
+                position += 1;
+                next_part += 1;
             }
             _ => match &mut backtrack {
                 None => return false,
@@ -271,4 +273,13 @@ enum LikePart {
     AnyString,
     AnyChar,
     Literal(char),
+}
+
+impl LikePart {
+    fn accepts(&self, c: char) -> bool {
+        match self {
+            LikePart::AnyString | LikePart::AnyChar => true,
+            LikePart::Literal(literal) => *literal == c,
+        }
+    }
 }

@@ -3,15 +3,17 @@
 //! In the extended protocol, a client can ask for the types of a statement's parameters and results
 //! before it runs. For example, in `select id from accounts where balance > $1`, `$1` is a `bigint`
 //! because `balance` is one, and the result has a single `text` column. Types are identified by
-//! their [`oid`], and 0 means that we don't know the type yet.
+//! their [`oid`].
 
 use super::sql::{Action, Change, Expr, Item, Lock, Op, Select, Source, Statement, Table};
 use super::value::{Value, fits_in};
-use crate::wire::{Report, oid};
+use crate::wire::{Report, oid, sqlstate};
 
 /// PostgreSQL's limit on the columns in a result. Without a limit,
 /// `select *, * from (select *, * from …)` could ask for billions.
 const MAX_COLUMNS: usize = 1664;
+/// Takes the place of a parameter's OID until we know its type.
+const UNSPECIFIED: u32 = 0;
 
 /// A statement that has been checked and is ready to run.
 #[derive(Clone, PartialEq, Debug)]
@@ -40,7 +42,7 @@ impl Plan {
         };
 
         for parameter in &mut checker.parameters {
-            if matches!(*parameter, 0 | oid::UNKNOWN) {
+            if matches!(*parameter, UNSPECIFIED | oid::UNKNOWN) {
                 *parameter = oid::TEXT;
             }
         }
@@ -79,14 +81,14 @@ impl Scope {
     pub fn column_index(&self, table: Option<&str>, name: &str) -> Result<usize, Report> {
         if let Some(table) = table.filter(|table| *table != self.table) {
             let message = format!("missing FROM-clause entry for table \"{table}\"");
-            return Err(Report::error("42P01", message));
+            return Err(Report::error(sqlstate::UNDEFINED_TABLE, message));
         }
         self.columns
             .iter()
             .position(|column| column.name == name)
             .ok_or_else(|| {
                 let message = format!("column \"{name}\" does not exist");
-                Report::error("42703", message)
+                Report::error(sqlstate::UNDEFINED_COLUMN, message)
             })
     }
 }
@@ -131,7 +133,7 @@ impl TypeChecker {
                     "This server has {}.accounts and pg_prepared_xacts.",
                     self.schema
                 );
-                Err(Report::error("42P01", message).hint(hint))
+                Err(Report::error(sqlstate::UNDEFINED_TABLE, message).hint(hint))
             }
         }
     }
@@ -191,7 +193,7 @@ impl TypeChecker {
                                is computed from them";
                 let hint = "To add up locked rows: SELECT sum(balance) FROM (SELECT balance FROM \
                             accounts FOR SHARE) AS locked.";
-                return Err(Report::error("0A000", message).hint(hint));
+                return Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint));
             }
         }
         Ok(columns)
@@ -201,7 +203,7 @@ impl TypeChecker {
     fn check_change(&mut self, change: &Change) -> Result<Vec<Column>, Report> {
         if self.resolve_table(&change.table)? == KnownTable::Prepared {
             return Err(Report::error(
-                "55000",
+                sqlstate::NOT_IN_PREREQUISITE_STATE,
                 "the view pg_prepared_xacts cannot be changed",
             ));
         }
@@ -224,7 +226,9 @@ impl TypeChecker {
                     if name != "balance" {
                         let message = "bank-server cannot change the id of an account";
                         let hint = "Delete the account and insert another one.";
-                        return Err(Report::error("0A000", message).hint(hint));
+                        return Err(
+                            Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint)
+                        );
                     }
                 }
             }
@@ -240,7 +244,7 @@ impl TypeChecker {
         match found.transpose()? {
             None | Some(oid::BOOL) => Ok(()),
             Some(_) => Err(Report::error(
-                "42804",
+                sqlstate::DATATYPE_MISMATCH,
                 "argument of WHERE must be type boolean",
             )),
         }
@@ -259,7 +263,7 @@ impl TypeChecker {
             }
             if columns.len() > MAX_COLUMNS {
                 let message = format!("target lists can have at most {MAX_COLUMNS} entries");
-                return Err(Report::error("54011", message));
+                return Err(Report::error(sqlstate::TOO_MANY_COLUMNS, message));
             }
         }
         Ok(columns)
@@ -307,14 +311,14 @@ impl TypeChecker {
 
     fn infer_parameter(&mut self, index: usize, expected: Option<u32>) -> u32 {
         if self.parameters.len() <= index {
-            self.parameters.resize(index + 1, 0);
+            self.parameters.resize(index + 1, UNSPECIFIED);
         }
         let oid = &mut self.parameters[index];
-        if matches!(*oid, 0 | oid::UNKNOWN) {
-            *oid = expected.unwrap_or(0);
+        if matches!(*oid, UNSPECIFIED | oid::UNKNOWN) {
+            *oid = expected.unwrap_or(UNSPECIFIED);
         }
         match *oid {
-            0 => oid::TEXT,
+            UNSPECIFIED => oid::TEXT,
             known => known,
         }
     }
@@ -365,7 +369,7 @@ impl TypeChecker {
             | ("current_user" | "session_user" | "user", []) => Ok(oid::NAME),
             _ => {
                 let message = format!("bank-server has no function {name} with such arguments");
-                Err(Report::error("42883", message))
+                Err(Report::error(sqlstate::UNDEFINED_FUNCTION, message))
             }
         }
     }

@@ -9,13 +9,17 @@ use super::plan::{Column, KnownTable, Plan, Scope, TypeChecker, is_aggregate, ou
 use super::sql::{self, Change, Expr, Item, Lock, Op, Select, Source};
 use super::transaction::Transaction;
 use super::value::Value;
-use crate::wire::{Report, oid};
+use crate::wire::{Report, oid, sqlstate};
 use dist_commit::{Account, Action, Statement};
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
-/// The values of a row, in column order. A row of `accounts` is `[id, balance]`.
+/// The values of a row, in column order.
 pub type Row = Vec<Value>;
+
+// The columns of `accounts`.
+const ID: usize = 0;
+const BALANCE: usize = 1;
 
 /// One execution of a statement within a transaction.
 pub struct Query<'a> {
@@ -86,8 +90,12 @@ impl<'a> Query<'a> {
         if let Some(limit) = &select.limit
             && let Value::Number(limit) = self.eval_constant(limit)?.cast(oid::INT8)?
         {
-            let limit = usize::try_from(limit)
-                .map_err(|_| Report::error("2201W", "LIMIT must not be negative"))?;
+            let limit = usize::try_from(limit).map_err(|_| {
+                Report::error(
+                    sqlstate::INVALID_ROW_COUNT_IN_LIMIT,
+                    "LIMIT must not be negative",
+                )
+            })?;
             result.truncate(limit);
         }
         Ok(result)
@@ -178,14 +186,14 @@ impl<'a> Query<'a> {
     ) -> Result<(Vec<Row>, Vec<Statement>), Report> {
         let mut statements = Vec::new();
         for row in &mut rows {
-            let account = Account::from(row[0].to_string());
+            let account = Account::from(row[ID].to_string());
             let action = match action {
                 sql::Action::Update(assignments) => {
                     let mut balance = 0;
                     for (_, value) in assignments {
                         balance = to_balance(self.context(scope, row).eval(value)?)?;
                     }
-                    row[1] = Value::Number(balance.into());
+                    row[BALANCE] = Value::Number(balance.into());
                     Action::Set(balance)
                 }
                 _ => Action::Close,
@@ -209,7 +217,7 @@ impl<'a> Query<'a> {
             for (name, value) in columns.iter().zip(row) {
                 let value = self.eval_constant(value)?;
                 match scope.column_index(None, name)? {
-                    0 => id = value.cast(oid::TEXT)?,
+                    ID => id = value.cast(oid::TEXT)?,
                     _ => balance = value,
                 }
             }
@@ -245,10 +253,10 @@ impl<'a> Query<'a> {
         filter: Option<&Expr>,
         lock: Lock,
     ) -> Result<Vec<Row>, Report> {
-        let ids = filter
-            .map(|filter| self.candidate_ids(filter))
-            .transpose()?
-            .flatten();
+        let ids = match filter {
+            Some(filter) => self.candidate_ids(filter)?,
+            None => None,
+        };
         let which = match ids {
             Some(ids) => Which::These(ids.into_iter().collect()),
             None => Which::All,
@@ -348,9 +356,9 @@ fn project(items: &[Item], context: Context<'_>) -> Result<Row, Report> {
 /// Converts a value for the `balance` column.
 fn to_balance(value: Value) -> Result<i64, Report> {
     match value.cast(oid::INT8)? {
-        Value::Number(balance) => {
-            i64::try_from(balance).map_err(|_| Report::error("22003", "bigint out of range"))
-        }
+        Value::Number(balance) => i64::try_from(balance).map_err(|_| {
+            Report::error(sqlstate::NUMERIC_VALUE_OUT_OF_RANGE, "bigint out of range")
+        }),
         _ => Err(not_null_violation("balance")),
     }
 }
@@ -359,7 +367,7 @@ fn not_null_violation(column: &str) -> Report {
     let message = format!(
         "null value in column \"{column}\" of relation \"accounts\" violates not-null constraint"
     );
-    Report::error("23502", message)
+    Report::error(sqlstate::NOT_NULL_VIOLATION, message)
 }
 
 fn compare_nulls_last(a: &Value, b: &Value) -> Ordering {

@@ -10,7 +10,7 @@ use super::session::Session;
 use super::sql::{Action, Change, Statement, Table};
 use super::transaction::{Completion, unix_micros};
 use super::value::Value;
-use crate::wire::{Report, Status};
+use crate::wire::{Report, Status, sqlstate};
 use dist_commit::Decision;
 
 #[derive(Default)]
@@ -51,7 +51,7 @@ impl Session {
             return Ok(());
         }
         Err(Report::error(
-            "25P02",
+            sqlstate::IN_FAILED_SQL_TRANSACTION,
             "current transaction is aborted, commands ignored until end of transaction block",
         ))
     }
@@ -205,7 +205,7 @@ impl Session {
                 Some(_) => Ok(StatementResult::tagged("DEALLOCATE")),
                 None => {
                     let message = format!("prepared statement \"{name}\" does not exist");
-                    Err(Report::error("26000", message))
+                    Err(Report::error(sqlstate::INVALID_SQL_STATEMENT_NAME, message))
                 }
             },
             Statement::Deallocate(None) => {
@@ -216,7 +216,7 @@ impl Session {
             _ => {
                 if self.transaction.status != Status::Idle {
                     return Err(Report::error(
-                        "25001",
+                        sqlstate::ACTIVE_SQL_TRANSACTION,
                         "DISCARD ALL cannot run inside a transaction block",
                     ));
                 }
@@ -243,9 +243,9 @@ impl Session {
             name == "accounts" && schema.as_ref().is_none_or(|schema| schema == ours)
         };
         let (tag, kind, code) = if is_schema {
-            ("CREATE SCHEMA", "schema", "42P06")
+            ("CREATE SCHEMA", "schema", sqlstate::DUPLICATE_SCHEMA)
         } else {
-            ("CREATE TABLE", "relation", "42P07")
+            ("CREATE TABLE", "relation", sqlstate::DUPLICATE_TABLE)
         };
 
         if !is_ours {
@@ -254,7 +254,7 @@ impl Session {
                 "It has one table, {}.accounts. Its option --schema names the schema.",
                 self.info.schema
             );
-            return Err(Report::error("0A000", message).hint(hint));
+            return Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint));
         }
 
         let message = format!("{kind} \"{name}\" already exists");

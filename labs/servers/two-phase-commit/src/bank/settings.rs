@@ -5,42 +5,63 @@
 //! but only to the value that it already has.
 
 use super::SERVER_VERSION;
-use crate::wire::Report;
+use crate::wire::{Report, sqlstate};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A setting's name as PostgreSQL spells it, its default, and whether clients can change it.
-type Definition = (&'static str, &'static str, bool);
+#[derive(Clone, Copy)]
+struct Definition {
+    /// The name as PostgreSQL spells it.
+    name: &'static str,
+    default: &'static str,
+    can_change: bool,
+}
+
+const fn fixed(name: &'static str, default: &'static str) -> Definition {
+    Definition {
+        name,
+        default,
+        can_change: false,
+    }
+}
+
+const fn settable(name: &'static str, default: &'static str) -> Definition {
+    Definition {
+        name,
+        default,
+        can_change: true,
+    }
+}
 
 /// The settings that PostgreSQL reports to the client at startup and whenever they change.
 const REPORTED: [Definition; 13] = [
-    ("application_name", "", true),
-    ("client_encoding", "UTF8", false),
-    ("DateStyle", "ISO, MDY", false),
-    ("default_transaction_read_only", "off", false),
-    ("in_hot_standby", "off", false),
-    ("integer_datetimes", "on", false),
-    ("IntervalStyle", "postgres", true),
-    ("is_superuser", "on", false),
-    ("server_encoding", "UTF8", false),
-    ("server_version", SERVER_VERSION, false),
-    ("session_authorization", "", false),
-    ("standard_conforming_strings", "on", false),
-    ("TimeZone", "UTC", true),
+    settable("application_name", ""),
+    fixed("client_encoding", "UTF8"),
+    fixed("DateStyle", "ISO, MDY"),
+    fixed("default_transaction_read_only", "off"),
+    fixed("in_hot_standby", "off"),
+    fixed("integer_datetimes", "on"),
+    settable("IntervalStyle", "postgres"),
+    fixed("is_superuser", "on"),
+    fixed("server_encoding", "UTF8"),
+    fixed("server_version", SERVER_VERSION),
+    fixed("session_authorization", ""),
+    fixed("standard_conforming_strings", "on"),
+    settable("TimeZone", "UTC"),
 ];
 
 const UNREPORTED: [Definition; 11] = [
-    ("bytea_output", "hex", true),
-    ("client_min_messages", "notice", true),
-    ("default_transaction_isolation", "read committed", false),
-    ("extra_float_digits", "1", true),
-    ("idle_in_transaction_session_timeout", "0", false),
-    ("lock_timeout", "0", true),
-    ("search_path", "\"$user\", public", true),
-    ("statement_timeout", "0", true),
-    ("synchronous_commit", "on", true),
-    ("transaction_isolation", "read committed", false),
-    ("transaction_read_only", "off", false),
+    settable("bytea_output", "hex"),
+    settable("client_min_messages", "notice"),
+    fixed("default_transaction_isolation", "read committed"),
+    settable("extra_float_digits", "1"),
+    fixed("idle_in_transaction_session_timeout", "0"),
+    settable("lock_timeout", "0"),
+    settable("search_path", "\"$user\", public"),
+    settable("statement_timeout", "0"),
+    settable("synchronous_commit", "on"),
+    fixed("transaction_isolation", "read committed"),
+    fixed("transaction_read_only", "off"),
 ];
 
 /// Clients may set these, but we can't honor them. They keep their defaults, so that `show` reports
@@ -103,7 +124,7 @@ impl Settings {
             let Some((name, value)) = setting.and_then(|setting| setting.split_once('=')) else {
                 let message =
                     format!("bank-server takes options as \"-c name=value\", not \"{option}\"");
-                return Err(Report::error("0A000", message));
+                return Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message));
             };
             self.set(
                 &name.replace('-', "_"),
@@ -116,17 +137,21 @@ impl Settings {
 
     /// Changes a setting. `None` restores the value that the session started with.
     pub fn set(&mut self, name: &str, value: Option<&str>, local: bool) -> Result<(), Report> {
-        let (name, default, can_change) = look_up(name)?;
+        let Definition {
+            name,
+            default,
+            can_change,
+        } = look_up(name)?;
         let value = value.unwrap_or(self.initial.get(name).map_or(default, String::as_str));
 
         if !can_change && !is_equivalent(name, value, self.get(name)?) {
             let message = format!("bank-server has no other value of {name} than {default}");
-            return Err(Report::error("0A000", message));
+            return Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         if matches!(name, "lock_timeout" | "statement_timeout") {
             parse_duration(value).ok_or_else(|| {
                 let message = format!("invalid value for parameter \"{name}\": \"{value}\"");
-                Report::error("22023", message)
+                Report::error(sqlstate::INVALID_PARAMETER_VALUE, message)
             })?;
         }
 
@@ -143,7 +168,7 @@ impl Settings {
     }
 
     pub fn get(&self, name: &str) -> Result<&str, Report> {
-        let (name, default, _) = look_up(name)?;
+        let Definition { name, default, .. } = look_up(name)?;
         let value = self.local.get(name).or_else(|| self.session.get(name));
         Ok(value.map_or(default, String::as_str))
     }
@@ -151,7 +176,7 @@ impl Settings {
     /// Returns the name and value of each reported setting that has changed since the last call.
     pub fn take_changes(&mut self) -> Vec<(&'static str, String)> {
         let mut changes = Vec::new();
-        for (name, default, _) in REPORTED {
+        for Definition { name, default, .. } in REPORTED {
             let value = self.get(name).unwrap_or(default);
             if self.reported.get(name).map(String::as_str) != Some(value) {
                 let value = value.to_string();
@@ -197,11 +222,11 @@ fn look_up(name: &str) -> Result<Definition, Report> {
     REPORTED
         .iter()
         .chain(&UNREPORTED)
-        .find(|(known, ..)| known.eq_ignore_ascii_case(name))
+        .find(|known| known.name.eq_ignore_ascii_case(name))
         .copied()
         .ok_or_else(|| {
             let message = format!("unrecognized configuration parameter \"{name}\"");
-            Report::error("42704", message)
+            Report::error(sqlstate::UNDEFINED_OBJECT, message)
         })
 }
 

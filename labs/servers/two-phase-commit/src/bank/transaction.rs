@@ -8,7 +8,7 @@ use super::node::{Answer, Ask, Bank, Prepared, Which};
 use super::refusal;
 use super::settings::WaitLimit;
 use super::sql::Modes;
-use crate::wire::{Report, Status};
+use crate::wire::{Report, Status, sqlstate};
 use dist_commit::{Action, Decision, Gid, Reply, Row, Statement, Vote};
 use node::shell::{Asked, Shell, ShellError};
 use std::rc::Rc;
@@ -84,7 +84,7 @@ impl Transaction {
     pub fn check_writable(&self, command: &str) -> Result<(), Report> {
         if self.read_only {
             let message = format!("cannot execute {command} in a read-only transaction");
-            Err(Report::error("25006", message))
+            Err(Report::error(sqlstate::READ_ONLY_SQL_TRANSACTION, message))
         } else {
             Ok(())
         }
@@ -92,8 +92,14 @@ impl Transaction {
 
     pub fn begin(&mut self, modes: Modes) -> Result<Completion, Report> {
         self.set_modes(modes)?;
-        let is_nested = std::mem::replace(&mut self.status, Status::InTransaction) != Status::Idle;
-        let warning = || Report::warning("25001", "there is already a transaction in progress");
+        let is_nested = self.status != Status::Idle;
+        self.status = Status::InTransaction;
+        let warning = || {
+            Report::warning(
+                sqlstate::ACTIVE_SQL_TRANSACTION,
+                "there is already a transaction in progress",
+            )
+        };
         Ok(("BEGIN", is_nested.then(warning)))
     }
 
@@ -107,11 +113,11 @@ impl Transaction {
             let message = "bank-server has READ COMMITTED transactions only";
             let hint = "Read with FOR SHARE: then no other transaction changes these accounts \
                         until yours has ended.";
-            return Err(Report::error("0A000", message).hint(hint));
+            return Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint));
         }
         if self.read_only && modes.read_only == Some(false) && self.open.is_some() {
             return Err(Report::error(
-                "25001",
+                sqlstate::ACTIVE_SQL_TRANSACTION,
                 "transaction read-write mode must be set before any query",
             ));
         }
@@ -167,12 +173,15 @@ impl Transaction {
         if prepared.name.len() > MAX_NAME_BYTES {
             self.rollback().await?;
             let message = format!("transaction identifier \"{}\" is too long", prepared.name);
-            return Err(Report::error("22023", message));
+            return Err(Report::error(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
 
         let gid = match &self.open {
             Some(open) => open.gid,
-            None => self.next_step().await?.0,
+            None => {
+                let (gid, _step) = self.next_step().await?;
+                gid
+            }
         };
         self.status = Status::Idle;
         self.read_only = false;
@@ -183,12 +192,12 @@ impl Transaction {
             Answer::Participant(Reply::Vote(Vote::Yes)) => Ok(("PREPARE TRANSACTION", None)),
             Answer::NameTaken => {
                 let message = format!("transaction identifier \"{name}\" is already in use");
-                Err(Report::error("42710", message))
+                Err(Report::error(sqlstate::DUPLICATE_OBJECT, message))
             }
             Answer::Participant(Reply::Vote(_)) => {
                 let message = "maximum number of prepared transactions reached";
                 let hint = "Commit or roll back some of those in pg_prepared_xacts.";
-                Err(Report::error("53200", message).hint(hint))
+                Err(Report::error(sqlstate::OUT_OF_MEMORY, message).hint(hint))
             }
             other => Err(unexpected(&other)),
         }
@@ -206,7 +215,7 @@ impl Transaction {
         };
         if self.status != Status::Idle {
             let message = format!("{tag} cannot run inside a transaction block");
-            return Err(Report::error("25001", message));
+            return Err(Report::error(sqlstate::ACTIVE_SQL_TRANSACTION, message));
         }
 
         match self
@@ -216,7 +225,7 @@ impl Transaction {
             Answer::NoSuchName => {
                 let message =
                     format!("prepared transaction with identifier \"{name}\" does not exist");
-                Err(Report::error("42704", message))
+                Err(Report::error(sqlstate::UNDEFINED_OBJECT, message))
             }
             _ => Ok((tag, None)),
         }
@@ -232,7 +241,12 @@ impl Transaction {
 
     fn warning_if_idle(&self) -> Option<Report> {
         let idle = self.status == Status::Idle;
-        idle.then(|| Report::warning("25P01", "there is no transaction in progress"))
+        idle.then(|| {
+            Report::warning(
+                sqlstate::NO_ACTIVE_SQL_TRANSACTION,
+                "there is no transaction in progress",
+            )
+        })
     }
 
     async fn abort_work(&mut self) -> Result<(), Report> {
@@ -245,20 +259,19 @@ impl Transaction {
     /// Returns the transaction's ID and the number of its next step. The first call gets the ID
     /// from the node.
     async fn next_step(&mut self) -> Result<(Gid, u32), Report> {
-        let (gid, last_step, has_written) = match self.open.take() {
-            Some(open) => (open.gid, open.step, open.has_written),
+        let open = match &mut self.open {
+            Some(open) => open,
             None => match self.call(Ask::Begin).await? {
-                Answer::Begun(gid) => (gid, 0, false),
+                Answer::Begun(gid) => self.open.insert(OpenTransaction {
+                    gid,
+                    step: 0,
+                    has_written: false,
+                }),
                 other => return Err(unexpected(&other)),
             },
         };
-        let step = last_step + 1;
-        self.open = Some(OpenTransaction {
-            gid,
-            step,
-            has_written,
-        });
-        Ok((gid, step))
+        open.step += 1;
+        Ok((open.gid, open.step))
     }
 
     /// Calls the node. This ignores cancellation, because a client that asked for a commit needs to
@@ -279,7 +292,7 @@ impl Transaction {
                     answer = answers.next() => answer,
                     () = self.cancel.notified() => {
                         return Err(Report::error(
-                            "57014",
+                            sqlstate::QUERY_CANCELED,
                             "canceling statement due to user request",
                         ));
                     }
@@ -323,20 +336,29 @@ async fn wait_for_timeout(limit: Option<WaitLimit>) -> Report {
     };
     tokio::time::sleep(duration).await;
     if is_lock_timeout {
-        Report::error("55P03", "canceling statement due to lock timeout")
+        Report::error(
+            sqlstate::LOCK_NOT_AVAILABLE,
+            "canceling statement due to lock timeout",
+        )
     } else {
-        Report::error("57014", "canceling statement due to statement timeout")
+        Report::error(
+            sqlstate::QUERY_CANCELED,
+            "canceling statement due to statement timeout",
+        )
     }
 }
 
 fn stopped(err: &ShellError) -> Report {
-    Report::fatal("57P01", format!("the server is stopping: {err}"))
+    Report::fatal(
+        sqlstate::ADMIN_SHUTDOWN,
+        format!("the server is stopping: {err}"),
+    )
 }
 
 fn unexpected(answer: &Answer) -> Report {
     let message =
         format!("the participant has answered something else than it was asked: {answer:?}");
-    Report::error("XX000", message)
+    Report::error(sqlstate::INTERNAL_ERROR, message)
 }
 
 pub fn unix_micros() -> i64 {

@@ -3,7 +3,7 @@
 //!
 //! A [`Value`] doesn't know its exact SQL type, so the methods that need it take an [`oid`].
 
-use crate::wire::{Format, Report, oid};
+use crate::wire::{Format, Report, oid, sqlstate};
 use std::cmp::Ordering;
 
 /// PostgreSQL's epoch, the start of 2000, in microseconds since 1970.
@@ -26,13 +26,17 @@ impl Value {
     pub fn decode(bytes: &[u8], oid: u32, format: Format) -> Result<Value, Report> {
         let wrong_length = || {
             Report::error(
-                "22P03",
+                sqlstate::INVALID_BINARY_REPRESENTATION,
                 "a parameter in binary has not the length of its type",
             )
         };
         if format == Format::Text || matches!(oid, oid::TEXT | oid::VARCHAR | oid::NAME) {
-            let text = std::str::from_utf8(bytes)
-                .map_err(|_| Report::error("22021", "a parameter is not UTF-8"))?;
+            let text = std::str::from_utf8(bytes).map_err(|_| {
+                Report::error(
+                    sqlstate::CHARACTER_NOT_IN_REPERTOIRE,
+                    "a parameter is not UTF-8",
+                )
+            })?;
             return Value::Text(text.into()).cast(oid);
         }
 
@@ -49,7 +53,7 @@ impl Value {
             }
             _ => {
                 let message = format!("bank-server has no binary parameters of type {oid}");
-                return Err(Report::error("0A000", message));
+                return Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
         };
         number.map(Value::Number).map_err(|_| wrong_length())
@@ -92,7 +96,7 @@ impl Value {
         };
         let invalid = |text: &str| {
             let message = format!("invalid input syntax for type {name}: \"{text}\"");
-            Report::error("22P02", message)
+            Report::error(sqlstate::INVALID_TEXT_REPRESENTATION, message)
         };
 
         match self {
@@ -108,11 +112,14 @@ impl Value {
             },
             Value::Number(number) if oid == oid::BOOL => Ok(Value::Bool(number != 0)),
             Value::Number(number) if fits_in(number, oid) => Ok(Value::Number(number)),
-            Value::Number(_) => Err(Report::error("22003", format!("{name} out of range"))),
+            Value::Number(_) => Err(Report::error(
+                sqlstate::NUMERIC_VALUE_OUT_OF_RANGE,
+                format!("{name} out of range"),
+            )),
             Value::Bool(value) if oid == oid::BOOL => Ok(Value::Bool(value)),
             Value::Bool(_) | Value::Time(_) => {
                 let message = format!("cannot cast this value to type {name}");
-                Err(Report::error("42846", message))
+                Err(Report::error(sqlstate::CANNOT_COERCE, message))
             }
         }
     }
@@ -134,7 +141,7 @@ impl Value {
             }
             _ => {
                 return Err(Report::error(
-                    "42883",
+                    sqlstate::UNDEFINED_FUNCTION,
                     "these values have types that cannot be compared",
                 ));
             }

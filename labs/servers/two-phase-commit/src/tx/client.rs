@@ -2,7 +2,7 @@
 //! [`super::session`] decides what the messages mean.
 
 use super::Shared;
-use crate::wire::{Message, Opening, Reader, Reply, Report, WireError, release};
+use crate::wire::{Message, Opening, Reader, Reply, Report, WireError, release, sqlstate};
 use bytes::BytesMut;
 use node::shell::ShellError;
 use std::rc::Rc;
@@ -37,7 +37,7 @@ impl From<Report> for End {
 
 impl From<ShellError> for End {
     fn from(err: ShellError) -> End {
-        End::Says(Report::fatal("57P01", err.to_string()))
+        End::Says(Report::fatal(sqlstate::ADMIN_SHUTDOWN, err.to_string()))
     }
 }
 
@@ -96,7 +96,7 @@ impl Client {
                 Err(_) if self.reader.is_empty() => {}
                 Err(_) => {
                     let message = "a message was begun, and its end did not come within a minute";
-                    return Err(Report::fatal("08P01", message).into());
+                    return Err(Report::fatal(sqlstate::PROTOCOL_VIOLATION, message).into());
                 }
             }
         }
@@ -157,7 +157,7 @@ pub async fn refuse(shared: Rc<Shared>, stream: TcpStream) {
         Ok(Opening::Cancel { process, secret }) => shared.cancel(process, secret).await,
         Ok(_) => {
             let message = "the coordinator has too many clients: try again later";
-            let report = Report::fatal("53300", message);
+            let report = Report::fatal(sqlstate::TOO_MANY_CONNECTIONS, message);
             client.close(End::Says(report)).await;
         }
         Err(_) => {}

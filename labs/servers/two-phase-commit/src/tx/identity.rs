@@ -126,11 +126,11 @@ impl Identity {
 fn find_missing_file(dir: &Path) -> Option<PathBuf> {
     let identity = dir.join(IDENTITY_FILE);
     let log = dir.join(LOG);
-    let length = fs::metadata(log.join(DECISION_FILE))
+    let decision_bytes = fs::metadata(log.join(DECISION_FILE))
         .map(|file| file.len())
         .ok();
-    let has_marker = dir.join(HAS_DECISIONS).exists();
-    let has_decided = length > Some(0);
+    let has_decision_marker = dir.join(HAS_DECISIONS).exists();
+    let has_decided = decision_bytes > Some(0);
     if dir.join(HAS_EPOCH).exists() && !log.join(EPOCH_FILE).exists() {
         return Some(log.join(EPOCH_FILE));
     }
@@ -143,10 +143,10 @@ fn find_missing_file(dir: &Path) -> Option<PathBuf> {
     if !identity.exists() {
         return has_decided.then_some(identity);
     }
-    if has_marker && length.is_none() {
+    if has_decision_marker && decision_bytes.is_none() {
         return Some(log.join(DECISION_FILE));
     }
-    (!has_epoch && (has_decided || !has_marker)).then(|| log.join(EPOCH_FILE))
+    (!has_epoch && (has_decided || !has_decision_marker)).then(|| log.join(EPOCH_FILE))
 }
 
 /// Creates the decision file if necessary, and then its marker, so that we can detect its loss.

@@ -3,14 +3,15 @@
 //! A [`Link`] carries both an application's messages and the coordinator's own commands. It watches
 //! the responses as they go by, to keep track of the database's transaction status and settings.
 //!
-//! Several methods return a nested `Result`. The outer error means that the connection is lost. The
-//! inner one is an ordinary SQL error, after which the connection is still usable.
+//! Several methods return a `Result<CommandResult, _>`. The outer error means that the connection
+//! is lost. The inner one is an ordinary SQL error.
 
 mod password;
 
 use super::participant::Participant;
 use crate::wire::{
-    Message, Opening, Reader, Reply, Report, Request, Startup, Status, Target, WireError, release,
+    Message, Opening, Reader, Reply, Report, Request, Startup, Status, Target, WireError, backend,
+    release, sqlstate,
 };
 use bytes::BytesMut;
 use std::collections::BTreeMap;
@@ -27,6 +28,9 @@ const MAX_MESSAGE_BYTES: usize = 1 << 30;
 /// The name of the prepared statement and portal for our own commands. We don't send them as a
 /// `Query`, because that would replace the client's unnamed statement and portal.
 const COMMAND_NAME: &str = "tx-server command";
+
+/// The result of a command on a connection that's still usable.
+pub(super) type CommandResult<T = Answer> = Result<T, Report>;
 
 /// A connection to a participant.
 pub struct Link {
@@ -79,7 +83,8 @@ impl Link {
         let server = &participant.server;
         let stream = stream.map_err(|err| {
             let message = format!("the database of {schema} at {server} cannot be reached: {err}");
-            Report::fatal("08001", message).hint("Connect again when it is there.")
+            Report::fatal(sqlstate::UNABLE_TO_CONNECT, message)
+                .hint("Connect again when it is there.")
         })?;
 
         let mut link = Link {
@@ -95,7 +100,13 @@ impl Link {
         };
         timeout(CONNECT_TIMEOUT, link.handshake(settings))
             .await
-            .map_err(|_| link_error(&participant, "08001", "it does not answer"))??;
+            .map_err(|_| {
+                link_error(
+                    &participant,
+                    sqlstate::UNABLE_TO_CONNECT,
+                    "it does not answer",
+                )
+            })??;
         Ok(link)
     }
 
@@ -114,7 +125,7 @@ impl Link {
         loop {
             let message = self.next().await?;
             match Reply::read(&message).map_err(|err| self.connection_lost(&err))? {
-                Some(Reply::Authentication(0)) => {}
+                Some(Reply::Authentication(backend::LOGGED_IN)) => {}
                 Some(Reply::Authentication(kind)) => self.authenticate(kind, &message).await?,
                 Some(Reply::BackendKeyData { process, secret }) => self.key = (process, secret),
                 Some(Reply::ErrorResponse(report)) => return Err(report),
@@ -177,7 +188,7 @@ impl Link {
 
     /// Reads the result of [`Link::send_begin`]. If the database rejected it, the messages after it
     /// don't get a response. `has_sync` says whether those messages ended with a `Sync`.
-    pub async fn begun(&mut self, has_sync: bool) -> Result<Result<(), Report>, Report> {
+    pub async fn begun(&mut self, has_sync: bool) -> Result<CommandResult<()>, Report> {
         loop {
             let message = self.next().await?;
             match Reply::read(&message).map_err(|err| self.connection_lost(&err))? {
@@ -229,8 +240,10 @@ impl Link {
             Err(err) => return Err(self.connection_lost(&err)),
         };
 
-        // Only decode `ReadyForQuery`, `CommandComplete` and `ParameterStatus`.
-        if !matches!(message.kind(), b'Z' | b'C' | b'S') {
+        if !matches!(
+            message.kind(),
+            backend::READY_FOR_QUERY | backend::COMMAND_COMPLETE | backend::PARAMETER_STATUS
+        ) {
             return Ok(message);
         }
         match Reply::read(&message) {
@@ -250,7 +263,7 @@ impl Link {
     }
 
     /// Runs a command and waits for its result.
-    pub async fn ask(&mut self, sql: &str) -> Result<Result<Answer, Report>, Report> {
+    pub async fn ask(&mut self, sql: &str) -> Result<CommandResult, Report> {
         self.start(sql).await?;
         self.answer().await
     }
@@ -268,7 +281,7 @@ impl Link {
     }
 
     /// Reads a command's result, up to `ReadyForQuery`.
-    pub async fn answer(&mut self) -> Result<Result<Answer, Report>, Report> {
+    pub async fn answer(&mut self) -> Result<CommandResult, Report> {
         let mut answer = Answer::default();
         let mut first_error = None;
         loop {
@@ -295,7 +308,7 @@ impl Link {
             WireError::Cut => "it was closed by the database".to_string(),
             other => other.to_string(),
         };
-        link_error(&self.participant, "08006", &reason)
+        link_error(&self.participant, sqlstate::CONNECTION_FAILURE, &reason)
     }
 }
 

@@ -277,7 +277,7 @@ mod tests {
     use tokio::time::advance;
 
     #[tokio::test(start_paused = true)]
-    async fn the_first_transaction_after_two_idle_days_is_not_aborted_already() {
+    async fn an_expired_spare_id_is_not_handed_out() {
         let test = async {
             let manager = Manager::start(&[], None).unwrap();
             let first = manager.begin().await.unwrap();

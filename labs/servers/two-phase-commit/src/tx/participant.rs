@@ -1,5 +1,7 @@
 //! The `--participant` option, which says which database holds a schema and how to log in to it.
 
+const DEFAULT_PORT: u16 = 5432;
+
 /// A database that holds one of the schemas that clients see.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Participant {
@@ -47,13 +49,7 @@ impl Participant {
         }
 
         let (rest, options) = rest.split_once('?').unwrap_or((rest, ""));
-        let is_supported =
-            |option: &str| matches!(option, "" | "sslmode=disable" | "sslmode=prefer");
-        if !options.split('&').all(is_supported) {
-            let message = "only accepts the options sslmode=disable and sslmode=prefer: it \
-                           connects without TLS";
-            return Err(message.into());
-        }
+        check_options(options)?;
 
         let (authority, database) = rest.split_once('/').unwrap_or((rest, ""));
         let (credentials, server) = authority.rsplit_once('@').unwrap_or(("", authority));
@@ -65,28 +61,43 @@ impl Participant {
             return Err(usage.into());
         }
 
-        let or_default = |text: String, default: &str| {
-            if text.is_empty() {
-                default.into()
-            } else {
-                text
-            }
-        };
-        let user = or_default(percent_decode(user)?, "postgres");
-        let has_port = server
-            .rsplit_once(':')
-            .is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+        let user = decode_or(user, "postgres")?;
         Ok(Participant {
             schema: schema.into(),
-            server: if has_port {
-                server.into()
-            } else {
-                format!("{server}:5432")
-            },
-            database: or_default(percent_decode(database)?, &user),
+            server: with_port(server),
+            database: decode_or(database, &user)?,
             user,
             password,
         })
+    }
+}
+
+/// Checks the part of a URL after the `?`.
+fn check_options(options: &str) -> Result<(), String> {
+    let is_supported = |option: &str| matches!(option, "" | "sslmode=disable" | "sslmode=prefer");
+    if options.split('&').all(is_supported) {
+        return Ok(());
+    }
+    Err(
+        "only accepts the options sslmode=disable and sslmode=prefer: it connects without TLS"
+            .into(),
+    )
+}
+
+/// Appends the default port to `server`, unless it has one.
+fn with_port(server: &str) -> String {
+    match server.rsplit_once(':') {
+        Some((_, port)) if port.parse::<u16>().is_ok() => server.into(),
+        _ => format!("{server}:{DEFAULT_PORT}"),
+    }
+}
+
+/// Decodes a part of a URL, or returns `default` if it's empty.
+fn decode_or(text: &str, default: &str) -> Result<String, String> {
+    if text.is_empty() {
+        Ok(default.into())
+    } else {
+        percent_decode(text)
     }
 }
 

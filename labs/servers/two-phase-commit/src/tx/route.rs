@@ -18,7 +18,7 @@ mod tables;
 pub use own::Own;
 
 use crate::sql::{COMMANDS, Source, Statement, Tokens, exact_name, is_in, name};
-use crate::wire::{Format, Report};
+use crate::wire::{Format, Report, sqlstate};
 use std::collections::BTreeMap;
 use tables::qualifiers;
 
@@ -179,7 +179,7 @@ impl Router {
             [first, ..] if first != "(" && !is_in(first, COMMANDS) => {
                 let near = name(first).unwrap_or(statement.text);
                 let message = format!("syntax error at or near \"{near}\"");
-                return Err(Report::error("42601", message));
+                return Err(Report::error(sqlstate::SYNTAX_ERROR, message));
             }
             _ if tokens.mentions("lastval") && calls(tokens).any(|name| name == "lastval") => {
                 Effect::LastValue
@@ -203,7 +203,7 @@ impl Router {
                 "table \"{table}\" has no schema, which says in which database it is: write {}",
                 names.join(" or ")
             );
-            return Err(Report::error("42P01", message));
+            return Err(Report::error(sqlstate::UNDEFINED_TABLE, message));
         }
 
         if tokens.first() == "do" {
@@ -226,7 +226,7 @@ impl Router {
             Some(1..) if tokens.mentions("advisory") && runs(schemaless::is_advisory_lock) => Err(
                 unsupported("an advisory lock in a statement for another database than the first"),
             ),
-            Some(index) => Ok(Plan::at(index, true)),
+            Some(index) => Ok(Plan::with_data(index)),
             None => self.route_without_schema(tokens, names),
         }
     }
@@ -251,7 +251,7 @@ impl Router {
             format!("one statement cannot use both {a} and {b}: they are in different databases");
         let hint = "Send a statement for each of them between \"begin\" and \"commit\": their \
                     changes take effect together.";
-        Err(Report::error("0A000", message).hint(hint))
+        Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint))
     }
 }
 
@@ -269,6 +269,16 @@ impl Plan {
     pub fn at(index: usize, uses_data: bool) -> Plan {
         let plan = Plan::new(Place::One(index), Effect::None);
         Plan { uses_data, ..plan }
+    }
+
+    /// Creates a plan for an ordinary statement that uses this participant's data.
+    fn with_data(index: usize) -> Plan {
+        Plan::at(index, true)
+    }
+
+    /// Creates a plan for a statement such as `select 1`, which merely runs on this participant.
+    pub(super) fn without_data(index: usize) -> Plan {
+        Plan::at(index, false)
     }
 
     /// Returns true for `commit` and `rollback`.
@@ -292,7 +302,8 @@ impl Portal {
 /// Returns the error for a feature that we can't make work across all databases.
 pub fn unsupported(what: impl std::fmt::Display) -> Report {
     let message = format!("tx-server does not support {what}: it would hold for one database only");
-    Report::error("0A000", message).hint("Connect to the database itself for this statement.")
+    Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message)
+        .hint("Connect to the database itself for this statement.")
 }
 
 /// Routes a statement to wherever its prepared statement or cursor is. If we don't know the name,
@@ -310,7 +321,7 @@ fn route_by_name(tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
         _ => names.portals.get(name).map(|portal| &portal.plan),
     };
     let Some(found) = found else {
-        return Ok(Plan::at(names.reachable, false));
+        return Ok(Plan::without_data(names.reachable));
     };
 
     let effect = Effect::Deallocate(Some(name.into()));

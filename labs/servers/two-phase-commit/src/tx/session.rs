@@ -31,7 +31,7 @@ use super::client::{Client, End};
 use super::link::Link;
 use super::route::{Names, Place};
 use crate::sql::{Source, is_in};
-use crate::wire::{Format, Reply, Report, Status};
+use crate::wire::{Format, Reply, Report, Status, frontend, sqlstate};
 use extended::Series;
 use relay::{Merge, relay};
 use std::collections::BTreeMap;
@@ -80,16 +80,17 @@ pub async fn serve(shared: Rc<Shared>, stream: TcpStream, mut stopping: watch::R
             message = session.client.next() => message,
             _ = stopping.wait_for(|is_stopping| *is_stopping) => {
                 Err(End::Says(Report::fatal(
-                    "57P01",
+                    sqlstate::ADMIN_SHUTDOWN,
                     "the coordinator is being stopped: connect again",
                 )))
             }
         };
         let result = match message {
-            // `X` is `Terminate`, and `Q` is `Query`.
-            Ok(message) if message.kind() == b'X' => Err(End::Gone),
-            Ok(message) if message.kind() == b'Q' => session.handle_query(&message).await,
-            Ok(message) => session.handle_extended(&message).await,
+            Ok(message) => match message.kind() {
+                frontend::TERMINATE => Err(End::Gone),
+                frontend::QUERY => session.handle_query(&message).await,
+                _ => session.handle_extended(&message).await,
+            },
             Err(end) => Err(end),
         };
         if let Err(end) = result {
@@ -111,14 +112,7 @@ impl Session {
     ///
     /// A participant that hasn't joined the client's transaction yet gets a `begin` first.
     async fn exchange(&mut self, batch: Batch<'_>) -> Result<bool, End> {
-        let mut indexes = self.shared.all_indexes.clone();
-        match batch.place {
-            Place::One(index) => indexes = vec![*index],
-            Place::Servers { .. } => indexes.clone_from(&self.shared.servers),
-            // A session never reconnects to a participant, so a missing one doesn't need the
-            // settings.
-            _ => indexes.retain(|index| self.links[*index].is_ok()),
-        }
+        let indexes = self.participants_at(batch.place);
 
         let mut newly_begun = Vec::new();
         for index in &indexes {
@@ -153,6 +147,20 @@ impl Session {
             self.transaction.fail();
         }
         Ok(succeeded)
+    }
+
+    fn participants_at(&self, place: &Place) -> Vec<usize> {
+        match place {
+            Place::One(index) => vec![*index],
+            Place::Servers { .. } => self.shared.servers.clone(),
+            // A session never reconnects to a participant, so a missing one doesn't need the
+            // settings.
+            _ => {
+                let mut connected = self.shared.all_indexes.clone();
+                connected.retain(|index| self.links[*index].is_ok());
+                connected
+            }
+        }
     }
 
     /// Prepares a query for tokenizing, with the same rule for backslashes as the participants.

@@ -8,7 +8,9 @@ use bytes::{Bytes, BytesMut};
 use std::fmt;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-const HEADER_LEN: usize = 5;
+const KIND_BYTES: usize = 1;
+const LENGTH_BYTES: usize = 4;
+const HEADER_LEN: usize = KIND_BYTES + LENGTH_BYTES;
 /// PostgreSQL's limit on the size of a client's first message.
 const MAX_OPENING_BYTES: usize = 10_000;
 /// How much free space we make in the buffer before a read.
@@ -71,7 +73,7 @@ impl Reader {
 
     /// Takes the next message from the buffer, or returns `None` if it's incomplete.
     pub fn message(&mut self) -> Result<Option<Message>, WireError> {
-        let Some(length) = self.length_at(1) else {
+        let Some(length) = self.length_at(KIND_BYTES) else {
             return Ok(None);
         };
         let body_len = body_length(length, self.limit)?;
@@ -85,9 +87,9 @@ impl Reader {
             return Ok(None);
         };
         let body_len = body_length(length, MAX_OPENING_BYTES)?;
-        match self.take(4 + body_len) {
+        match self.take(LENGTH_BYTES + body_len) {
             None => Ok(None),
-            Some(bytes) => Opening::read(&bytes[4..]).map(Some),
+            Some(bytes) => Opening::read(&bytes[LENGTH_BYTES..]).map(Some),
         }
     }
 
@@ -134,7 +136,7 @@ impl Reader {
     }
 
     fn length_at(&self, offset: usize) -> Option<u32> {
-        let length = self.buffer.get(offset..offset + 4)?;
+        let length = self.buffer.get(offset..offset + LENGTH_BYTES)?;
         Some(u32::from_be_bytes(length.try_into().ok()?))
     }
 
@@ -154,7 +156,7 @@ impl Reader {
 
 /// Validates a length field, and returns the length of the body alone.
 fn body_length(length: u32, limit: usize) -> Result<usize, WireError> {
-    match length.checked_sub(4).map(|length| length as usize) {
+    match (length as usize).checked_sub(LENGTH_BYTES) {
         None => Err(WireError::BadLength(length)),
         Some(length) if length > limit => Err(WireError::TooLong { length, limit }),
         Some(length) => Ok(length),

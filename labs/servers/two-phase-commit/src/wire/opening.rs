@@ -7,6 +7,8 @@ use super::WireError;
 use super::fields::{Fields, put_length_prefixed, put_string};
 use bytes::{BufMut, BytesMut};
 
+const MAJOR_VERSION: u16 = 3;
+
 const CANCEL_CODE: u32 = 80_877_102;
 const SSL_CODE: u32 = 80_877_103;
 const GSS_CODE: u32 = 80_877_104;
@@ -48,6 +50,23 @@ impl Startup {
             .find(|(key, _)| key == name)
             .map(|(_, value)| value.as_str())
     }
+
+    /// Decodes the parameters that follow `version`. An empty name ends the list.
+    fn read(version: u32, fields: &mut Fields<'_>) -> Result<Startup, WireError> {
+        let major = (version >> 16) as u16;
+        let minor = version as u16;
+        if major != MAJOR_VERSION {
+            return Err(WireError::Version(major, minor));
+        }
+
+        let mut parameters = Vec::new();
+        loop {
+            match fields.string()? {
+                "" => return Ok(Startup { minor, parameters }),
+                name => parameters.push((name.into(), fields.string()?.into())),
+            }
+        }
+    }
 }
 
 impl Opening {
@@ -62,20 +81,7 @@ impl Opening {
                 process: fields.u32()?,
                 secret: fields.u32()?,
             },
-            _ if code >> 16 != 3 => {
-                return Err(WireError::Version((code >> 16) as u16, code as u16));
-            }
-            _ => {
-                let mut parameters = Vec::new();
-                loop {
-                    match fields.string()? {
-                        "" => break,
-                        name => parameters.push((name.into(), fields.string()?.into())),
-                    }
-                }
-                let minor = code as u16;
-                Opening::Startup(Startup { minor, parameters })
-            }
+            version => Opening::Startup(Startup::read(version, &mut fields)?),
         };
 
         fields.expect_end()?;
@@ -93,7 +99,8 @@ impl Opening {
                 out.put_u32(*secret);
             }
             Opening::Startup(Startup { minor, parameters }) => {
-                out.put_u32(3 << 16 | u32::from(*minor));
+                out.put_u16(MAJOR_VERSION);
+                out.put_u16(*minor);
                 for (name, value) in parameters {
                     put_string(out, name);
                     put_string(out, value);

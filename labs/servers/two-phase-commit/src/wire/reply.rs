@@ -2,7 +2,7 @@
 //! read them, because `tx-server` is also a client of its databases.
 
 use super::fields::{Fields, put_format, put_list, put_message, put_string, put_value};
-use super::{Format, Message, Report, WireError, oid};
+use super::{Format, Message, Report, WireError, backend, oid};
 use bytes::{BufMut, BytesMut};
 
 /// A message from a server. It borrows its strings and values, such as from a [`Message`].
@@ -123,17 +123,17 @@ impl<'a> Reply<'a> {
     pub fn read(message: &'a Message) -> Result<Option<Reply<'a>>, WireError> {
         let mut fields = Fields(message.body());
         let reply = match message.kind() {
-            b'R' => {
+            backend::AUTHENTICATION => {
                 let code = fields.u32()?;
                 fields.0 = &[];
                 Reply::Authentication(code)
             }
-            b'K' => Reply::BackendKeyData {
+            backend::BACKEND_KEY_DATA => Reply::BackendKeyData {
                 process: fields.u32()?,
                 secret: fields.u32()?,
             },
-            b'S' => Reply::ParameterStatus(fields.string()?, fields.string()?),
-            b'v' => {
+            backend::PARAMETER_STATUS => Reply::ParameterStatus(fields.string()?, fields.string()?),
+            backend::NEGOTIATE_PROTOCOL_VERSION => {
                 let version = fields.u32()?;
                 let count = fields.u32()?;
                 let options = (0..count)
@@ -141,7 +141,7 @@ impl<'a> Reply<'a> {
                     .collect::<Result<Vec<_>, _>>();
                 Reply::NegotiateProtocolVersion(version, options?)
             }
-            b'Z' => Reply::ReadyForQuery(match fields.u8()? {
+            backend::READY_FOR_QUERY => Reply::ReadyForQuery(match fields.u8()? {
                 b'I' => Status::Idle,
                 b'T' => Status::InTransaction,
                 b'E' => Status::Failed,
@@ -151,18 +151,20 @@ impl<'a> Reply<'a> {
                     ));
                 }
             }),
-            b'T' => Reply::RowDescription(fields.list(Column::read)?),
-            b'D' => Reply::DataRow(fields.list(Fields::value)?),
-            b'C' => Reply::CommandComplete(fields.string()?),
-            b'I' => Reply::EmptyQueryResponse,
-            b'E' => Reply::ErrorResponse(Report::read(&mut fields)?),
-            b'N' => Reply::NoticeResponse(Report::read(&mut fields)?),
-            b'1' => Reply::ParseComplete,
-            b'2' => Reply::BindComplete,
-            b'3' => Reply::CloseComplete,
-            b't' => Reply::ParameterDescription(fields.list(Fields::u32)?),
-            b'n' => Reply::NoData,
-            b's' => Reply::PortalSuspended,
+            backend::ROW_DESCRIPTION => Reply::RowDescription(fields.list(Column::read)?),
+            backend::DATA_ROW => Reply::DataRow(fields.list(Fields::value)?),
+            backend::COMMAND_COMPLETE => Reply::CommandComplete(fields.string()?),
+            backend::EMPTY_QUERY_RESPONSE => Reply::EmptyQueryResponse,
+            backend::ERROR_RESPONSE => Reply::ErrorResponse(Report::read(&mut fields)?),
+            backend::NOTICE_RESPONSE => Reply::NoticeResponse(Report::read(&mut fields)?),
+            backend::PARSE_COMPLETE => Reply::ParseComplete,
+            backend::BIND_COMPLETE => Reply::BindComplete,
+            backend::CLOSE_COMPLETE => Reply::CloseComplete,
+            backend::PARAMETER_DESCRIPTION => {
+                Reply::ParameterDescription(fields.list(Fields::u32)?)
+            }
+            backend::NO_DATA => Reply::NoData,
+            backend::PORTAL_SUSPENDED => Reply::PortalSuspended,
             _ => return Ok(None),
         };
 
@@ -214,23 +216,23 @@ impl<'a> Reply<'a> {
 
     fn kind(&self) -> u8 {
         match self {
-            Reply::Authentication(_) => b'R',
-            Reply::BackendKeyData { .. } => b'K',
-            Reply::ParameterStatus(..) => b'S',
-            Reply::NegotiateProtocolVersion(..) => b'v',
-            Reply::ReadyForQuery(_) => b'Z',
-            Reply::RowDescription(_) => b'T',
-            Reply::DataRow(_) => b'D',
-            Reply::CommandComplete(_) => b'C',
-            Reply::EmptyQueryResponse => b'I',
-            Reply::ErrorResponse(_) => b'E',
-            Reply::NoticeResponse(_) => b'N',
-            Reply::ParseComplete => b'1',
-            Reply::BindComplete => b'2',
-            Reply::CloseComplete => b'3',
-            Reply::ParameterDescription(_) => b't',
-            Reply::NoData => b'n',
-            Reply::PortalSuspended => b's',
+            Reply::Authentication(_) => backend::AUTHENTICATION,
+            Reply::BackendKeyData { .. } => backend::BACKEND_KEY_DATA,
+            Reply::ParameterStatus(..) => backend::PARAMETER_STATUS,
+            Reply::NegotiateProtocolVersion(..) => backend::NEGOTIATE_PROTOCOL_VERSION,
+            Reply::ReadyForQuery(_) => backend::READY_FOR_QUERY,
+            Reply::RowDescription(_) => backend::ROW_DESCRIPTION,
+            Reply::DataRow(_) => backend::DATA_ROW,
+            Reply::CommandComplete(_) => backend::COMMAND_COMPLETE,
+            Reply::EmptyQueryResponse => backend::EMPTY_QUERY_RESPONSE,
+            Reply::ErrorResponse(_) => backend::ERROR_RESPONSE,
+            Reply::NoticeResponse(_) => backend::NOTICE_RESPONSE,
+            Reply::ParseComplete => backend::PARSE_COMPLETE,
+            Reply::BindComplete => backend::BIND_COMPLETE,
+            Reply::CloseComplete => backend::CLOSE_COMPLETE,
+            Reply::ParameterDescription(_) => backend::PARAMETER_DESCRIPTION,
+            Reply::NoData => backend::NO_DATA,
+            Reply::PortalSuspended => backend::PORTAL_SUSPENDED,
         }
     }
 }

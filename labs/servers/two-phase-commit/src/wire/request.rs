@@ -2,7 +2,7 @@
 //! because `tx-server` is also a client of its databases.
 
 use super::fields::{Fields, put_format, put_list, put_message, put_string, put_value};
-use super::{Format, Message, WireError};
+use super::{Format, Message, WireError, frontend};
 use bytes::{BufMut, BytesMut};
 
 /// A message from a client. It borrows its strings and values from the [`Message`].
@@ -68,28 +68,28 @@ impl<'a> Request<'a> {
     pub fn read(message: &'a Message) -> Result<Option<Request<'a>>, WireError> {
         let mut fields = Fields(message.body());
         let request = match message.kind() {
-            b'Q' => Request::Query(fields.string()?),
-            b'P' => Request::Parse {
+            frontend::QUERY => Request::Query(fields.string()?),
+            frontend::PARSE => Request::Parse {
                 name: fields.string()?,
                 sql: fields.string()?,
                 types: fields.list(Fields::u32)?,
             },
-            b'B' => Request::Bind {
+            frontend::BIND => Request::Bind {
                 portal: fields.string()?,
                 statement: fields.string()?,
                 formats: fields.list(Fields::format)?,
                 values: fields.list(Fields::value)?,
                 results: fields.list(Fields::format)?,
             },
-            b'D' => Request::Describe(Target::read(&mut fields)?),
-            b'E' => Request::Execute {
+            frontend::DESCRIBE => Request::Describe(Target::read(&mut fields)?),
+            frontend::EXECUTE => Request::Execute {
                 portal: fields.string()?,
                 rows: fields.u32()?,
             },
-            b'C' => Request::Close(Target::read(&mut fields)?),
-            b'S' => Request::Sync,
-            b'H' => Request::Flush,
-            b'X' => Request::Terminate,
+            frontend::CLOSE => Request::Close(Target::read(&mut fields)?),
+            frontend::SYNC => Request::Sync,
+            frontend::FLUSH => Request::Flush,
+            frontend::TERMINATE => Request::Terminate,
             _ => return Ok(None),
         };
 
@@ -130,15 +130,15 @@ impl<'a> Request<'a> {
 
     fn kind(&self) -> u8 {
         match self {
-            Request::Query(_) => b'Q',
-            Request::Parse { .. } => b'P',
-            Request::Bind { .. } => b'B',
-            Request::Describe(_) => b'D',
-            Request::Execute { .. } => b'E',
-            Request::Close(_) => b'C',
-            Request::Sync => b'S',
-            Request::Flush => b'H',
-            Request::Terminate => b'X',
+            Request::Query(_) => frontend::QUERY,
+            Request::Parse { .. } => frontend::PARSE,
+            Request::Bind { .. } => frontend::BIND,
+            Request::Describe(_) => frontend::DESCRIBE,
+            Request::Execute { .. } => frontend::EXECUTE,
+            Request::Close(_) => frontend::CLOSE,
+            Request::Sync => frontend::SYNC,
+            Request::Flush => frontend::FLUSH,
+            Request::Terminate => frontend::TERMINATE,
         }
     }
 }

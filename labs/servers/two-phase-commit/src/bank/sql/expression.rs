@@ -7,7 +7,7 @@ use super::parser::Parser;
 use super::{Expr, Op};
 use crate::bank::value::Value;
 use crate::sql::Token;
-use crate::wire::{Report, oid};
+use crate::wire::{Report, oid, sqlstate};
 
 /// Functions that are written without parentheses.
 const BARE_FUNCTIONS: [&str; 5] = [
@@ -180,37 +180,40 @@ impl Parser<'_> {
 
     /// Parses a literal, a parameter, a column, a function call or a parenthesized expression.
     fn primary(&mut self) -> Result<Expr, Report> {
-        let name = match self.peek().clone() {
-            Token::Word(word) => word,
+        match self.peek().clone() {
+            Token::Word(word) => self.word(word),
             Token::Quoted(name) => {
                 self.advance();
-                return self.column(name);
+                self.column(name)
             }
             Token::Number(digits) => {
                 self.advance();
-                let number = digits
-                    .parse::<i128>()
-                    .map_err(|_| Report::error("22003", "value out of range"))?;
-                return Ok(Expr::Value(Value::Number(number)));
+                let number = digits.parse::<i128>().map_err(|_| {
+                    Report::error(sqlstate::NUMERIC_VALUE_OUT_OF_RANGE, "value out of range")
+                })?;
+                Ok(Expr::Value(Value::Number(number)))
             }
             Token::Text(text) => {
                 self.advance();
-                return Ok(Expr::Value(Value::Text(text)));
+                Ok(Expr::Value(Value::Text(text)))
             }
             Token::Parameter(number) => {
                 self.advance();
-                return Ok(Expr::Parameter(number));
+                Ok(Expr::Parameter(number))
             }
             Token::Symbol("(") => {
                 self.advance();
                 self.count_nesting()?;
                 let inner = self.or()?;
                 self.expect_symbol(")")?;
-                return Ok(inner);
+                Ok(inner)
             }
-            _ => return Err(self.syntax_error()),
-        };
+            _ => Err(self.syntax_error()),
+        }
+    }
 
+    /// Parses a primary expression whose first token, not yet consumed, is the word `name`.
+    fn word(&mut self, name: String) -> Result<Expr, Report> {
         if matches!(name.as_str(), "from" | "where" | "select" | "order" | "for") {
             return Err(self.syntax_error());
         }

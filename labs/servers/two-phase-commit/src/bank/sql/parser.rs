@@ -5,7 +5,7 @@
 
 use super::Table;
 use crate::sql::{Spot, Token, error_at, tokens};
-use crate::wire::Report;
+use crate::wire::{Report, sqlstate};
 
 /// The limit on the number of operators in one expression. More could overflow the stack.
 const MAX_COMPLEXITY: u32 = 500;
@@ -145,7 +145,10 @@ impl<'a> Parser<'a> {
     fn add_complexity(&mut self, cost: u32) -> Result<(), Report> {
         self.complexity += cost;
         if self.complexity > MAX_COMPLEXITY {
-            Err(Report::error("54001", "the expression is too long"))
+            Err(Report::error(
+                sqlstate::STATEMENT_TOO_COMPLEX,
+                "the expression is too long",
+            ))
         } else {
             Ok(())
         }
@@ -169,7 +172,10 @@ impl<'a> Parser<'a> {
 
     /// Returns the error for a feature that PostgreSQL has, but we don't.
     pub fn unsupported(&self, what: &str) -> Report {
-        Report::error("0A000", format!("bank-server has no {what}"))
+        Report::error(
+            sqlstate::FEATURE_NOT_SUPPORTED,
+            format!("bank-server has no {what}"),
+        )
     }
 }
 
@@ -194,5 +200,9 @@ fn check_supported(sql: &str, spot: &Spot) -> Result<(), Report> {
         _ => return Ok(()),
     };
     let hint = "It knows whole numbers, + - * = <> < <= > >=, AND, OR, NOT, IN, LIKE and IS NULL.";
-    Err(Report::error("0A000", format!("bank-server has no {what} \"{source}\"")).hint(hint))
+    Err(Report::error(
+        sqlstate::FEATURE_NOT_SUPPORTED,
+        format!("bank-server has no {what} \"{source}\""),
+    )
+    .hint(hint))
 }

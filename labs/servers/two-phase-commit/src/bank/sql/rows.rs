@@ -7,7 +7,7 @@
 use super::parser::Parser;
 use super::{Action, Change, Expr, Item, Lock, Select, Source, Table};
 use crate::sql::Token;
-use crate::wire::Report;
+use crate::wire::{Report, sqlstate};
 
 const MAX_SUBQUERY_DEPTH: u32 = 10;
 /// Keywords that can follow a table or an expression, and must not be mistaken for its alias.
@@ -41,18 +41,11 @@ impl Parser<'_> {
             Source::Nothing
         };
         let filter = self.filter()?;
-
-        let mut order = Vec::new();
-        if self.eat_words("order by") {
-            order = self.list(|parser| {
-                let key = parser.expression()?;
-                let descending = parser.eat_words("desc");
-                if !descending {
-                    parser.eat_words("asc");
-                }
-                Ok((key, descending))
-            })?;
-        }
+        let order = if self.eat_words("order by") {
+            self.list(Self::sort_key)?
+        } else {
+            Vec::new()
+        };
         let limit = if self.eat_words("limit") {
             Some(self.expression()?)
         } else {
@@ -75,6 +68,16 @@ impl Parser<'_> {
         })
     }
 
+    /// Parses an `order by` key. Also returns true if it's descending.
+    fn sort_key(&mut self) -> Result<(Expr, bool), Report> {
+        let key = self.expression()?;
+        let descending = self.eat_words("desc");
+        if !descending {
+            self.eat_words("asc");
+        }
+        Ok((key, descending))
+    }
+
     /// Parses a select list or a `returning` clause.
     fn items(&mut self) -> Result<Vec<Item>, Report> {
         self.list(|parser| {
@@ -82,13 +85,17 @@ impl Parser<'_> {
                 return Ok(Item::All);
             }
             let value = parser.expression()?;
-            let name = if parser.eat_words("as") {
-                Some(parser.name()?)
-            } else {
-                parser.bare_alias()
-            };
-            Ok(Item::One(value, name))
+            Ok(Item::One(value, parser.alias()?))
         })
+    }
+
+    /// Parses an optional alias, with or without `as`.
+    fn alias(&mut self) -> Result<Option<String>, Report> {
+        if self.eat_words("as") {
+            self.name().map(Some)
+        } else {
+            Ok(self.bare_alias())
+        }
     }
 
     /// Parses an optional alias that doesn't have `as` in front of it.
@@ -105,7 +112,10 @@ impl Parser<'_> {
         let source = if self.eat_symbol("(") {
             self.subquery_depth += 1;
             if self.subquery_depth > MAX_SUBQUERY_DEPTH {
-                return Err(Report::error("54001", "too many queries in each other"));
+                return Err(Report::error(
+                    sqlstate::STATEMENT_TOO_COMPLEX,
+                    "too many queries in each other",
+                ));
             }
             self.expect_words("select")?;
             let query = self.select()?;
@@ -126,11 +136,7 @@ impl Parser<'_> {
 
     fn aliased_table(&mut self) -> Result<Table, Report> {
         let mut table = self.table()?;
-        table.alias = if self.eat_words("as") {
-            Some(self.name()?)
-        } else {
-            self.bare_alias()
-        };
+        table.alias = self.alias()?;
         Ok(table)
     }
 
@@ -224,7 +230,7 @@ impl Parser<'_> {
             let actual = row.len();
             let expected = columns.len();
             let message = format!("INSERT has {expected} columns and {actual} values");
-            return Err(Report::error("42601", message));
+            return Err(Report::error(sqlstate::SYNTAX_ERROR, message));
         }
 
         let ignore_conflicts = self.eat_words("on conflict");

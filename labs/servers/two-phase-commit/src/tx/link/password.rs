@@ -2,7 +2,7 @@
 //! without channel binding.
 
 use super::Link;
-use crate::wire::{Message, Reply, Report};
+use crate::wire::{Message, Reply, Report, backend, frontend, sqlstate};
 use bytes::BufMut;
 use postgres_protocol::authentication::md5_hash;
 use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
@@ -22,20 +22,17 @@ impl Link {
         message: &Message,
     ) -> Result<(), Report> {
         let data = message.body().get(4..).unwrap_or_default();
-        let password = match &self.participant.password {
-            Some(password) => password.clone(),
-            None => {
-                return Err(self.login_error("it asks for a password, and --participant has none"));
-            }
+        let Some(password) = self.participant.password.clone() else {
+            return Err(self.login_error("it asks for a password, and --participant has none"));
         };
 
         match kind {
-            CLEARTEXT => self.send_password_message(password.as_bytes(), true).await,
+            CLEARTEXT => self.send_password(&password).await,
             MD5 => {
                 let salt = data.first_chunk().copied().unwrap_or_default();
                 let user = self.participant.user.as_bytes();
                 let hash = md5_hash(user, password.as_bytes(), salt);
-                self.send_password_message(hash.as_bytes(), true).await
+                self.send_password(&hash).await
             }
             SASL if offers_scram(data) => self.scram(&password).await,
             _ => Err(self.login_error("it asks for a kind of password that is not supported")),
@@ -51,7 +48,7 @@ impl Link {
         initial.push(0);
         initial.put_u32(scram.message().len() as u32);
         initial.extend(scram.message());
-        self.send_password_message(&initial, false).await?;
+        self.send_response(&initial).await?;
 
         loop {
             let message = self.next().await?;
@@ -62,8 +59,8 @@ impl Link {
             let (kind, data) = message.body().split_at_checked(4).unwrap_or_default();
             let kind = kind.try_into().map_or(0, u32::from_be_bytes);
             let step = match (message.kind(), kind) {
-                (b'R', SASL_CONTINUE) => scram.update(data),
-                (b'R', SASL_FINAL) => scram.finish(data),
+                (backend::AUTHENTICATION, SASL_CONTINUE) => scram.update(data),
+                (backend::AUTHENTICATION, SASL_FINAL) => scram.finish(data),
                 _ => return Err(self.login_error("its answer to the password makes no sense")),
             };
             step.map_err(|err| self.login_error(&err.to_string()))?;
@@ -71,31 +68,27 @@ impl Link {
                 return Ok(());
             }
 
-            let response = scram.message().to_vec();
-            self.send_password_message(&response, false).await?;
+            self.send_response(scram.message()).await?;
         }
     }
 
-    /// Sends a `p` message, which carries both passwords and SASL responses.
-    async fn send_password_message(
-        &mut self,
-        data: &[u8],
-        null_terminated: bool,
-    ) -> Result<(), Report> {
-        self.out.put_u8(b'p');
-        let length = 4 + data.len() + usize::from(null_terminated);
-        self.out.put_u32(length as u32);
-        self.out.put_slice(data);
-        if null_terminated {
-            self.out.put_u8(0);
-        }
+    async fn send_password(&mut self, password: &str) -> Result<(), Report> {
+        self.send_response(format!("{password}\0").as_bytes()).await
+    }
+
+    /// Sends a password or a SASL response, which share a message type.
+    async fn send_response(&mut self, body: &[u8]) -> Result<(), Report> {
+        self.out.put_u8(frontend::PASSWORD);
+        // The length counts itself.
+        self.out.put_u32((size_of::<u32>() + body.len()) as u32);
+        self.out.put_slice(body);
         self.flush().await
     }
 
     fn login_error(&self, reason: &str) -> Report {
         let schema = &self.participant.schema;
         let message = format!("the database of {schema} does not let the coordinator in: {reason}");
-        Report::fatal("28000", message)
+        Report::fatal(sqlstate::INVALID_AUTHORIZATION, message)
     }
 }
 

@@ -4,11 +4,11 @@
 //! us, which a [`Loan`] serves. Every other query goes to the driver's own connection, in
 //! [`serve_driver`].
 
-use super::super::link::{Answer, Link};
-use super::super::participant::Participant;
 use super::DATABASE;
 use super::queue::{Job, Queue};
-use crate::wire::{Report, Status};
+use crate::tx::link::{CommandResult, Link};
+use crate::tx::participant::Participant;
+use crate::wire::{Report, Status, sqlstate};
 use dist_commit::{Driver, Gid, Msg, Query, Session, SqlResult, gid_of};
 use node::Addr;
 use node::shell::{Route, Shell};
@@ -21,10 +21,6 @@ use tokio::time::timeout;
 /// The command tag of a successful `PREPARE TRANSACTION`. The command can also end without an
 /// error, but with the tag `ROLLBACK`.
 const PREPARED_TAG: &str = "PREPARE TRANSACTION";
-/// The SQLSTATE for a connection that doesn't exist.
-const NO_CONNECTION: &str = "08003";
-/// The SQLSTATE for a role that's missing a privilege.
-const INSUFFICIENT_PRIVILEGE: &str = "42501";
 /// How long a query may take on a driver's own connection. After that, the driver retries on a new
 /// one.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -186,7 +182,7 @@ pub(super) async fn serve_driver(
             // The transaction's connection is gone, so the database has already rolled back any
             // unprepared work.
             (Query::Rollback, _) => SqlResult::Tag("ROLLBACK".into()),
-            _ => SqlResult::Error(NO_CONNECTION.into()),
+            _ => SqlResult::Error(sqlstate::CONNECTION_DOES_NOT_EXIST.into()),
         };
         let is_lost = result == SqlResult::Lost;
         deliver(&driver, &queue, (session, query), result);
@@ -212,9 +208,14 @@ async fn execute_with_timeout(
     participant: &Rc<Participant>,
     link: &mut Option<Link>,
     query: &Query,
-) -> Result<Result<Answer, Report>, Report> {
+) -> Result<CommandResult, Report> {
     let response = async { execute(ensure_connected(participant, link).await?, query).await };
-    let timed_out = |_| Err(Report::fatal("08006", "the database does not answer"));
+    let timed_out = |_| {
+        Err(Report::fatal(
+            sqlstate::CONNECTION_FAILURE,
+            "the database does not answer",
+        ))
+    };
     let response = timeout(QUERY_TIMEOUT, response)
         .await
         .unwrap_or_else(timed_out);
@@ -243,11 +244,11 @@ async fn ensure_connected<'l>(
 ///
 /// PostgreSQL only lets the role that prepared a transaction end it, and the client may have used
 /// `set role`. If we're denied, we therefore switch to that role and try once more.
-async fn execute(link: &mut Link, query: &Query) -> Result<Result<Answer, Report>, Report> {
+async fn execute(link: &mut Link, query: &Query) -> Result<CommandResult, Report> {
     let response = link.ask(&to_sql(query)).await?;
     let name = match (query, &response) {
         (Query::CommitPrepared(name) | Query::RollbackPrepared(name), Err(err))
-            if err.sqlstate() == INSUFFICIENT_PRIVILEGE =>
+            if err.sqlstate() == sqlstate::INSUFFICIENT_PRIVILEGE =>
         {
             name
         }
@@ -277,7 +278,7 @@ fn to_sql(query: &Query) -> String {
     }
 }
 
-fn to_sql_result(query: &Query, response: Result<Result<Answer, Report>, Report>) -> SqlResult {
+fn to_sql_result(query: &Query, response: Result<CommandResult, Report>) -> SqlResult {
     match response {
         Ok(Ok(response)) if *query == Query::PreparedXacts => SqlResult::Prepared(response.rows),
         Ok(Ok(response)) => SqlResult::Tag(response.tag),

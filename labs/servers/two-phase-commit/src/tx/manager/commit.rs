@@ -6,7 +6,7 @@
 use super::agents::{Gate, Returned};
 use super::{COORDINATOR, Manager};
 use crate::tx::link::Link;
-use crate::wire::Report;
+use crate::wire::{Report, sqlstate};
 use dist_commit::{Gid, Msg, Op, Outcome, Request, Ret};
 use node::Addr;
 use node::shell::{Asked, ShellError};
@@ -147,5 +147,8 @@ fn abort_reason(returned: &[Returned]) -> Report {
         Some(error) => return error.clone(),
         None => "a database did not say in time that it can commit",
     };
-    Report::error("40000", format!("the transaction is rolled back: {reason}"))
+    Report::error(
+        sqlstate::TRANSACTION_ROLLBACK,
+        format!("the transaction is rolled back: {reason}"),
+    )
 }

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_of_an_open_query_adds_no_work() {
+    fn duplicates_are_dropped_until_the_query_finishes() {
         let commit = |name: &str| (Session::Control, Query::CommitPrepared(name.into()));
         let queue = Queue::default();
         for name in ["a", "b", "a", "b"] {

@@ -5,7 +5,7 @@
 //! syntax in full.
 
 use crate::sql::{Statement, Tokens, exact_name, is_in};
-use crate::wire::Report;
+use crate::wire::{Report, sqlstate};
 
 /// A statement that the coordinator runs itself.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -44,13 +44,18 @@ const MODES: [&[&str]; 8] = [
 /// database. `words` are its first tokens.
 pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, Report> {
     let tokens = statement.tokens();
-    let syntax_error = || Report::error("42601", format!("syntax error in \"{}\"", statement.text));
+    let syntax_error = || {
+        Report::error(
+            sqlstate::SYNTAX_ERROR,
+            format!("syntax error in \"{}\"", statement.text),
+        )
+    };
     let rest = match &words[1..] {
         ["work" | "transaction", rest @ ..] | rest => rest,
     };
-    let end = |chain| {
-        let commits = is_in(words[0], "commit end");
-        Ok(Some(Own::End { commits, chain }))
+    let begin = |tag| {
+        let modes = parse_modes(rest).ok_or_else(syntax_error)?;
+        Ok(Some(Own::Begin(tag, modes)))
     };
 
     match (words, rest) {
@@ -61,32 +66,26 @@ pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, R
                 words[..2].join(" ").to_uppercase()
             );
             let hint = "To end a prepared transaction by hand, connect to its database.";
-            Err(Report::error("0A000", message).hint(hint))
+            Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message).hint(hint))
         }
         // `words` may have been cut off, so we can't check the whole statement.
         (["begin" | "start", ..], _) if words.len() == super::MAX_HEAD_TOKENS => {
             Err(syntax_error())
         }
-        (["begin", ..] | ["start", "transaction", ..], _) => {
-            let is_start = words[0] == "start";
-            let tag = if is_start {
-                "START TRANSACTION"
-            } else {
-                "BEGIN"
-            };
-            Ok(Some(Own::Begin(
-                tag,
-                parse_modes(rest).ok_or_else(syntax_error)?,
-            )))
-        }
+        (["begin", ..], _) => begin("BEGIN"),
+        (["start", "transaction", ..], _) => begin("START TRANSACTION"),
+        (["start", ..], _) => Err(syntax_error()),
         // Savepoints are handled by the databases.
         (["rollback", ..], ["to", ..]) => Ok(None),
-        (["commit" | "end" | "rollback" | "abort" | "start", ..], _) => match rest {
-            _ if words[0] == "start" => Err(syntax_error()),
-            [] | ["and", "no", "chain"] => end(false),
-            ["and", "chain"] => end(true),
-            _ => Err(syntax_error()),
-        },
+        ([command @ ("commit" | "end" | "rollback" | "abort"), ..], _) => {
+            let commits = matches!(*command, "commit" | "end");
+            let chain = match rest {
+                [] | ["and", "no", "chain"] => false,
+                ["and", "chain"] => true,
+                _ => return Err(syntax_error()),
+            };
+            Ok(Some(Own::End { commits, chain }))
+        }
         _ if tokens.mentions("tx_")
             && super::calls(tokens).any(|name| is_in(name, "tx_id tx_outcome")) =>
         {
@@ -94,7 +93,7 @@ pub fn parse(statement: &Statement<'_>, words: &[&str]) -> Result<Option<Own>, R
                            their own: write \"select tx_id()\" or \"select tx_outcome('ID')\"";
             parse_function(words, tokens)
                 .map(Some)
-                .ok_or_else(|| Report::error("0A000", message))
+                .ok_or_else(|| Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message))
         }
         _ => Ok(None),
     }

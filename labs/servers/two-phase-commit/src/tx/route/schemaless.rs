@@ -35,6 +35,8 @@ const FORBIDDEN_IN_DO: &str = "create alter drop grant revoke set reset listen n
 /// `select` and one `from`.
 const COMBINING_KEYWORDS: &str =
     "select from join distinct group having order limit offset fetch union intersect except";
+/// The words that may come before a `(` in a query whose rows we concatenate.
+const PER_ROW_CALLS: &str = "age now in any and or not where";
 
 impl Router {
     pub(super) fn route_without_schema(
@@ -75,19 +77,28 @@ impl Router {
         } else if identifiers().any(|name| is_in(name, TAKES_OBJECT_NAME)) {
             Fallback::First
         } else if has("lastval") {
-            return Ok(Plan::at(names.current.unwrap_or(0), false));
+            return Ok(Plan::without_data(names.current.unwrap_or(0)));
         } else {
             let is_portable = calls(tokens).all(|name| is_in(name, PORTABLE_FUNCTIONS))
                 && qualifiers(tokens).all(|name| name == "pg_catalog");
             let index = if is_portable { names.reachable } else { 0 };
-            return Ok(Plan::at(index, false));
+            return Ok(Plan::without_data(index));
         };
+        self.route_by_literals(tokens, fallback, names)
+    }
 
-        // The schema may be in a literal, or in a parameter that we won't see until `Bind`.
+    /// Looks for the schema in a statement's literals. If it may also be in a parameter, the
+    /// decision has to wait until `Bind`.
+    fn route_by_literals(
+        &self,
+        tokens: Tokens<'_>,
+        fallback: Fallback,
+        names: &Names,
+    ) -> Result<Plan, Report> {
         let literals: String = tokens.literals().map(|literal| literal + " ").collect();
         let is_parameter = |token: &str| token.starts_with('$') && !token.ends_with('$');
         let has_parameters = tokens.iter().any(is_parameter);
-        if has_parameters && !is_in(command, "prepare declare do") {
+        if has_parameters && !is_in(tokens.first(), "prepare declare do") {
             Ok(Plan::new(Place::ByValues(literals, fallback), Effect::None))
         } else {
             self.by_values(&[literals], &fallback, names)
@@ -109,10 +120,10 @@ impl Router {
         let is_separator = |c: char| !c.is_alphanumeric() && c != '_';
         let words = values.iter().flat_map(|value| value.split(is_separator));
         match (self.find_participant(words)?, fallback) {
-            (Some(index), _) => Ok(Plan::at(index, true)),
-            (None, Fallback::First) => Ok(Plan::at(0, true)),
+            (Some(index), _) => Ok(Plan::with_data(index)),
+            (None, Fallback::First) => Ok(Plan::with_data(0)),
             (None, Fallback::Current) => {
-                Ok(Plan::at(names.current.unwrap_or(names.reachable), false))
+                Ok(Plan::without_data(names.current.unwrap_or(names.reachable)))
             }
             (None, Fallback::Refuse(name)) => Err(unsupported(format!("{name} without a schema"))),
         }
@@ -125,15 +136,12 @@ impl Router {
         let counts = matches!(&words[..], ["select", "count", "(", "*", ")", rest @ ..]
             if matches!(rest, ["from", ..] | [_, "from", ..] | ["as", _, "from", ..]));
         let mut calls = calls(tokens).skip(usize::from(counts));
-        let is_plain = calls.all(|name| is_in(name, "age now in any and or not where"))
-            && tokens
-                .iter()
-                .filter(|word| is_in(word, COMBINING_KEYWORDS))
-                .count()
-                == 2;
+        let keywords = tokens.iter().filter(|word| is_in(word, COMBINING_KEYWORDS));
+        // The two keywords that we allow are the query's own `select` and `from`.
+        let is_plain = calls.all(|name| is_in(name, PER_ROW_CALLS)) && keywords.count() == 2;
 
         if self.has_one_server {
-            Ok(Plan::at(0, false))
+            Ok(Plan::without_data(0))
         } else if is_plain {
             Ok(Plan::new(Place::Servers { counts }, Effect::None))
         } else {

@@ -37,10 +37,18 @@ struct Level {
 }
 
 impl Level {
-    fn expect(&mut self, is_list: bool, is_target: bool) {
+    /// Expects a list of tables or function calls, as after `from`.
+    fn expect_sources(&mut self) {
         self.expects_table = true;
-        self.is_list = is_list;
-        self.is_target = is_target;
+        self.is_list = true;
+        self.is_target = false;
+    }
+
+    /// Expects the table that a command applies to, as after `into`.
+    fn expect_target(&mut self) {
+        self.expects_table = true;
+        self.is_list = false;
+        self.is_target = true;
     }
 }
 
@@ -55,7 +63,7 @@ pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
             ("(" | "[", _) => {
                 let mut inner = Level::default();
                 if std::mem::take(&mut level.expects_table) {
-                    inner.expect(true, false);
+                    inner.expect_sources();
                 }
                 outer.push(std::mem::replace(&mut level, inner));
             }
@@ -80,6 +88,9 @@ pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
 const LIST_TERMINATORS: &str = "where group order having limit offset fetch window union intersect \
                                 except set values returning for when";
 
+/// The latest position of `table` in a command, as in `create global temporary table`.
+const MAX_TABLE_KEYWORD_INDEX: usize = 3;
+
 /// Updates `level` if `token` is a keyword that starts or ends a list of tables. Returns false if
 /// it isn't a keyword that we know, and may therefore be a name.
 fn apply_keyword(
@@ -101,19 +112,23 @@ fn apply_keyword(
             level.from_lists_tables = previous != "on";
         }
         "from" if level.from_lists_tables && !is_in(previous, "distinct rows") => {
-            level.expect(true, false);
+            level.expect_sources();
         }
         "join" => level.expects_table = true,
         // This matches `delete from a using b`, but not `join b using (id)`.
-        "using" if level.from_lists_tables && is_before_name => level.expect(true, false),
+        "using" if level.from_lists_tables && is_before_name => level.expect_sources(),
         "update" if starts_statement => {
             level.from_lists_tables = true;
-            level.expect(false, true);
+            level.expect_target();
         }
-        "into" => level.expect(false, true),
-        "copy" | "truncate" if index == 0 => level.expect(command == "truncate", true),
-        "table" if is_before_name && (starts_statement || index <= 3) => {
-            level.expect(is_in(command, "drop lock truncate"), true);
+        "into" => level.expect_target(),
+        "copy" | "truncate" if index == 0 => {
+            level.expect_target();
+            level.is_list = command == "truncate";
+        }
+        "table" if is_before_name && (starts_statement || index <= MAX_TABLE_KEYWORD_INDEX) => {
+            level.expect_target();
+            level.is_list = is_in(command, "drop lock truncate");
         }
         "on" | "rows" => level.expects_table = false,
         "with" if level.expects_table => *level = Level::default(),

@@ -5,7 +5,7 @@
 
 use super::{End, Session, link_to};
 use crate::tx::route::{Effect, Place, Plan, Portal, unsupported};
-use crate::wire::Report;
+use crate::wire::{Report, sqlstate};
 
 impl Session {
     /// Rejects a statement if the transaction has failed, unless it ends the transaction or rolls
@@ -14,7 +14,7 @@ impl Session {
         let may_follow_error = plan.effect == Effect::RollbackTo || plan.ends_transaction();
         if self.transaction.has_failed && !may_follow_error {
             return Err(Report::error(
-                "25P02",
+                sqlstate::IN_FAILED_SQL_TRANSACTION,
                 "current transaction is aborted, commands ignored until end of transaction block",
             ));
         }
@@ -33,7 +33,10 @@ impl Session {
     pub(super) fn check_name_unused(&self, name: &str) -> Result<(), Report> {
         if !name.is_empty() && self.names.statements.contains_key(name) {
             let message = format!("prepared statement \"{name}\" already exists");
-            return Err(Report::error("42P05", message));
+            return Err(Report::error(
+                sqlstate::DUPLICATE_PREPARED_STATEMENT,
+                message,
+            ));
         }
         Ok(())
     }
@@ -46,7 +49,7 @@ impl Session {
         match &plan.effect {
             Effect::Savepoint | Effect::RollbackTo if !self.transaction.is_explicit() => {
                 let message = "savepoints can only be used in transaction blocks";
-                return Err(Report::error("25P01", message).into());
+                return Err(Report::error(sqlstate::NO_ACTIVE_SQL_TRANSACTION, message).into());
             }
             Effect::LastValue
                 if self.names.has_used_several || self.names.current.is_some_and(is_elsewhere) =>
@@ -89,7 +92,9 @@ impl Session {
         let message =
             format!("a {level} transaction can use one database only: databases share no snapshot");
         let hint = "Use READ COMMITTED, and lock what you read with FOR SHARE or FOR UPDATE.";
-        Err(Report::error("0A000", message).hint(hint).into())
+        Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, message)
+            .hint(hint)
+            .into())
     }
 
     /// Updates the session after a statement has succeeded.

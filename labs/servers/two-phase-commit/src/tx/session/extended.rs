@@ -7,7 +7,7 @@
 
 use super::{Batch, End, Session};
 use crate::tx::route::{Effect, Place, Plan, Portal};
-use crate::wire::{Format, Message, Reply, Report, Request, Status, Target};
+use crate::wire::{Format, Message, Reply, Report, Request, Status, Target, frontend, sqlstate};
 use bytes::BytesMut;
 
 /// We send the buffered messages rather than let them grow beyond this size.
@@ -40,24 +40,23 @@ pub(super) struct Series {
 impl Session {
     /// Handles any message other than `Query` and `Terminate`.
     pub(super) async fn handle_extended(&mut self, message: &Message) -> Result<(), End> {
-        const SYNC: u8 = b'S';
-        const FLUSH: u8 = b'H';
-        const FUNCTION_CALL: u8 = b'F';
-
-        if message.kind() == SYNC {
+        if message.kind() == frontend::SYNC {
             return self.sync().await;
         }
         if self.series.has_failed {
             // The client may wait for the error before it sends its `Sync`.
-            if message.kind() == FLUSH {
+            if message.kind() == frontend::FLUSH {
                 self.client.flush().await?;
             }
             return Ok(());
         }
-        if message.kind() == FUNCTION_CALL {
+        if message.kind() == frontend::FUNCTION_CALL {
             // libpq uses this for large objects, and expects `ReadyForQuery` without sending a
             // `Sync`.
-            let report = Report::error("0A000", "function calls are not supported");
+            let report = Report::error(
+                sqlstate::FEATURE_NOT_SUPPORTED,
+                "function calls are not supported",
+            );
             self.reject(report).await?;
             return self.sync().await;
         }
@@ -72,8 +71,7 @@ impl Session {
                 ..
             })) => {
                 let format = Format::of(&results, 0);
-                self.bind((portal, statement), &values, format, message)
-                    .await
+                self.bind(portal, statement, &values, format, message).await
             }
             Ok(Some(Request::Describe(target))) => self.describe(target, message).await,
             Ok(Some(Request::Execute { portal, .. })) => self.execute(portal, message).await,
@@ -83,11 +81,11 @@ impl Session {
                 return self.client.flush().await;
             }
             // Ignore the remaining messages of a failed `copy`.
-            Ok(_) if matches!(message.kind(), b'd' | b'c' | b'f') => Ok(()),
+            Ok(_) if frontend::is_copy(message.kind()) => Ok(()),
             Ok(_) => {
                 let kind = char::from(message.kind());
                 let text = format!("messages of type {kind:?} are not supported");
-                Err(Report::error("0A000", text).into())
+                Err(Report::error(sqlstate::FEATURE_NOT_SUPPORTED, text).into())
             }
             Err(err) => Err(Report::from(&err).into()),
         };
@@ -103,11 +101,11 @@ impl Session {
         let statements: Vec<_> = source.statements().take(2).collect::<Result<_, _>>()?;
         let plan = match &statements[..] {
             // Let a database respond to an empty statement.
-            [] => Plan::at(self.names.reachable, false),
+            [] => Plan::without_data(self.names.reachable),
             [statement] => self.shared.router.plan(statement, &self.names)?,
             _ => {
                 let message = "cannot insert multiple commands into a prepared statement";
-                return Err(Report::error("42601", message).into());
+                return Err(Report::error(sqlstate::SYNTAX_ERROR, message).into());
             }
         };
 
@@ -124,7 +122,8 @@ impl Session {
 
     async fn bind(
         &mut self,
-        (portal, statement): (&str, &str),
+        portal: &str,
+        statement: &str,
         values: &[Option<&[u8]>],
         format: Format,
         message: &Message,
@@ -200,7 +199,7 @@ impl Session {
 
     async fn close(&mut self, target: Target<'_>, message: &Message) -> Result<(), End> {
         // Closing something that doesn't exist isn't an error, so any database can confirm it.
-        let unknown = |_| Plan::at(self.names.reachable, false);
+        let unknown = |_| Plan::without_data(self.names.reachable);
         let plan = self.find(target).map_or_else(unknown, |found| found.plan);
         self.enqueue(&plan, message, &[Reply::CloseComplete])
             .await?;
@@ -220,11 +219,16 @@ impl Session {
         let (found, code, what, name) = match target {
             Target::Statement(name) => {
                 let plan = self.names.statements.get(name).cloned();
-                (plan.map(Portal::new), "26000", "prepared statement", name)
+                (
+                    plan.map(Portal::new),
+                    sqlstate::INVALID_SQL_STATEMENT_NAME,
+                    "prepared statement",
+                    name,
+                )
             }
             Target::Portal(name) => {
                 let portal = self.names.portals.get(name).cloned();
-                (portal, "34000", "portal", name)
+                (portal, sqlstate::INVALID_CURSOR_NAME, "portal", name)
             }
         };
         found.ok_or_else(|| Report::error(code, format!("{what} \"{name}\" does not exist")))
@@ -291,9 +295,11 @@ impl Session {
     /// Sends the buffered messages. `is_sync` is true if the client's `Sync` has arrived.
     async fn send_buffered(&mut self, is_sync: bool) -> Result<(), End> {
         let unsynced = self.series.unsynced.map(Place::One);
-        let place = self.series.place.take();
-        let Some(place) = place.or(unsynced.clone().filter(|_| is_sync)) else {
-            return Ok(());
+        let place = match (self.series.place.take(), self.series.unsynced) {
+            (Some(place), _) => place,
+            // Nothing is buffered, but this participant still needs the `Sync` to commit.
+            (None, Some(index)) if is_sync => Place::One(index),
+            (None, _) => return Ok(()),
         };
         if unsynced.is_some_and(|unsynced| unsynced != place) {
             self.adopt_unsynced().await?;
@@ -301,11 +307,11 @@ impl Session {
 
         let mut series = std::mem::take(&mut self.series);
         let needs_transaction = series.needs_transaction || series.unsynced.is_some();
-        if let Place::One(place) = place {
+        if let Place::One(index) = place {
             // A `Sync` would commit too early, and a `begin` would forbid statements such as
             // `vacuum`.
             let is_idle = self.transaction.status() == Status::Idle;
-            self.series.unsynced = (needs_transaction && is_idle && !is_sync).then_some(place);
+            self.series.unsynced = (needs_transaction && is_idle && !is_sync).then_some(index);
         } else if needs_transaction {
             self.transaction.begin_implicitly();
         }

@@ -5,7 +5,8 @@
 
 use super::{Client, End, Link, Names, Session, Shared, is_format_setting};
 use crate::tx::participant::Participant;
-use crate::wire::{Opening, Reply, Report, Startup};
+use crate::wire::{Opening, Reply, Report, Startup, backend, sqlstate};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use tokio::task::spawn_local;
 
@@ -46,7 +47,9 @@ impl Session {
             may_have_snapshot,
         };
 
-        session.client.say(&Reply::Authentication(0));
+        session
+            .client
+            .say(&Reply::Authentication(backend::LOGGED_IN));
         session.report_settings();
         let process = session.key.process;
         let secret = session.key.secret;
@@ -87,19 +90,11 @@ async fn connect(
     let mut has_snapshot = false;
     for (participant, probe) in shared.participants.iter().cloned().zip(probes) {
         let mut probed = probe.await.map_err(|_| End::Gone)?;
-        if let Ok(Probe {
-            link, overrides, ..
-        }) = &mut probed
-        {
-            // We report the first database's formats to the client, so the others have to match.
-            let first = formats.get_or_insert_with(|| link.settings.clone()).clone();
-            for (name, value) in first {
-                if is_format_setting(&name) && link.settings.get(&name) != Some(&value) {
-                    overrides.push((name, value));
-                }
-            }
+        if let Ok(probed) = &mut probed {
+            // We report the first reachable database's formats, so the others have to match.
+            probed.override_formats(formats.get_or_insert_with(|| probed.link.settings.clone()));
+            has_snapshot |= probed.has_snapshot;
         }
-        has_snapshot |= probed.as_ref().is_ok_and(|probed| probed.has_snapshot);
         connecting.push(spawn_local(apply_overrides(
             participant,
             settings.clone(),
@@ -122,6 +117,17 @@ struct Probe {
     link: Link,
     overrides: Settings,
     has_snapshot: bool,
+}
+
+impl Probe {
+    /// Adds an override for each format setting, such as `DateStyle`, that differs from `wanted`.
+    fn override_formats(&mut self, wanted: &BTreeMap<String, String>) {
+        for (name, value) in wanted {
+            if is_format_setting(name) && self.link.settings.get(name) != Some(value) {
+                self.overrides.push((name.clone(), value.clone()));
+            }
+        }
+    }
 }
 
 async fn probe(participant: Rc<Participant>, settings: Settings) -> Result<Probe, Report> {
@@ -167,7 +173,7 @@ fn negotiate(client: &mut Client, startup: &Startup) -> Result<Settings, End> {
     let is_on = |value: &str| !matches!(value, "false" | "off" | "no" | "0");
     if startup.get("replication").is_some_and(is_on) {
         let message = "the coordinator has no log to replicate: connect to a participant";
-        return Err(Report::fatal("0A000", message).into());
+        return Err(Report::fatal(sqlstate::FEATURE_NOT_SUPPORTED, message).into());
     }
 
     let (options, settings): (Vec<_>, Vec<_>) = startup

@@ -3,7 +3,7 @@
 
 use super::{End, Session, link_to};
 use crate::tx::route::Own;
-use crate::wire::{Column, Format, Reply, Report, oid};
+use crate::wire::{Column, Format, Reply, Report, oid, sqlstate};
 use dist_commit::Outcome;
 
 impl Own {
@@ -38,7 +38,7 @@ impl Session {
             Own::Deallocate => "DEALLOCATE",
             Own::Id(_) if !self.transaction.is_explicit() => {
                 let message = "tx_id() is the identifier of a transaction: send \"begin\" first";
-                return Err(Report::error("25P01", message).into());
+                return Err(Report::error(sqlstate::NO_ACTIVE_SQL_TRANSACTION, message).into());
             }
             Own::Id(_) => {
                 let gid = self.gid().await?;
@@ -56,7 +56,10 @@ impl Session {
 
     async fn begin(&mut self, modes: &str) -> Result<(), End> {
         if self.transaction.is_explicit() {
-            self.warn("25001", "there is already a transaction in progress");
+            self.warn(
+                sqlstate::ACTIVE_SQL_TRANSACTION,
+                "there is already a transaction in progress",
+            );
         }
         self.transaction.begin(modes);
 
@@ -76,9 +79,12 @@ impl Session {
         if !self.transaction.is_explicit() {
             if chain {
                 let message = "AND CHAIN can only be used in transaction blocks";
-                return Err(Report::error("25P01", message).into());
+                return Err(Report::error(sqlstate::NO_ACTIVE_SQL_TRANSACTION, message).into());
             }
-            self.warn("25P01", "there is no transaction in progress");
+            self.warn(
+                sqlstate::NO_ACTIVE_SQL_TRANSACTION,
+                "there is no transaction in progress",
+            );
         }
 
         let next_modes = if chain {
@@ -124,14 +130,14 @@ impl Session {
                 let message = format!(
                     "transaction {id} ended so long ago that its outcome is no longer known"
                 );
-                Err(Report::error("55000", message).into())
+                Err(Report::error(sqlstate::NOT_IN_PREREQUISITE_STATE, message).into())
             }
             None => {
                 let message = format!(
                     "{id:?} is not the identifier of a transaction of this coordinator: \"select \
                      tx_id()\" gives it"
                 );
-                Err(Report::error("22023", message).into())
+                Err(Report::error(sqlstate::INVALID_PARAMETER_VALUE, message).into())
             }
         }
     }

@@ -4,16 +4,12 @@
 
 use super::{Client, End, Link};
 use crate::tx::route::Place;
+use crate::wire::backend::{
+    self, COMMAND_COMPLETE, COPY_IN_RESPONSE, DATA_ROW, ERROR_RESPONSE, NOTICE_RESPONSE,
+    PARAMETER_STATUS, READY_FOR_QUERY,
+};
+use crate::wire::frontend::{COPY_DATA, FLUSH, SYNC};
 use crate::wire::{Format, Message, Reply, Report, Request};
-
-const COMMAND_COMPLETE: u8 = b'C';
-const COPY_DATA: u8 = b'd';
-const COPY_IN_RESPONSE: u8 = b'G';
-const DATA_ROW: u8 = b'D';
-const ERROR_RESPONSE: u8 = b'E';
-const NOTICE_RESPONSE: u8 = b'N';
-const PARAMETER_STATUS: u8 = b'S';
-const READY_FOR_QUERY: u8 = b'Z';
 
 /// Forwards `remaining` responses from a participant, or everything before `ReadyForQuery` if
 /// that's `None`. Returns false if there was an error.
@@ -50,10 +46,7 @@ pub(super) async fn relay(
                     let _ = link.flush().await;
                 }
             }
-            // Each of these ends the response to one request of the extended protocol.
-            b'1' | b'2' | b'3' | b'T' | b'n' | b'C' | b'I' | b's' => {
-                remaining = remaining.map(|count| count - 1);
-            }
+            kind if backend::ends_response(kind) => remaining = remaining.map(|count| count - 1),
             _ => {}
         }
 
@@ -69,7 +62,7 @@ pub(super) async fn relay(
 /// Forwards a client's message during `copy … from stdin`. Returns false if it ends the copy.
 async fn copy_in(link: &mut Link, message: &Message) -> Result<bool, End> {
     // `Flush` and `Sync` have no meaning here.
-    if matches!(message.kind(), b'H' | b'S') {
+    if matches!(message.kind(), FLUSH | SYNC) {
         return Ok(true);
     }
 

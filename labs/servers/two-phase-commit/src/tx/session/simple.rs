@@ -4,9 +4,9 @@
 //! Otherwise we split it up and run one statement at a time.
 
 use super::{Batch, End, Link, Session, link_to};
-use crate::sql::Source;
+use crate::sql::{POSITION_FIELD, Source};
 use crate::tx::route::{Effect, Place, Plan};
-use crate::wire::{Message, Reply, Report, Request, Status};
+use crate::wire::{Message, Reply, Report, Request, Status, sqlstate};
 use bytes::BytesMut;
 use std::rc::Rc;
 
@@ -33,40 +33,39 @@ impl Session {
         let is_plain =
             |plan: &Plan| matches!(plan.place, Place::One(_)) && plan.effect == Effect::None;
 
-        // This stays `None` for an empty query, and is `Some(None)` if the first statement is
-        // rejected.
-        let mut first_plan = None;
-        let mut can_forward_whole = true;
+        let mut is_empty = true;
+        // The plan for forwarding the message as it is, as long as that's possible.
+        let mut whole_plan = None;
         let mut has_ended = false;
         let mut ends_midway = false;
         for statement in source.statements() {
             let plan = match self.shared.router.plan(&statement?, &self.names) {
-                Err(report) if report.sqlstate() == "42601" => return Err(report.into()),
+                Err(report) if report.sqlstate() == sqlstate::SYNTAX_ERROR => {
+                    return Err(report.into());
+                }
                 // Only a syntax error rejects the whole query. Others are reported after the
                 // earlier statements have run.
                 plan => plan.ok(),
             };
             ends_midway |= has_ended;
             has_ended = plan.as_ref().is_some_and(Plan::ends_transaction);
-            match &first_plan {
-                None => first_plan = Some(plan),
-                Some(first_plan) => {
-                    can_forward_whole &= plan == *first_plan && plan.as_ref().is_some_and(is_plain)
-                }
+            if is_empty {
+                is_empty = false;
+                whole_plan = plan;
+            } else if plan != whole_plan || !plan.as_ref().is_some_and(is_plain) {
+                whole_plan = None;
             }
         }
 
-        match first_plan {
-            None => self.client.say(&Reply::EmptyQueryResponse),
-            Some(Some(plan)) if can_forward_whole => {
-                _ = self.run(&plan, message.as_bytes()).await?
+        if is_empty {
+            self.client.say(&Reply::EmptyQueryResponse);
+        } else if let Some(plan) = whole_plan {
+            self.run(&plan, message.as_bytes()).await?;
+        } else {
+            if ends_midway {
+                self.check_syntax(&source).await?;
             }
-            Some(_) => {
-                if ends_midway {
-                    self.check_syntax(&source).await?;
-                }
-                self.run_each(&source).await?;
-            }
+            self.run_each(&source).await?;
         }
         Ok(())
     }
@@ -108,7 +107,9 @@ impl Session {
                     .collect();
                 Link::open(participant, &settings).await?.ask(&sql).await?
             };
-            if let Some(err) = result.err().filter(|err| err.get(b'P').is_some()) {
+            if let Err(err) = result
+                && err.get(POSITION_FIELD).is_some()
+            {
                 return Err(Report::error(err.sqlstate(), err.message()).into());
             }
         }

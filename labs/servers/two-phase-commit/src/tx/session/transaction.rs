@@ -6,7 +6,7 @@
 use super::{End, Session, link_to};
 use crate::tx::link::{Answer, Link};
 use crate::tx::manager::Decided;
-use crate::wire::{Report, Status};
+use crate::wire::{Report, Status, sqlstate};
 use dist_commit::Gid;
 use std::rc::Rc;
 
@@ -110,10 +110,10 @@ impl Session {
             Ok(writers) => self.commit_one_phase(&writers).await,
             Err(end) => Err(end),
         };
-        if result.is_err() {
+        if let Err(end) = result {
             // Report the original error. If this loses a connection, its next use will fail.
             let _ = self.roll_back().await;
-            return result.map(|()| "ROLLBACK");
+            return Err(end);
         }
 
         self.transaction = Transaction::default();
@@ -121,7 +121,7 @@ impl Session {
             let message = format!(
                 "the transaction is committed, but a database that it has only read says: {err}"
             );
-            self.warn("01000", &message);
+            self.warn(sqlstate::WARNING, &message);
         }
         Ok("COMMIT")
     }
@@ -159,9 +159,11 @@ impl Session {
     async fn commit_one_phase(&mut self, indexes: &[usize]) -> Result<(), End> {
         match self.run_on_each(indexes, "COMMIT").await {
             Ok(responses) if responses.iter().all(|response| response.tag == "COMMIT") => Ok(()),
-            Ok(_) => {
-                Err(Report::error("40000", "a database has rolled the transaction back").into())
-            }
+            Ok(_) => Err(Report::error(
+                sqlstate::TRANSACTION_ROLLBACK,
+                "a database has rolled the transaction back",
+            )
+            .into()),
             Err(err) if err.is_fatal() => {
                 let message = format!(
                     "whether the transaction is committed is not known: {}",
@@ -169,7 +171,11 @@ impl Session {
                 );
                 let hint = "Connect again and look. If a transaction sends \"select tx_id()\" \
                             before its commit, \"select tx_outcome('ID')\" answers this question.";
-                Err(Report::fatal("08007", message).hint(hint).into())
+                Err(
+                    Report::fatal(sqlstate::TRANSACTION_RESOLUTION_UNKNOWN, message)
+                        .hint(hint)
+                        .into(),
+                )
             }
             Err(err) => Err(err.into()),
         }
@@ -186,7 +192,8 @@ impl Session {
             let schema = &shared.participants[*index].schema;
             let message =
                 format!("the connection to the database of {schema} was lost during a commit");
-            let lost = Err(Report::fatal("08006", message).hint("Connect again."));
+            let lost =
+                Err(Report::fatal(sqlstate::CONNECTION_FAILURE, message).hint("Connect again."));
             lent.push((*index, std::mem::replace(&mut self.links[*index], lost)?));
         }
 
@@ -205,7 +212,7 @@ impl Session {
                         "the transaction is committed, and the database of {schema} has not \
                          confirmed it yet: until then it shows the old rows"
                     );
-                    self.warn("01000", &message);
+                    self.warn(sqlstate::WARNING, &message);
                 }
                 Ok(())
             }
@@ -226,7 +233,11 @@ impl Session {
                      yet: {err}"
                 );
                 let hint = format!("Connect again and send: select tx_outcome('{id}')");
-                Err(Report::fatal("08007", message).hint(hint).into())
+                Err(
+                    Report::fatal(sqlstate::TRANSACTION_RESOLUTION_UNKNOWN, message)
+                        .hint(hint)
+                        .into(),
+                )
             }
         }
     }
@@ -282,18 +293,21 @@ impl Session {
         }
 
         let mut responses = Vec::new();
-        let mut lost = Ok(());
+        let mut lost = None;
         for index in indexes {
             match link_to(&mut self.links, *index)?.answer().await {
                 Ok(response) => responses.push(response),
                 Err(err) => {
                     self.links[*index] = Err(err.clone());
-                    lost = Err(err);
+                    lost = Some(err);
                 }
             }
         }
 
         self.forward_notices();
-        lost.and(responses.into_iter().collect())
+        match lost {
+            Some(err) => Err(err),
+            None => responses.into_iter().collect(),
+        }
     }
 }
