@@ -8,8 +8,8 @@
 //! # Limits
 //!
 //! The items use at most [`StoreConfig::memory`], including all overhead. An idle connection has no
-//! buffer. Incomplete requests and unread responses share a budget of [`NetConfig::buffers_max`],
-//! and a connection that stalls on one for [`NetConfig::patience`] is closed.
+//! buffer. Incomplete requests and unread responses share a budget of [`NetConfig::buffers_max`]. A
+//! connection that stalls in a long request or a response for [`NetConfig::patience`] is closed.
 
 mod connection;
 

@@ -44,7 +44,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long a request may wait for records, for replicas, or for the other brokers.
+/// How long a request may wait for records, for replicas, or for a change to the cluster state.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 
 /// The parts of the server that request handlers use.
@@ -72,8 +72,8 @@ pub struct Ends {
     pub server: IpAddr,
 }
 
-/// The error for a request that can't get a response, because it's malformed or unsupported, or the
-/// broker has stopped. Like Kafka, we then close the connection.
+/// The error for a request that can't get a response: it's malformed or unsupported, it failed with
+/// `acks=0`, or the broker has stopped. Like Kafka, we then close the connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Unanswerable;
 
@@ -264,7 +264,7 @@ impl RequestCtx {
     }
 }
 
-/// Converts a replica's rejection to Kafka's error. `None` means that the partition isn't here.
+/// Converts a replica's rejection to Kafka's error. No reply counts as an unknown partition.
 fn partition_error(reply: Option<&Reply>) -> ResponseError {
     let Some(Reply::Refused(reason)) = reply else {
         return ResponseError::UnknownTopicOrPartition;

@@ -56,8 +56,8 @@ const RAFT: Role<Broker, Raft> = Role {
 
 /// The ID of the operation that never finishes, through which Raft reports its events.
 const WATCH: OpId = OpId::inner(0);
-/// The ID of every other Raft operation. They can share one, because we learn their outcome from
-/// the log.
+/// The ID of every other Raft operation. They can share one, because we never wait for their
+/// results.
 const OTHER: OpId = OpId::inner(1);
 
 /// The configuration of a [`Broker`].
@@ -94,7 +94,7 @@ pub struct Broker {
     life: u64,
     /// The number of the last envelope that we sent in this life.
     envelope_number: u64,
-    /// The commands that we haven't sent yet.
+    /// The commands that are waiting to be sent, or sent again.
     queue: CommandQueue,
     in_flight: Option<InFlight>,
 

@@ -165,7 +165,7 @@ pub enum Outcome {
     Exists,
     /// There is no such topic or group.
     Missing,
-    /// Another broker coordinates the group.
+    /// This broker doesn't coordinate the group, or can't be sure that it still does.
     NotCoordinator,
     /// The other brokers are too slow or too few. The command may still take effect.
     TimedOut,
@@ -200,7 +200,7 @@ pub struct State {
     first_epoch: LeaderEpoch,
     /// The nonempty metadata of committed offsets, by group and partition.
     pub metadata: BTreeMap<(String, TopicPartition), String>,
-    /// The groups that have had members.
+    /// The groups that have finished a rebalance, by name.
     pub rosters: BTreeMap<String, Roster>,
     /// The cluster's ID, or 0 until it has one.
     pub id: u64,
@@ -208,7 +208,7 @@ pub struct State {
 
 impl State {
     /// Applies an envelope, and returns the outcome of each command. Returns `None` if the envelope
-    /// is a duplicate, or isn't from its sender's current life.
+    /// is a duplicate, or if the life that sent it has ended.
     pub fn apply(&mut self, envelope: &Envelope) -> Option<Vec<Outcome>> {
         let from = envelope.from;
         let life = envelope.life;

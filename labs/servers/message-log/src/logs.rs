@@ -1,14 +1,14 @@
 //! Runs this broker's partitions, each as one of the lab's [`Replica`](dist_message_log::Replica)s
 //! on real files.
 //!
-//! A request, a message or a timer calls the replica's handler directly, on the server's only
+//! A request, a message or a timer calls the replica's handler directly, on the server's main
 //! thread. Its effects then run in order: writes go to the operating system, and responses go to
-//! clients. The effects after a `sync` are held until a background thread has finished it, and one
-//! `fsync` covers everything that's waiting for it.
+//! clients. The effects after a `sync` are held until a background thread has finished it, except
+//! for appends that can share the next `fsync`.
 //!
 //! We don't use `node::shell` for this, because it keeps all of a node's files in memory. That
-//! suits a table, but not a log. Here, only the tail of each log is in memory, and older records
-//! are read from their segment on demand.
+//! suits a table, but not a log. With a data directory, we only keep the tail of each log in
+//! memory, and read older records from their segment on demand.
 //!
 //! | file in `logs/` | contents |
 //! |---|---|
@@ -378,7 +378,7 @@ impl Logs {
         let stop = |partition| self.start_op(&partition, Op::Stop);
         let stops: Vec<_> = partitions.into_iter().filter_map(stop).collect();
         for (_, stopped) in stops {
-            // An error means that a disk failed, which `failure` reports.
+            // An error means that the partition was closed, or that there's a `failure`.
             let _ = stopped.await;
         }
     }

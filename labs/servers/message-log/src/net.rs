@@ -1,8 +1,8 @@
 //! Starts the broker and connects it to the network.
 //!
-//! Everything runs on one thread. As in Kafka, a connection handles one request at a time, so
-//! responses come back in order. It keeps reading while a request is pending, so that it can cancel
-//! the request if the client disconnects.
+//! Everything but disk syncs runs on one thread. As in Kafka, a connection handles one request at a
+//! time, so responses come back in order. It keeps reading while a request other than Produce is
+//! pending, so that it can cancel the request if the client disconnects.
 //!
 //! # Limits
 //!

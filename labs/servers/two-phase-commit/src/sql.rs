@@ -137,7 +137,8 @@ pub fn error_at(sql: &str, at: usize, message: impl Into<String>) -> Report {
     Report::error(sqlstate::SYNTAX_ERROR, message).with(POSITION_FIELD, position.to_string())
 }
 
-/// Returns the contents of a well-formed string literal or quoted name.
+/// Returns the contents of a well-formed string literal or quoted name. The only escapes that we
+/// translate are `\n`, `\r` and `\t`. The others just lose their backslash.
 fn unquote(source: &str, escapes: bool) -> String {
     if let Some(tag_len) = source.strip_prefix('$').and_then(|rest| rest.find('$')) {
         let delimiter_len = tag_len + "$$".len();

@@ -80,7 +80,7 @@ fn is_get(input: &[u8]) -> bool {
 
 /// How to close a connection.
 enum Close {
-    /// The client has disconnected or stalled, so there's nothing to wait for.
+    /// The client has disconnected or stalled, or we're giving up in the middle of a response.
     Now,
     /// Every response has been written. Give the client time to read them.
     Gracefully,

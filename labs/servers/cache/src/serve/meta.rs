@@ -254,7 +254,7 @@ fn debug(meta: &Meta<'_>, store: &mut Store, clock: Clock, out: &mut Vec<u8>) ->
     false
 }
 
-/// Appends an error line. Returns false, because the `q` flag doesn't suppress errors.
+/// Appends an error or the miss of an `me`. Returns false, because `q` doesn't suppress those.
 fn fail(line: &str, out: &mut Vec<u8>) -> bool {
     put_line(line, out);
     false
@@ -315,6 +315,7 @@ fn idle_seconds(item: &Item<'_>, clock: Clock) -> u32 {
     clock.now.0.saturating_sub(item.used.0)
 }
 
+/// Returns the time to live, or -1 for an item that never expires.
 fn seconds_left(expires: Expiry, clock: Clock) -> i64 {
     match expires {
         Expiry::Never => -1,

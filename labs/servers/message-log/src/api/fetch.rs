@@ -39,7 +39,8 @@ const EARLIEST: i64 = -2;
 /// Kafka's value for an offset or a timestamp that a response doesn't have.
 const ABSENT: i64 = -1;
 
-/// Handles Fetch. Waits until there are `min_bytes` of records, or `max_wait_ms` has passed.
+/// Handles Fetch. Waits up to `max_wait_ms` for `min_bytes` of records, unless the [`Budget`] says
+/// to respond sooner.
 ///
 /// We don't support transactions, so both isolation levels read the same records.
 pub async fn fetch(cx: &RequestCtx, request: FetchRequest) -> ApiResult<FetchResponse> {
@@ -129,8 +130,8 @@ struct Budget<'h> {
     bytes_taken: u32,
     min_bytes: u32,
     bytes_left: u32,
-    /// True if there's no point in waiting, because a partition has an error or more records than
-    /// fit.
+    /// True if there's no point in waiting: the response is full, a partition has an error or more
+    /// records than fit, or there are no partitions.
     must_respond: bool,
     /// See [`super::Host::gathered`], which includes `bytes_taken` until this budget is dropped.
     gathered: &'h Cell<usize>,
@@ -273,7 +274,8 @@ pub async fn list_offsets(
     Ok(ListOffsetsResponse::default().with_topics(topics))
 }
 
-/// Returns the offset and timestamp of the first record at or after `time`. Both are [`ABSENT`] if there isn't one, and so is the timestamp for [`EARLIEST`] and [`LATEST`].
+/// Returns the offset and timestamp of the first record at or after `time`. Both are [`ABSENT`] if
+/// there isn't one, and so is the timestamp for [`EARLIEST`] and [`LATEST`].
 async fn find_offset(
     logs: &Logs,
     partition: &TopicPartition,

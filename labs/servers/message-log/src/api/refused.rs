@@ -3,6 +3,8 @@
 //! Most clients notice that ApiVersions doesn't list a request, and report that themselves. But
 //! kafka-go and sarama send it anyway, and would report a closed connection as "unexpected EOF".
 //! That's why the common requests get a proper error.
+//!
+//! Strings such as `"[1s[ss]]1"` are the layouts of request bodies. See [`super::shape`].
 
 use super::{ApiResult, RequestCtx, Unanswerable, str_bytes};
 use bytes::{Buf, BytesMut};
@@ -14,8 +16,8 @@ use kafka_protocol::messages::{ApiKey::*, *};
 
 const NO_SASL: i16 = ResponseError::UnsupportedSaslMechanism.code();
 
-/// Encodes an error response to an unsupported request. Fails if it isn't one of those listed here,
-/// which closes the connection.
+/// Encodes an error response to an unsupported request. Fails if it's malformed or isn't one of
+/// those listed here, which closes the connection.
 pub fn reject(cx: &RequestCtx) -> ApiResult<BytesMut> {
     let code = ResponseError::UnsupportedVersion.code();
     let message = Some(str_bytes(&format!(

@@ -93,7 +93,7 @@ pub async fn describe(
 }
 
 /// Lists a topic's settings with the values that are in effect, which can be lower than the ones
-/// that it was created with.
+/// that it was created with. A synonym tells the client where a value comes from.
 fn effective_configs(
     topic: &Topic,
     include_synonyms: bool,

@@ -29,7 +29,8 @@ pub(super) struct InFlight {
 }
 
 impl Broker {
-    /// Handles Raft's events and sends queued commands. Every handler must call this last.
+    /// Handles Raft's events and sends queued commands. Every handler but `on_cancel` ends with
+    /// this.
     pub(super) fn finish_step(&mut self, cx: &mut Ctx<'_, Self>) {
         loop {
             while let Some(event) = self.inbox.pop_front() {
@@ -147,8 +148,9 @@ impl Broker {
         }
     }
 
-    /// Sends the next envelope, unless one is in flight. If this broker isn't registered or has
-    /// lost records, a registration goes first.
+    /// Sends the next envelope, unless one is in flight. If this broker has to report lost records,
+    /// a registration goes first. If it isn't registered, that even replaces the envelope in
+    /// flight.
     fn send_next_envelope(&mut self, cx: &mut Ctx<'_, Self>) {
         let me = cx.me();
         let must_report = self.must_report_loss && self.in_flight.is_none();
@@ -258,8 +260,8 @@ impl Broker {
         }
     }
 
-    /// On the controller: appends an envelope to the log, unless it's already there. A broker
-    /// repeats its envelope until it's applied, so copies would make a slow disk slower still.
+    /// On the controller: appends an envelope to the log, unless we just did. A broker repeats its
+    /// envelope until it's applied, so copies would make a slow disk slower still.
     pub(super) fn append(&mut self, cx: &mut Ctx<'_, Self>, envelope: &Envelope) {
         let envelope_id = (envelope.life, envelope.number);
         let is_duplicate = self.appended.get(&envelope.from) == Some(&envelope_id);

@@ -1,4 +1,5 @@
-//! The queue of commands that this broker hasn't sent to the controller yet.
+//! The queue of commands that this broker has to send to the controller, for the first time or
+//! again. They leave in batches, called envelopes, which each become one entry in the Raft log.
 //!
 //! Commands pile up here while the controller is slow or unreachable, so the queue tracks their
 //! size. Pushing always succeeds: the broker checks [`CommandQueue::is_full`] for clients'

@@ -5,7 +5,7 @@
 //! the tail of each file in memory, and only load all of it while a handler needs it.
 //!
 //! `Env` has no way to report a failed read. We remember the failure instead, so check
-//! [`Files::damage`] after running a handler.
+//! [`Files::damage`] after running a handler. The segments, which hold the records, end in `.log`.
 
 mod folder;
 

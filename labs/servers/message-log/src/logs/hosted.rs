@@ -1,8 +1,8 @@
 //! The driver for one partition: it runs the replica's handlers and executes their effects in
 //! order.
 //!
-//! There are two kinds of failure. A damaged segment only takes this partition offline, while an
-//! error that a method returns, such as a failed write or a panic, stops the whole server.
+//! There are two kinds of failure. A damaged segment only takes this partition offline, while a
+//! [`ShellError`], such as a failed write or a panic, stops the whole server.
 
 use super::files::{Files, Unsynced};
 use super::held::HeldEffects;

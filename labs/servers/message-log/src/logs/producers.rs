@@ -6,7 +6,7 @@ use dist_message_log::{Batch, Offset, Replica, Segment, Sequence, Verdict};
 use node::{LocalTime, Node};
 
 /// Returns true if `batch` may be passed to the replica, or false if it should be rejected as out
-/// of order.
+/// of order. This may mark the replica's table of producers as incomplete.
 ///
 /// The lab's producer always retries a batch unchanged, but a real one can reuse sequence numbers
 /// for other records. We therefore only acknowledge a duplicate if its first sequence number and

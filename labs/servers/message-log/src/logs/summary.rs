@@ -1,5 +1,5 @@
-//! Summary files, which let us open a sealed segment without reading it. Each one sits next to its
-//! segment, and holds what the log would learn from a scan.
+//! Summary files, which let us open a sealed segment (any but the last) without scanning it. Each
+//! one sits next to its segment, and holds what the log would learn from a scan.
 //!
 //! A summary can be stale, because the log may have been truncated and then grown again. To detect
 //! that, it includes the header of the segment's last batch. If that header is still in place,

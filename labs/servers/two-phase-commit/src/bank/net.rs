@@ -1,8 +1,8 @@
 //! Starts the bank and accepts its clients.
 //!
-//! Everything runs on one thread. A connection handles one message at a time, so a statement that's
-//! waiting for a lock only blocks its own client. [`BankConfig`] limits the size of a message, the
-//! number of sessions, and how long a client may stall.
+//! All sessions run on one thread. A connection handles one message at a time, so a statement
+//! that's waiting for a lock only blocks its own client. [`BankConfig`] limits the size of a
+//! message, the number of sessions, and how long a client may stall.
 
 use super::connection::Connection;
 use super::node::{Bank, FILES};
@@ -91,7 +91,7 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    /// Cancels a session's current statement, if `secret` matches.
+    /// Cancels the statement that a session is waiting for, if there is one and `secret` matches.
     pub fn cancel(&self, process: u32, secret: u32) {
         match self.sessions.borrow().get(&process) {
             Some((expected, cancel)) if *expected == secret => cancel.notify_waiters(),

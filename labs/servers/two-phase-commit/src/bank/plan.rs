@@ -387,7 +387,7 @@ pub fn output_column(key: &Expr, columns: &[Column]) -> Option<usize> {
     }
 }
 
-/// Returns true if the query uses an aggregate function, and therefore returns a single row.
+/// Returns true if the select list has an aggregate function, which folds all rows into one.
 pub fn is_aggregate(select: &Select) -> bool {
     select.items.iter().any(|item| match item {
         Item::All => false,

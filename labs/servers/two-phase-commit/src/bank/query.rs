@@ -247,7 +247,8 @@ impl<'a> Query<'a> {
             .collect())
     }
 
-    /// Reads and locks the accounts that might match `filter`. The caller still has to apply it.
+    /// Reads the accounts that might match `filter`, and locks them as `lock` says. The caller
+    /// still has to apply the filter.
     async fn read_accounts(
         &mut self,
         filter: Option<&Expr>,
@@ -375,7 +376,7 @@ fn compare_nulls_last(a: &Value, b: &Value) -> Ordering {
         (Value::Null, Value::Null) => Ordering::Equal,
         (Value::Null, _) => Ordering::Greater,
         (_, Value::Null) => Ordering::Less,
-        // The values are from the same column, so they're always comparable.
+        // Values that can't be compared count as equal.
         _ => a.compare(b).ok().flatten().unwrap_or(Ordering::Equal),
     }
 }

@@ -1,6 +1,7 @@
 //! The syntax tree for the subset of SQL that the bank understands, and its parser.
 //!
-//! [`parse`] only checks the syntax. Names and types are resolved later, in [`super::plan`].
+//! [`parse`] checks the syntax, and rejects clauses that we don't support. Tables and columns are
+//! resolved later, in [`super::plan`].
 //!
 //! | file | contents |
 //! |---|---|
@@ -35,7 +36,7 @@ pub enum Statement {
     PrepareTransaction(String),
     CommitPrepared(String),
     RollbackPrepared(String),
-    /// `reset name`.
+    /// `reset name`, or `reset all` with the name `all`.
     Reset(String),
     /// `set name = value`.
     Set {

@@ -27,7 +27,7 @@ pub struct Transaction {
     /// Signals that a client wants the current statement canceled.
     cancel: Rc<Notify>,
     /// The status that we report to the client. Without `begin`, it stays idle, and the transaction
-    /// ends with the message that started it.
+    /// ends with the `Query` or at the next `Sync`.
     pub status: Status,
     pub wait_limit: Option<WaitLimit>,
     pub read_only: bool,

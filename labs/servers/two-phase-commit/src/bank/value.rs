@@ -77,7 +77,8 @@ impl Value {
         })
     }
 
-    /// Converts the value to the type `oid`. Types that we don't know are treated as text.
+    /// Converts the value to the type `oid`. A cast to a timestamp changes nothing, and types that
+    /// we don't know are treated as text.
     pub fn cast(self, oid: u32) -> Result<Value, Report> {
         let name = match oid {
             oid::INT2 => "smallint",

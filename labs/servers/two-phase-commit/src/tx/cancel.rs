@@ -44,7 +44,7 @@ pub struct Key {
 pub struct Busy<'k>(&'k Key);
 
 impl Key {
-    /// Notes that a statement is running on these participants.
+    /// Marks these participants as running a statement, until the guard is dropped.
     pub fn is_used_at(&self, indexes: &[usize]) -> Busy<'_> {
         self.busy.borrow_mut().extend(indexes);
         Busy(self)

@@ -123,6 +123,10 @@ impl Identity {
 }
 
 /// Returns the path of a file that should exist in the data directory, but doesn't.
+///
+/// The epoch must exist if its marker does, and stored decisions need an identity. An identity
+/// needs a marked decision file to exist. It also needs an epoch, unless the decision file has its
+/// marker and is still empty.
 fn find_missing_file(dir: &Path) -> Option<PathBuf> {
     let identity = dir.join(IDENTITY_FILE);
     let log = dir.join(LOG);

@@ -40,8 +40,8 @@ pub struct Link {
     out: BytesMut,
     /// The transaction status that the database last reported.
     pub status: Status,
-    /// Whether a command tag in this transaction has reported a write. If not, the transaction may
-    /// still have written.
+    /// Whether this transaction has run an `insert`, `update` or `delete`, even of no rows. If not,
+    /// it may still have written.
     pub has_written: bool,
     /// The settings that the participant reports, by name.
     pub settings: BTreeMap<String, String>,

@@ -42,8 +42,8 @@ pub struct Plan {
 pub enum Place {
     /// On the participant with this index.
     One(usize),
-    /// On every participant, as for settings and savepoints. The client gets the first one's
-    /// response.
+    /// On every connected participant, as for settings and savepoints. The client gets the first
+    /// one's response, or the first error.
     All,
     /// Once on each database server, with the rows combined. This is for `pg_prepared_xacts`.
     Servers {
@@ -64,7 +64,7 @@ pub enum Fallback {
     First,
     /// On [`Names::current`], because the client is asking about a type or table that it just saw.
     Current,
-    /// Nowhere, because the named table or function would only show one database.
+    /// Nowhere, because the named table, function or command would only cover one database.
     Refuse(String),
 }
 
@@ -194,7 +194,8 @@ impl Router {
         Ok(plan)
     }
 
-    /// Checks that every table has a schema, and then routes by the schemas.
+    /// Rejects the statement if we find a table without a schema, and otherwise routes by the
+    /// schemas.
     fn route_by_tables(&self, tokens: Tokens<'_>, names: &Names) -> Result<Plan, Report> {
         if let Some(table) = tables::find_unqualified_table(tokens) {
             let qualify = |schema: &String| format!("{schema}.{table}");
@@ -223,6 +224,8 @@ impl Router {
         }
 
         match self.find_participant(qualifiers(tokens))? {
+            // Advisory locks only exclude each other within a database, so they all go to the
+            // first.
             Some(1..) if tokens.mentions("advisory") && runs(schemaless::is_advisory_lock) => Err(
                 unsupported("an advisory lock in a statement for another database than the first"),
             ),

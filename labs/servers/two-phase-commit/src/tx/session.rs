@@ -1,11 +1,11 @@
 //! A client's session, which proxies its statements to the participants.
 //!
-//! Statements and responses are forwarded unchanged. We only look at which schemas a statement
-//! names (see [`Router`](super::route::Router)), where a transaction starts and ends, and where a
+//! We don't rewrite the statements that we forward. We look at which schemas they name (see
+//! [`Router`](super::route::Router)), how they affect the session and its transaction, and where a
 //! response ends.
 //!
 //! A participant joins a transaction lazily: we send it `begin` along with its first statement. A
-//! transaction therefore costs nothing in the databases that it doesn't use.
+//! transaction therefore costs nothing in the databases that get none of its statements.
 //!
 //! | file in `session/` | contents |
 //! |---|---|
@@ -48,6 +48,7 @@ pub struct Session {
     links: Vec<Result<Link, Report>>,
     names: Names,
     transaction: Transaction,
+    /// The extended protocol's messages since the last `Sync`.
     series: Series,
     key: Rc<Key>,
     /// The settings that we last reported to the client, by name.

@@ -8,8 +8,9 @@ use bytes::{BufMut, BytesMut};
 /// A message from a server. It borrows its strings and values, such as from a [`Message`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Reply<'a> {
-    /// Code 0 means that the client is logged in. Other codes ask for a password: 3 in cleartext, 5
-    /// with MD5, and 10 with SCRAM. Any data after the code is left out.
+    /// Code 0 means that the client is logged in. Other codes are steps of a login, such as 3 to
+    /// ask for a cleartext password, 5 for MD5, and 10 for SCRAM. Any data after the code is left
+    /// out.
     Authentication(u32),
     /// The key that the client needs to cancel a query.
     BackendKeyData {
@@ -82,7 +83,7 @@ pub struct Column<'a> {
 }
 
 impl<'a> Column<'a> {
-    /// Describes a computed column, which doesn't belong to a table.
+    /// Describes a column without saying which table it's from, as if it were computed.
     pub fn new(name: &'a str, oid: u32, format: Format) -> Column<'a> {
         Column {
             name,

@@ -1,5 +1,5 @@
-//! The top level of the grammar, which chooses a statement by its first word. It also parses the
-//! statements about transactions and settings. Those about rows are in `rows.rs`.
+//! The top level of the grammar, which chooses a statement by its first word. The statements about
+//! rows are parsed in `rows.rs`, and all the others here.
 
 use super::parser::Parser;
 use super::{Modes, Statement, Table};

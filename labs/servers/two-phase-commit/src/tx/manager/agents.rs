@@ -1,8 +1,8 @@
 //! Runs the drivers' queries on real database connections.
 //!
 //! A query for a transaction that's being committed goes to the connection that its session lent
-//! us, which a [`Loan`] serves. Every other query goes to the driver's own connection, in
-//! [`serve_driver`].
+//! us, which a [`Loan`] serves. Every other query goes to [`serve_driver`], which has a connection
+//! of its own.
 
 use super::DATABASE;
 use super::queue::{Job, Queue};
@@ -117,7 +117,7 @@ pub(super) struct Returned {
 }
 
 impl Loan {
-    /// Runs the driver's queries on `link` until the transaction has ended there.
+    /// Runs the driver's queries on `link` until one fails or ends the transaction.
     ///
     /// If the transaction may only have locked rows in this database, it doesn't commit until the
     /// `writers` have finished. That keeps its locks in place until their changes are visible.

@@ -21,8 +21,8 @@ const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
 /// The outcome of [`Manager::commit`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Decided {
-    /// The transaction committed. The listed participants haven't confirmed that yet. Until they
-    /// do, they show the old rows and keep them locked.
+    /// The transaction committed. The listed participants haven't confirmed that yet, so they may
+    /// still show the old rows and keep them locked.
     Committed(Vec<usize>),
     /// The transaction aborted, with this error for the client.
     Aborted(Report),
@@ -130,8 +130,8 @@ impl Manager {
         }
 
         drop(pending);
-        // That participant will never vote. If the coordinator has already decided, this returns
-        // its decision.
+        // That participant's vote may never come. If the coordinator has already decided, this
+        // returns its decision.
         self.coordinator.call(Op::Abort(gid)).await
     }
 }

@@ -1,8 +1,8 @@
 //! Parses the statements that the coordinator runs itself: `begin`, `commit`, `rollback`, `tx_id()`
 //! and `tx_outcome()`.
 //!
-//! No database ever sees them, so unlike the rest of the router, this module has to check their
-//! syntax in full.
+//! Their text isn't forwarded to a database, so unlike the rest of the router, this module has to
+//! check their syntax in full.
 
 use crate::sql::{Statement, Tokens, exact_name, is_in};
 use crate::wire::{Report, sqlstate};

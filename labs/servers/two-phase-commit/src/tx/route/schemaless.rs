@@ -1,5 +1,5 @@
-//! Routes the statements that don't name a participant's schema, with heuristics based on the word
-//! lists below. For example:
+//! Routes the statements that don't qualify a name with a participant's schema, using heuristics
+//! based on the word lists below. For example:
 //!
 //! | statement | where it runs |
 //! |---|---|

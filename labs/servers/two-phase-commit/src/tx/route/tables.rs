@@ -31,8 +31,8 @@ struct Level {
     expects_table: bool,
     /// Whether another table follows the next comma.
     is_list: bool,
-    /// Whether the table is being written to. If so, `name (…)` is a table with a list of columns,
-    /// and otherwise it's a function call.
+    /// Whether the name follows `into`, `update`, `copy`, `truncate` or `table`. If so, `name (…)`
+    /// is a table with a list of columns, and otherwise it's a function call.
     is_target: bool,
 }
 
@@ -52,8 +52,9 @@ impl Level {
     }
 }
 
-/// Returns the first table that the statement names without a schema. System tables (`pg_…`) and
-/// names that `with` defines don't count.
+/// Returns the first table without a schema that follows one of our keywords. This misses some, as
+/// in `create index … on t` and `revoke`. System tables (`pg_…`) and names that `with` defines
+/// don't count.
 pub fn find_unqualified_table(tokens: Tokens<'_>) -> Option<&str> {
     let mut outer = Vec::new();
     let mut level = Level::default();
@@ -91,8 +92,9 @@ const LIST_TERMINATORS: &str = "where group order having limit offset fetch wind
 /// The latest position of `table` in a command, as in `create global temporary table`.
 const MAX_TABLE_KEYWORD_INDEX: usize = 3;
 
-/// Updates `level` if `token` is a keyword that starts or ends a list of tables. Returns false if
-/// it isn't a keyword that we know, and may therefore be a name.
+/// Updates `level` if `token`, which is at `index` in the statement, starts or ends a list of
+/// tables. Returns false if it may be a name: it's not a keyword that we know, or not in a position
+/// where that keyword applies.
 fn apply_keyword(
     command: &str,
     index: usize,

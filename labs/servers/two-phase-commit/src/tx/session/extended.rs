@@ -10,7 +10,7 @@ use crate::tx::route::{Effect, Place, Plan, Portal};
 use crate::wire::{Format, Message, Reply, Report, Request, Status, Target, frontend, sqlstate};
 use bytes::BytesMut;
 
-/// We send the buffered messages rather than let them grow beyond this size.
+/// We send the buffered messages before adding one that would take them beyond this size.
 const MAX_BUFFERED_BYTES: usize = 32 << 10;
 
 /// The state of the current series.

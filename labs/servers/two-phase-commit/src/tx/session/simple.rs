@@ -1,7 +1,7 @@
 //! Proxies the simple query protocol, in which one `Query` message holds any number of statements.
 //!
-//! If they're all ordinary statements for the same participant, we forward the message as it is.
-//! Otherwise we split it up and run one statement at a time.
+//! If there's just one, or they're ordinary statements that all have the same [`Plan`], we handle
+//! the message as a whole. Otherwise we split it up and run one statement at a time.
 
 use super::{Batch, End, Link, Session, link_to};
 use crate::sql::{POSITION_FIELD, Source};

@@ -1,7 +1,7 @@
 //! Tracks a client's transaction across the participants, and commits it or rolls it back.
 //!
-//! We only use two-phase commit if several databases have written, or if the client asked for the
-//! transaction's ID. Otherwise a plain `COMMIT` is enough.
+//! We only use two-phase commit if several databases have written or locked rows, or if the client
+//! asked for the transaction's ID. Otherwise a plain `COMMIT` is enough.
 
 use super::{End, Session, link_to};
 use crate::tx::link::{Answer, Link};
